@@ -3,46 +3,69 @@ PYTHON ?= python3
 export PYTHON
 # Many images set it: then each process of each node would compile the sources anew.
 unexport PYTHONDONTWRITEBYTECODE
+# Tests talk to nodes on this machine, whatever proxy leads to the web.
+export no_proxy := 127.0.0.1,localhost,::1,$(or $(no_proxy),$(NO_PROXY))
 
 VENV := .venv
 BIN := $(VENV)/bin
-SOURCES := pyproject.toml setup.py $(wildcard src/raftchat/*.pyx src/raftchat/*.pxd src/raftchat/*/*.pyx)
+SOURCES := pyproject.toml setup.py $(shell find src -name "*.pyx" -o -name "*.pxd")
 WORKERS ?= 2
+# For the lanes whose tests wait about as much as they compute.
+MORE_WORKERS = $(shell expr $(WORKERS) \* 3 / 2)
 # Many seeds are run with the code under test compiled: that takes some minutes once, and half as long for each seed.
 SIM := build/sim
-TEST_SEEDS := 2000
-PYTEST := $(BIN)/python -m pytest -q -ra --durations=15
+QUICK_SEEDS := 100
+DEEP_SEEDS := 2000
+PYTEST := $(BIN)/python -m pytest -q -ra --durations=10
 # Its requests are made while it is collected, for seconds: only by the lane that sends them.
 NO_SCHEMA := --ignore=tests/faults/test_schema.py
 
 .DEFAULT_GOAL := help
-.PHONY: help install run test checks prerequisites lint types unit process beside calm alone full bench bench-peers sim mutants soak clean
+.PHONY: wheels wheels-test help install run test test-deep checks prerequisites lint types unit smoke deep package-test process beside browser calm alone full bench bench-peers sim mutants soak clean bench-released trace reference
 
 help:
 	@echo "make install      virtual environment in $(VENV) with raft-chat built into it"
 	@echo "make run          one node with its web client on http://127.0.0.1:12380, data in ./raft-chat-1"
-	@echo "make test         lint, types, then all tests"
-	@echo "make unit         tests without real nodes;   make process: those with real nodes and a browser"
-	@echo "make full         what 'make test' does at a reduced size, at its full size: takes hours (FULL=\"walk logins\": only these)"
+	@echo "make test         lint, types, quick tests, and a dozen with real nodes"
+	@echo "make test-deep    all other tests: about half an hour on two cores"
+	@echo "make unit         quick tests without real nodes;   make process: those with real nodes and a browser"
+	@echo "make package-test each way to install it, and a worker's tests on the oldest and newest versions of what it needs"
+	@echo "make wheels       dist/: wheels for x86-64 and aarch64, glibc 2.28 (PYTHONS=\"python3.11 python3.13\")"
+	@echo "make wheels-test  those wheels in empty systems and under qemu, and docs/deploy.md on four servers (as root)"
+	@echo "make full         what the tests do at a reduced size, at its full size: takes hours (FULL=\"walk logins\": only these)"
 	@echo "make sim          the simulator on fresh seeds for a minute (SEEDS=…, SIM_ARGS=…)"
 	@echo "make mutants      planted bugs: how many of the simulator's seeds find each"
 	@echo "make soak         real nodes, one fault after the other, with a report and a plot (MINUTES=60)"
 	@echo "make bench        benchmarks, as one table;   make bench-peers: beside etcd and NATS JetStream"
+	@echo "make bench-released   this program beside the released one, in alternation;   make trace: one batch of posts, step by step"
 	@echo "make lint types   ruff; mypy"
+	@echo "make reference    docs/reference.md, from the descriptions in the code"
 	@echo "make clean        remove what was built (no node's data)"
 
+# Its paths are written into it: a clone that was moved, or copied with it, gets a new one.
+CREATED_IN := $(file < $(VENV)/.created)
+ifneq ($(CREATED_IN),)
+ifneq ($(CREATED_IN),$(CURDIR))
+.PHONY: $(VENV)/.created
+endif
+endif
+
 $(VENV)/.created:
-	@scripts/prerequisites build
-	$(PYTHON) -m venv $(VENV)
-	@touch $@
+	@sh scripts/prerequisites build
+	@$(PYTHON) -m venv --clear $(VENV) || { \
+		echo "Where there are no symbolic links, name another place: make VENV=/path/to/environment …" >&2; exit 1; }
+	@pwd -P >$@
 
 $(VENV)/.installed: $(VENV)/.created $(SOURCES)
 	$(BIN)/pip install -q --disable-pip-version-check -e .
 	@touch $@
 
-$(VENV)/.installed-test: $(VENV)/.created $(SOURCES)
-	$(BIN)/pip install -q --disable-pip-version-check -e '.[test]'
-	@touch $(VENV)/.installed $@
+# An optional dependency of pyproject.toml: with `-e .[test]`, all would be compiled once more.
+$(VENV)/.installed-%: $(VENV)/.installed
+	@$(BIN)/python -c 'import tomllib; project = tomllib.load(open("pyproject.toml", "rb"))["project"]; \
+		print(*project["dependencies"], *project["optional-dependencies"]["$*"], sep="\n")' >$(VENV)/$*.txt
+	$(BIN)/pip install -q --disable-pip-version-check -r $(VENV)/$*.txt
+	@touch $@
 
 install: $(VENV)/.installed
 
@@ -57,67 +80,101 @@ lint: $(VENV)/.installed-test
 types: $(VENV)/.installed-test
 	$(BIN)/mypy
 
-# First what needs one core each, side by side. Then the simulator, and four lanes of tests, one after the other: what
-# only computes shares both cores, and so does most of what starts real nodes and browsers; what measures time has the
-# machine for itself, or, where it waits most of the time, with one other such. All steps run, whatever becomes of one,
-# and each can fail the target.
+# What anybody runs before a commit. All steps run, whatever becomes of one, and each can fail the target.
 test: $(VENV)/.installed-test
-	@failed=; \
-	for step in "-k -j4 -O checks" "sim SEEDS=$(TEST_SEEDS)" unit beside calm alone; do \
-		$(MAKE) --no-print-directory $$step || failed="$$failed, $${step##*-O }"; \
-	done; \
-	[ -z "$$failed" ] || { echo "failed:$${failed#,}"; exit 1; }
+	@$(call steps,"-k -j3 -O checks" "sim SEEDS=$(QUICK_SEEDS) PLAIN=1" unit smoke)
 
-checks: prerequisites lint types $(SIM)/.compiled
+# The rest, some of which finds what nothing else does: nothing lands without it. Lanes of tests come one after the
+# other: what only computes shares both cores, and so does most of what starts real nodes and browsers; what measures
+# time has the machine for itself, or, where it waits most of the time, with one other such.
+test-deep: $(VENV)/.installed-test prerequisites
+	@$(call steps,"sim SEEDS=$(DEEP_SEEDS)" deep package-test beside browser calm alone)
+
+define steps
+failed=; for step in $(1); do \
+	$(MAKE) --no-print-directory $$step || failed="$$failed, $${step##*-O }"; \
+done; [ -z "$$failed" ] || { echo "failed:$${failed#,}"; exit 1; }
+endef
+
+checks: prerequisites lint types
 
 prerequisites:
-	@scripts/prerequisites test
+	@sh scripts/prerequisites test
 
 unit: $(VENV)/.installed-test
-	$(PYTEST) -n $(WORKERS) --dist worksteal -m "not process" $(NO_SCHEMA)
+	$(PYTEST) -n $(MORE_WORKERS) --dist worksteal -m "not process and not packaging and not deep" $(NO_SCHEMA)
 
-process: beside calm alone
+smoke: $(VENV)/.installed-test
+	$(PYTEST) -n $(WORKERS) --dist worksteal -m smoke
+
+deep: $(VENV)/.installed-test
+	$(PYTEST) -n $(WORKERS) --dist worksteal -m "deep and not process"
+
+process: smoke beside browser calm alone
 
 beside: $(VENV)/.installed-test
-	$(PYTEST) -n $(WORKERS) --dist worksteal -m "process and not alone and not calm"
+	$(PYTEST) -n $(MORE_WORKERS) --dist worksteal -m "process and not browser and not alone and not calm and not smoke"
+
+# Not beside tests that make networks: Chromium aborts its requests whenever the machine gains or loses an address.
+browser: $(VENV)/.installed-test
+	$(PYTEST) -n $(WORKERS) --dist worksteal -m "browser and not alone and not smoke"
 
 calm: $(VENV)/.installed-test
-	$(PYTEST) -n $(WORKERS) --dist worksteal -m calm
+	$(PYTEST) -n $(WORKERS) --dist worksteal -m "calm and not browser and not smoke"
 
 alone: $(VENV)/.installed-test
-	$(PYTEST) -m alone
+	$(PYTEST) -m "alone and not smoke"
+
+package-test: $(VENV)/.installed-test
+	@sh scripts/prerequisites package
+	$(PYTEST) -n $(WORKERS) --dist worksteal -m "packaging and not wheels"
+
+wheels: $(VENV)/.installed-wheels
+	$(BIN)/python scripts/wheels.py $(PYTHONS)
+
+wheels-test: wheels $(VENV)/.installed-test
+	@sh scripts/prerequisites wheels
+	$(PYTEST) -m "packaging and wheels"
 
 full: $(VENV)/.installed-test
-	@scripts/prerequisites test
+	@sh scripts/prerequisites test
 	@$(BIN)/python -m tests.full $(FULL)
 
-$(SIM)/.compiled: $(VENV)/.installed-test $(wildcard src/raftchat/*.py src/raftchat/*/*.py) tests/sim/compiled.py
+$(SIM)/.compiled: $(VENV)/.installed-test $(shell find src -name "*.py") tests/sim/compiled.py
 	$(BIN)/python -m tests.sim.compiled $(SIM)
 	@touch $@
 
-sim: $(VENV)/.installed-test $(if $(SEEDS),$(SIM)/.compiled)
-	$(if $(SEEDS),PYTHONPATH=$(SIM)) $(BIN)/python -m tests.sim $(if $(SEEDS),--seeds $(SEEDS)) $(SIM_ARGS)
+sim: $(VENV)/.installed-test $(if $(SEEDS),$(if $(PLAIN),,$(SIM)/.compiled))
+	$(if $(SEEDS),$(if $(PLAIN),,PYTHONPATH=$(SIM))) $(BIN)/python -m tests.sim $(if $(SEEDS),--seeds $(SEEDS)) $(SIM_ARGS)
 
 mutants: $(VENV)/.installed-test
 	$(BIN)/python -m tests.sim --mutants $(SIM_ARGS)
 
-$(VENV)/.installed-soak: $(VENV)/.installed-test
-	$(BIN)/pip install -q --disable-pip-version-check -e '.[soak]'
-	@touch $@
-
-soak: $(VENV)/.installed-soak
-	@scripts/prerequisites test
+soak: $(VENV)/.installed-test $(VENV)/.installed-soak
+	@sh scripts/prerequisites test
 	$(BIN)/python -m tests.soak --minutes $(or $(MINUTES),10) $(SOAK_ARGS)
 
-bench: $(VENV)/.installed-test
-	@scripts/prerequisites bench
+bench: $(VENV)/.installed-test $(VENV)/.installed-bench
+	@sh scripts/prerequisites bench
 	@mkdir -p build
-	$(PYTEST) bench --benchmark-only --benchmark-quiet --benchmark-json=build/bench.json
+	$(PYTEST) bench --ignore=bench/bench_released.py --benchmark-only --benchmark-quiet --benchmark-json=build/bench.json
 	@$(BIN)/python -m bench.report build/bench.json
+	@$(BIN)/python -m bench.bench_files
+
+bench-released: $(VENV)/.installed-test
+	@scripts/prerequisites bench
+	$(PYTEST) -s bench/bench_released.py --benchmark-only --benchmark-quiet
+
+trace: $(VENV)/.installed-test
+	@scripts/prerequisites bench
+	@$(BIN)/python -m bench.trace $(TRACE_ARGS)
 
 bench-peers: $(VENV)/.installed-test
-	@scripts/prerequisites bench
+	@sh scripts/prerequisites bench
 	@$(BIN)/python -m bench.peers.run
+
+reference: $(VENV)/.installed
+	$(BIN)/python scripts/reference.py
 
 clean:
 	rm -rf $(VENV) build dist test-output .pytest_cache .mypy_cache .ruff_cache .hypothesis .benchmarks

@@ -21,8 +21,8 @@ import httpx2
 import pytest
 
 from bench import history
-from raftchat.node.directory import bootstrap
-from raftchat.storage import life
+from raftchat.datadir import incarnation
+from raftchat.datadir.ownership import bootstrap
 from tests.faults.cluster import Cluster, Node, wait_for
 from tests.faults.steady import Steady, median_s, share_s
 
@@ -47,7 +47,7 @@ def grown() -> Iterator[Cluster]:
         for node in others:
             node.data_dir.mkdir()
             bootstrap(str(node.data_dir), node.id, cluster.peers)
-            (node.data_dir / life.FILE_NAME).unlink()
+            (node.data_dir / incarnation.FILE_NAME).unlink()
             shutil.rmtree(node.data_dir / "log")
             shutil.copytree(first.data_dir / "log", node.data_dir / "log")
             shutil.copy(first.data_dir / "hard-state", node.data_dir / "hard-state")
@@ -104,7 +104,7 @@ def test_a_new_member_catches_up(benchmark: Any, grown: Cluster) -> None:
         benchmark.pedantic(catch_up, rounds=1, iterations=1)
         took_s = time.monotonic() - began
         meanwhile = steady.since(began)
-    assert "Put the snapshot in place" in newcomer.output.read_text()
+    assert "Installed the received snapshot" in newcomer.output.read_text()
     transfer_s = told_s(newcomer, "Installing a snapshot") - told_s(newcomer, "Receiving a snapshot")
     copied_s, synced_s = (statistics.mean(both) for both in zip(*copies, strict=True))
     benchmark.extra_info.update(

@@ -17,8 +17,8 @@ import uvicorn
 import uvloop
 from starlette.types import Receive, Scope, Send
 
-from raftchat.worker.hub import text_frame
-from tests.worker.support import TIME_MS, record, running, wait_for
+from raftchat.server.services.hub import text_frame
+from tests.server.support import TIME_MS, record, running, wait_for
 
 SOCKETS = 500
 MESSAGES = 400

@@ -46,7 +46,7 @@ def empty() -> Iterator[Node]:
 
 
 def indexed(log: Path) -> bool:
-    return len(list(log.glob("*.idx"))) >= len(list(log.glob("*.log"))) - 1
+    return len(list(log.glob("*[0-9].idx"))) >= len(list(log.glob("*.log"))) - 1
 
 
 def own_memory_bytes(node: Node) -> dict[str, int]:

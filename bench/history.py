@@ -12,17 +12,18 @@ import random
 import secrets
 import sys
 import time
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from itertools import islice
 from pathlib import Path
 
 import click
 
 from raftchat import _log
-from raftchat.chat.commands import post_value
+from raftchat.chat.message import post_value
 from raftchat.config import Config
-from raftchat.node.directory import bootstrap, hard_state_path, log_directory
-from raftchat.storage import life
-from raftchat.storage.hard_state import HardStateFile, OsFile
+from raftchat.datadir import incarnation
+from raftchat.datadir.hard_state import HardStateFile, OsFile
+from raftchat.datadir.ownership import bootstrap, hard_state_path, log_directory
 
 BATCH = 5_000
 POOL = 20_000
@@ -49,9 +50,10 @@ def make(
     ends_ms: int | None = None,
     segment_size_bytes: int | None = None,
     long: float = 0.0,
+    given: Iterator[bytes] | None = None,
 ) -> int:
     """Fill an empty directory: the index of its last entry. `size_bytes`: of each message as JSON members. `long`: the
-    share of the messages that is in the first room, beside what falls to it by chance.
+    share of the messages that is in the first room, beside what falls to it by chance. `given`: the records to use.
 
     Members of one cluster are given the same `seed` and `ends_ms`, the time of the last message; it is now otherwise.
     """
@@ -60,7 +62,7 @@ def make(
     data_dir.mkdir(parents=True, exist_ok=True)
     bootstrap(str(data_dir), node_id, urls)
     # It is no new member's: nobody has to confirm what it holds.
-    (data_dir / life.FILE_NAME).unlink()
+    (data_dir / incarnation.FILE_NAME).unlink()
     log = _log.Log(
         log_directory(str(data_dir)),
         new_segment_id=lambda: secrets.randbits(64) | 1,
@@ -78,7 +80,10 @@ def make(
     done, synced = 0, time.monotonic()
     while done < messages:
         count = min(batch, messages - done)
-        records, first = (first[:count], first[count:]) if first else (rng.choices(pool, k=count), [])
+        if given is not None:
+            records = list(islice(given, count))
+        else:
+            records, first = (first[:count], first[count:]) if first else (rng.choices(pool, k=count), [])
         log.append(b"".join(records), TERM, now_ms - SPAN_MS + SPAN_MS * done // messages)
         done += len(records)
         if time.monotonic() - synced > 1:

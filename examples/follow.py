@@ -1,51 +1,72 @@
-"""Write what is said in rooms, or in all of them, line by line, as `tail -f` does. It goes on where it ended.
+"""Print new messages of some or all rooms, like `tail -f`. With --state, it
+resumes where it stopped.
 
-python follow.py --url http://127.0.0.1:12380 --url http://127.0.0.1:22380 --state ./position.json general ops
+python follow.py --url http://127.0.0.1:12380 --url http://127.0.0.1:22380 \\
+    --state ./position.json general ops
+
+It includes the account's private rooms. On a terminal, headers are bold, so
+message text cannot imitate them.
 """
 
 from __future__ import annotations
 
 import argparse
-import asyncio
-import contextlib
 import json
-import signal
+import os
+import sys
+from datetime import datetime
 from pathlib import Path
 
-from raftchat.client import Access, Arrival, Client, Event, Reset, Stream
+from common import connected, options, run, visible
+from raftchat.client import Access, Arrival, Deleted, Edited, Event, Reset, Stream
 
 
 def load(path: Path | None) -> dict[str, int]:
-    return json.loads(path.read_text()) if path and path.exists() else {}
+    return json.loads(path.read_text(encoding="utf-8")) if path and path.exists() else {}
 
 
 def save(path: Path | None, stream: Stream) -> None:
     if path is None or stream.position is None:
         return
     new = path.with_suffix(".new")
-    new.write_text(json.dumps({"since": stream.position, "epoch": stream.epoch}))
+    new.write_text(json.dumps({"since": stream.position, "epoch": stream.epoch}), encoding="utf-8")
     new.replace(path)
+
+
+def tell(head: str, text: str = "") -> None:
+    """Print untrusted `text`. Further lines are marked and control codes escaped, so it cannot fake a message."""
+    head = visible(head)
+    if sys.stdout.isatty() and os.environ.get("TERM", "dumb") != "dumb":
+        head = f"\x1b[1m{head}\x1b[0m"
+    print(head + "\n    | ".join(map(visible, text.replace("\r\n", "\n").split("\n"))), flush=True)
+
+
+def at(time: datetime) -> str:
+    return time.astimezone().isoformat(" ", "seconds")
 
 
 def show(event: Event) -> None:
     match event:
         case Arrival(room, message):
-            at = message.posted_at.astimezone().isoformat(" ", "seconds")
-            text = message.text.replace("\n", "\n    ")
-            print(f"{at} [{room}] {message.user}: {text}", flush=True)
+            tell(f"{at(message.posted_at)} [{room}] {message.user}: ", message.text)
+        case Edited(room, message):
+            tell(f"--- [{room}] {message.user} has edited what was said at {at(message.posted_at)}: ", message.text)
+        case Deleted(room, number):
+            tell(f"--- [{room}] message {number} is deleted")
         case Access(room, private=True, role=None):
-            print(f"--- [{room}] is private now, and not for this account", flush=True)
+            tell(f"--- [{room}] is private now, and not for this account")
         case Reset(reason=reason):
-            print(f"--- the history has a gap here: {reason}", flush=True)
+            tell(f"--- the history has a gap here: {reason}")
 
 
-async def follow(urls: list[str], rooms: list[str], state: Path | None) -> None:
+async def follow(given: argparse.Namespace) -> None:
+    state: Path | None = given.state
     known = load(state)
     async with (
-        Client(urls) as chat,
-        chat.stream(rooms, since=known.get("since"), epoch=known.get("epoch")) as stream,
+        connected(given) as chat,
+        chat.stream(given.rooms, since=known.get("since"), epoch=known.get("epoch")) as stream,
     ):
-        # It stands somewhere before anything is said. After that, only what was shown is behind it.
+        # Save the starting position at once. After that, save only after an event was shown.
         save(state, stream)
         async for event in stream:
             show(event)
@@ -53,15 +74,10 @@ async def follow(urls: list[str], rooms: list[str], state: Path | None) -> None:
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--url", action="append", default=[], help="of a node; may be given several times")
+    parser = options(__doc__)
     parser.add_argument("--state", type=Path, help="file that keeps the position")
     parser.add_argument("rooms", nargs="*")
-    given = parser.parse_args()
-    # `kill` and systemd end it as Ctrl-C does.
-    signal.signal(signal.SIGTERM, signal.default_int_handler)
-    with contextlib.suppress(KeyboardInterrupt):
-        asyncio.run(follow(given.url or ["http://127.0.0.1:12380"], given.rooms, given.state))
+    run(follow(parser.parse_args()), interrupted=0)
 
 
 if __name__ == "__main__":

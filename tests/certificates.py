@@ -33,10 +33,19 @@ class Authority:
         self.path = directory / f"{name}.pem"
         self._ca.cert_pem.write_to_path(self.path)
 
-    def issue(self, name: str = "node", *hosts: str, ends: datetime.datetime | None = None) -> Certificate:
+    def issue(
+        self,
+        name: str = "node",
+        *hosts: str,
+        begins: datetime.datetime | None = None,
+        ends: datetime.datetime | None = None,
+        kind: trustme.KeyType = trustme.KeyType.ECDSA,
+    ) -> Certificate:
         """Into files of that name, over what is there. Without hosts: for this machine."""
-        issued = self._ca.issue_cert(*(hosts or ("127.0.0.1", "localhost")), not_after=ends)
-        cert, key = (self._directory / f"{self._name}-{name}.{kind}" for kind in ("pem", "key"))
+        issued = self._ca.issue_cert(
+            *(hosts or ("127.0.0.1", "localhost")), not_before=begins, not_after=ends, key_type=kind
+        )
+        cert, key = (self._directory / f"{self._name}-{name}.{ending}" for ending in ("pem", "key"))
         issued.private_key_pem.write_to_path(key)
         key.chmod(0o600)
         for number, pem in enumerate(issued.cert_chain_pems):

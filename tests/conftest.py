@@ -14,7 +14,7 @@ from tests.faults.cluster import Cluster
 settings.register_profile("raft-chat", deadline=None, suppress_health_check=[HealthCheck.too_slow])
 settings.load_profile("raft-chat")
 
-LANES = ("process", "calm", "alone")
+LANES = ("smoke", "deep", "process", "browser", "calm", "alone", "packaging")
 
 _clusters = pytest.StashKey[list[Cluster]]()
 
@@ -22,7 +22,7 @@ _clusters = pytest.StashKey[list[Cluster]]()
 def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
     """For `-m calm` and the like only files that name that marker are imported: all of them take ten seconds."""
     marker, *others = config.getoption("markexpr").split(" ")
-    if marker not in LANES or "or" in others or not collection_path.is_file():
+    if marker not in LANES or "or" in others or collection_path.suffix != ".py":
         return None
     return f"pytest.mark.{marker}" not in collection_path.read_text() or None
 

@@ -31,8 +31,13 @@ class Full(NamedTuple):
 FULL = {
     "walk": Full(
         "100,000 messages and 5,000 rooms walked both ways while retention and compaction go on",
-        ("tests/worker/test_walk.py", "tests/faults/test_walk.py"),
+        ("tests/server/test_walk.py", "tests/faults/test_walk.py"),
         {"WALK_MESSAGES": 100_000},
+    ),
+    "import": Full(
+        "a Slack export of a million messages, 1,000 files and 500 people: imported, exported, imported again",
+        ("tests/migration/test_round_trip.py::test_a_generated_workspace_comes_in_and_out_unchanged",),
+        {"IMPORT_MESSAGES": 1_000_000},
     ),
     "keys": Full(
         "10,000 posts under keys through kills and lost answers, each asked again after a restart and a snapshot",
@@ -43,6 +48,16 @@ FULL = {
         "500 WebSockets that connect again every second for two minutes, while nodes are killed",
         ("tests/faults/test_reconnecting.py",),
         {"RECONNECT_SOCKETS": 500, "RECONNECT_SECONDS": 120},
+    ),
+    "talk": Full(
+        "ten people reply, react, pin and read for ten minutes, with a kill every ten seconds; then all agree",
+        ("tests/faults/test_talk.py", "tests/sim/test_talker.py"),
+        {"TALK_SECONDS": 600, "TALK_SEEDS": 100},
+    ),
+    "files": Full(
+        "200 uploads of up to 100 MB through kills, a wiped and a full disk; 300 simulated runs",
+        ("tests/faults/test_files.py", "tests/sim/test_files.py"),
+        {"FILES_UPLOADS": 200, "FILES_LARGEST_BYTES": 100_000_000, "FILES_SECONDS": 100, "FILES_SEEDS": 300},
     ),
     "rounds": Full(
         "100 things that happen to members, under posts",
@@ -63,7 +78,7 @@ FULL = {
         "10,000 tokens that are worth nothing, on three nodes, and as many forged ones on one worker",
         (
             "tests/faults/test_tokens.py::test_no_worthless_token_is_accepted",
-            "tests/worker/test_rights.py::test_forged_tokens_are_refused",
+            "tests/server/test_rights.py::test_forged_tokens_are_refused",
         ),
         {"WORTHLESS_TOKENS": 10_000, "FORGED_TOKENS": 10_000},
     ),
@@ -79,13 +94,23 @@ FULL = {
     ),
     "frames": Full(
         "100,000 frames that are nearly right on each socket: WebSocket, between the processes, between the nodes",
-        ("tests/node/test_fuzz.py", "tests/worker/test_hostile_frames.py"),
+        ("tests/node/test_fuzz.py", "tests/server/test_hostile_frames.py"),
         {"FUZZ_FRAMES": 100_000},
+    ),
+    "versions": Full(
+        "all tests of a worker and of the client, on the oldest and newest versions of their libraries",
+        ("tests/packaging/test_versions.py",),
+        {"VERSIONS_ALL_TESTS": 1},
     ),
     "offline": Full(
         "a browser without network for a minute, whose connections are dead when it is back",
         ("tests/browser/test_failover.py::test_a_connection_that_died_while_the_browser_was_offline_is_not_believed",),
         {"RAFTCHAT_TEST_OFFLINE_S": 60},
+    ),
+    "hooks": Full(
+        "an outgoing hook's receiver is dead for an hour, and then gets every message",
+        ("tests/faults/test_hooks.py",),
+        {"HOOK_OUTAGE_S": 3600},
     ),
     "scroll": Full(
         "100,000 messages scrolled there and back in a browser",

@@ -1,64 +1,82 @@
-"""The source itself is held to what ARCHITECTURE.md says of it: imports, sizes, dead files, links, names, versions."""
+"""The source is held to what docs/architecture.md says of it: imports, sizes, dead files, links, names, versions."""
 
 from __future__ import annotations
 
 import ast
-import os
 import re
-import shutil
 import subprocess
 import sys
 import tomllib
-import warnings
-import zipfile
+from collections import Counter
 from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 
+from tests import known_faults
+from tests.repository import ROOT, listed
 from tests.sim.mutants.planted import MUTANTS
 
-ROOT = Path(__file__).resolve().parents[1]
 PACKAGE = ROOT / "src" / "raftchat"
-LINES_WARN, LINES_MAX = 400, 450
+FUNCTION_LINES_MAX = 75
 
-# ARCHITECTURE.md, "Rooms of the house": what each may import of ours, besides itself, `config` and `units`.
+# What each package may import of ours, besides itself, `config` and `units`. None of it makes a circle.
 MAY_IMPORT = {
+    "log": set(),
+    "_log": {"log"},
     "raft": set(),
-    "chat": {"_keys"},
-    "_keys": set(),
-    "_log": set(),
-    "log_reference": {"_log"},  # the exceptions and tuples that both implementations share
+    "chat": set(),
+    "console": set(),
     "config": set(),
     "units": set(),
-    "logs": set(),
-    "storage": {"_log", "logs"},
-    "ipc": {"logs"},
     "client": set(),
-    "worker": {"ipc", "chat", "storage", "_log", "logs"},
-    "node": {"raft", "chat", "storage", "ipc", "_log", "logs"},
-    "cli": {"node", "storage", "ipc", "chat", "_log", "logs", "worker"},
+    "ipc": {"console"},
+    "datadir": {"_log", "log", "console", "text_files"},
+    "text_files": set(),
+    "certificates": {"datadir", "text_files"},
+    "search": {"chat", "datadir", "_log", "log"},
+    "maintenance": {"chat", "datadir", "_log", "console"},
+    "peers": {
+        *("raft", "chat", "datadir", "ipc", "maintenance", "certificates", "_log", "console"),
+        "text_files",
+    },
+    "node": {"search", "raft", "chat", "datadir", "peers", "maintenance", "ipc", "_log", "console"},
+    "supervisor": {"datadir", "peers", "ipc", "certificates", "console"},
+    "backup": {"search", "raft", "chat", "datadir", "maintenance", "_log", "log"},
+    "migration": {"backup", "chat", "datadir", "_log", "console", "text_files"},
+    "server.http": {"chat", "ipc"},
+    "server.services": {"datadir", "_log", "chat", "ipc", "log", "server.http"},
+    "server.access": {"chat", "ipc", "server.http", "server.services"},
+    "server.files": {"chat", "datadir", "ipc", "server.http", "server.services", "server.access"},
+    "server.page": set(),
+    "server.routes": {
+        "server.files",
+        "search",
+        "chat",
+        "ipc",
+        "_log",
+        "server.http",
+        "server.services",
+        "server.access",
+        "server.page",
+    },
+    "server.hooks": {"chat", "server.http", "server.services", "server.access", "server.routes"},
+    "server.websocket": {"chat", "ipc", "server.http", "server.services", "server.access", "server.routes"},
+    "server.fast_path": {"chat", "ipc", "server.http", "server.services", "server.access", "server.routes"},
+    "server": {
+        *("chat", "datadir", "ipc", "certificates", "_log", "console", "server.http", "server.services"),
+        *("server.access", "server.routes", "server.websocket", "server.fast_path", "server.hooks"),
+    },
+    "cli": {
+        *("node", "supervisor", "backup", "datadir", "peers", "ipc", "chat", "certificates", "_log", "console"),
+        *("migration", "text_files"),
+    },
     "__main__": {"cli"},
     "__init__": set(),
 }
 FOR_ALL = {"config", "units"}
-NEVER_ASYNCIO = {"raft", "chat", "_keys", "_log", "config", "units", "log_reference"}
+NEVER_ASYNCIO = {"raft", "chat", "log", "_log", "config", "units"}
 ENTRY_POINTS = {"raftchat", "raftchat.__main__", "raftchat.cli", "raftchat.client"}
-
-
-def listed(*patterns: str) -> list[Path]:
-    """What belongs to the project: what git tracks, and what is new and not ignored."""
-    try:
-        listing = subprocess.run(
-            ["git", "ls-files", "--cached", "--others", "--exclude-standard", "--", *patterns],
-            cwd=ROOT,
-            capture_output=True,
-            text=True,
-            check=True,
-        )
-    except (OSError, subprocess.CalledProcessError):
-        pytest.skip("no git checkout: which files belong to the project is not known")
-    return [path for name in listing.stdout.splitlines() if os.path.lexists(path := ROOT / name)]
 
 
 def tracked(*patterns: str) -> list[Path]:
@@ -97,19 +115,43 @@ def imported(path: Path, module: str) -> set[str]:
 
 
 def room(module: str) -> str:
-    """The folder, or the single module, below `raftchat` that a dotted name is in."""
-    name = [*module.split("."), "__init__"][1]
-    for family in ("log_", "_log"):
-        if name.startswith(family):
-            return "log_reference" if family == "log_" else "_log"
-    return name
+    """The package, or the single module, below `raftchat` that a dotted name is in; those of `server` are its own."""
+    parts = [*module.split("."), "__init__"][1:]
+    inner = "/".join(parts[:2])
+    return ".".join(parts[:2]) if parts[0] == "server" and (PACKAGE / inner).is_dir() else parts[0]
+
+
+def circles(imports: dict[str, set[str]]) -> list[str]:
+    """What cannot be put into an order in which everything comes after what it imports."""
+    left = {name: set(others) & imports.keys() - {name} for name, others in imports.items()}
+    while free := {name for name, others in left.items() if not others & left.keys()}:
+        left = {name: others for name, others in left.items() if name not in free}
+    return sorted(left)
+
+
+def test_no_circles() -> None:
+    """Neither between modules nor between packages, types included."""
+    known = modules()
+    files = {module: imported(path, module) for module, path in known.items()}
+    for module, names in files.items():
+        # A module that takes another one out of its own package names that package, too.
+        names -= {name for name in names if module.startswith(f"{name}.")}
+    assert not circles(files)
+    assert not circles({name: set(others) for name, others in MAY_IMPORT.items()})
+
+
+def test_folders_can_be_overlooked() -> None:
+    entries = {path.relative_to(PACKAGE).parts[0] for path in tracked("src/raftchat")}
+    assert len(entries) <= 25, sorted(entries)
+    sources = [path.parent for path in tracked("src") if path.suffix in (".py", ".pyx", ".pxd", ".pyi")]
+    assert not {str(folder.relative_to(ROOT)): n for folder, n in Counter(sources).items() if n > 32}
 
 
 def test_imports_point_the_way_the_architecture_says() -> None:
     known, wrong = modules(), []
     for module, path in known.items():
         here = room(module)
-        assert here in MAY_IMPORT, f"{module}: say in ARCHITECTURE.md and here what it may import"
+        assert here in MAY_IMPORT, f"{module}: say here what it may import"
         for name in imported(path, module):
             if name == "raftchat" or not name.startswith("raftchat."):
                 continue
@@ -129,18 +171,23 @@ def test_the_pure_rooms_never_touch_asyncio_threads_clocks_or_sockets() -> None:
             names = imported(path, module)
             if "random.Random" in names:
                 names -= {"random", "random.Random"}
-            if room(module) in ("log_reference", "_log"):
+            if room(module) in ("log", "_log"):
                 names -= {"threading"}
             wrong += [f"{module} imports {name}" for name in names if name.split(".")[0] in forbidden]
     assert not wrong, wrong
 
 
-def test_files_fit_in_a_head() -> None:
-    sizes = {path: len(path.read_text().splitlines()) for path in [*modules().values(), *(ROOT / "web").rglob("*.js")]}
-    assert not {str(path.relative_to(ROOT)): lines for path, lines in sizes.items() if lines > LINES_MAX}
-    for path, lines in sizes.items():
-        if lines > LINES_WARN:
-            warnings.warn(f"{path.relative_to(ROOT)} has {lines} lines: a place to look", stacklevel=1)
+def test_functions_are_short() -> None:
+    """A file may be as long as its job is; whoever reads one function should see all of it."""
+    long = {}
+    for module, path in modules().items():
+        if path.suffix == ".py":
+            for node in ast.walk(ast.parse(path.read_text())):
+                if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef):
+                    lines = (node.end_lineno or 0) - node.lineno + 1
+                    if lines > FUNCTION_LINES_MAX:
+                        long[f"{module}:{node.name}"] = lines
+    assert not long
 
 
 def test_every_module_opens_with_what_it_is() -> None:
@@ -167,8 +214,7 @@ def test_no_module_is_dead() -> None:
     # A package lives if anything below it does; a `__main__` lives if its package is started.
     alive |= {module.rpartition(".")[0] for module in alive}
     dead = [m for m in known if m not in alive and not (m.endswith(".__main__") and m[: -len(".__main__")] in alive)]
-    # The reference log is the specification of the other one: it lives in the tests.
-    assert not [module for module in dead if room(module) != "log_reference"], dead
+    assert not dead, dead
 
 
 def links(text: str) -> Iterator[str]:
@@ -186,6 +232,22 @@ def test_links_in_documents_lead_somewhere() -> None:
     assert not broken, broken
 
 
+def sections(text: str) -> set[str]:
+    """The anchors that GitHub gives the headings of a document."""
+    headings = re.findall(r"^#+ (.*)$", re.sub(r"```.*?```", "", text, flags=re.S), flags=re.M)
+    return {re.sub(r"[^\w\- ]", "", heading.lower()).replace(" ", "-") for heading in headings}
+
+
+def test_sections_that_documents_link_to_exist() -> None:
+    broken = []
+    for document in tracked("*.md"):
+        for path, section in re.findall(r"\]\(([^)#\s:]*)#([^)\s]+)\)", document.read_text()):
+            target = document.parent / path if path else document
+            if not target.exists() or section not in sections(target.read_text()):
+                broken.append(f"{document.relative_to(ROOT)}: {path}#{section}")
+    assert not broken, broken
+
+
 def test_files_that_documents_name_exist() -> None:
     """`path/name.ext` in backquotes, from the root, from src/raftchat or from the document's own folder."""
     name = re.compile(r"`((?:[\w.-]+/)+[\w.-]*|[\w-]+\.(?:py|pyx|pyi|md|toml))`")
@@ -194,6 +256,8 @@ def test_files_that_documents_name_exist() -> None:
         for mentioned in name.findall(re.sub(r"```.*?```", "", document.read_text(), flags=re.S)):
             if mentioned.startswith(("./raft-chat-", "log/", "snapshots/", "incoming/")):  # in a data directory
                 continue
+            if mentioned == "multipart/form-data":
+                continue
             places = [ROOT, PACKAGE, document.parent]
             if not any((place / mentioned).exists() for place in places):
                 broken.append(f"{document.relative_to(ROOT)}: {mentioned}")
@@ -201,8 +265,12 @@ def test_files_that_documents_name_exist() -> None:
 
 
 def test_tests_and_planted_bugs_that_documents_name_exist() -> None:
+    """Those that `tests/known_faults.py` names, too."""
     tests = {name for path in tracked("tests/**/*.py") for name in re.findall(r"def (test_\w+)", path.read_text())}
-    broken = []
+    known = {name for fault in known_faults.ALL for name in fault.found_by}
+    broken = sorted(
+        known - tests - {f"sim:{name}" for name in MUTANTS} - {name for name in known if (ROOT / name).is_file()}
+    )
     for document in tracked("*.md"):
         text = document.read_text()
         unknown = {name for name in re.findall(r"`(test_\w+)`", text) if name not in tests}
@@ -269,34 +337,6 @@ def test_what_cython_makes_public_is_in_the_stub_and_the_other_way_round(stub: P
         if isinstance(node, ast.ClassDef):
             methods = {item.name for item in node.body if isinstance(item, ast.FunctionDef)}
             assert not [name for name in methods if not hasattr(getattr(module, node.name), name)], node.name
-
-
-@pytest.mark.timeout(900)  # All of the log is compiled, maybe beside everything else.
-def test_a_wheel_holds_the_program_and_its_web_client(tmp_path: Path) -> None:
-    """Built with what is installed, so that nothing is downloaded: the compiled log, the stub, `web/`, the command."""
-    build = [sys.executable, "-m", "pip", "wheel", "-q", "--no-deps", "--no-build-isolation", "-w", str(tmp_path)]
-    source = tmp_path / "source"
-    for path in listed("*"):
-        copy = source / path.relative_to(ROOT)
-        copy.parent.mkdir(parents=True, exist_ok=True)
-        shutil.copy(path, copy, follow_symlinks=False)
-    # The C that the installed modules were made of is as good as new, and quickly compiled: nobody runs this wheel.
-    shutil.copytree(ROOT / "build/src", source / "build/src", copy_function=shutil.copyfile)
-    env = os.environ | {"CFLAGS": "-O0 -g0"}
-    done = subprocess.run([*build, str(source)], capture_output=True, text=True, timeout=840, env=env)
-    assert done.returncode == 0, done.stdout + done.stderr
-    (wheel,) = tmp_path.glob("raft_chat-*.whl")
-    with zipfile.ZipFile(wheel) as archive:
-        names = set(archive.namelist())
-        entry = next(name for name in names if name.endswith("entry_points.txt"))
-        assert "raft-chat = raftchat.cli:main" in archive.read(entry).decode()
-    served = {f"raftchat/web/{path.relative_to(source / 'web')}" for path in (source / "web").rglob("*.*")}
-    assert "raftchat/web/index.html" in served
-    assert served <= names, served - names
-    sources = {str(p.relative_to(source / "src")) for p in (source / "src").rglob("*.py")}
-    assert sources <= names, sources - names
-    assert [name for name in names if re.match(r"raftchat/_log\..*\.so$", name)]
-    assert {"raftchat/_log.pyi", "raftchat/py.typed"} <= names
 
 
 @pytest.mark.parametrize("flag", ["--help", "--version"])

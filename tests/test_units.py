@@ -1,10 +1,13 @@
-"""URLs of peers as people write them: one form for all that mean the same, and a reason for what means nothing."""
+"""URLs of peers as people write them: one form for all that mean the same, and a reason for what means nothing.
+
+And durations, both ways.
+"""
 
 from __future__ import annotations
 
 import pytest
 
-from raftchat.units import parse_peer_url
+from raftchat.units import format_duration, parse_duration_ms, parse_peer_url
 
 
 @pytest.mark.parametrize(
@@ -55,3 +58,12 @@ def test_what_means_the_same_is_the_same(given: str, normal: str) -> None:
 def test_what_nobody_could_dial(bad: str, why: str) -> None:
     with pytest.raises(ValueError, match=why):
         parse_peer_url(bad)
+
+
+@pytest.mark.parametrize(
+    ("duration_ms", "text"),
+    [(1500, "1500ms"), (90_000, "90s"), (3_600_000, "1h"), (30 * 86_400_000, "30d")],
+)
+def test_a_duration_is_written_as_it_is_read(duration_ms: int, text: str) -> None:
+    assert format_duration(duration_ms) == text
+    assert parse_duration_ms(text, "s") == duration_ms

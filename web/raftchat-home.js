@@ -1,5 +1,4 @@
-// The way back to the node that a page is of: the browser's cookie comes from that one and goes to it alone, so no other
-// knows whose page it is, nor can give it a login that outlasts it. Does not know what is asked there, nor of whom.
+// Polls the node that served the page until the client can return to it. Only that node sets and gets the cookie.
 
 import { backoffMs } from "./raftchat-request.js";
 
@@ -13,7 +12,7 @@ export class WayHome {
   #seeking = false;
   #asking = false;
   #failures = 0;
-  #inVain = 0; // how often it was gone back to since there was a stream
+  #inVain = 0; // returns since a stream last opened there
   #timer = 0;
 
   // ask(): a promise; rejected with a Problem that is `passing` if the node has not answered yet.
@@ -22,8 +21,8 @@ export class WayHome {
     this.#ask = ask;
   }
 
-  // Ask until there is an answer, whatever it is. Where requests are answered but no stream opens (a proxy that does not
-  // know WebSockets), the page would come and go all the time: it is asked ever later.
+  // Asks until any answer comes. Backs off if requests work but no stream opens (a proxy without WebSockets), or the
+  // page would switch nodes all the time.
   seek() {
     if (this.#seeking) return;
     this.#seeking = true;
@@ -42,7 +41,7 @@ export class WayHome {
     this.#io.clearTimeout(this.#timer);
   }
 
-  // Do not wait any longer before it is asked again.
+  // Asks now.
   async wake() {
     if (!this.#seeking || this.#asking) return;
     this.#io.clearTimeout(this.#timer);

@@ -1,9 +1,9 @@
-// What raftchat.js has to send: one message after the other, each under a key of its own until a node says how that
-// ended, and in each room in their order. Does not know nodes or requests: how one is posted is passed in.
+// The send queue of raftchat.js: one post at a time, in order within each room, retried under its idempotency key. The
+// request itself is passed in.
 
 import { backoffMs, DELAY_MIN_MS, Problem } from "./raftchat-request.js";
 
-const DELAY_MAX_MS = 3_000; // somebody waits for it
+const DELAY_MAX_MS = 3_000; // a user is waiting
 const KEY_LIFE_MS = 23 * 3600_000; // nodes keep keys for 24 h at least
 const TOO_OLD = "It has waited for too long to be sent by itself.";
 const MOVE_AFTER = 4; // failed attempts to post before it goes to another node
@@ -13,7 +13,7 @@ const CANNOT = new Set([429, 503, 507]); // the node takes no post now, whicheve
 const PERHAPS = new Set(["", "internal_error", "outcome_unknown"]); // codes that do not say that nothing was posted
 const ANOTHER_LOGIN = new Set(["login_required", "token_invalid", "name_registered", "user_not_yours"]);
 
-// Keeps what is to be sent; gone with the page. Others may have the same methods and keep it for longer.
+// An outbox in memory. A persistent one has the same methods.
 export class MemoryOutbox {
   #entries = new Map();
 
@@ -43,12 +43,12 @@ export class Posts {
   #waiting = null; // what is to be tried again after the wait
   #pause = null; // ends that wait
 
-  // post(entry): a promise of { ID, PostedAt }; tell(entry) hears of every change; move(): this node is of no use.
+  // post(entry): a promise of { ID, PostedAt }. tell(entry): it has changed. move(): go to another node.
   constructor(outbox, io, { post, tell, move }) {
     this.#outbox = outbox;
     this.#io = io;
     this.#post = post;
-    // What a listener throws is its own matter: it is thrown where no post is taken for failed by it, or held up.
+    // A listener's exception is rethrown later, so that it neither fails nor delays a post.
     this.#tell = (entry) => {
       try {
         tell(entry);
@@ -81,13 +81,21 @@ export class Posts {
     this.#pause?.();
   }
 
-  send({ room, user, text, key = this.#io.newKey() }) {
-    const entry = { key, room, user, text, at: this.#io.now(), state: "sending", problem: null, unsure: false };
+  send({ key = this.#io.newKey(), ...message }) {
+    const entry = { ...message, key, at: this.#io.now(), state: "sending", problem: null, unsure: false };
     this.#entries.set(key, entry);
     this.#outbox.save(entry);
     this.#tell(entry);
     this.#goOn();
     return entry;
+  }
+
+  amend(key, change) {
+    const entry = this.#entries.get(key);
+    if (!entry) return;
+    this.#outbox.save(Object.assign(entry, change));
+    this.#tell(entry);
+    this.#goOn();
   }
 
   // What failed is tried again: under its key, so that it is posted once whatever happened before.
@@ -101,11 +109,11 @@ export class Posts {
       this.#goOn();
     } else {
       this.discard(key);
-      this.send({ room: entry.room, user: entry.user, text: entry.text });
+      this.send({ ...entry, key: this.#io.newKey() });
     }
   }
 
-  // Somebody has logged in: what failed for want of that, and no more, is tried again.
+  // After a login, retries the posts that failed for lack of one.
   retryAs(user) {
     for (const { key, state, problem, user: as = user } of this.entries) {
       if (state === "failed" && as === user && ANOTHER_LOGIN.has(problem?.code)) this.retry(key);
@@ -121,7 +129,7 @@ export class Posts {
     this.#goOn();
   }
 
-  // What was left by a client before this one. Nodes may have forgotten old keys: those wait to be asked for.
+  // Takes over an earlier client's entries. Those whose keys may have expired wait for `retry`.
   adopt(entries) {
     for (const entry of entries) this.#adopt(entry);
     this.#sendAll();
@@ -130,7 +138,7 @@ export class Posts {
   #adopt(entry) {
     const old = this.#isOld(entry);
     const problem = old ? new Problem(TOO_OLD) : (entry.problem ?? null);
-    const adopted = { ...entry, state: old ? "failed" : entry.state, problem, unsure: true };
+    const adopted = { ...entry, state: old ? "failed" : entry.state, problem, unsure: !entry.waiting };
     this.#entries.set(entry.key, adopted);
     this.#tell(adopted);
   }
@@ -152,12 +160,11 @@ export class Posts {
     this.#outbox.remove(entry.key);
   }
 
-  // The oldest, but each has its turn: what fails again and again may be the only one that does. Within a room, none
-  // overtakes another.
+  // The oldest entry, but one that keeps failing lets other rooms go first. The order within a room is kept.
   #next() {
     const first = new Map();
     for (const entry of this.#entries.values()) {
-      if (entry.state === "sending" && !first.has(entry.room)) first.set(entry.room, entry);
+      if (entry.state === "sending" && !entry.waiting && !first.has(entry.room)) first.set(entry.room, entry);
     }
     const isBefore = (a, b) => this.#turns(a) <= this.#turns(b);
     return [...first.values()].reduce((next, entry) => (next && isBefore(next, entry) ? next : entry), null);
@@ -167,7 +174,7 @@ export class Posts {
     return Math.floor((this.#failures.get(key) ?? 0) / ITS_OWN_MAX);
   }
 
-  // What is next now does not wait until another is tried again.
+  // The next entry does not wait for another's retry delay.
   #goOn() {
     if (this.#waiting && this.#next() !== this.#waiting) this.wake();
     this.#sendAll();
@@ -189,8 +196,7 @@ export class Posts {
           failures = 0;
           continue;
         }
-        // A node that answers, but cannot have anything committed, may be cut off from the others. What fails on each of
-        // them is no reason to go on round.
+        // A node that answers but cannot commit may be partitioned. A post that fails everywhere stops causing moves.
         const isNodes = CANNOT.has(problem.status) || this.#turns(entry) <= MOVES_MAX;
         if (isNodes && failures % MOVE_AFTER === MOVE_AFTER - 1) this.#move();
         const delay = backoffMs(failures++, this.#io.random, DELAY_MIN_MS, DELAY_MAX_MS);
@@ -223,7 +229,7 @@ export class Posts {
       return null;
     }
     if (!CANNOT.has(problem.status)) this.#failures.set(entry.key, (this.#failures.get(entry.key) ?? 0) + 1);
-    // Under its key it can be said again, whether it was posted or not.
+    // The key makes a retry safe, whether it was posted or not.
     entry.problem = problem;
     this.#tell(entry);
     return problem;

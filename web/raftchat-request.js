@@ -1,9 +1,10 @@
-// One request of raftchat.js to one node, and how long to wait before the next. Knows URLs and problems (RFC 9457); does
-// not know which node is asked, nor what about.
+// One request of raftchat.js to one node, and the delay before a retry. Knows URLs and problems (RFC 9457).
 
 const PASSING = new Set([0, 408, 429, 500, 502, 503, 504, 507]); // another attempt, or another node, may do better
 export const DELAY_MIN_MS = 300;
 const DELAY_MAX_MS = 10_000;
+const RETRY_AFTER_MAX_S = 3_600; // more suggests a wrong clock
+const HTTP_DATE = /^(mon|tue|wed|thu|fri|sat|sun)[a-z]*,? .*\d\d:\d\d:\d\d/i;
 
 // An answer that is not 2xx (RFC 9457), or none at all: then status is 0. code: "" if it is not a node's own.
 export class Problem extends Error {
@@ -30,8 +31,8 @@ export function nodeURL(node) {
   return new URL(String(node).endsWith("/") ? node : `${node}/`);
 }
 
-// Throws Problem for a path with a name that is . or ..: URLs resolve those, percent-encoded too, so that the request would
-// be about something else. No room and no account is called that.
+// Throws Problem for the segments . and .., which URLs resolve even when percent-encoded. No room or account has such a
+// name.
 export function requestURL(path, node) {
   if (path.split("/").some((segment) => segment === "." || segment === "..")) {
     throw new Problem("No name is “.” or “..”.", { status: 400, code: "invalid_path" });
@@ -39,11 +40,23 @@ export function requestURL(path, node) {
   return new URL(path, node);
 }
 
-// What came, if it is 2xx: { status, headers, json() }, all of it: an answer whose body breaks off is none. token: null
-// for whoever the browser's cookie says, or a guest. Throws Problem.
+// Seconds to wait by Retry-After (RFC 9110, section 10.2.3); 0 if it is missing or unreadable. Clocks may differ, so a
+// date counts from the response's Date header, if that is visible.
+export function retryAfter(headers) {
+  const said = (headers.get("Retry-After") ?? "").trim();
+  if (/^\d+$/.test(said)) return Math.min(Number(said), RETRY_AFTER_MAX_S);
+  const seconds = (httpDate(said) - (httpDate(headers.get("Date") ?? "") || Date.now())) / 1000;
+  return Math.min(Math.max(seconds, 0) || 0, RETRY_AFTER_MAX_S);
+}
+
+// The oldest of its forms does not name a time zone.
+const httpDate = (text) => (HTTP_DATE.test(text) ? Date.parse(text.endsWith("GMT") ? text : `${text} GMT`) : NaN);
+
+// A 2xx response with its whole body: { status, headers, json() }. token: null for a cookie or a guest.
+// Throws Problem, also if the body breaks off.
 export async function ask(fetch, url, token, timeout, options = {}) {
   const headers = { ...options.headers };
-  // What comes with a cookie has to be said to be JSON: no page of another origin can say so.
+  // Nodes require this type with a cookie, because a page of another origin cannot set it.
   if (options.body !== undefined) headers["Content-Type"] = "application/json";
   if (token) headers.Authorization = `Bearer ${token}`;
   let response;
@@ -60,13 +73,12 @@ export async function ask(fetch, url, token, timeout, options = {}) {
       { retryable: true },
     );
   }
-  const retryAfter = Number(response.headers.get("Retry-After")) || 0;
   let problem = {};
   try {
     problem = (await response.json()) ?? {};
   } catch {
-    // Not a node's own: a proxy's, perhaps.
+    // Not JSON: perhaps a proxy's error page.
   }
   const detail = problem.detail ?? `The server answered ${response.status}.`;
-  throw new Problem(detail, { ...problem, status: response.status, retryAfter });
+  throw new Problem(detail, { ...problem, status: response.status, retryAfter: retryAfter(response.headers) });
 }

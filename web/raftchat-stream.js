@@ -1,13 +1,16 @@
-// What raftchat.js hears: one socket at a time, at one node after the other, which goes on after the last ID. Does not know
-// accounts but for the token that it shows, nor what is posted.
+// The stream of raftchat.js: one socket at a time, resumed at the next node after the last ID. Of accounts it knows
+// only the token.
 
 import { backoffMs, nodeURL } from "./raftchat-request.js";
 
 const SILENCE_MAX_MS = 60_000; // a node sends a heartbeat every 25 s
+const BEATS_MISSED = 2.4; // two heartbeats, and time for the second to arrive
 const SLEPT_MS = 30_000;
 const OPEN_TIMEOUT_MS = 8_000;
+const TYPING_MS = 3_300; // nodes ignore a second frame within 3 s
+const OPEN = 1;
 
-// The nodes in a ring, and the one of them that is talked to. home: the one that a page is of, or null.
+// A ring of nodes, one of them current. home: the node that served the page, or null.
 export class Nodes {
   #urls;
   #current = 0;
@@ -27,7 +30,7 @@ export class Nodes {
     return url.origin === this.#home?.origin;
   }
 
-  // Whether it could be gone back to.
+  // The home node is in the ring, but is not the current one.
   get isElsewhere() {
     return !this.isHome(this.current) && this.#urls.some((url) => this.isHome(url));
   }
@@ -60,6 +63,7 @@ export class Stream {
   #io;
   #nodes;
   #filter;
+  #query;
   #position;
   #epoch;
   #token;
@@ -71,16 +75,18 @@ export class Stream {
   #barred = false;
   #failures = 0;
   #heardAt = 0;
+  #typedAt = -Infinity;
   #lostAt = null; // when the first of these failures was
   #timer = 0;
   #watchdog = 0;
 
-  // token(): what the current node is shown, or null; tell(event, ...details); closed(code, opened): a node has ended it;
-  // stays(ms): whether the current node is to be tried again rather than the next, after it has been lost for so long.
-  constructor(io, nodes, { rooms, since, epoch, token, tell, closed, stays }) {
+  // query: more parameters for /ws. token(): for the current node, or null. tell(event, ...details): emits.
+  // closed(code, opened): the node closed the socket. stays(ms): whether to retry a node that is down for so long.
+  constructor(io, nodes, { rooms, query = {}, since, epoch, token, tell, closed, stays }) {
     this.#io = io;
     this.#nodes = nodes;
     this.#filter = rooms;
+    this.#query = query;
     this.#position = since;
     this.#epoch = epoch;
     this.#token = token;
@@ -101,7 +107,8 @@ export class Stream {
     return this.#started;
   }
 
-  start() {
+  start(since = null) {
+    this.#position ??= since;
     this.#started = true;
     this.#connect();
   }
@@ -112,7 +119,7 @@ export class Stream {
     this.#state("stopped");
   }
 
-  // It begins anew with `wake`.
+  // `wake` connects again.
   hangUp() {
     this.#io.clearTimeout(this.#timer);
     this.#io.clearTimeout(this.#watchdog);
@@ -121,9 +128,8 @@ export class Stream {
     socket?.close(1000);
   }
 
-  // Do not wait any longer: there is a reason to believe that it works now. Timers sleep when the machine does, so by the
-  // clock a connection may be long dead that still looks open.
-  // afresh: there was no network meanwhile, so whatever was open may lead nowhere now.
+  // Connects now. Timers stop while the machine sleeps, so a socket that looks open may be long dead.
+  // afresh: the network was down, so an open socket is replaced too.
   wake(afresh = false) {
     if (!this.#started) return;
     if (this.#socket && !afresh && this.#io.now() - this.#heardAt <= SLEPT_MS) return;
@@ -131,7 +137,7 @@ export class Stream {
     this.#connect();
   }
 
-  // Without a login there is nothing to be heard: it is not tried again by itself. Returns whether that is new.
+  // Stops reconnecting until there is a login. Returns false if it was stopped already.
   bar() {
     const first = !this.#barred;
     this.#barred = true;
@@ -144,7 +150,14 @@ export class Stream {
     this.#barred = false;
   }
 
-  // This node is of no use.
+  typing(room) {
+    if (!this.#query.presence || this.#socket?.readyState !== OPEN) return;
+    if (Math.abs(this.#io.now() - this.#typedAt) < TYPING_MS) return;
+    this.#typedAt = this.#io.now();
+    this.#socket.send(JSON.stringify({ Typing: { RoomName: room } }));
+  }
+
+  // Leaves a failing node for the next.
   move() {
     const socket = this.#socket;
     if (!socket || this.#nodes.all.length < 2 || this.#stays(0)) return;
@@ -161,17 +174,19 @@ export class Stream {
     const url = new URL("ws", this.#nodes.current);
     url.protocol = url.protocol === "https:" ? "wss:" : "ws:";
     for (const room of this.#filter) url.searchParams.append("room", room);
+    for (const [name, value] of Object.entries(this.#query)) if (value) url.searchParams.set(name, value);
     if (this.#position !== null) {
       url.searchParams.set("since", this.#position);
       if (this.#epoch !== null) url.searchParams.set("epoch", this.#epoch);
     } else {
       url.searchParams.set("epoch", 0);
     }
-    // What is private is in the stream only if it is known whose it is when it begins.
+    // The stream has private rooms only if the account is known from its start.
     if (this.#token()) url.searchParams.set("login", true);
     this.#state("connecting");
     const socket = (this.#socket = new this.#io.WebSocket(url.href));
     let opened = false;
+    let patience = SILENCE_MAX_MS;
     this.#listen(socket, OPEN_TIMEOUT_MS);
     socket.onopen = () => {
       if (socket !== this.#socket) return;
@@ -185,8 +200,11 @@ export class Stream {
       if (socket !== this.#socket) return;
       this.#failures = 0;
       this.#lostAt = null;
-      this.#listen(socket, SILENCE_MAX_MS);
-      this.#take(JSON.parse(event.data));
+      const frame = JSON.parse(event.data);
+      // Older nodes ignore the request for frequent heartbeats.
+      if (frame.Hello?.Heartbeat) patience = frame.Hello.Heartbeat * 1000 * BEATS_MISSED;
+      this.#listen(socket, patience);
+      this.#take(frame);
     };
     socket.onclose = ({ code } = {}) => {
       if (socket !== this.#socket) return;
@@ -195,7 +213,7 @@ export class Stream {
     };
   }
 
-  // A connection whose other end is gone without a word looks open: silence is the only sign.
+  // A dead connection can look open: silence is the only sign.
   #listen(socket, patience) {
     this.#heardAt = this.#io.now();
     this.#io.clearTimeout(this.#watchdog);
@@ -216,7 +234,7 @@ export class Stream {
     this.#timer = this.#io.setTimeout(() => this.#connect(), delay);
   }
 
-  // Frames of kinds that are not known are for clients to come.
+  // Unknown frames are ignored.
   #take(frame) {
     if (frame.Post) {
       if (this.#position !== null && frame.Post.ID <= this.#position) return;
@@ -227,13 +245,32 @@ export class Stream {
       this.#position = frame.Index;
       if (frame.Edited) this.#tell("edited", frame.RoomName, frame.Edited);
       else this.#tell("deleted", frame.RoomName, frame.Deleted.ID);
+    } else if (frame.Changed) {
+      // Several frames can share an index, so none is dropped as a repeat.
+      this.#position = Math.max(this.#position ?? 0, frame.Index);
+      this.#tell("changed", frame.RoomName, frame.Changed, frame.Index);
     } else if (frame.Hello) {
-      // Without an epoch, an ID of another life of the cluster would be taken for one of this. If the one that the position
-      // is of is over, a Reset follows, and says so: a connection that breaks before that has changed nothing.
+      // If the position is of an older epoch, a Reset follows. Keep that epoch until then, in case the connection
+      // breaks first.
       if (this.#position === null || !this.#epoch) this.#epoch = frame.Hello.Epoch;
       this.#position ??= frame.Hello.Since;
+      this.#tell("hello", frame.Hello);
+    } else if (frame.Typing) {
+      this.#tell("typing", frame.Typing.RoomName, frame.Typing.User);
+    } else if (frame.Pictures) {
+      this.#tell("pictures", frame.Pictures);
+    } else if (frame.Presence) {
+      this.#tell("presence", frame.Presence.User, frame.Presence.Online);
+    } else if (frame.Topic !== undefined) {
+      this.#tell("topic", frame.RoomName, frame.Topic);
+    } else if (frame.MyRoom) {
+      this.#tell("myroom", frame.MyRoom, frame.Index);
+    } else if (frame.Team) {
+      this.#tell("team", frame.Team);
+    } else if (frame.Account) {
+      this.#tell("me", frame.Account);
     } else if (frame.Reset) {
-      // What comes next counts from there: in another life of the cluster IDs may be lower than before.
+      // IDs may be lower in a new epoch.
       this.#position = frame.Reset.Since ?? this.#position;
       this.#epoch = frame.Reset.Epoch ?? this.#epoch;
       this.#tell("reset", frame.Reset);
@@ -242,7 +279,7 @@ export class Stream {
     } else if (frame.Private === false) {
       this.#tell("public", frame.RoomName);
     } else if (frame.Heartbeat !== undefined) {
-      // All that this socket was to be sent up to there has been.
+      // Everything up to that index has been delivered.
       this.#position = Math.max(this.#position ?? 0, frame.Heartbeat);
       this.#tell("heartbeat", frame.Heartbeat);
     }

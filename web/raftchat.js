@@ -7,41 +7,79 @@
 //   chat.start();
 //   chat.send({ room: "general", user: "bot", text: "hello" });
 //
-// Who has an account: `await chat.login({ user, password })` or `new RaftChat({ nodes, token })`, then send() needs no user.
+// After `await chat.login({ user, password })`, or with `new RaftChat({ nodes, token })`, send() needs no user.
 
+import { FileCalls } from "./raftchat-files.js";
 import { WayHome } from "./raftchat-home.js";
+import { Hooks } from "./raftchat-hooks.js";
+import { PageToken } from "./raftchat-page-token.js";
 import { MemoryOutbox, Posts } from "./raftchat-posts.js";
 import { ask, backoffMs, Problem, requestURL } from "./raftchat-request.js";
+import { markedParts, pageQuery, resultPage, searchQuery } from "./raftchat-search.js";
 import { Nodes, Stream } from "./raftchat-stream.js";
+import { TeamCalls } from "./raftchat-team.js";
 
-export { backoffMs, MemoryOutbox, Problem };
+export { backoffMs, markedParts, MemoryOutbox, Problem };
 
 const TIMEOUT_MS = 15_000; // a node decides within 10 s
 const HOME_PATIENCE_MS = 20_000; // a node that starts again is back by then
-const HOME_ANSWER_MS = 3_000; // somebody waits to be logged in
-const POLICY_VIOLATION = 1008; // a token is required, or is worth nothing
+const HOME_ANSWER_MS = 3_000; // a user is waiting to log in
+const POLICY_VIOLATION = 1008; // the token is missing or invalid
 
 const randomKey = () =>
   [...crypto.getRandomValues(new Uint8Array(16))].map((byte) => byte.toString(16).padStart(2, "0")).join("");
 
+const indexOf = (response) => Number(response.headers.get("X-Raft-Index") ?? 0);
+
+async function roomPage(response) {
+  return { rooms: await response.json(), more: response.headers.has("Link"), index: indexOf(response) };
+}
+
 const messagePath = (room, id) => `rooms/${encodeURIComponent(room)}/messages/${id}`;
 
 export class RaftChat {
+  hooks = new Hooks(this);
+  team = new TeamCalls(this);
   #listeners = new Map();
   #nodes;
   #io;
   #stream;
   #posts;
-  #token;
+  #files;
+  #token; // of a login of this client
+  #pageToken; // of the cookie's login, for other nodes
+  #cookieLogin = 0; // that login's ID
   #wayHome;
-  #logins = 0; // and logouts, and whatever else makes an answer that is under way worth nothing
-  #isForeign = false; // the login was at another node than the page's own, which has no cookie of it
+  #logins = 0; // rises with each login, logout and `identify`, which make answers under way stale
+  #isForeign = false; // logged in at another node, so the home node has no cookie
   #account = null;
 
-  // nodes: base URLs, the preferred one first. rooms: only those. since, epoch: where the stream goes on. outbox: load(),
-  // save(entry), remove(key). token: of an account. home: the node that this page is of, which is told by the browser's
-  // cookie who asks, and not by a token. io: replaces fetch, WebSocket, setTimeout, clearTimeout, now, random, newKey.
-  constructor({ nodes, rooms = [], since = null, epoch = null, outbox = new MemoryOutbox(), token = null, home = null, io = {} }) {
+  // nodes: base URLs, the preferred one first. rooms: stream only these. since, epoch: where the stream resumes.
+  // outbox: load(), save(entry), remove(key). token: an account's token.
+  // home: the node that served this page; it gets the browser's cookie instead of a token.
+  // me: also stream changes to the account's rooms and role.
+  // conversation: also stream changes to reactions, pins, replies and topics.
+  // presence: count as online, and stream who is online and who is typing.
+  // team: also stream the team's name, as the event team ({ Name }).
+  // pictures: stream the hashes of the logo and the avatars.
+  // heartbeat: seconds between heartbeats; the connection counts as dead when two are missed.
+  // io: replaces fetch, WebSocket, setTimeout, clearTimeout, now, random, newKey.
+  constructor({
+    nodes,
+    rooms = [],
+    since = null,
+    epoch = null,
+    outbox = new MemoryOutbox(),
+    token = null,
+    home = null,
+    me = false,
+    team = false,
+    conversation = false,
+    presence = false,
+    pictures = false,
+    heartbeat = 0,
+    io = {},
+  }) {
     this.#nodes = new Nodes(nodes, home);
     this.#token = token;
     this.#io = {
@@ -56,20 +94,18 @@ export class RaftChat {
     };
     this.#stream = new Stream(this.#io, this.#nodes, {
       rooms,
+      query: { me, team, conversation, presence, pictures, heartbeat },
       since,
       epoch,
       token: () => this.#tokenAt(this.node),
-      tell: (event, ...details) => {
-        this.#tell(event, ...details);
-        if (event !== "state" || details[0].name !== "open") return;
-        if (this.#nodes.isHome(this.node)) this.#wayHome.arrived();
-        this.#posts.wake();
-      },
-      // A handshake that is refused looks like no node at all: if it is for a login that ended, asking tells.
+      tell: (event, ...details) => (event === "me" ? this.#renew(...details) : this.#relay(event, ...details)),
+      // A refused handshake looks like a dead node, so ask whether the login has ended.
       closed: (code, opened) => (code === POLICY_VIOLATION || (!opened && this.#account)) && this.#doubtLogin(),
       stays: (lostMs) => this.#isKnownHereAlone && lostMs < HOME_PATIENCE_MS,
     });
+    this.#files = new FileCalls(this, this.#io, (url) => this.#tokenAt(url));
     this.#wayHome = new WayHome(this.#io, () => this.#goHome());
+    this.#pageToken = new PageToken(this.#io, () => this.#askPageToken());
     this.#posts = new Posts(outbox, this.#io, {
       post: (entry) => this.#post(entry),
       tell: (entry) => this.#tell("outbox", entry),
@@ -77,9 +113,14 @@ export class RaftChat {
     });
   }
 
-  // message (room, message), edited (room, message), deleted (room, ID), role (room, owner, member or null), public (room: it was private), reset (details), state ({ name, node, retryAt }), outbox (entry), heartbeat (index),
-  // account (account or null, problem: why a login ended, if it did), login (problem: nothing goes on without one).
-  // Returns what ends it.
+  // Returns a function that unsubscribes. The events and their arguments:
+  // - message (room, message), edited (room, message), deleted (room, ID), outbox (entry)
+  // - changed (room, the whole message, index): its reactions, pin or replies
+  // - role (room, "owner", "member" or null), public (a room that was private), myroom (record, index)
+  // - topic (room, text), typing (room, user), presence (user, online): after "hello", only those told anew are online
+  // - pictures ({ Logo, Avatars, MaxUpload })
+  // - state ({ name, node, retryAt }), hello ({ Epoch, Since }), reset (details), heartbeat (index)
+  // - account (account or null, the problem that ended a login), login (problem: a login is required)
   on(event, listener) {
     const listeners = this.#listeners.get(event) ?? new Set();
     this.#listeners.set(event, listeners.add(listener));
@@ -90,7 +131,22 @@ export class RaftChat {
     for (const listener of this.#listeners.get(event) ?? []) listener(...details);
   }
 
-  // Everything up to this ID was told; null: nothing yet. With epoch, what `since` of a later client can be.
+  #relay(event, ...details) {
+    this.#tell(event, ...details);
+    if (event !== "state" || details[0].name !== "open") return;
+    if (this.#nodes.isHome(this.node)) this.#wayHome.arrived();
+    else if (this.#pageToken.value) this.#wayHome.seek();
+    this.#posts.wake();
+  }
+
+  // The account's role has changed. The login and its stream go on.
+  #renew(account) {
+    if (account.ID !== this.#account?.ID) return;
+    this.#account = { ...this.#account, Role: account.Role };
+    this.#tell("account", this.#account, null);
+  }
+
+  // The stream has delivered everything up to this ID; null at first. A later client takes it as `since`.
   get position() {
     return this.#stream.position;
   }
@@ -110,21 +166,24 @@ export class RaftChat {
   // More nodes to go to when the ones that are known fail.
   addNodes(urls) {
     this.#nodes.add(urls);
+    this.#wantPageToken();
   }
 
-  start() {
+  // since: where a stream without a position starts, such as the `index` of a page that was just read.
+  start({ since = null } = {}) {
     if (this.#stream.started) return;
-    this.#stream.start();
+    this.#stream.start(since);
     this.#posts.start();
   }
 
   stop() {
     this.#posts.stop();
     this.#wayHome.stop();
+    this.#pageToken.drop();
     this.#stream.stop();
   }
 
-  // Do not wait any longer: there is a reason to believe that it works now. afresh: after a time without any network.
+  // Retries now. afresh: the network was down, so an open socket is replaced too.
   wake(afresh = false) {
     this.#posts.wake();
     this.#stream.wake(afresh);
@@ -133,7 +192,7 @@ export class RaftChat {
 
   // ---- requests
 
-  // { messages, hasOlder, hasNewer, index }; cursor: {}, or before, after or around an ID; min_index, consistency: how fresh.
+  // { messages, hasOlder, hasNewer, index }. cursor: before, after or around an ID; thread, min_index, consistency.
   async messages(room, cursor = {}, limit = 50) {
     const response = await this.#open(`rooms/${encodeURIComponent(room)}`, { limit, ...cursor });
     const link = response.headers.get("Link") ?? "";
@@ -141,25 +200,100 @@ export class RaftChat {
       messages: await response.json(),
       hasOlder: link.includes('rel="prev"'),
       hasNewer: link.includes('rel="next"'),
-      index: Number(response.headers.get("X-Raft-Index") ?? 0),
+      index: indexOf(response),
     };
   }
 
-  // { rooms: [{ Name, Messages, FirstID, LastID, LastPostedAt, … }], more, index }; query: prefix, after, limit, consistency.
-  async rooms(query = {}) {
-    const response = await this.#open("rooms", { details: true, ...query });
-    const index = Number(response.headers.get("X-Raft-Index") ?? 0);
-    return { rooms: await response.json(), more: response.headers.has("Link"), index };
+  // { results: [{ RoomName, Post, Marks }], next }, newest first. page: limit, and before: an earlier answer's `next`,
+  // which is null at the end. Throws Problem.
+  async search(q, page = {}) {
+    return resultPage(await this.#open("search", searchQuery(q, page)));
   }
 
-  // Another text in the place of a message of one's own: { ID, EditedAt }. Throws Problem.
+  // Like `search`, for the messages that mention the account.
+  async mentions(page = {}) {
+    return resultPage(await this.request("me/mentions", pageQuery(page)));
+  }
+
+  // The ID of the room's first message at or after a Date, or else of its last one. null: it has none.
+  async messageAt(room, date) {
+    const response = await this.#open(`rooms/${encodeURIComponent(room)}/at`, { time: date.toISOString() });
+    return (await response.json()).ID;
+  }
+
+  // { rooms: [{ Name, Messages, FirstID, LastID, LastPostedAt, … }], more, index }.
+  // query: prefix, after, limit, consistency.
+  async rooms(query = {}) {
+    return roomPage(await this.#open("rooms", { details: true, ...query }));
+  }
+
+  // Like `rooms`, for an account. Each room also has Joined, Starred, Notify, ReadID, Unread, Mentions and Direct.
+  async myRooms(query = {}) {
+    return roomPage(await this.request("me/rooms", query));
+  }
+
+  // change: any of Joined, Starred, Notify, ReadID. back: a lower ReadID counts too. keepalive: the request outlives
+  // the page. Resolves to { room: as in `myRooms`, index }. Throws Problem.
+  async setMyRoom(room, change, { back = false, keepalive = false } = {}) {
+    const options = { method: "PUT", body: JSON.stringify(change), keepalive };
+    const response = await this.request(`me/rooms/${encodeURIComponent(room)}`, back ? { back } : {}, options);
+    return { room: await response.json(), index: indexOf(response) };
+  }
+
+  // Makes an empty public room, unless it exists. Throws Problem.
+  createRoom(room) {
+    return this.#call("PUT", `rooms/${encodeURIComponent(room)}`, { Create: true });
+  }
+
+  // The room for direct messages with these people: { Name, Direct }. Throws Problem.
+  direct(users) {
+    return this.#call("POST", "direct", { Users: users });
+  }
+
+  // An empty text removes the topic. Throws Problem.
+  setTopic(room, text) {
+    return this.#call("PUT", `rooms/${encodeURIComponent(room)}/topic`, { Topic: text });
+  }
+
+  // Tells the room's readers that the account is typing. Call it at every key. Needs `presence`.
+  typing(room) {
+    this.#stream.typing(room);
+  }
+
+  // Whether this device, of all that ask, should notify of the message. Throws Problem.
+  async claimNotification({ room, id }) {
+    return (await this.#call("POST", "me/notifications", { RoomName: room, ID: id })).Show;
+  }
+
+  // Edits one of the user's messages: { ID, EditedAt }. Throws Problem.
   edit({ room, id, text, key = this.#io.newKey() }) {
     return this.#call("PATCH", messagePath(room, id), { Message: text }, { "Idempotency-Key": key });
   }
 
-  // A message goes, or has gone. Throws Problem.
+  // Deletes a message; idempotent. Throws Problem.
   remove({ room, id }) {
     return this.#call("DELETE", messagePath(room, id));
+  }
+
+  // One message as it is now. Throws Problem.
+  message({ room, id }) {
+    return this.#call("GET", messagePath(room, id));
+  }
+
+  // Adds or removes the account's reaction; idempotent. Throws Problem.
+  react({ room, id, emoji, on = true }) {
+    return this.#call(on ? "PUT" : "DELETE", `${messagePath(room, id)}/reactions/${encodeURIComponent(emoji)}`);
+  }
+
+  // Pins or unpins a message; idempotent. Throws Problem.
+  pin({ room, id, on = true }) {
+    return this.#call(on ? "PUT" : "DELETE", `rooms/${encodeURIComponent(room)}/pins/${id}`);
+  }
+
+  // The pinned messages, oldest first: { messages, index }.
+  async pins(room) {
+    const response = await this.#open(`rooms/${encodeURIComponent(room)}/pins`);
+    return { messages: await response.json(), index: indexOf(response) };
   }
 
   // The response of the current node, if it is 2xx. Throws Problem.
@@ -171,7 +305,7 @@ export class RaftChat {
       return await ask(this.#io.fetch, url, this.#tokenAt(url), timeout, options);
     } catch (problem) {
       if (problem.code === "token_invalid" && logins === this.#logins) this.#become(null, { problem });
-      // Another node than the page's own cannot know.
+      // Only the home node gets the cookie.
       const elsewhere = !this.#nodes.isHome(url) && this.#nodes.isElsewhere && !this.#token;
       if (problem.code === "login_required" && elsewhere && this.#stream.started) this.#wayHome.seek();
       throw problem;
@@ -179,10 +313,10 @@ export class RaftChat {
   }
 
   #tokenAt(url) {
-    return this.#nodes.isHome(url) && !this.#isForeign ? null : this.#token;
+    return this.#nodes.isHome(url) && !this.#isForeign ? null : (this.#token ?? this.#pageToken.value);
   }
 
-  // A request that guests may make, unless this cluster has none.
+  // A request that guests may make, unless the cluster requires a login.
   async #open(path, query, options) {
     try {
       return await this.request(path, query, options);
@@ -192,21 +326,47 @@ export class RaftChat {
     }
   }
 
-  // ---- who one is
+  // ---- files: these try other nodes too, and throw Problem, or the reason of an aborted `signal`
+
+  // Resolves to { Hash, Name, Type, Size }, for `files` of `send`. options: name, onProgress(sent, total), signal.
+  upload(blob, options) {
+    return this.#files.upload(blob, options);
+  }
+
+  // One of a message's Files, as a Blob. options: preview, signal.
+  download(file, options) {
+    return this.#files.download(file, options);
+  }
+
+  // Its address at the current node, for guests and the cookie. options: preview, download.
+  fileUrl(file, options) {
+    return this.#files.url(file, options);
+  }
+
+  // A PNG, JPEG, GIF or WebP; null removes it. Resolves to its hash.
+  setAvatar(blob) {
+    return this.#files.setPicture("me/avatar", blob);
+  }
+
+  setLogo(blob) {
+    return this.#files.setPicture("team/logo", blob);
+  }
+
+  // ---- accounts
 
   // { ID, User, Role, … }; null: a guest, or nobody has asked yet.
   get account() {
     return this.#account;
   }
 
-  // It ends with the login; what a later client can be given.
+  // The login's token, which a later client can be given.
   get token() {
     return this.#token;
   }
 
   // Ask the node: the account, or null. Throws Problem if that cannot be told.
   async identify() {
-    // Whoever asks again knows of a reason, as that somebody has logged out in another tab: what was asked before is old.
+    // Earlier answers may be stale: another tab may have logged out, for example.
     const logins = ++this.#logins;
     try {
       const account = await (await this.request("me")).json();
@@ -219,13 +379,25 @@ export class RaftChat {
     return this.#account;
   }
 
-  // By the browser's cookie: after a reload, there is no token to show to others.
+  // Logged in by cookie only, without a token for other nodes.
   get #isKnownHereAlone() {
-    return this.#account !== null && !this.#token && this.#nodes.isHome(this.node);
+    return this.#account !== null && !this.#token && !this.#pageToken.value && this.#nodes.isHome(this.node);
   }
 
-  // Back to the page's own node, as whoever it knows, or as a guest. Throws Problem if it does not answer, or, as a guest
-  // is no worse off elsewhere, if nobody could post there.
+  // After a reload there is only the cookie. Other nodes, if there are any, need a token.
+  #wantPageToken() {
+    if (!this.#account || this.#token || !this.#nodes.isHome(this.node) || this.#nodes.all.length < 2) return;
+    this.#cookieLogin = this.#account.Session?.ID ?? 0;
+    this.#pageToken.want();
+  }
+
+  async #askPageToken() {
+    const response = await this.request("me/page-token", {}, { method: "POST" }, TIMEOUT_MS, this.#nodes.home);
+    return (await response.json()).Token;
+  }
+
+  // Returns to the home node, as the cookie's account or as a guest. Throws Problem if the node does not answer or, for
+  // a guest, is not ready.
   async #goHome(timeout = TIMEOUT_MS) {
     const logins = this.#logins;
     const get = async (path) => (await this.request(path, {}, {}, timeout, this.#nodes.home)).json();
@@ -242,9 +414,9 @@ export class RaftChat {
     this.wake();
   }
 
-  // The account. The stream and the posts go on as its own; what had failed for want of a login is sent. Throws Problem.
+  // Resolves to the account. Reconnects the stream and retries posts that needed a login. Throws Problem.
   async login({ user, password }) {
-    // The browser keeps the cookie of the page's own node alone: a login at another would be gone with the next reload.
+    // The browser keeps only the home node's cookie: a login elsewhere would end with the next reload.
     if (this.#nodes.isElsewhere) await this.#goHome(HOME_ANSWER_MS).catch(() => {});
     const node = this.node;
     const { Token, ...account } = await this.#call("POST", "login", { User: user, Password: password });
@@ -255,10 +427,13 @@ export class RaftChat {
     return account;
   }
 
-  // The token is worth nothing from then on, on no node. Throws Problem; then it still is.
+  // Revokes the token on all nodes. Throws Problem; the token is then still valid.
   async logout() {
     this.#stream.hangUp();
     try {
+      // A node that predates page tokens would revoke only the page token, not the login.
+      const byPageToken = this.#pageToken.value && this.#tokenAt(this.node) === this.#pageToken.value;
+      if (byPageToken) await this.#call("DELETE", `me/sessions/${this.#cookieLogin}`).catch(() => {});
       await this.#call("POST", "logout");
       this.#logins += 1;
       this.#become(null);
@@ -267,14 +442,15 @@ export class RaftChat {
     }
   }
 
-  // A new account, for logging in. Throws Problem.
-  register({ user, password }) {
-    return this.#call("POST", "users", { User: user, Password: password });
+  // A new account, for logging in. setup, invite: the code at the end of such a link. Throws Problem.
+  register({ user, password, setup, invite }) {
+    return this.#call("POST", "users", { User: user, Password: password, Setup: setup, Invite: invite });
   }
 
   // All other logins of the account end. Throws Problem.
-  changePassword({ password, newPassword }) {
-    return this.#call("PUT", "me/password", { Password: password, NewPassword: newPassword });
+  async changePassword({ password, newPassword }) {
+    await this.#call("PUT", "me/password", { Password: password, NewPassword: newPassword });
+    this.#wantPageToken();
   }
 
   async #call(method, path, body, headers = {}) {
@@ -282,45 +458,47 @@ export class RaftChat {
     return response.status === 204 ? null : response.json();
   }
 
-  // problem: why it is no longer what it was, if nobody here wanted that.
+  // problem: why the login ended, unless the user logged out here.
   #become(account, { problem = null } = {}) {
     const changed = account?.ID !== this.#account?.ID || account?.Role !== this.#account?.Role;
+    if (account?.ID !== this.#account?.ID) this.#pageToken.drop();
     this.#account = account;
     if (account === null) this.#token = null;
+    else if (changed) this.#wantPageToken();
     if (changed || problem) this.#tell("account", account, problem);
     if (account === null) return;
     this.#stream.unbar();
     this.#posts.retryAs(account.User);
-    // The stream is to be that account's, so that the node ends it when the login ends.
+    // Reconnect as this account, so that the node closes the stream when the login ends.
     if (changed) this.#stream.hangUp();
     this.wake();
   }
 
-  // Without a login there is nothing to be had: neither is asked again by itself.
+  // A login is required: stop reconnecting until there is one.
   #bar(problem) {
     if (this.#stream.bar()) this.#tell("login", problem);
   }
 
-  // A node has closed the stream as it does when a token is needed, or is worth nothing.
+  // A node has closed the stream, perhaps because the token is missing or invalid.
   async #doubtLogin() {
     try {
       await this.identify();
       if (!this.#account) await this.rooms({ limit: 1 });
     } catch {
-      // It is told where it was found; anything else, the stream finds out by itself.
+      // The requests report login problems themselves, and the stream notices all others.
     }
   }
 
   // ---- posts: one after the other, in each room in the order in which they were given
 
-  // What is to be sent, as it is: { key, room, user, text, at, state: sending, sent or failed, problem, unsure: it may have been
-  // posted, ID, PostedAt }.
+  // The outbox: { key, room, user, text, at, state, problem, unsure, ID, PostedAt }.
+  // state: sending, sent or failed. unsure: it may have been posted.
   get entries() {
     return this.#posts.entries;
   }
 
-  // It is kept, and tried until a node says how it ended; listeners of "outbox" hear of it. Returns the entry.
-  // user: may be left out by whoever is logged in.
+  // Queues a post and retries it until a node accepts or refuses it; see the event "outbox". Returns the entry.
+  // message: { room, text, user: optional when logged in, replyTo: an ID, files }. The entry keeps other members too.
   send(message) {
     return this.#posts.send(message);
   }
@@ -330,19 +508,25 @@ export class RaftChat {
     this.#posts.retry(key);
   }
 
-  // It is not tried any more; what is under way may get through.
+  // Changes an unsent entry. One with `waiting: true`, as for its files, is not posted and holds up no other.
+  amend(key, change) {
+    this.#posts.amend(key, change);
+  }
+
+  // Stops retrying. A request under way may still succeed.
   discard(key) {
     this.#posts.discard(key);
   }
 
-  // What was left by a client before this one. Nodes may have forgotten old keys: those wait to be asked for.
+  // Takes over an earlier client's entries. Those whose keys may have expired wait for `retry`.
   adopt(entries) {
     this.#posts.adopt(entries);
   }
 
   // { ID, PostedAt }
-  async #post({ key, room, user, text }) {
-    const options = { method: "POST", body: JSON.stringify({ Message: text, User: user }), headers: { "Idempotency-Key": key } };
+  async #post({ key, room, user, text, replyTo, files }) {
+    const body = JSON.stringify({ Message: text, User: user, ReplyTo: replyTo, Files: files });
+    const options = { method: "POST", body, headers: { "Idempotency-Key": key } };
     return (await this.#open(`rooms/${encodeURIComponent(room)}`, {}, options)).json();
   }
 }

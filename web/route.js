@@ -1,5 +1,10 @@
-// What the part of the address behind # means: #/ROOM, #/ROOM/ID, or a page: #//cluster, #//account,
-// #//users. No room has an empty name or a slash in it.
+// Routing by the URL's fragment: #/ROOM, #/ROOM/ID, or a page such as #//account. A room's name is never empty and has
+// no slash.
+
+import { PAGES } from "./pages/index.js";
+import { read, write } from "./state/storage.js";
+import { LINK_PAGES } from "./state/store.js";
+import { permalink } from "./ui/element.js";
 
 const decode = (text) => {
   try {
@@ -9,13 +14,52 @@ const decode = (text) => {
   }
 };
 
-const PAGES = new Set(["cluster", "account", "users"]);
-
 // { page: "room" or one of those, room, id: 0 if no message is named }
 export function where(hash, otherwise) {
   const given = hash.replace(/^#/, "");
   if (PAGES.has(given.slice(2)) && given.startsWith("//")) return { page: given.slice(2), room: "", id: 0 };
+  const link = LINK_PAGES.find((page) => given.startsWith(`//${page}/`));
+  if (link) return { page: link, room: "", id: 0 };
   if (!given.startsWith("/")) return { page: "room", room: decode(given) || otherwise, id: 0 };
   const [, room, id] = given.split("/");
   return { page: "room", room: decode(room) || otherwise, id: /^[1-9]\d{0,15}$/.test(id ?? "") ? Number(id) : 0 };
+}
+
+// After a logout, in any tab, the next user must not find a private room's name in the header or the address.
+// A login that merely expired keeps the room, for the same user's next login.
+function leavePrivateRoomAtLogout({ store, session }) {
+  let lost = "";
+  // The room list is still the account's at this point.
+  store.on("account", () => {
+    if (!store.account && store.rooms.get(store.room)?.role) lost = store.room;
+  });
+  store.on("owner", () => {
+    if (!lost || lost !== store.room) return;
+    const open = [...store.rooms].filter(([, { role }]) => !role).map(([name]) => name);
+    const room = open.includes("general") ? "general" : (open[0] ?? "general");
+    lost = "";
+    if (store.page === "room") history.replaceState(null, "", permalink(room));
+    write("room", room);
+    session.open(room);
+  });
+}
+
+// Shows what the address names, now and whenever it changes.
+export function followAddress({ store, session }) {
+  const open = () => {
+    const { page, room, id } = where(location.hash, read("room", "general"));
+    store.setPage(page);
+    if (page !== "room") return;
+    // Going back to this entry must lead to this room, not to the one visited last.
+    if (!location.hash) history.replaceState(null, "", permalink(room));
+    write("room", room);
+    session.open(room, id);
+  };
+  addEventListener("hashchange", open);
+  leavePrivateRoomAtLogout({ store, session });
+  store.on("meant", (room) => {
+    history.replaceState(null, "", permalink(room, where(location.hash, room).id));
+    open();
+  });
+  open();
 }

@@ -26,7 +26,7 @@ class Publisher(asyncio.Protocol):
         self.error: asyncio.Future[None] = asyncio.get_running_loop().create_future()
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
-        self.transport = cast(asyncio.Transport, transport)
+        self.transport = cast("asyncio.Transport", transport)
         self.transport.write(b'CONNECT {"verbose":false}\r\nSUB %s 1\r\n' % INBOX.encode())
 
     def begin(self) -> None:

@@ -1,21 +1,22 @@
-"""The segmented log in C speed. `docs/log-format.md` is its specification, `log_reference` its plain twin.
+"""The segmented log, in Cython. Specified in `docs/log-format.md`; `tests/reference_log` is its model in Python.
 
-Knows records, segments and files. Does not know Raft's rules, rooms, JSON beyond copying it, processes or clocks.
-One process owns a directory (`Log`); any number may read what is committed (`LogReader`). Neither is thread-safe,
-except for `SyncPoint.wait`.
+One process owns a directory (`Log`); any number may read committed entries (`LogReader`). Neither class is thread-safe,
+except for `SyncPoint.wait` and where a method says so. Does not know Raft's rules, rooms, processes or clocks.
 """
 
 from array import array
 from collections.abc import Callable, Collection, Mapping, Sequence
 from typing import Final, NamedTuple, final
 
-from raftchat._log_sync import SyncPoint as SyncPoint
-from raftchat._log_sync import SyncThread as SyncThread
+from raftchat.log.sync import SyncPoint as SyncPoint
+from raftchat.log.sync import SyncThread as SyncThread
 
 Buffer = bytes | bytearray | memoryview
 
 RECORD_HEADER_BYTES: Final[int]
 SEGMENT_HEADER_BYTES: Final[int]
+TERMS_SUFFIX: Final[str]
+"""Replaces `.log` in the name of a segment's term index. The log deletes that file with the segment."""
 KIND_NOOP: Final[int]
 KIND_MEMBERSHIP: Final[int]
 KIND_POST: Final[int]
@@ -35,7 +36,7 @@ class ForeignFile(LogError): ...
 class NewerFormat(LogError): ...
 
 class BadBatch(ValueError):
-    """Records from outside (a peer, a worker) that are not what they claim to be."""
+    """Invalid records from a peer or a worker."""
 
 class Entry(NamedTuple):
     index: int  # type: ignore[assignment]  # hides tuple.index
@@ -52,14 +53,14 @@ class Segment(NamedTuple):
     segment_id: int
     path: str
     revision: int
-    """0: as it was written; above: compacted."""
+    """0: a plain segment; above: compacted."""
     last_index: int
-    """Last entry that counts there. Of the active segment: the log's."""
+    """The segment's last valid index. For the active segment, the log's last index."""
     size_bytes: int
-    """Of the file."""
+    """The file's size."""
 
 class Recovery(NamedTuple):
-    """How the active segment was found: where its records end, and how much after that, up to the last byte not zero.
+    """The active segment at opening: where its records end, and how far non-zero bytes extend beyond that.
 
     `torn`: that tail never became durable (or the file was too short), and was cut.
     """
@@ -101,7 +102,7 @@ def check_unstamped(data: Buffer, record_size_max_bytes: int) -> int:
 @final
 class Log:
     first_index: int
-    """Lowest index of the log without gaps, behind the last compacted segment; `last_index + 1` when empty."""
+    """The first index after the last compacted segment; no gaps follow. `last_index + 1` when empty."""
     last_index: int
     last_term: int
     last_time_ms: int
@@ -113,9 +114,9 @@ class Log:
     active_used_bytes: int
     """How far the active segment is filled, its header included."""
     size_bytes: int
-    """Of the files of all segments, as they were when they were opened or made."""
+    """The total size of the segment files, as of their opening or creation."""
     failed: bool
-    """A sync failed, or only a part of what was to be appended is there: nothing can be written any more."""
+    """A sync failed or an append was partial, so the log refuses further writes."""
     recovery: Recovery | None
     """None: the log is new."""
     def __init__(
@@ -126,7 +127,7 @@ class Log:
         segment_size_bytes: int,
         durable_hint: int = 0,
     ) -> None:
-        """Open or create, as "Opening" tells. Raises CorruptLog, ForeignFile, NewerFormat, OSError."""
+        """Open or create (docs/log-format.md, "Opening"). Raises CorruptLog, ForeignFile, NewerFormat, OSError."""
 
     def append(self, records: Buffer, term: int, time_ms: int) -> tuple[int, int]:
         """Stamp unstamped records and append them: first and last index. One pass, no copy but into the mapping.
@@ -143,7 +144,7 @@ class Log:
         """
 
     def begin_sync(self) -> SyncPoint:
-        """What is to be flushed so that everything up to now is durable. The log may go on, even roll, meanwhile."""
+        """A sync point for all entries so far. The log may append, and even roll, while it is flushed."""
 
     def end_sync(self, point: SyncPoint) -> None:
         """Advance `synced_index` to the point's, unless the tail was cut since. Raises ValueError before `wait`."""
@@ -167,13 +168,13 @@ class Log:
         """Seal the active segment, unless it is empty, and begin a new one. Raises OSError; then nothing changed."""
 
     def prepare(self) -> None:
-        """Set the next segment's file aside, so that a roll need not wait for it. In any thread. Raises OSError."""
+        """Preallocate the next segment's file, so that a roll need not wait for it. In any thread. Raises OSError."""
 
     def install(self, compacted: Compacted) -> list[Segment]:
-        """Put a compacted segment, placed or not, in place of those it was made of: these are retired. Durable.
+        """Replace the inputs of a compaction by its result, placed or not. Returns the retired inputs. Durable.
 
-        Raises ValueError if those are not live any more, OSError if it could not be renamed; then nothing changed, and
-        the compacted file is gone.
+        Raises ValueError if the inputs are no longer live, OSError if the rename fails. Then the log is unchanged, and
+        the compacted file is removed.
         """
 
     def retired(self) -> list[Segment]:
@@ -192,14 +193,14 @@ class Log:
         """
 
     def drop_prefix(self, first_index: int) -> list[Segment]:
-        """Let go of sealed segments that hold nothing from `first_index` on: they are retired, their files stay."""
+        """Retire and return the sealed segments that end before `first_index`. Their files remain."""
 
     def reset(self, last_index: int, last_term: int, last_time_ms: int) -> None:
         """Forget everything and continue after `last_index` (an installed snapshot)."""
 
     def segments(self) -> list[Segment]: ...
     def verify(self, on_progress: Callable[[int, int], None] | None = None) -> tuple[int, list[LogError]]:
-        """Read everything: records found good, and each fault. `on_progress(bytes done, bytes in all)`."""
+        """Check all records: the number of valid ones, and each fault. `on_progress(bytes done, bytes in all)`."""
 
     def close(self) -> None:
         """Batches that were handed out stay readable. Nothing is synced."""
@@ -226,20 +227,21 @@ def compact(
     edits: Collection[int] = (),
     on_progress: Callable[[int, int], None] | None = None,
 ) -> Compacted:
-    """Write what lives of adjacent sealed segments, in order, to one `.tmp` file; flushed. In any thread, mostly
-    without the GIL. A post lives if `floors` has its key and its index is not below that floor; those in `blanked` go
-    on without their text. Of all else only the edits in `edits` do. Both are indexes, ascending.
+    """Write the live records of adjacent sealed segments to one flushed `.tmp` file. In any thread, mostly without the
+    GIL.
 
-    `on_progress(bytes done, bytes in all)` is called every MiB and may sleep or raise. Raises CorruptLog where a
-    record is bad, OSError, ValueError for 2**32 entries and more; then nothing is left behind.
+    A post is live if `floors` has its key and its index is not below that floor. Posts in `blanked` lose their text. Of
+    the other records only those in `edits` are kept. Both are ascending indexes.
+
+    `on_progress(bytes done, bytes in all)` is called every MiB and may sleep or raise. Raises CorruptLog, OSError, and
+    ValueError for 2**32 entries or more; then no file remains.
     """
 
 def place(directory: str, compacted: Compacted) -> Compacted:
-    """Give a compacted segment its name, and before it its index if one was made; what it was made of stays. In any
-    thread.
+    """Rename a compacted segment, after its index if it has one, to its final name. Its inputs remain. In any thread.
 
-    It is durable on return, so that `Log.install` need not wait for the disk. Raises OSError if it has no name;
-    LogError if that is not certain: then the log's owner must not go on.
+    Durable on return, so that `Log.install` need not wait for the disk. Raises OSError if the rename failed. Raises
+    LogError if it may not be durable: then the log's owner must stop.
     """
 
 def write_index(segment: Segment | Compacted) -> int:
@@ -247,10 +249,10 @@ def write_index(segment: Segment | Compacted) -> int:
     CorruptLog."""
 
 def has_index(segment: Segment) -> bool:
-    """Whether its `.idx` is there, whole and of this version, postings not looked at. Costs a few pages."""
+    """Whether the segment has an intact `.idx` of this version. Skips the postings, so it reads only a few pages."""
 
 class Trim(NamedTuple):
-    """What comes before a new floor of a room."""
+    """A room's new floor, and the amount that it removes."""
 
     floor: int
     """First message that stays, or the bound if none does."""
@@ -269,6 +271,20 @@ class KeyRun(NamedTuple):
     bytes: int
     """Their size in the log, headers and padding included."""
     last_time_ms: int
+    rich: tuple[int, ...]
+    """Those of `indexes` that are posts whose value begins with another member than `User`."""
+
+class Mapped(NamedTuple):
+    """The bytes of a segment. They stay readable for as long as they are referenced."""
+
+    path: str
+    segment_id: int
+    base_index: int
+    last_index: int
+    """Later records do not count, and must not be read."""
+    start: int
+    """Offset of the first record."""
+    data: memoryview
 
 @final
 class LogReader:
@@ -280,27 +296,31 @@ class LogReader:
 
     def __init__(self, directory: str) -> None: ...
     def add_segment(self, sequence: int, base_index: int, revision: int = 0) -> list[object]:
-        """The owner made a segment: every known one with a sequence up to this and a base index from this on is let go.
+        """Add a new segment. It replaces known ones with a sequence up to its own and a base index from its own on.
 
-        These are returned, and stay mapped for as long as they are held: to unmap 64 MiB that were read takes 2 ms, so
-        that whoever must not stand still drops them one at a time. Sequences do not fall but for compacted segments.
-        Raises ValueError, or as opening a log does.
+        Returns the replaced segments, which stay mapped while referenced. Unmapping 64 MiB that were read takes 2 ms,
+        so a caller that must not stall drops them one at a time. Only a compacted segment may have a lower sequence
+        than a known one. A missing file is no error until it is read, as retention may be ahead of the reader. Raises
+        ValueError, or as opening a log does.
         """
 
     def drop_prefix(self, first_index: int) -> list[object]:
-        """The owner let go of segments that hold nothing from that entry on: so does this, and returns them.
+        """Forget and return the segments that end before `first_index`, after the owner has retired them.
 
-        Their space is free once they are dropped, as with `add_segment`.
+        Their space is freed once the caller drops them, as with `add_segment`.
         """
 
     def use_index(self, sequence: int) -> bool:
-        """The owner made an index of this sealed segment: use it, and free what is in memory. False: it cannot be."""
+        """Use this sealed segment's index file, and free the postings in memory. False: the file is unusable."""
 
     def bad_indexes(self) -> list[int]:
-        """Sequences of the segments whose index was to be used and cannot be: to be made again, and used again."""
+        """The sequences of segments whose index is unusable. Rebuild each, then call `use_index` again."""
+
+    def mapped(self, last_index: int) -> list[Mapped]:
+        """The segments with entries up to `last_index`, oldest first, except those that were gone when added."""
 
     def scan(self, first_index: int, last_index: int) -> list[KeyRun]:
-        """Group a range by (kind, key), in order of first appearance. Where there is no index, notes where posts lie.
+        """Group a range by (kind, key), in order of first appearance. Collects postings for segments without index.
 
         Ranges follow each other, and may come again; the first may begin anywhere. Compacted segments cannot be
         scanned (IndexError).
@@ -318,19 +338,20 @@ class LogReader:
     def trim(
         self, key: bytes, floor: int, last_index: int, *, messages: int, bytes: int, before_ms: int, below: int
     ) -> Trim:
-        """The floor that removes as little as it can so that, of the posts of a room from `floor` to `last_index`, at
-        least `messages` and `bytes` go, and all that are older than `before_ms` or lie below index `below`.
+        """The lowest floor that removes enough of a room's posts from `floor` to `last_index`.
 
-        Whole segments are counted by their index; records are read only where the floor comes to lie.
+        Enough is at least `messages` and `bytes`, all posts older than `before_ms`, and all below index `below`. Whole
+        segments are counted from their index; records are read only in the segment of the new floor.
         """
 
     def live_bytes(self, floors: Mapping[bytes, int], base_index: int, last_index: int) -> int:
-        """What the live posts of the segment that begins with `base_index` occupy, up to `last_index`; mostly without
-        the GIL. Live: in a room that `floors` has, and not below its floor. Raises IndexError if there is none.
+        """The size of the live posts up to `last_index` in the segment at `base_index`; mostly without the GIL.
+
+        Live: in a room that `floors` has, and not below its floor. Raises IndexError if there is no such segment.
         """
 
     def nth_oldest(self, floors: Mapping[bytes, int], last_index: int, *, messages: int, bytes: int) -> int:
-        """The lowest index below which at least that many live posts, and bytes of them, of all rooms together lie.
+        """The lowest index that has at least `messages` live posts and `bytes` of them below it, over all rooms.
 
         Live: in a room that `floors` has, not below its floor, up to `last_index`. `last_index` + 1 if there are fewer.
         """
@@ -356,8 +377,8 @@ class LogReader:
     ) -> list[tuple[bytes, bytes]]:
         """(key, `{"RoomName":…,"Post":{…}}`) for each post in the range, in order.
 
-        `names` maps a key to its JSON string; posts of keys not in it are left out. None: all, names made on the way.
-        With `floor_of`, only what lives: in a room that has a floor, and not below it.
+        `names` maps a key to its JSON string; posts of other keys are skipped. None: all keys. With `floor_of`, posts
+        below their room's floor are skipped, as are rooms whose floor is None and posts that compaction removed.
         """
 
     def close(self) -> None: ...

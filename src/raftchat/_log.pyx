@@ -1,40 +1,40 @@
-"""The segmented log in C speed. `docs/log-format.md` is its specification, `log_reference` its plain twin.
+"""The segmented log, in Cython. Specified in `docs/log-format.md`; `tests/reference_log` is its model in Python.
 
-Knows segments and how they follow each other. Does not know Raft's rules, rooms, processes or clocks.
-One process owns a directory (`Log`); any number may read what is committed (`LogReader`). Neither is thread-safe, except
-for `SyncPoint.wait`.
+One process owns a directory (`Log`); any number may read committed entries (`LogReader`). Neither class is thread-safe,
+except for `SyncPoint.wait` and where a method says so. Does not know Raft's rules, rooms, processes or clocks.
 """
 
 cimport cython
 from cpython.buffer cimport PyBUF_SIMPLE, PyBuffer_Release, PyObject_GetBuffer
 from libc.stdint cimport uint32_t, uint64_t
 
-from raftchat._log_append cimport Source, copy_records
-from raftchat._log_directory cimport Directory
-from raftchat._log_record cimport (
+from raftchat.log.append cimport Source, copy_records
+from raftchat.log.directory cimport Directory
+from raftchat.log.record cimport (
     FINE, GIL_FREE_BYTES, HEADER_BYTES, INDEX_MAX, KIND_MEMBERSHIP_, TIME_MAX_MS, Batch as CheckedBatch, Fault, Record,
     Salt, entry_of, hash_function, new_batch, reason_of, record_fault, record_hash, record_size, records_fault, salt_of,
     salt_start, sizes_fault
 )
-from raftchat._log_header cimport SEGMENT_HEADER_SIZE
-from raftchat._log_segment cimport Segment as SegmentFile
-from raftchat._log_sync cimport SyncPoint as SyncPoint_
+from raftchat.log.header cimport SEGMENT_HEADER_SIZE
+from raftchat.log.segment cimport Segment as SegmentFile
+from raftchat.log.sync cimport SyncPoint as SyncPoint_
 
 import os
 from collections import namedtuple
 
-from raftchat._log_compact import Compacted, compact, place
-from raftchat._log_header import SEGMENT_HEADER_BYTES, CorruptLog, ForeignFile, LogError, NewerFormat, Segment
-from raftchat._log_index import has_index
-from raftchat._log_index_writer import write_index
-from raftchat._log_lookup import Trim
-from raftchat._log_reader import LogReader
-from raftchat._log_record import BadBatch, Batch, Entry, check_unstamped, keyed, pack, parse_batch
-from raftchat._log_record import (
+from raftchat.log.compact import Compacted, compact, place
+from raftchat.log.directory import TERMS_SUFFIX
+from raftchat.log.header import SEGMENT_HEADER_BYTES, CorruptLog, ForeignFile, LogError, NewerFormat, Segment
+from raftchat.log.index import has_index
+from raftchat.log.index_writer import write_index
+from raftchat.log.lookup import Trim
+from raftchat.log.reader import LogReader, Mapped
+from raftchat.log.record import BadBatch, Batch, Entry, check_unstamped, keyed, pack, parse_batch
+from raftchat.log.record import (
     KIND_MEMBERSHIP, KIND_NOOP, KIND_POST, KIND_REMOVE_ROOM, KIND_RETENTION, KIND_TRIM, RECORD_HEADER_BYTES
 )
-from raftchat._log_scan import KeyRun
-from raftchat._log_sync import SyncPoint, SyncThread
+from raftchat.log.scan import KeyRun
+from raftchat.log.sync import SyncPoint, SyncThread
 
 Recovery = namedtuple("Recovery", "torn path offset dropped_bytes")
 
@@ -61,7 +61,7 @@ cdef class Log:
     cdef bint closed
 
     def __init__(self, str directory, *, new_segment_id, size_t segment_size_bytes, uint64_t durable_hint=0):
-        """Open or create, as "Opening" tells. Raises CorruptLog, ForeignFile, NewerFormat, OSError."""
+        """Open or create (docs/log-format.md, "Opening"). Raises CorruptLog, ForeignFile, NewerFormat, OSError."""
         cdef SegmentFile active
         if not SEGMENT_HEADER_SIZE + HEADER_BYTES < segment_size_bytes < 1ULL << 35 or segment_size_bytes % 8:
             raise ValueError(f"segment size is {segment_size_bytes} bytes, must be a multiple of 8 and hold a record")
@@ -100,7 +100,7 @@ cdef class Log:
         return self.directory.failure is not None
 
     cdef int _at(self, uint64_t last_index, uint64_t last_term, uint64_t last_time_ms) except -1:
-        """A segment that was just opened or made is the active one, and all before it is durable."""
+        """Set the log's position after its active segment was opened or created. All entries so far are durable."""
         self.first_index = self.directory.first.base_index
         self.last_index = last_index
         self.last_term = last_term
@@ -110,7 +110,7 @@ cdef class Log:
         return 0
 
     cdef int _continue_after(self, uint64_t last_index, uint64_t term, uint64_t time_ms, bint keep, bint cut) except -1:
-        """Go on after `last_index` in a new segment. What is overridden is unlinked; all that was, unless `keep`."""
+        """Continue after `last_index` in a new segment. Unlinks the superseded segments; all, unless `keep`."""
         self.directory.continue_after(last_index, term, time_ms, self.directory.spares(1), 0, keep)
         self._at(last_index, term, time_ms)
         self.generation += cut
@@ -130,7 +130,7 @@ cdef class Log:
         return 0
 
     cdef SegmentFile _holder(self, uint64_t index, uint64_t *last_index):
-        """The segment an entry lies in, and the last entry that counts there. Raises IndexError."""
+        """The segment that holds an entry. Sets `last_index` to its last valid index. Raises IndexError."""
         if not self.first_index <= index <= self.last_index:
             raise IndexError(f"entry {index} is not in the log ({self.first_index} to {self.last_index})")
         last_index[0] = self.last_index
@@ -156,8 +156,9 @@ cdef class Log:
     def append(self, records, uint64_t term, uint64_t time_ms):
         """Stamp unstamped records and append them: first and last index. One pass, no copy but into the mapping.
 
-        `time_ms` below `last_time_ms` is raised to it. Raises OSError (ENOSPC) when no segment can be made; then
-        nothing was appended. Raises BadBatch if `records` are not whole records, or one is larger than a segment.
+        `time_ms` below `last_time_ms` is raised to it. Raises OSError (ENOSPC) when no segment can be made; then,
+        unless `failed`, nothing was appended. Raises BadBatch if `records` are not whole records, or one is larger than
+        a segment.
         """
         cdef Py_buffer buffer
         cdef Source source
@@ -249,7 +250,7 @@ cdef class Log:
                     self._at(self.last_index, self.last_term, self.last_time_ms)
                     self.directory.unlink_dead()
                 except OSError as error:
-                    if self.last_index >= first_index:  # Some of these records are in the log: there is no going back.
+                    if self.last_index >= first_index:  # A partial append cannot be undone.
                         self.directory.fail(error)
                     raise
             if count:
@@ -275,7 +276,7 @@ cdef class Log:
     # Syncing
 
     def begin_sync(self):
-        """Older segments were synced when they were left, so the active one is all there is to flush."""
+        """Only the active segment needs a flush: older ones were synced when they were sealed."""
         cdef SyncPoint_ point = SyncPoint_.__new__(SyncPoint_)
         self._require_usable()
         point.last_index = self.last_index
@@ -370,7 +371,7 @@ cdef class Log:
             index = last_index + 1
         return found
 
-    # Cutting
+    # Truncating
 
     def truncate_suffix(self, uint64_t last_index):
         """Keep up to `last_index`: a new segment is made, nothing is shrunk. Durable on return.
@@ -392,7 +393,7 @@ cdef class Log:
             self._continue_after(last_index, first.prev_term, first.prev_time_ms, True, True)
 
     def drop_prefix(self, uint64_t first_index):
-        """Let go of sealed segments that hold nothing from `first_index` on: they are retired, their files stay."""
+        """Retire and return the sealed segments that end before `first_index`. Their files remain."""
         self._require_usable()
         dropped = self.directory.drop_prefix(first_index)
         self.first_index = self.directory.first.base_index
@@ -414,15 +415,15 @@ cdef class Log:
             self._continue_after(self.last_index, self.last_term, self.last_time_ms, True, False)
 
     def prepare(self):
-        """Set the next segment's file aside, so that a roll need not wait for it. In any thread. Raises OSError."""
+        """Preallocate the next segment's file, so that a roll need not wait for it. In any thread. Raises OSError."""
         self._require_open()
         self.directory.prepare()
 
     def install(self, compacted):
-        """Put a compacted segment, placed or not, in place of those it was made of, which are retired. Durable on return.
+        """Replace the inputs of a compaction by its result, placed or not. Returns the retired inputs. Durable.
 
-        Raises ValueError if those are not live any more, OSError if it could not be renamed; then nothing changed, and
-        the compacted file is gone.
+        Raises ValueError if the inputs are no longer live, OSError if the rename fails. Then the log is unchanged, and
+        the compacted file is removed.
         """
         self._require_usable()
         replaced = self.directory.install(compacted)
@@ -437,10 +438,10 @@ cdef class Log:
         self._require_open()
         self.directory.unlink_retired([known.path for known in retired])
 
-    # Whole
+    # Verifying and closing
 
     def verify(self, on_progress=None):
-        """Read everything: records found good, and each fault. `on_progress(bytes done, bytes in all)`."""
+        """Check all records: the number of valid ones, and each fault. `on_progress(bytes done, bytes in all)`."""
         self._require_open()
         return self.directory.verify(self.last_index, on_progress)
 

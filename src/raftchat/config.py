@@ -1,12 +1,13 @@
-"""Every limit of raft-chat, with its unit last in its name, and what must hold between them.
+"""Every limit of raft-chat, and the constraints between them. Each name ends with its unit.
 
-Knows nothing about where values come from (flags, environment, TOML: `cli/`) nor what they are used for.
+`cli/` sets the values from flags, environment and TOML.
 """
 
 from __future__ import annotations
 
 from collections.abc import Sequence
 from dataclasses import dataclass
+from typing import NamedTuple
 
 KIB = 1024
 MIB = 1024 * KIB
@@ -15,248 +16,346 @@ NAME_SIZE_MAX_BYTES = 255
 """The longest name that can be compared with others (chat/names.py)."""
 
 
+FEATURE_LEVEL_FIRST = 1
+FEATURE_LEVEL = 2
+"""The highest feature level that this program understands.
+
+| level | came with it |
+|---|---|
+| 1 | all that has no level of its own |
+| 2 | the entry that raises the level (`chat/feature_level.py`); marks and created rooms (`chat/my_rooms.py`) |
+"""
+
+
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Config:
-    """Limits of one node. Made once at start, passed to whoever needs it, never changed."""
+    """The limits of one node, fixed at start."""
 
     # Log (docs/log-format.md)
     segment_size_bytes: int = 64 * MIB
+    """Size of one file of the log. A multiple of 8, at least 4 KiB."""
     record_size_max_bytes: int = 256 * KIB
-    """Header and body of one entry."""
+    """Size of one entry, header and body. It must fit into a segment."""
 
     # Raft (dissertation 3.4, 6.4, 10.2.1)
     election_timeout_ms: int = 1000
-    """A follower that heard nothing for this, and a random time on top, campaigns."""
+    """A follower starts an election after this long without a leader, plus a random delay. At least three heartbeat
+    intervals."""
     election_spread_percent: int = 30
-    """Of the election timeout, that random time at most. A leader that falls silent is replaced within twice the
-    timeout: TCP delivers what was sent for a third of one after the way back broke, and votes take their time too."""
+    """Longest random delay, in percent of the election timeout: 1 to 100. The default replaces a silent leader within
+    two timeouts. That includes the vote, and a third of a timeout in which TCP still delivers after the return path
+    broke."""
     heartbeat_interval_ms: int = 100
+    """The leader sends heartbeats this often."""
     append_size_max_bytes: int = 512 * KIB
-    """Log bytes in one AppendEntries."""
+    """Log bytes in one AppendEntries. At least one record."""
     inflight_max_bytes: int = 4 * MIB
-    """Log bytes sent to one follower and not yet acknowledged."""
+    """Log bytes sent to one follower and not yet acknowledged. At least one append."""
     inflight_max_messages: int = 256
+    """Messages sent to one follower and not yet acknowledged."""
     uncommitted_max_bytes: int = 64 * MIB
-    """The leader refuses proposals above this: the quorum is slower than its clients."""
+    """The leader refuses proposals when more than this waits for a majority."""
 
     # Idempotency keys
     key_size_max_bytes: int = 255
+    """Size of a key."""
     key_age_ms: int = 24 * 3_600_000
-    """Of log time: so long a key is known after its post,"""
+    """A key is known for this long after its post, by log time."""
     keys_max: int = 4_000_000
-    """unless so many newer ones are there; about 47 bytes of memory each, in the Raft process."""
+    """Beyond this number, the oldest keys are forgotten earlier. One takes about 50 bytes of memory in the Raft
+    process."""
     key_age_min_ms: int = 600_000
-    """Even then so long: whoever asks again soon is known, however much is posted."""
+    """No key is forgotten earlier than this, however much is posted. At most `key_age_ms`."""
 
-    # Between processes
+    # Between processes and nodes
     proposal_batch_max_bytes: int = 1 * MIB
     """Records in one frame from a worker, or in one forward to the leader."""
     post_gather_max_ms: int = 4
-    """So long a post waits in its worker at most for others to leave with, while some are under way."""
+    """While posts are in flight, a worker holds a new post at most this long to batch it with others."""
     post_return_max_ms: int = 5
-    """And so long for the next posts of those who were just answered,"""
+    """After an answer to many posts, a batch waits this long for the next posts of the same clients."""
     post_return_min_posts: int = 8
-    """if they were so many."""
+    """This many posts answered together count as many for `post_return_max_ms`."""
     read_return_max_ms: int = 4
-    """The same for linearizable reads: so long the next round waits for those who were just answered."""
+    """After an answer to linearizable reads, the next round waits this long for the same clients."""
     ipc_frame_max_bytes: int = 4 * MIB
+    """Size of a frame between the processes of a node."""
     commit_notice_interval_ms: int = 10
-    """What a worker does not wait for is told so often; each notice costs it a turn of its loop. The next entries say
-    the same, so it is longer than a batch of posts takes under load."""
+    """An idle worker gets the commit index this often. Each notice costs it a turn of its loop. New entries carry the
+    index too, so this is longer than a batch of posts takes under load."""
     worker_active_ms: int = 1000
-    """A worker that asked for something within this time is told at once what is committed."""
+    """A worker that sent a request within this time gets each new commit index at once."""
     gc_threshold_objects: int = 20_000
-    """New containers between two collections of the youngest; hardly any of ours are in cycles."""
+    """New containers between two collections of Python's youngest generation. Hardly any of ours are in cycles."""
     peer_frame_max_bytes: int = 4 * MIB
+    """Size of a frame between nodes."""
     peer_send_buffer_max_bytes: int = 16 * MIB
-    """A peer that does not read: beyond this, frames to it are dropped and Raft sends again."""
+    """Bytes that wait for a peer that does not read. Further frames are dropped, and Raft sends again."""
     peer_redial_min_ms: int = 50
+    """Shortest time between two attempts to connect to a peer."""
     peer_redial_max_ms: int = 1000
+    """Longest time between two attempts to connect to a peer."""
     peer_handshake_timeout_ms: int = 3_000
-    """Connecting included."""
+    """Time for a handshake between nodes, connecting included."""
     peer_handshakes_max: int = 64
-    """Connections to the peer port that have not said yet who they are; more are closed at once."""
+    """Connections to the peer port that have not finished their handshake. More are closed at once."""
     transfer_chunk_bytes: int = 1 * MIB
-    """Of a snapshot's files, this much is read and written at once."""
+    """A snapshot's files are read and written in pieces of this size."""
     transfer_rate_max_bytes_per_s: int = 1024 * MIB
-    """A snapshot is sent no faster to one member,"""
+    """Highest rate at which a snapshot is sent to one member."""
     transfer_rate_min_bytes_per_s: int = 64 * MIB
-    """nor slower, however long posts wait for the disk meanwhile: `node/pace.py` has another bound for that."""
+    """Lowest rate at which a snapshot is sent, however long posts wait for the disk. `maintenance/pace.py` has another
+    bound for that."""
     transfer_timeout_ms: int = 10_000
-    """A transfer that stands still this long is broken off and taken up again."""
+    """A transfer that stalls for this long is interrupted, and resumed later."""
     transfer_retry_ms: int = 500
+    """Time before a transfer is continued."""
     transfer_attempts_max: int = 10
-    """A member that asked this often for a snapshot does not get it."""
+    """A member gets no snapshot after this many attempts."""
     leader_wait_max_ms: int = 0
-    """Posts and linearizable reads that find no leader wait this long for one; then 503, `no_leader`. 0: 3 s, or three
-    election timeouts if that is longer, but half of the request timeout at most."""
+    """Posts and linearizable reads wait this long for a leader; then 503 `no_leader`. 0: 3 s, or three election
+    timeouts if that is longer, but at most half of the request timeout."""
     leader_wait_max_bytes: int = 16 * MIB
-    """Records that wait so; more are refused as overload."""
+    """Records that wait for a leader in one process. More are refused as `overloaded`."""
     commit_hint_idle_ms: int = 50
-    """The commit index goes to the hard state once nothing was appended for this long."""
+    """The commit index is written to the hard state once nothing was appended for this long."""
 
-    # The store (ARCHITECTURE.md, "The log is the store")
+    # Search (search/)
+    search_step_bytes: int = 4 * MIB
+    """The log is indexed in steps of this size. A search scans the rest."""
+    search_limit_default: int = 20
+    """Results on a page of a search."""
+    search_limit_max: int = 100
+    """Results on a page of a search, at most."""
+    search_time_max_ms: int = 2_000
+    """After this time a search answers with what it has, and with a link to the rest."""
+    searches_max: int = 64
+    """Searches that one worker runs at once. More are refused as `search_busy`."""
+
+    # The store (maintenance/)
     delete_grace_ms: int = 3_600_000
-    """What was replaced or removed stays on disk this long, for copies that are being made. And so long entries stay as
-    they were posted, for members that were away."""
+    """Replaced and removed files stay on disk this long, for copies in progress. Younger segments are not compacted,
+    for members that were away."""
     store_interval_ms: int = 200
-    """The keeper looks at what was committed, and does what follows from it, no more often."""
+    """Maintenance looks at new entries at most this often."""
     store_retry_ms: int = 10_000
-    """What could not be written (a full disk) is tried again after this."""
+    """A failed write is retried after this time."""
     full_disk_retry_ms: int = 1_000
-    """A full disk is asked so often whether there is room for another segment."""
+    """A node with a full disk looks for free space this often."""
     ballast_segments: int = 3
-    """Room that is kept for a full disk once a segment is sealed, as many segments. To win some takes two new ones, and
-    as much as one for snapshots and what is rewritten. 0: none."""
+    """Segments of disk space reserved for a full disk, once a segment is sealed; 0: none. Freeing space needs two new
+    segments, and the size of a third for snapshots and rewritten data."""
     store_pause_ms: int = 1
-    """The keeper leaves the interpreter to the others this long between two slices of entries."""
+    """Maintenance pauses this long between two slices of entries, so that other threads run."""
     retention_interval_ms: int = 5_000
-    """How often a leader looks what the policies remove."""
+    """The leader applies the retention policies this often. At least `store_interval_ms`."""
     retention_rooms_max: int = 1_000
-    """So many rooms are changed by one plan; the rest by the next."""
+    """Rooms that one decision of retention changes. The next decision has the rest."""
     clock_leap_max_ms: int = 60_000
-    """A wall clock that goes apart from the machine's own counting by more is not believed."""
+    """A wall clock that differs by more than this from the machine's monotonic clock is not trusted."""
     clock_settle_ms: int = 600_000
-    """A node whose wall clock is further ahead of its log than that when it begins to lead removes nothing by age for
-    so long. And so long a leader stamps posts as if its wall clock had not leapt."""
+    """A new leader whose wall clock is more than this ahead of its log removes nothing by age for this long. After a
+    clock leap, a leader's timestamps ignore the leap for this long."""
     compaction_live_max_percent: int = 50
-    """A sealed segment is rewritten once less of it lives."""
+    """A sealed segment is rewritten once less than this share of it is live: 1 to 99."""
     compaction_rate_max_bytes_per_s: int = 64 * MIB
-    """Read and written at most, so that posts find a disk that has time for them,"""
+    """Highest rate of compaction, so that posts find the disk free."""
     compaction_rate_min_bytes_per_s: int = 4 * MIB
-    """and at least, however long they wait for it meanwhile."""
+    """Lowest rate of compaction, however long posts wait for the disk. At least 1 MiB/s."""
     compaction_turn_ms: int = 10_000
     """Members compact in turns of this length, not all at the same time."""
     unlink_rate_max_bytes_per_s: int = 128 * MIB
-    """What is not needed any more is given back no faster: to free 64 MiB keeps the system busy for 20 ms."""
+    """Files are deleted at most at this rate: to free 64 MiB keeps the system busy for 20 ms."""
     roll_interval_ms: int = 60_000
-    """A segment is not sealed before its time, for the sake of what was removed, more often; nor more often than each
-    grace, unless it is much."""
+    """After removals, a segment is sealed early at most this often; nor more often than each `delete_grace_ms`, unless
+    much was removed."""
 
-    # The first policy of a new cluster; None: no limit
+    # Files
+    # Limits that affect the replicated state are in chat/files/.
+    upload_max_bytes: int = 100 * MIB
+    """One upload, or all files of one form."""
+    picture_max_bytes: int = 512 * KIB
+    """An avatar, or the team's logo."""
+    upload_age_ms: int = 24 * 3_600_000
+    """An upload can be posted for this long. Then it is deleted, unless it was posted."""
+    upload_rate_min_bytes_per_s: int = 4 * KIB
+    """An upload that falls `request_header_timeout_ms` behind this rate gets 408."""
+    uploads_max: int = 64
+    """Uploads that one worker receives at once; half of them from one account or address. Each takes up to 3 MiB."""
+    unposted_max: int = 1000
+    """Uploads that one account has not posted yet. All guests count as one account."""
+    unposted_max_bytes: int = 4096 * MIB
+    """Their size, or `upload_max_bytes` if that is more."""
+    file_reserve_segments: int = 2
+    """Files leave this many segments of disk space free, so that they cannot stop posts."""
+    file_answer_age_ms: int = 3_000
+    """A member's answer that it stores a file counts for this long. It keeps the file one request timeout longer."""
+    file_request_timeout_ms: int = 3_600_000
+    """A worker waits at most this long for a majority to fetch a file. Stalled transfers fail much earlier."""
+    file_scan_interval_ms: int = 3_600_000
+    """A node compares all its files with the state this often. It follows changes at once."""
+
+    # The first policy of a new cluster
     initial_max_age_ms: int | None = None
+    """Messages older than this are removed. None: no limit."""
     initial_max_messages: int | None = None
+    """Messages in all rooms. None: no limit."""
     initial_max_bytes: int | None = None
+    """Size of all messages. None: no limit."""
     initial_max_rooms: int | None = None
+    """Rooms. None: no limit."""
     initial_empty_room_age_ms: int | None = None
-    """None: the default of a policy."""
+    """Rooms without messages are removed after this time. None: 1 h."""
 
+    # Workers
     worker_restart_min_ms: int = 100
+    """Shortest time before a failed worker is started again."""
     worker_restart_max_ms: int = 5_000
+    """Longest time before a failed worker is started again."""
     worker_failures_max: int = 5
-    """A node whose workers failed this often without ever having served gives up."""
+    """The node stops if its workers fail this often without ever having served."""
 
     # Chat
     message_size_max_bytes: int = 32 * KIB
-    """UTF-8 bytes of one message's text."""
+    """Text of one message, in UTF-8."""
     name_size_max_bytes: int = NAME_SIZE_MAX_BYTES
-    """UTF-8 bytes of a room's or user's name."""
+    """Name of a room or user, in UTF-8. At most 255."""
     body_size_max_bytes: int = 128 * KIB
-    """An HTTP request's body. JSON may write one byte of text as six (\\u00XX)."""
+    """Body of a request. JSON may write one byte of text as six (\\u00XX)."""
     page_limit_default: int = 100
+    """Messages on a page without `limit`."""
     page_limit_max: int = 1000
+    """Messages on a page."""
+    read_marks_interval_ms: int = 1000
+    """A node merges read marks into at most one entry in this time."""
     rooms_limit_default: int = 1000
+    """Rooms in an answer without `limit`."""
     rooms_limit_max: int = 10_000
+    """Rooms in an answer."""
     page_size_max_bytes: int = 8 * MIB
-    """A page ends early, with a Link to the rest, once it is this large."""
+    """A page of messages ends early once it is this large, with a `Link` to the rest."""
 
-    # Accounts. What the state itself depends on is in chat/accounts.py: it must be the same on all nodes.
+    # Accounts
+    # Limits that affect the replicated state are in chat/accounts.py: they must be the same on all nodes.
     auth: str = "optional"
-    """open: names are free. optional: those of accounts are for who logs in. required: nothing without a token."""
+    """`open`: anybody may use any name. `optional`: an account's name needs its login. `required`: reading and writing
+    need a token."""
     local_admin: bool = False
-    """Clients on this node's own machine administer, whoever else does: for when no administrator can log in."""
+    """Clients on the node's machine may administer without a token. For when no administrator can log in."""
     password_memory_kib: int = 19 * KIB
-    """argon2id: memory of one hash, and its passes over it (OWASP's least, Password Storage Cheat Sheet)."""
+    """Memory of one argon2id hash. At least 8. Memory and passes are OWASP's minimum (Password Storage Cheat Sheet)."""
     password_passes: int = 2
+    """Passes of argon2id over the memory."""
     password_threads: int = 2
-    """Hashes that one worker computes at once; more wait,"""
+    """Passwords that one worker hashes at once."""
     password_queue_max: int = 64
-    """up to so many; beyond, 503."""
+    """Passwords that wait in one worker. More are refused with `passwords_busy`."""
     password_size_min_characters: int = 8
+    """Shortest password."""
     password_size_max_bytes: int = 1 * KIB
+    """Longest password, in UTF-8."""
     login_attempts_max: int = 10
-    """Wrong passwords for one name from one address within the time below, on all nodes together; 0: no limit. Ten
+    """Wrong passwords for one name from one address within `login_window_ms`, on all nodes together; 0: no limit. Ten
     times as many from one address, and for one name (chat/attempts.py)."""
     login_window_ms: int = 60_000
+    """Time in which wrong passwords are counted."""
     attempt_timeout_ms: int = 1_000
-    """A node whose leader does not say by then whether a password may be tried decides by what it knows."""
+    """A node waits this long for the leader to allow a password attempt. Then it decides alone."""
     registrations_per_hour: int = 20
-    """New accounts that one worker takes from one address, but its own machine's; those that administrators make do not
-    count. 0: no limit."""
+    """New accounts that one worker takes from one address; 0: no limit. Its own machine, and accounts that
+    administrators create, do not count."""
     session_age_ms: int = 30 * 86_400_000
-    """A login ends so long after it, by log time."""
+    """A login ends after this time, by log time."""
+    page_token_age_ms: int = 8 * 3_600_000
+    """Lifetime of the token that the web client sends to other nodes."""
     token_age_ms: int = 90 * 86_400_000
-    """An API token ends after this, unless it was made for another time,"""
+    """An API token without `ExpiresIn` ends after this time."""
     token_age_max_ms: int = 3650 * 86_400_000
-    """at most so long."""
+    """Longest life of an API token."""
     users_limit_default: int = 100
+    """Accounts or audit entries in an answer without `limit`."""
     users_limit_max: int = 1000
+    """Accounts or audit entries in an answer."""
 
     # HTTP and WebSocket
     request_timeout_ms: int = 0
-    """A post or linearizable read that is not decided by then: 503, outcome unknown. 0: 10 s, or six election timeouts
-    if that is longer: one election to find a leader, one more if that leader fails, and as much again."""
+    """A post or linearizable read that is not decided after this time is answered 503. 0: 10 s, or six election
+    timeouts if that is longer: one election to find a leader, one more if that leader fails, and as much again."""
     view_timeout_ms: int = 500
-    """A follower that is asked `GET /raft` waits so long for what the leader knows."""
+    """A follower that is asked `GET /raft` waits this long for what the leader knows. Less than `status_timeout_ms`."""
     status_timeout_ms: int = 2_000
-    """`GET /raft`: a Raft process that has not told by then hangs."""
+    """A Raft process that does not answer `GET /raft` within this time counts as hung."""
     request_header_timeout_ms: int = 20_000
-    """A request, body included, that has not arrived by then: 408."""
+    """A request, body included, must arrive within this time; else 408."""
     tls_handshake_timeout_ms: int = 10_000
+    """Time for a TLS handshake."""
     request_head_max_bytes: int = 64 * KIB
+    """Head of a request. A larger one is refused with 431."""
     known_heads_max: int = 4096
-    """Heads of requests that a worker recognises when they come again; 0: it parses each."""
+    """Parsed request heads that a worker caches; 0: none."""
     known_head_max_bytes: int = 2 * KIB
+    """Size of a cached request head."""
     known_pages_max_bytes: int = 4 * MIB
-    """Pages of messages that a worker keeps rendered, for as long as nothing in their room changes; 0: none."""
+    """Rendered pages that a worker keeps while nothing in their room changes; 0: none."""
     request_discard_max_bytes: int = 8 * MIB
-    """Of a body that was refused (413), this much is read and dropped so that the client gets to see the answer."""
+    """This much of a refused body is read and dropped, so that the client sees the answer."""
     keep_alive_timeout_ms: int = 65_000
+    """A connection without a request is closed after this time."""
     unread_timeout_ms: int = 60_000
-    """A client that takes nothing of its answer for so long is cut off."""
+    """A client that reads nothing of its answer for this long is cut off."""
     unread_max_bytes: int = 256 * MIB
-    """Of answers that wait in one worker for clients to read them; beyond, some of the clients are cut off."""
+    """Answers that wait in one worker for clients to read them. Beyond it, some of the clients are cut off."""
     connections_per_address_max: int = 1000
-    """Of one worker, and but for those from its own machine; more are refused. 0: no limit."""
+    """Connections that one worker accepts from one address; 0: no limit. Its own machine is exempt."""
     post_rate_per_s: float = 0.0
-    """Posts that one worker takes from one account, and from one address, in the long run; 0: no limit."""
+    """Average rate of posts that one worker accepts from one account, and from one address; 0: no limit."""
     post_burst_ms: int = 5_000
-    """What it takes at once: as many as in this time."""
+    """A burst may have as many posts as the rate allows in this time."""
     shutdown_timeout_ms: int = 5_000
-    """What is still unanswered this long after SIGTERM is dropped."""
+    """Requests that are not answered this long after SIGTERM are dropped."""
     socket_frame_max_bytes: int = 64 * KIB
+    """Frame or message from a client. A larger one closes the socket with 1009."""
     socket_queue_max_bytes: int = 1 * MIB
-    """Bytes waiting for one WebSocket; beyond, it is closed with 1013."""
+    """Bytes that wait for one WebSocket. Beyond it, the socket is closed with 1013."""
     socket_unsent_max_bytes: int = 128 * KIB
-    """Of those bytes, so many may lie in the operating system, beyond what the peer's window lets out."""
+    """Unsent bytes of one WebSocket that may wait in the kernel, beyond what the peer's window allows."""
     socket_ping_interval_ms: int = 20_000
+    """Time between two pings."""
     socket_ping_timeout_ms: int = 20_000
+    """A client that does not answer a ping within this time is dropped."""
     socket_heartbeat_ms: int = 25_000
+    """Time between two `Heartbeat` frames."""
     socket_close_timeout_ms: int = 5_000
-    """A WebSocket that was told to close and has not read that by then is cut off."""
+    """A client that does not take part in closing is cut off after this time."""
     socket_rooms_max: int = 100
-    """`room` parameters of one WebSocket."""
+    """`room` parameters of one WebSocket, and rooms of one API token."""
     socket_chunk_bytes: int = 64 * KIB
-    """A stream that goes on after an ID gets its history in pieces of about this size, each once the last has left."""
+    """History is sent in pieces of about this size, each once the last has left."""
     socket_posts_max: int = 64
-    """Posts of one WebSocket that are not answered yet; beyond, no more is read from it."""
+    """Posts of one WebSocket that are not answered yet. Beyond it, the node stops reading the socket."""
     socket_login_timeout_ms: int = 5_000
-    """Where a token is required, a WebSocket that began without one has to bring it within this time."""
+    """With `--auth required`, a WebSocket that began without a token must send it within this time."""
     sockets_max: int = 10_000
-    """WebSockets of one worker; more are refused."""
+    """WebSockets of one worker. More are refused with `too_many_sockets`."""
     allow_origins: Sequence[str] = ()
-    """Origins of other pages that may use the API once login is on."""
+    """Origins of other pages that may use the API once there are accounts."""
     public_urls: Sequence[str] = ()
-    """`http://host:port` of each node's HTTP interface as browsers reach it: where the web client goes in need."""
+    """`http://host:port` of each node's HTTP API as browsers reach it. The web client fails over to these."""
 
     def __post_init__(self) -> None:
-        # What was not said follows the election timeout.
+        # Timeouts that are not set derive from the election timeout.
         if not self.request_timeout_ms:
             object.__setattr__(self, "request_timeout_ms", max(10_000, 6 * self.election_timeout_ms))
         if not self.leader_wait_max_ms:
             wait_ms = min(max(3_000, 3 * self.election_timeout_ms), self.request_timeout_ms // 2)
             object.__setattr__(self, "leader_wait_max_ms", wait_ms)
+        self._validate()
 
+    @property
+    def file_reserve_bytes(self) -> int:
+        return self.file_reserve_segments * self.segment_size_bytes
+
+    def _validate(self) -> None:
         def require(holds: bool, message: str) -> None:
             if not holds:
                 raise ValueError(message)
@@ -266,13 +365,13 @@ class Config:
             f"election timeout ({self.election_timeout_ms} ms) must be at least three heartbeat intervals "
             f"({self.heartbeat_interval_ms} ms), or a single lost heartbeat starts an election",
         )
-        require(1 <= self.election_spread_percent <= 100, "followers must time out one by one (dissertation 3.4)")
-        require(self.view_timeout_ms < self.status_timeout_ms, "the leader's view must come before the time for all")
+        require(1 <= self.election_spread_percent <= 100, "election spread must be 1 to 100 % (dissertation 3.4)")
+        require(self.view_timeout_ms < self.status_timeout_ms, "view timeout must be less than status timeout")
         require(self.heartbeat_interval_ms >= 1, "heartbeat interval must be at least 1 ms")
         require(
             self.leader_wait_max_ms < self.request_timeout_ms,
-            f"what waits for a leader ({self.leader_wait_max_ms} ms) must be refused before the request timeout "
-            f"({self.request_timeout_ms} ms) says that nothing is known of it",
+            f"the wait for a leader ({self.leader_wait_max_ms} ms) must be shorter than the request timeout "
+            f"({self.request_timeout_ms} ms), after which a post's outcome is unknown",
         )
         require(
             self.segment_size_bytes >= 4 * KIB and self.segment_size_bytes % 8 == 0,
@@ -293,12 +392,12 @@ class Config:
         )
         require(
             1 <= self.store_interval_ms <= self.retention_interval_ms,
-            f"retention interval ({self.retention_interval_ms} ms) must be at least the keeper's own "
+            f"retention interval ({self.retention_interval_ms} ms) must be at least the maintenance interval "
             f"({self.store_interval_ms} ms)",
         )
         require(min(self.delete_grace_ms, self.roll_interval_ms, self.clock_settle_ms) >= 0, "times are not negative")
-        require(self.compaction_turn_ms >= 2, "a turn to compact has two halves")
-        require(1 <= self.compaction_live_max_percent < 100, "compaction must leave less than it began with")
+        require(self.compaction_turn_ms >= 2, "a compaction turn has two halves, so it needs at least 2 ms")
+        require(1 <= self.compaction_live_max_percent < 100, "compaction threshold must be 1 to 99 %")
         require(
             MIB <= self.compaction_rate_min_bytes_per_s <= self.compaction_rate_max_bytes_per_s,
             "compaction needs at least 1 MiB/s to come to an end",
@@ -307,7 +406,7 @@ class Config:
             1 <= self.transfer_rate_min_bytes_per_s <= self.transfer_rate_max_bytes_per_s,
             "lowest rate of a transfer ≤ highest",
         )
-        require(self.unlink_rate_max_bytes_per_s >= 1, "what is not needed any more must go at some rate")
+        require(self.unlink_rate_max_bytes_per_s >= 1, "unlink rate must be positive")
         require(self.auth in AUTH_MODES, f"authentication is one of {', '.join(AUTH_MODES)}")
         require(self.password_threads >= 1 and self.password_passes >= 1, "a password needs a thread and a pass")
         require(0 <= self.key_age_min_ms <= self.key_age_ms, "a key's shortest age ≤ its age")
@@ -327,3 +426,45 @@ class Config:
             f"names of more than {NAME_SIZE_MAX_BYTES} bytes cannot be compared",
         )
         require(self.page_limit_default <= self.page_limit_max, "default page ≤ largest page")
+
+
+class Flag(NamedTuple):
+    """An option of `raft-chat serve` that sets a count or a rate, from 0 up."""
+
+    name: str
+    field: str
+    """Of `Config`. It gives the option its default and type."""
+    help: str
+
+
+FLAGS = (
+    Flag(
+        "--connections-per-address",
+        "connections_per_address_max",
+        "Connections that one worker accepts from one address, WebSockets included. More get 429 and are closed. The "
+        "node's own machine is exempt, because a proxy there carries all clients. 0: no limit.",
+    ),
+    Flag(
+        "--login-attempts",
+        "login_attempts_max",
+        "Wrong passwords per minute for one name from one address, across all nodes. Further logins get 429, also "
+        "with the right password or an unknown name. Ten times the limit applies to one address (except the node's "
+        "own machine), and to one name from all addresses that it has not logged in from. 0: no limit. Use the same "
+        "value on all nodes. The counts are in memory: a restarted node forgets them, and a node without a leader "
+        "decides alone.",
+    ),
+    Flag(
+        "--registrations",
+        "registrations_per_hour",
+        "New accounts per hour that one worker accepts from one address. More get 429. Administrators are exempt. So "
+        "is the node's own machine: a proxy there must limit POST /users itself. 0: no limit.",
+    ),
+    Flag(
+        "--post-rate",
+        "post_rate_per_s",
+        "Posts per second that one worker accepts from each account and each address, with bursts of five seconds' "
+        "worth. More get 429. Editing, deleting, creating accounts, making rooms private and changing their members "
+        "count, too. A logged-in post counts for account and address; from the node's own machine, only for the "
+        "account. Guests on that machine share one address.  [default: no limit]",
+    ),
+)

@@ -1,12 +1,11 @@
-"""Sizes, durations and URLs of peers as people write them: `64MiB`, `1.5GB`, `30d`, `500ms`, `http://10.0.0.4:12379`.
-
-Knows neither who wrote them nor why.
-"""
+"""Parses and formats sizes, durations and peer URLs: `64MiB`, `1.5GB`, `30d`, `500ms`, `http://10.0.0.4:12379`."""
 
 from __future__ import annotations
 
 import re
+from datetime import UTC, datetime
 from decimal import Decimal
+from functools import lru_cache
 from ipaddress import IPv6Address
 from urllib.parse import urlsplit
 
@@ -14,7 +13,7 @@ _SIZES = {"": 1, "b": 1, "kib": 2**10, "mib": 2**20, "gib": 2**30, "tib": 2**40}
 _SIZES |= {"kb": 10**3, "mb": 10**6, "gb": 10**9, "tb": 10**12}
 _DURATIONS_MS = {"ms": 1, "s": 1000, "m": 60_000, "h": 3_600_000, "d": 86_400_000}
 _HOST_NAME = re.compile(r"(?=.{1,253}\Z)[a-z0-9_-]{1,63}(?:\.[a-z0-9_-]{1,63})*", re.ASCII)
-"""Labels are not empty, and have a bound (RFC 1035, section 2.3.4)."""
+"""Labels have 1 to 63 characters (RFC 1035, section 2.3.4)."""
 _QUANTITY = re.compile(r"\s*([0-9]{1,18}(?:\.[0-9]{1,18})?)\s*([a-z]*)\s*", re.IGNORECASE | re.ASCII)
 
 
@@ -24,7 +23,7 @@ def parse_size(text: str) -> int:
 
 
 def format_size(count: float) -> str:
-    """Bytes as people read them."""
+    """A byte count in binary units: `1.5 MiB`."""
     if count < 1024:
         return f"{count:.0f} B"
     for unit in ("KiB", "MiB", "GiB"):
@@ -35,14 +34,20 @@ def format_size(count: float) -> str:
 
 
 def parse_duration_ms(text: str, default_unit: str) -> int:
-    """Milliseconds; `default_unit`, one of ms, s, m, h, d, is that of a number without one. Raises ValueError."""
+    """Milliseconds. A bare number has `default_unit`: ms, s, m, h or d. Raises ValueError."""
     return _parse(text, _DURATIONS_MS, default_unit, "a duration; write 500ms, 2s, 15m, 12h or 30d")
 
 
-def parse_peer_url(text: str) -> str:
-    """Where a member is reached, in the one form in which all write it, so that equal means the same.
+def format_duration(duration_ms: int) -> str:
+    """Exact, in the largest unit in which it is a whole number: `1h`."""
+    size_ms, unit = max((size_ms, unit) for unit, size_ms in _DURATIONS_MS.items() if duration_ms % size_ms == 0)
+    return f"{duration_ms // size_ms}{unit}"
 
-    `http://host:port`, or https: lower case, no slash at its end, IPv6 as in RFC 5952. Raises ValueError, for people.
+
+def parse_peer_url(text: str) -> str:
+    """Normalise a peer URL, so that URLs can be compared as strings. Raises ValueError with a message for the user.
+
+    The form is `http://host:port` or https: lower case, no trailing slash, IPv6 as in RFC 5952.
     """
     given, example = text.strip(), "write it as http://10.0.0.4:12379"
     try:
@@ -72,3 +77,12 @@ def _parse(text: str, units: dict[str, int], default_unit: str, what: str) -> in
     if match is None or unit is None:
         raise ValueError(f"{text!r} is not {what}")
     return round(Decimal(match[1]) * unit)
+
+
+@lru_cache(maxsize=16)
+def _second(seconds: int) -> bytes:
+    return f"{datetime.fromtimestamp(seconds, UTC):%Y-%m-%dT%H:%M:%S}".encode()
+
+
+def rfc3339(time_ms: int) -> bytes:
+    return b"%b.%03dZ" % (_second(time_ms // 1000), time_ms % 1000)

@@ -10,23 +10,24 @@ from playwright.sync_api import Page
 
 SOURCE = Path(__file__).parents[2] / "build" / "npm" / "node_modules" / "axe-core" / "axe.min.js"
 MISSING = "axe-core is not there: scripts/prerequisites test fetches it"
+RUN = "async (options) => (await axe.run(options)).violations"
 
 
 def is_there() -> bool:
-    """Whether it can be asked. In continuous integration, which sets CI, a test fails that has to do without."""
+    """Whether axe-core is installed. Fails the test if it is missing in continuous integration."""
     if not SOURCE.exists() and os.environ.get("CI"):
         pytest.fail(MISSING)
     return SOURCE.exists()
 
 
-def complaints(page: Page) -> list[str]:
-    """What it finds serious or worse on the screen as it is."""
+def complaints(page: Page, *, colours_only: bool = False) -> list[str]:
+    """Every violation on the current screen, however minor."""
     if not page.evaluate("typeof axe === 'object'"):
         page.evaluate(SOURCE.read_text())
-    found = page.evaluate("axe.run({resultTypes: ['violations']})")
+    only = {"runOnly": ["color-contrast", "link-in-text-block"]} if colours_only else {}
+    found = page.evaluate(RUN, {"resultTypes": ["violations"], **only})
     return [
         f"{each['id']}: {node['html'][:200]} {node.get('failureSummary', '')[:300]}"
-        for each in found["violations"]
-        if each["impact"] in ("serious", "critical")
+        for each in found
         for node in each["nodes"]
     ]

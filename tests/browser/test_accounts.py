@@ -15,32 +15,28 @@ from tests.plain import NO_TLS
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 
 
-def note(page: Page) -> str:
-    return page.locator("#account-said").inner_text()
-
-
 def cookies(context: BrowserContext) -> list[dict[str, object]]:
     return [dict(cookie) for cookie in context.cookies()]
 
 
 def test_one_registers_posts_under_the_name_logs_out_and_in(page: Page, node: Node) -> None:
     other = visit(page.context.new_page(), node)
-    page.get_by_role("link", name="Log in").click()
+    page.click("#to-account")
     expect(page.locator("#login [name=user]")).to_be_focused()
+    page.click("#account-switch")
     form = page.locator("#register")
     form.get_by_label("Name").fill("Ada")
     form.get_by_label("Password", exact=True).fill(PASSWORD)
-    form.get_by_label("Password again").fill("something else")
-    form.get_by_role("button").click()
-    expect(page.locator("#account-said")).to_have_text("The two passwords differ.")
-    form.get_by_label("Password again").fill(PASSWORD)
-    form.get_by_role("button").click()
+    form.get_by_label("Repeat password").fill("something else")
+    form.locator("[type=submit]").click()
+    expect(form.locator("[name=again]:focus")).to_have_accessible_description("The passwords do not match.")
+    form.get_by_label("Repeat password").fill(PASSWORD)
+    form.locator("[type=submit]").click()
     # Back in the room, in both tabs: they share the login.
     expect(page.locator("#title")).to_have_text("general")
     for each in (page, other):
         expect(each.locator("#to-account")).to_have_text("Ada")
-        expect(each.locator("#user")).to_have_value("Ada")
-        expect(each.locator("#user")).to_have_attribute("readonly", "")
+        expect(each.locator("#user")).to_be_hidden()
     page.fill("#message", "as myself")
     page.press("#message", "Enter")
     expect(other.locator(".message[data-id] .byline strong")).to_have_text(["Ada"])
@@ -50,7 +46,7 @@ def test_one_registers_posts_under_the_name_logs_out_and_in(page: Page, node: No
     expect(page.locator("#to-account")).to_have_text("Ada")
 
     page.click("#to-account")
-    expect(page.locator("#account-facts")).to_contain_text("member")
+    expect(page.locator("#account-facts")).to_contain_text("Member")
     page.get_by_role("button", name="Log out").click()
     for each in (page, other):
         expect(each.locator("#to-account")).to_have_text("Log in")
@@ -67,21 +63,22 @@ def test_a_token_is_made_for_a_program_and_revoked(page: Page, node: Node) -> No
     register(node, "Ada")
     log_in(page, node, "Ada")
     page.click("#to-account")
+    page.click("#to-make-token")
     form = page.locator("#make-token")
     form.get_by_label("What it is for").fill("the bot")
     form.get_by_label("Rooms").fill("ops/x")
-    form.get_by_role("button").click()
-    expect(page.locator("#token-said")).to_have_text("The room name contains '/'.")
+    form.locator("[type=submit]").click()
+    expect(page.locator("#make-token-rooms-note")).to_have_text("The room name contains '/'.")
     form.get_by_label("Rooms").fill("ops\nhall of fame")
     form.get_by_label("Valid for").select_option("7 days")
-    form.get_by_role("button").click()
-    dialog = page.get_by_role("dialog", name="The token is made")
+    form.locator("[type=submit]").click()
+    dialog = page.get_by_role("dialog", name="Your new token")
     token = dialog.get_by_label("Token").input_value()
     expect(dialog.get_by_role("button", name="Copy")).to_be_focused()
     page.keyboard.press("Enter")
     expect(dialog.get_by_role("button", name="Copied")).to_be_visible()
     page.keyboard.press("Escape")
-    expect(page.locator("#token-value")).to_have_value("")
+    expect(page.locator("#token-value")).to_have_count(0)
 
     def post(room: str) -> int:
         headers = {"Authorization": f"Bearer {token}"}
@@ -93,7 +90,7 @@ def test_a_token_is_made_for_a_program_and_revoked(page: Page, node: Node) -> No
     item = page.locator("#own-sessions li", has_text="the bot")
     expect(item).to_contain_text("for hall of fame, ops")
     item.get_by_role("button").click()
-    page.get_by_role("dialog").get_by_role("button", name="End").click()
+    page.get_by_role("dialog").get_by_role("button", name="Revoke").click()
     expect(item).to_have_count(0)
     assert post("ops") == 401
 
@@ -101,7 +98,7 @@ def test_a_token_is_made_for_a_program_and_revoked(page: Page, node: Node) -> No
 def test_what_is_not_allowed_is_explained(page: Page, node: Node) -> None:
     register(node, "Ada")
     enter(page, "under a name that is another's", "Аda")  # a Cyrillic А
-    expect(page.locator(".pending.failed .why")).to_contain_text("is an account's. Log in, or take another name.")
+    expect(page.locator(".pending.failed .why")).to_contain_text("belongs to an account. Log in, or choose")
     page.get_by_role("button", name="Edit").click()
     expect(page.locator("#message")).to_have_value("under a name that is another's")
     expect(page.locator(".pending")).to_have_count(0)
@@ -112,13 +109,14 @@ def test_what_is_not_allowed_is_explained(page: Page, node: Node) -> None:
     page.locator("#login").get_by_label("Name").fill("Ada")
     page.locator("#login").get_by_label("Password").fill("not her password")
     page.locator("#login").get_by_label("Password").press("Enter")
-    expect(page.locator("#account-said")).to_have_text("There is no account of that name with that password.")
+    expect(page.locator("#login-password-note")).to_have_text("The name or the password is wrong.")
+    page.click("#account-switch")
     for name in ("ada", "АDА"):
         page.locator("#register").get_by_label("Name").fill(name)
         page.locator("#register").get_by_label("Password", exact=True).fill(PASSWORD)
-        page.locator("#register").get_by_label("Password again").fill(PASSWORD)
+        page.locator("#register").get_by_label("Repeat password").fill(PASSWORD)
         page.locator("#register").get_by_role("button").click()
-        expect(page.locator("#account-said")).to_contain_text("is taken" if name == "ada" else "mixes letters")
+        expect(page.locator("#register-user-note")).to_contain_text("is taken" if name == "ada" else "mixes letters")
 
 
 def test_another_password_and_other_logins_end(new_context: NewContext, node: Node) -> None:
@@ -130,18 +128,21 @@ def test_another_password_and_other_logins_end(new_context: NewContext, node: No
         log_in(each, node, "Ada")
     page.click("#to-account")
     expect(page.locator("#own-sessions li")).to_have_count(3)
-    expect(page.locator("#own-sessions li", has_text="this one")).to_have_count(1)
+    expect(page.locator("#own-sessions li", has_text="This browser")).to_have_count(1)
     page.locator("#own-sessions li", has_text="python").get_by_role("button").click()
-    page.get_by_role("dialog").get_by_role("button", name="End").click()
+    page.get_by_role("dialog").get_by_role("button", name="Revoke").click()
     expect(page.locator("#own-sessions li")).to_have_count(2)
     assert httpx2.get(f"{node.url}/me", headers={"Authorization": f"Bearer {token}"}, verify=NO_TLS).status_code == 401
 
+    page.click("#to-change-password")
     form = page.locator("#change-password")
-    form.get_by_label("Password", exact=True).fill(PASSWORD)
+    form.get_by_label("Current password").fill("not this one")
     form.get_by_label("New password", exact=True).fill("another secret")
-    form.get_by_label("New password again").fill("another secret")
-    form.get_by_role("button").click()
-    expect(page.locator("#account-said")).to_contain_text("The password is changed")
+    form.get_by_label("Repeat password").fill("another secret")
+    form.locator("[type=submit]").click()
+    expect(form.locator("[name=old]:focus")).to_have_accessible_description("This is not your current password.")
+    page.keyboard.type(f"{PASSWORD}\n")
+    expect(page.locator("#profile-said")).to_contain_text("Your password was changed")
     expect(page.locator("#own-sessions li")).to_have_count(1)
     expect(elsewhere.locator("#login-note")).to_be_visible()
     expect(elsewhere.locator("#to-account")).to_have_text("Log in")
@@ -194,7 +195,7 @@ def test_what_somebody_wrote_who_has_logged_out_is_there_for_nobody_else_and_wai
         page.get_by_role("button", name="Log out").click()
 
     log_out()
-    expect(page.locator("#confirm-explain")).to_contain_text("waits in this browser until you log in here again")
+    expect(page.locator("#confirm-explain")).to_contain_text("stay in this browser until you log in here again")
     page.click("#confirm-yes")
     expect(page.locator("#title")).to_have_text("general")
     for each in (page, other):
@@ -235,9 +236,9 @@ def test_where_nobody_may_do_anything_without_a_login_that_is_what_one_sees(
     page.goto(f"{node.url}/#/ops")
     expect(page.locator("#title")).to_have_text("Account")
     expect(page.locator("#state-text")).to_have_text("Not logged in")
-    expect(page.locator("#account-said")).to_contain_text("Here nobody reads or writes without an account.")
-    expect(page.locator("#register-note")).to_contain_text("administrators make the accounts")
-    expect(page.locator("#register [name=user]")).to_be_disabled()
+    expect(page.locator("#account-said")).to_contain_text("Log in to read and write messages.")
+    expect(page.locator("#register-note")).to_contain_text("Ask an administrator")
+    expect(page.locator("#account-switch")).to_be_hidden()
     expect(page.locator("#rooms a")).to_have_count(0)
     page.locator("#login").get_by_label("Name").fill("Ada")
     page.locator("#login").get_by_label("Password").fill(PASSWORD)
@@ -296,32 +297,52 @@ def test_a_login_is_good_at_another_node_when_its_own_dies(new_context: NewConte
     assert {message["User"] for message in others[0].history("general")} == {"Ada"}
 
 
-def test_a_page_that_was_loaded_again_stays_logged_in_when_its_node_does_too(
+def test_a_page_that_was_loaded_again_is_logged_in_elsewhere_and_comes_back(
     new_context: NewContext, public_cluster: Cluster
 ) -> None:
-    """Only its own node gets the cookie, so it waits for that one, and comes back to it from another."""
+    """Only its own node gets the cookie; the others are shown what that one gave for them."""
+    home, *others = public_cluster.nodes
+    register(home, "Ada")
+    page = visit(new_context().pages[0], home)
+    log_in(page, home, "Ada")
+    page.goto(f"{home.url}/#/general")
+    for _ in range(2):
+        with page.expect_response("**/me/page-token"):
+            page.reload()
+        expect(page.locator("#to-account")).to_have_text("Ada")
+        page.wait_for_selector('#state[data-state="live"]')
+    assert "rct_" not in page.evaluate("JSON.stringify({...localStorage, ...sessionStorage})")
+    home.kill()
+    enter(page, "while it is away")
+    expect(page.locator("#state-text")).to_contain_text("on another node", timeout=30_000)
+    expect(page.locator(".message[data-id] .byline strong")).to_have_text(["Ada"], timeout=30_000)
+    expect(page.locator("#to-account")).to_have_text("Ada")
+    wait_for("posted", lambda: others[0].texts("general") == ["while it is away"], 60)
+    page.click("#to-account")
+    expect(page.locator("#own-sessions li")).to_have_count(1)
+    expect(page.locator("#own-sessions li")).to_contain_text("This browser")
+    home.start()
+    expect(page.locator("#state-text")).to_have_text("Live", timeout=60_000)
+    expect(page.locator("#to-account")).to_have_text("Ada")
+    expect(page.locator("#login-note")).to_be_hidden()
+
+
+def test_logging_out_elsewhere_ends_the_login_at_the_own_node(new_context: NewContext, public_cluster: Cluster) -> None:
     home = public_cluster[1]
     register(home, "Ada")
     page = visit(new_context().pages[0], home)
     log_in(page, home, "Ada")
     page.goto(f"{home.url}/#/general")
-    page.reload()
-    expect(page.locator("#to-account")).to_have_text("Ada")
-    page.wait_for_selector('#state[data-state="live"]')
-    home.stop()
-    enter(page, "while it starts again")
-    home.start()
-    expect(page.locator(".message[data-id] .byline strong")).to_have_text(["Ada"], timeout=40_000)
-    expect(page.locator("#state-text")).to_have_text("Live", timeout=40_000)
-    expect(page.locator("#to-account")).to_have_text("Ada")
-
-    home.stop()
-    expect(page.locator("#state-text")).to_contain_text("on another node", timeout=60_000)
+    with page.expect_response("**/me/page-token"):
+        page.reload()
+    home.kill()
+    expect(page.locator("#state-text")).to_contain_text("on another node", timeout=30_000)
+    page.click("#to-account")
+    page.get_by_role("button", name="Log out").click()
     expect(page.locator("#to-account")).to_have_text("Log in")
     home.start()
-    expect(page.locator("#to-account")).to_have_text("Ada", timeout=60_000)
-    expect(page.locator("#state-text")).to_have_text("Live")
-    expect(page.locator("#login-note")).to_be_hidden()
+    expect(page.locator("#state-text")).to_have_text("Live", timeout=60_000)
+    expect(page.locator("#to-account")).to_have_text("Log in")
 
 
 def test_a_login_after_a_lost_connection_outlasts_a_reload(new_context: NewContext, public_cluster: Cluster) -> None:

@@ -48,10 +48,11 @@ ANNOUNCED = """() => {
 }"""
 
 
-def test_only_new_messages_are_announced(page: Page, node: Node) -> None:
+def test_only_new_messages_are_announced(new_context: NewContext, node: Node) -> None:
     for n in range(130):
         node.must_post("ops", f"old {n:03}")
     node.must_post("general", "old")
+    page = visit(new_context().pages[0], node)
     expect(page.locator(".message")).to_have_count(1)
     page.evaluate(ANNOUNCED)
     page.locator("#rooms a", has_text="ops").click()
@@ -66,14 +67,14 @@ def test_only_new_messages_are_announced(page: Page, node: Node) -> None:
 
 
 def test_each_text_has_its_own_direction_and_emoji_are_whole(page: Page, node: Node) -> None:
-    enter(page, "صباح الخير", "👩‍🚀 ليلى")
+    enter(page, "صباح الخير", "👩‍🚀")
     enter(page, "hello 👋🏽")
     expect(page.locator(".message[data-id] .text")).to_have_text(["صباح الخير", "hello 👋🏽"])
     directions = page.locator(".message[data-id] .text p").evaluate_all(
         "all => all.map(p => getComputedStyle(p).direction)"
     )
     assert directions == ["rtl", "ltr"]
-    expect(page.locator(".avatar").first).to_have_text("👩‍🚀")
+    expect(page.locator(".avatar").first).to_have_attribute("data-initials", "👩‍🚀")
     page.fill("#message", "שלום")
     assert page.locator("#message").evaluate("field => getComputedStyle(field).direction") == "rtl"
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import httpx2
 import pytest
-from playwright.sync_api import Page, expect
+from playwright.sync_api import Page, Route, expect
 
 from tests.browser.conftest import NewContext, enter, register, visit
 from tests.faults.cluster import Node, wait_for
@@ -31,15 +31,15 @@ def test_in_a_narrow_window_the_list_of_rooms_has_the_focus_while_it_is_open(pag
     page.set_viewport_size({"width": 500, "height": 800})
     page.locator("#menu").focus()
     page.keyboard.press("Enter")
-    expect(page.locator("#find-name")).to_be_focused()
+    expect(page.locator("#side")).to_be_focused()
     page.keyboard.press("Escape")
     expect(page.locator("#menu")).to_be_focused()
 
 
-def test_the_way_through_the_messages_begins_where_one_reads(page: Page, node: Node) -> None:
+def test_the_way_through_the_messages_begins_where_one_reads(new_context: NewContext, node: Node) -> None:
     for n in range(100):
         node.must_post("ops", f"number {n}")
-    visit(page, node, "/#/ops")
+    page = visit(new_context().pages[0], node, "/#/ops")
     expect(page.get_by_text("number 99", exact=True)).to_be_in_viewport()
     scroll = page.locator("#scroll")
     whole = """up => {
@@ -63,9 +63,13 @@ def test_whoever_tries_a_message_again_or_discards_it_stays_in_the_log(page: Pag
     enter(page, "not mine to say", "Ada")
     failed = page.locator(".message.failed")
     expect(failed).to_have_count(1)
-    failed.get_by_role("button", name="Try again").focus()
-    with page.expect_response("**/rooms/general"):
-        page.keyboard.press("Enter")
+    # The answer waits until the button is gone. After a quicker one the button would keep the focus.
+    held: list[Route] = []
+    page.route("**/rooms/general", lambda route: held.append(route))
+    failed.get_by_role("button", name="Try again").press("Enter")
+    expect(page.locator(".message.sending")).to_be_focused()
+    wait_for("the request", lambda: page.title() and held, 60)
+    held[0].continue_()
     expect(failed).to_be_focused()
     failed.get_by_role("button", name="Discard").focus()
     page.keyboard.press("Enter")
@@ -80,7 +84,7 @@ def test_a_link_to_a_message_that_is_gone_says_so_and_marks_no_other(page: Page,
     for id, left in ((ids[1], 2), (ids[2] + 1000, 2)):
         page.goto("about:blank")
         visit(page, node, f"/#/ops/{id}")
-        expect(page.locator("#error")).to_have_text("The message that this link leads to is gone.")
+        expect(page.locator("#error")).to_have_text("That message no longer exists.")
         expect(page.locator(".message")).to_have_count(left)
         expect(page.locator(".marked")).to_have_count(0)
     page.locator(".when").first.click()
@@ -96,10 +100,12 @@ def test_a_text_is_copied_over_plain_http_too(new_context: NewContext, node: Nod
     page = new_context(arguments=["--host-resolver-rules=MAP chat.test 127.0.0.1"]).pages[0]
     page.goto(node.url.replace("127.0.0.1", "chat.test"))
     assert not page.evaluate("'clipboard' in navigator")
-    row = page.locator(".message")
-    row.hover()
-    row.get_by_role("button", name="Copy the text").click()
-    expect(row.get_by_role("button", name="Copy the text")).to_have_text("Copied")
-    page.focus("#message")
-    page.keyboard.press("Control+V")
-    expect(page.locator("#message")).to_have_value(TEXT)
+    link = f"{page.url}/{node.history('general')[0]['ID']}"
+    for item, copied in (("Copy text", TEXT), ("Copy link", link)):
+        page.get_by_role("button", name="More actions").press("Enter")
+        page.get_by_role("menuitem", name=item).press("Enter")
+        expect(page.locator(".toast")).to_have_text("Copied")
+        expect(page.get_by_role("button", name="More actions")).to_be_focused()
+        page.fill("#message", "")
+        page.keyboard.press("Control+V")
+        expect(page.locator("#message")).to_have_value(copied)

@@ -2,56 +2,52 @@
 
 from __future__ import annotations
 
+import httpx2
 import pytest
 from playwright.sync_api import Page, expect
 
-from tests.browser.conftest import NewContext, visit
-from tests.faults.cluster import Cluster, Node, free_port, wait_for
+from tests.browser.conftest import NewContext, open_page, visit
+from tests.browser.test_users import act, add_learner, answer
+from tests.faults.cluster import Cluster, Node, wait_for
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
-
-
-def answer(page: Page, button: str) -> None:
-    page.get_by_role("dialog").get_by_role("button", name=button, exact=True).click()
 
 
 def test_members_are_shown_live_and_changed_after_a_question(new_context: NewContext, three_nodes: Cluster) -> None:
     leader = three_nodes.leader()
     other = three_nodes.followers()[0]
     page = visit(new_context().pages[0], three_nodes[1])
-    page.get_by_role("link", name="Cluster").click()
+    open_page(page, "cluster")
     rows = page.locator("#members tr")
     expect(rows).to_have_count(3)
-    expect(rows.nth(leader.id - 1)).to_contain_text("leader")
-    expect(page.locator("#facts")).to_contain_text(f"node {leader.id}")
+    expect(rows.nth(leader.id - 1)).to_contain_text("Leader")
+    expect(page.locator("#facts")).to_contain_text(f"Node {leader.id}")
+    expect(page.locator("#facts")).to_contain_text("3 of 3")
 
-    page.get_by_role("button", name=f"transfer node {other.id}").click()
-    expect(page.get_by_role("dialog")).to_contain_text(f"Have node {other.id} lead?")
+    act(page, f"node {other.id}", "Make leader")
+    expect(page.get_by_role("dialog")).to_contain_text(f"Make node {other.id} the leader?")
     answer(page, "Cancel")
     assert three_nodes.leader() is leader
-    # By the keyboard alone, too.
-    page.get_by_role("button", name=f"transfer node {other.id}").focus()
+    act(page, f"node {other.id}", "Make leader")
+    expect(page.get_by_role("dialog").get_by_role("button", name="Make leader")).to_be_focused()
     page.keyboard.press("Enter")
-    expect(page.get_by_role("dialog").get_by_role("button", name="Transfer")).to_be_focused()
-    page.keyboard.press("Enter")
-    expect(page.locator("#cluster-said")).to_have_text(f"Node {other.id} leads now.", timeout=15_000)
+    expect(page.locator("#cluster-said")).to_have_text(f"Node {other.id} is now the leader.", timeout=15_000)
     assert three_nodes.leader() is other
-    expect(rows.nth(other.id - 1)).to_contain_text("leader")
+    expect(rows.nth(other.id - 1)).to_contain_text("Leader")
 
-    page.locator("#add-member [name=id]").fill("4")
-    page.locator("#add-member [name=url]").fill(f"http://127.0.0.1:{free_port()}")
-    page.locator("#add-member [name=learner]").check()
-    page.locator("#add-member button").click()
-    expect(page.get_by_role("dialog")).to_contain_text("As a learner")
-    answer(page, "Add")
+    add_learner(page, 3)
+    expect(page.get_by_label("Node number")).to_have_accessible_description("There is already a node with this number.")
+    page.get_by_label("Node number").fill("4")
+    page.keyboard.press("Enter")
     expect(rows).to_have_count(4, timeout=15_000)
-    expect(rows.nth(3)).to_contain_text("not connected")
-    page.get_by_role("button", name="promote node 4").click()
-    answer(page, "Promote")
+    expect(rows.nth(3)).to_contain_text("Not connected")
+    expect(rows.nth(3)).to_contain_text("Non-voting")
+    act(page, "node 4", "Make voting")
+    answer(page, "Make voting")
     expect(page.locator("#cluster-said")).to_have_class("said bad", timeout=15_000)
-    page.get_by_role("button", name="remove node 4").click()
+    act(page, "node 4", "Remove node")
     expect(page.get_by_role("dialog").get_by_role("button", name="Cancel")).to_be_focused()
-    answer(page, "Remove")
+    answer(page, "Remove node")
     expect(rows).to_have_count(3, timeout=15_000)
     assert len(three_nodes[1].get("/raft").json()["Members"]) == 3
 
@@ -60,22 +56,33 @@ def test_retention_is_tried_before_it_is_set(page: Page, node: Node) -> None:
     for n in range(5):
         node.must_post("ops", f"x {n}")
     visit(page, node, "/#//cluster")
-    expect(page.locator("#retention [name=EmptyRoomAge]")).to_have_value("1h")
+    expect(page.locator("#retention [name=EmptyRoomAge]")).to_have_value("1")
+    expect(page.locator("#retention [name=EmptyRoomAgeUnit]")).to_have_value("hours")
     page.fill("#retention [name=MaxMessages]", "2")
-    page.get_by_role("button", name="What would go?").click()
+    page.get_by_role("button", name="Preview").click()
     expect(page.locator("#retention-goes")).to_contain_text("3 messages")
     expect(page.locator("#retention-goes a")).to_have_text("ops")
     assert node.get("/retention").json()["MaxMessages"] is None
-    page.get_by_role("button", name="Set…").click()
+    page.get_by_role("button", name="Save").click()
     expect(page.get_by_role("dialog")).to_contain_text("3 messages")
-    answer(page, "Set")
-    expect(page.locator("#retention-said")).to_have_text("The policy is set.")
+    answer(page, "Save")
+    expect(page.locator("#retention-said")).to_have_text("Saved.")
     assert node.get("/retention").json()["MaxMessages"] == 2
     wait_for("retention", lambda: node.texts("ops") == ["x 3", "x 4"], 60)
     page.fill("#retention [name=MaxAge]", "a while")
-    page.get_by_role("button", name="What would go?").click()
-    expect(page.locator("#retention-said")).to_have_class("said bad")
-    page.get_by_role("button", name="Remove…").click()
-    answer(page, "Remove")
-    expect(page.locator("#retention-said")).to_have_text("There is no policy any more.")
+    page.get_by_role("button", name="Preview").click()
+    expect(page.locator("#retention-MaxAge:focus")).to_have_accessible_description("Enter a number, such as 30 or 1.5.")
+    page.get_by_role("button", name="Use default").click()
+    answer(page, "Use default")
+    expect(page.locator("#retention-said")).to_have_text("The default now applies.")
     expect(page.locator("#retention [name=MaxMessages]")).to_have_value("")
+
+    # Saving changes nothing that was not edited, however odd its value.
+    odd = {"MaxAge": 86400.001, "MaxMessages": 2**53 - 1, "MaxBytes": 10**10 + 1, "MaxRooms": 7, "EmptyRoomAge": None}
+    assert httpx2.put(f"{node.url}/retention", json=odd).status_code == 200
+    page.reload()
+    page.get_by_label("Room limit").fill("8")
+    page.keyboard.press("Enter")
+    answer(page, "Save")
+    expect(page.locator("#retention-said")).to_have_text("Saved.")
+    assert node.get("/retention").json().items() >= (odd | {"MaxRooms": 8}).items()

@@ -6,7 +6,7 @@ import httpx2
 import pytest
 from playwright.sync_api import Page, WebSocketRoute, expect
 
-from tests.browser.conftest import NewContext, enter, log_in, register, token_of, visit
+from tests.browser.conftest import NewContext, enter, log_in, open_room, register, token_of, visit
 from tests.faults.cluster import Node
 from tests.plain import NO_TLS
 
@@ -15,6 +15,15 @@ pytestmark = [pytest.mark.browser, pytest.mark.process]
 
 def texts(page: Page, expected: list[str]) -> None:
     expect(page.locator(".message[data-id] .text")).to_have_text(expected)
+
+
+def menu_of(page: Page, text: str) -> list[str]:
+    """Open the menu of a message, and return its items."""
+    row = page.locator(".message[data-id]", has_text=text)
+    row.hover()
+    row.locator(".acts").get_by_role("button", name="More actions").click()
+    expect(page.get_by_role("menu")).to_be_visible()
+    return page.get_by_role("menuitem").all_inner_texts()
 
 
 def test_what_was_said_last_is_edited_and_shown_so_everywhere(new_context: NewContext, node: Node) -> None:
@@ -55,8 +64,21 @@ def test_what_was_said_last_is_edited_and_shown_so_everywhere(new_context: NewCo
     page.locator(f'.message[data-id="{ids[0]}"]').get_by_role("button", name="Edit").focus()
     page.keyboard.press("Enter")
     page.fill("#message", "the first")
+    # The unfinished edit survives another room and a reload.
+    open_room(page, "ops")
+    expect(page.locator("#editing")).to_be_hidden()
+    expect(page.locator("#message")).to_have_value("")
+    open_room(page, "general")
+    expect(page.locator("#message")).to_have_value("the first")
+    page.reload()
+    expect(page.locator(".in-edit .text")).to_have_text("first")
+    expect(page.locator("#message")).to_have_value("the first")
+    # The reader's row changes in place.
+    button = other.get_by_role("button", name="More actions").first.element_handle()
+    button.focus()
     page.press("#message", "Enter")
     texts(other, ["the first", "second, <b>mended</b>", "of somebody else"])
+    assert button.evaluate("button => button === document.activeElement")
     expect(page.locator("#message")).to_have_value("a draft")
     page.reload()
     texts(page, ["the first", "second, <b>mended</b>", "of somebody else"])
@@ -73,8 +95,11 @@ def test_a_message_is_deleted_after_a_question(new_context: NewContext, node: No
     for text in ("one", "two", "three"):
         enter(page, text)
     texts(other, ["one", "two", "three"])
-    expect(other.get_by_role("button", name="Delete this message")).to_have_count(0)
-    page.locator(".message", has_text="two").get_by_role("button", name="Delete").dispatch_event("click")
+    assert menu_of(other, "two") == ["Reply", "Open thread", "Quote", "Copy text", "Copy link", "Mark as unread"]
+    other.get_by_role("menuitem", name="Quote").click()
+    expect(other.locator("#message")).to_have_value("> two\n\n")
+    menu_of(page, "two")
+    page.get_by_role("menuitem", name="Delete").click()
     expect(page.get_by_role("dialog")).to_contain_text("“two”")
     expect(page.get_by_role("dialog").get_by_role("button", name="Cancel")).to_be_focused()
     page.get_by_role("dialog").get_by_role("button", name="Delete").click()
@@ -85,34 +110,52 @@ def test_a_message_is_deleted_after_a_question(new_context: NewContext, node: No
     # An administrator may delete what others said, and not edit it.
     log_in(other, node, "root")
     other.goto(f"{node.url}/#/general")
-    row = other.locator(".message", has_text="three")
-    expect(row.get_by_role("button", name="Edit")).to_have_count(0)
-    row.get_by_role("button", name="Delete").dispatch_event("click")
-    expect(other.get_by_role("dialog")).to_contain_text("of Ada?")
+    assert "Edit message" not in menu_of(other, "three")
+    expect(other.locator('[data-act="edit"]')).to_have_count(0)
+    other.get_by_role("menuitem", name="Delete").click()
+    expect(other.get_by_role("dialog")).to_contain_text("from Ada?")
     other.get_by_role("dialog").get_by_role("button", name="Delete").click()
     for each in (page, other):
         texts(each, ["one"])
 
 
-def test_whoever_may_not_edit_is_told_why_and_loses_nothing(page: Page, node: Node) -> None:
+def test_what_a_guest_wrote_is_nobodys_to_edit(page: Page, node: Node) -> None:
+    def is_not_offered() -> None:
+        expect(page.locator(".message")).to_have_count(1)
+        page.locator(".message").hover()
+        expect(page.get_by_role("button", name="Reply")).to_have_count(1)
+        expect(page.get_by_role("button", name="Edit this message")).to_have_count(0)
+        page.press("#message", "ArrowUp")
+        expect(page.locator("#editing")).to_be_hidden()
+
     enter(page, "as a guest", "Grace")
     texts(page, ["as a guest"])
-    page.press("#message", "ArrowUp")
-    page.fill("#message", "another text")
-    page.press("#message", "Enter")
-    expect(page.locator("#error")).to_have_text("Not changed. This needs a login.")
-    expect(page.locator("#message")).to_have_value("another text")
-    page.press("#message", "Escape")
-    expect(page.locator("#error")).to_be_hidden()
+    is_not_offered()
     # Who registers the name later was not proven to be the same.
     register(node, "Grace")
     log_in(page, node, "Grace")
     page.goto(f"{node.url}/#/general")
+    is_not_offered()
+    assert "Delete message" not in menu_of(page, "as a guest")
+
+
+def test_whose_edit_is_refused_is_told_why_and_loses_nothing(page: Page, node: Node) -> None:
+    register(node, "Ada")
+    log_in(page, node, "Ada")
+    page.goto(f"{node.url}/#/general")
+    enter(page, "as myself")
+    texts(page, ["as myself"])
     page.press("#message", "ArrowUp")
     page.fill("#message", "another text")
+    token = {"Authorization": f"Bearer {token_of(node, 'Ada')}"}
+    assert httpx2.delete(f"{node.url}/me/sessions", headers=token, verify=NO_TLS).status_code == 204
+    expect(page.locator("#login-note")).to_be_visible()
     page.press("#message", "Enter")
-    expect(page.locator("#error")).to_contain_text("guests prove no name")
-    assert node.texts("general") == ["as a guest"]
+    expect(page.locator("#error")).to_have_text("Your edit was not saved. This needs a login.")
+    expect(page.locator("#message")).to_have_value("another text")
+    page.press("#message", "Escape")
+    expect(page.locator("#error")).to_be_hidden()
+    assert node.texts("general") == ["as myself"]
 
 
 def test_changes_that_were_made_while_the_page_was_away_are_seen(new_context: NewContext, node: Node) -> None:

@@ -168,6 +168,7 @@ def test_the_leader_dies_while_two_tabs_send_a_hundred_messages(new_context: New
       const text = document.getElementById("message");
       for (let n = from; n < to; n++) {
         text.value = `${name} ${n}`;
+        text.dispatchEvent(new InputEvent("input", { bubbles: true }));
         document.getElementById("composer").requestSubmit();
       }
     }"""

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import base64
+import re
 from collections.abc import Callable
 from hashlib import sha256
 from pathlib import Path
@@ -12,7 +13,7 @@ from cryptography import x509
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 from playwright.sync_api import Page, expect
 
-from tests.browser.conftest import PASSWORD, NewContext, enter, log_in, register
+from tests.browser.conftest import PASSWORD, NewContext, enter, log_in, open_main_menu, register
 from tests.browser.proxy import https_proxy
 from tests.certificates import Authority, Certificate
 from tests.faults.cluster import Cluster, Node, wait_for
@@ -32,8 +33,13 @@ def trusting(certificate: Certificate) -> list[str]:
     return [f"--ignore-certificate-errors-spki-list={base64.b64encode(sha256(spki).digest()).decode()}"]
 
 
+SECURE = {"__Host-raftchat": True, "__Host-raftchat-CLUSTERID": True}
+
+
 def cookie_names(page: Page) -> dict[str, bool]:
-    return {str(cookie["name"]): bool(cookie["secure"]) for cookie in page.context.cookies()}
+    """And whether each is Secure."""
+    named = [(str(cookie["name"]), bool(cookie["secure"])) for cookie in page.context.cookies()]
+    return {re.sub("-[0-9a-f]{16}$", "-CLUSTERID", name): secure for name, secure in named}
 
 
 def test_it_works_over_https(
@@ -48,7 +54,7 @@ def test_it_works_over_https(
         page = new_context(arguments=trusting(certificate)).pages[0]
         log_in(page, node, "Ada")
         assert page.evaluate("isSecureContext")
-        assert cookie_names(page) == {"__Host-raftchat": True}
+        assert cookie_names(page) == SECURE
         page.goto(f"{node.url}/#/general")
         enter(page, "hello")
         expect(page.locator(".message[data-id] .text")).to_have_text(["hello"])
@@ -75,7 +81,7 @@ def test_it_works_behind_a_proxy_that_speaks_https_and_puts_a_prefix_before_it(
         page.keyboard.press("Enter")
         expect(page.locator("#to-account")).to_have_text("root")
         page.wait_for_selector('#state[data-state="live"]')
-        assert cookie_names(page) == {"__Host-raftchat": True}
+        assert cookie_names(page) == SECURE
         page.locator("#rooms a", has_text="general").click()
         enter(page, "from behind")
         expect(page.locator(".message[data-id] .text")).to_have_text(["from behind"])
@@ -84,13 +90,15 @@ def test_it_works_behind_a_proxy_that_speaks_https_and_puts_a_prefix_before_it(
         expect(page.locator(".message[data-id] .text")).to_have_text(["from behind", "live"])
         page.locator("#rooms a", has_text="ops").click()
         expect(page).to_have_url(f"{url}#/ops")
-        page.get_by_role("link", name="Users").click()
-        expect(page.locator("#users th")).to_have_text(["root"])
-        page.get_by_role("link", name="Cluster").click()
+        open_main_menu(page)
+        page.click("#to-users")
+        expect(page.locator("#users th")).to_contain_text(["root"])
+        open_main_menu(page)
+        page.click("#to-cluster")
         expect(page.locator("#members tr")).to_have_count(1)
-        page.get_by_role("button", name="Remove…").click()
-        page.get_by_role("dialog").get_by_role("button", name="Remove").click()
-        expect(page.locator("#retention-said")).to_have_text("There is no policy any more.")
+        page.click("#retention-remove")
+        page.click("#confirm-yes")
+        expect(page.locator("#retention-said")).to_have_text("The default now applies.")
         page.reload()
         expect(page.locator("#to-account")).to_have_text("root")
         wait_for("posted", lambda: node.texts("general") == ["from behind", "live"], 60)
@@ -98,6 +106,30 @@ def test_it_works_behind_a_proxy_that_speaks_https_and_puts_a_prefix_before_it(
         page.get_by_role("button", name="Log out").click()
         wait_for("logged out", lambda: cookie_names(page) == {}, 60)
         assert outside == []
+        page.goto("about:blank")
+
+
+def test_below_a_path_a_message_left_by_the_released_page_waits_for_its_author(
+    new_context: NewContext, new_cluster: Callable[..., Cluster], certificate: Certificate
+) -> None:
+    """Another cluster at / may have been meant."""
+    node: Node = new_cluster(1).start()[1]
+    with https_proxy(node.url, certificate) as url:
+        page = new_context(arguments=trusting(certificate)).pages[0]
+        page.goto(f"{url}healthz")
+        page.evaluate(
+            """() => localStorage.setItem("raft-chat.outbox.k1", JSON.stringify(
+                { key: "k1", room: "general", user: "Ada", text: "left",
+                  at: Date.now(), state: "sending", tab: "t" }))"""
+        )
+        page.goto(f"{url}#/general")
+        expect(page.locator("#log")).to_contain_text("perhaps for another chat")
+        page.fill("#user", "Ada")
+        enter(page, "new")
+        expect(page.locator(".message[data-id] .text")).to_have_text(["new"])
+        assert node.texts("general") == ["new"]
+        page.get_by_role("button", name="Try again").click()
+        expect(page.locator(".message[data-id] .text")).to_have_text(["new", "left"])
         page.goto("about:blank")
 
 

@@ -1,4 +1,7 @@
-"""Every screen, as it looks and as a screen reader finds it: pictures go to test-output/web, and axe-core is asked."""
+"""Every screen fits, and axe-core finds no violation in it, in both themes. Pictures go to test-output/web.
+
+The dialogs of accounts and administration are in test_admin_looks.py.
+"""
 
 from __future__ import annotations
 
@@ -9,14 +12,27 @@ import pytest
 from playwright.sync_api import Page, expect
 
 from tests.browser import axe
-from tests.browser.conftest import NewContext, log_in, register, token_of, visit
+from tests.browser.conftest import (
+    NewContext,
+    choose_for_room,
+    create_room,
+    log_in,
+    open_main_menu,
+    open_page,
+    open_settings,
+    register,
+    room_link,
+    show_sidebar,
+    token_of,
+    visit,
+)
 from tests.faults.cluster import Node
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 
 ROOT = Path(__file__).parents[2]
 PICTURES = ROOT / "test-output" / "web"
-SIZES = {"desktop": (1280, 800), "phone": (360, 740)}
+SIZES = {"desktop": (1280, 800), "phone": (320, 700)}
 
 TEXTS = [
     ("Ada", "Good morning! The **new release** is out: https://example.org/notes"),
@@ -29,7 +45,7 @@ TEXTS = [
 ]
 
 
-# What moves, as it does when the size changes, has come to its end.
+# Waits for transitions, such as those that a change of size starts.
 AT_REST = """async () => {
   const frame = () => new Promise((resolve) => requestAnimationFrame(resolve));
   await frame(); await frame();
@@ -42,7 +58,7 @@ def fits(page: Page, width: int) -> None:
     assert page.evaluate("document.documentElement.scrollWidth") == width
     out = page.evaluate(
         """() => [...document.querySelectorAll('button, input, select, textarea, h1, h2, dt, dd, td')]
-          .filter((each) => each.checkVisibility() && !each.closest('.acts, #side:not(.open)'))
+          .filter((each) => each.checkVisibility() && !each.closest('.message .acts, #side:not(.open)'))
           .map((each) => [each.outerHTML.slice(0, 80), each.getBoundingClientRect()])
           .filter(([, box]) => box.width && (box.left < -1 || box.right > innerWidth + 1))
           .map(([html]) => html)"""
@@ -69,8 +85,14 @@ class Screens:
                 page.emulate_media(color_scheme=scheme)  # type: ignore[arg-type]
                 page.evaluate(AT_REST)
                 page.screenshot(path=PICTURES / f"{name}-{size}-{scheme}.png")
-                self.found.extend(f"{name} {size} {scheme}: {each}" for each in axe.complaints(page))
+                found = axe.complaints(page, colours_only=scheme == "dark")
+                self.found.extend(f"{name} {size} {scheme}: {each}" for each in found)
             fits(page, width)
+
+    def look_and_close(self, name: str) -> None:
+        expect(self.page.locator("dialog[open]")).to_be_visible()
+        self.look(name)
+        self.page.keyboard.press("Escape")
 
 
 def test_every_screen(new_context: NewContext, node: Node) -> None:
@@ -84,12 +106,14 @@ def test_every_screen(new_context: NewContext, node: Node) -> None:
     expect(page.locator(".message")).to_have_count(len(TEXTS))
     page.fill("#user", "Ada")
     page.fill("#message", "A draft")
-    node.must_post("announcements", "news")
-    expect(page.locator(".unread > span")).not_to_have_count(0)
+    choose_for_room(page, "announcements", "Star")
+    choose_for_room(page, "عام", "Nothing (mute)")
+    node.must_post("announcements", "news for @all")
+    expect(room_link(page, "announcements").locator(".unread")).to_have_text("1")
     look("room")
     page.locator("#scroll").evaluate("element => element.scrollTop = 0")
     node.must_post("general", "news")
-    expect(page.locator("#newest")).to_have_text("1 new ↓")
+    expect(page.locator("#newest")).to_contain_text("1 new")
     look("above")
     below, button = (page.locator(part).bounding_box() for part in ("#composer", "#newest"))
     assert below is not None
@@ -103,33 +127,35 @@ def test_every_screen(new_context: NewContext, node: Node) -> None:
     look("sending")
     page.unroute("**/rooms/general")
     expect(page.locator(".pending")).to_have_count(0, timeout=15_000)
-    page.click("#to-settings")
-    expect(page.locator("#settings-facts")).to_be_visible()
-    page.fill("#room-retention [name=MaxMessages]", "3")
-    page.click("#room-retention-try")
-    expect(page.locator("#room-retention-goes")).to_be_visible()
-    look("settings")
-    page.keyboard.press("Escape")
+    page.click("#emoji")
+    screens.look_and_close("emoji")
+    page.locator(".message").last.hover()
+    page.locator(".message").last.locator("[data-act=more]").click()
+    screens.look_and_close("message-menu")
 
-    page.click("#menu")
+    show_sidebar(page)
     look("rooms", "phone")
-    page.keyboard.press("Escape")
+    room_link(page, "announcements").click(button="right")
+    screens.look_and_close("room-menu")
+    open_main_menu(page)
+    look("main-menu")
+    page.click("#to-invite")
+    screens.look_and_close("invite")
+    show_sidebar(page)
+    page.click("#to-browse")
+    screens.look_and_close("browse")
     page.keyboard.press("Control+k")
     page.keyboard.type("o")
-    look("switcher")
-    page.keyboard.press("Escape")
+    screens.look_and_close("switcher")
     visit(page, node, "/#/nothing here yet")
     expect(page.locator("#empty")).to_be_visible()
     look("empty", "phone")
     visit(page, node, "/#//cluster")
     expect(page.locator("#members tr")).to_have_count(1)
-    page.fill("#retention [name=MaxMessages]", "3")
-    page.get_by_role("button", name="What would go?").click()
-    expect(page.locator("#retention-goes")).to_be_visible()
-    look("cluster")
-    page.get_by_role("button", name="remove node 1").click()
-    look("question")
-    page.get_by_role("button", name="Cancel").click()
+    page.get_by_role("button", name="Actions for node 1").click()
+    look("node-menu", "phone")
+    page.get_by_role("menuitem", name="Remove node").click()
+    screens.look_and_close("question")
     page.evaluate("location.hash = '#/general'")
     node.stop()
     expect(page.locator("#state")).to_have_attribute("data-state", "closed")
@@ -144,27 +170,23 @@ def test_every_screen_about_accounts(new_context: NewContext, node: Node) -> Non
     screens = Screens(new_context().pages[0])
     page, look = screens.page, screens.look
     register(node, "root", Role="admin")
-    for name in (LONG, "ليلى", "Ada"):
+    for name in (LONG, "Ada"):
         register(node, name)
-    for _ in range(2):
-        token = token_of(node, "Ada")
+    token = token_of(node, "Ada")
     node.must_post("general", "hello")
 
     visit(page, node, "/#//account")
-    look("login")
     page.locator("#login").get_by_label("Name").fill("Ada")
     page.locator("#login").get_by_label("Password").fill("wrong")
     page.keyboard.press("Enter")
-    expect(page.locator("#account-said")).to_have_class("said bad")
+    expect(page.locator("#login-password-note")).to_contain_text("password")
     look("login-failed", "phone")
-    for name in ("cluster", "users"):
-        visit(page, node, f"/#//{name}")
-        expect(page.locator(f"#{name}-barred")).to_be_visible()
-        look(f"{name}-barred")
+    open_page(page, "cluster")
+    expect(page.locator("#cluster-barred")).to_be_visible()
+    look("cluster-barred")
 
     log_in(page, node, "Ada")
     page.fill("#message", "A draft")
-    look("room-logged-in")
     page.press("#message", "Enter")
     expect(page.locator(".message[data-id]")).to_have_count(2)
     page.press("#message", "ArrowUp")
@@ -175,48 +197,24 @@ def test_every_screen_about_accounts(new_context: NewContext, node: Node) -> Non
     page.locator(".message").last.hover()
     look("edited")
     page.fill("#message", "A draft")
-    page.click("#to-account") if page.locator("#to-account").is_visible() else page.goto(f"{node.url}/#//account")
-    expect(page.locator("#own-sessions li")).to_have_count(3)
-    look("account")
-    page.locator("#make-token [name=label]").fill("the bot")
-    page.locator("#make-token button").click()
-    expect(page.locator("#token-made")).to_be_visible()
-    look("token")
-    page.keyboard.press("Escape")
-    page.goto(f"{node.url}/#/general")
     assert httpx2.delete(f"{node.url}/me/sessions", headers={"Authorization": f"Bearer {token}"}).status_code == 204
     expect(page.locator("#login-note")).to_be_visible()
     look("login-ended")
 
-    log_in(page, node, "root")
-    page.goto(f"{node.url}/#//users")
-    expect(page.locator("#users tr")).to_have_count(4)
-    look("users")
-    page.get_by_role("button", name=f"Password…: {LONG}").click()
-    look("new-password")
-    page.keyboard.press("Escape")
-    page.goto(f"{node.url}/#/{LONG}")
-    page.click("#to-settings")
-    page.click("#settings-private")
-    page.click("#confirm-yes")
-    expect(page.locator("#settings-open")).to_be_visible()
-    look("settings-private")
-    page.keyboard.press("Escape")
-    look("room-private")
-    page.goto(f"{node.url}/#//users")
-    token_of(node, LONG)
-    page.get_by_role("button", name=f"Logins: {LONG}").click()
-    expect(page.locator("#user-sessions-list li")).to_have_count(1)
-    for size, (width, height) in SIZES.items():
-        page.set_viewport_size({"width": width, "height": height})
-        page.locator("#user-sessions-close").scroll_into_view_if_needed()
-        look("user-logins", size)
-    page.context.clear_cookies()
-    page.goto("about:blank")
     log_in(page, node, LONG)
-    look("long-name")
+    create_room(page, "General", wait=False)
+    expect(page.locator("#create-anyway")).to_be_visible()
+    screens.look_and_close("create")
+    create_room(page, LONG, private=True)
+    open_settings(page)
+    expect(page.locator("#settings-open")).to_be_visible()
+    screens.look_and_close("settings-private")
+    choose_for_room(page, LONG, "Leave room")
+    page.click("#confirm-yes")
+    expect(page.locator("#notice p")).to_be_visible()
+    look("long-names-and-notice")
     page.goto(f"{node.url}/#/general")
-    page.click("#to-settings")
+    open_settings(page)
     expect(page.locator("#settings-remove-why")).to_be_visible()
     look("settings-barred")
     assert screens.found == []

@@ -1,8 +1,9 @@
-"""How long it takes from the arrival of a room's page to its being on the screen."""
+"""How much work the page does to paint a room, and to take in a flood of messages."""
 
 from __future__ import annotations
 
 import json
+import time
 from collections.abc import Callable
 from statistics import median
 from typing import Any
@@ -10,7 +11,7 @@ from typing import Any
 import pytest
 from playwright.sync_api import Page, expect
 
-from tests.browser.conftest import post_all, visit
+from tests.browser.conftest import NewContext, post_all, visit
 from tests.faults.cluster import Node
 
 pytestmark = [pytest.mark.browser, pytest.mark.process, pytest.mark.alone]
@@ -18,6 +19,8 @@ pytestmark = [pytest.mark.browser, pytest.mark.process, pytest.mark.alone]
 ROOMS = 12
 MESSAGES = 60  # a page of the web client's
 AIM_MS = 100
+TASK_MAX_MS = 50
+FLOOD = 200  # messages, 50 a second: enough to fill the window of 400
 MEASURE_MS = 33  # what the measure below takes a processor of 2 GHz, for which the aim is meant
 
 # Opens a room and waits for the frame after the one in which its last message is there. `ms`: since its page had
@@ -35,8 +38,9 @@ OPEN = """async ({room, last}) => {
       resolve();
     };
     const observer = new MutationObserver(seen);
-    observer.observe(log, { childList: true });
+    observer.observe(log, { childList: true, subtree: true });
   });
+  performance.mark(`open ${room}`);
   location.hash = `#/${room}`;
   await shown;
   await frame(); await frame();
@@ -63,7 +67,7 @@ OPEN = """async ({room, last}) => {
   measure.getBoundingClientRect();
   measure.remove();
   performance.mark(`measured ${room}`);
-  return { ms: painted - page.responseEnd, plain_ms, rows: rows.length };
+  return { ms: painted - page.responseEnd, plain_ms, rows: copy.querySelectorAll(".message").length };
 }"""
 
 
@@ -87,11 +91,17 @@ class Trace:
 
     def painting_ms(self, room: str) -> float:
         """From the arrival of the room's page until the first frame with its messages is painted."""
-        request = self._first("ResourceSendRequest", url=f"/rooms/{room}?")["args"]["data"]["requestId"]
+        opened = self._first(f"open {room}")["ts"]
+        request = self._first("ResourceSendRequest", opened, url=f"/rooms/{room}?")["args"]["data"]["requestId"]
         arrived = self._first("ResourceFinish", requestId=request)
         # The last step of a frame that is the page's own: what was painted is handed over in layers.
         painted = self._first("Layerize", after=self._first(f"shown {room}")["ts"])
         return float(painted["tts"] + painted["tdur"] - arrived["tts"]) / 1000
+
+    def script_ms(self) -> list[float]:
+        """Processor time of each call into the page's script, with the layout that it forces."""
+        calls = ("FunctionCall", "RunMicrotasks", "EventDispatch", "FireAnimationFrame", "TimerFire")
+        return [event.get("tdur", 0) / 1000 for event in self._events if event["name"] in calls]
 
     def measure_ms(self, room: str) -> float:
         return float(self._first(f"measured {room}")["tts"] - self._first(f"measure {room}")["tts"]) / 1000
@@ -108,6 +118,8 @@ def test_a_room_is_painted_soon_after_its_page_arrived(page: Page, node: Node, f
     last = {room: max(message["ID"] for message in node.history(room)) for room in rooms}
     visit(page, node)
     expect(page.locator("#rooms a")).to_have_count(ROOMS + 1)
+    # A guest's page counts unread messages by reading the rooms. Those requests are not the ones measured.
+    expect(page.locator(f'#rooms a[data-unread="{MESSAGES}"]')).to_have_count(ROOMS)
     browser = page.context.browser
     assert browser is not None
     browser.start_tracing(page=page, categories=["-*", "devtools.timeline", "blink.user_timing"])
@@ -123,3 +135,39 @@ def test_a_room_is_painted_soon_after_its_page_arrived(page: Page, node: Node, f
     )
     assert work_ms < AIM_MS
     assert ms < 3 * plain_ms
+
+
+def test_fifty_messages_a_second_neither_block_nor_move_a_reader_who_scrolled_up(
+    new_context: NewContext, node: Node, figure: Callable[[str], None]
+) -> None:
+    text = "some **rich** text with `code` and https://example.org/ in it"
+    post_all(node, [("general", f"user {n % 5}", f"{n} {text}") for n in range(260)])
+    page = visit(new_context().pages[0], node)
+    for count in (60, 160, 260):
+        expect(page.locator(".message")).to_have_count(count)
+        page.locator("#scroll").evaluate("element => element.scrollTop = 300")
+    watched = page.locator(".message").nth(10)
+    before = watched.bounding_box()
+    browser = page.context.browser
+    assert browser is not None
+    browser.start_tracing(page=page, categories=["-*", "devtools.timeline", "blink.user_timing", "v8.execute"])
+    page.evaluate("performance.mark('shown general')")
+    began = time.monotonic()
+    for n in range(FLOOD):
+        time.sleep(max(0, began + n / 50 - time.monotonic()))
+        node.must_post("general", f"{n} {text}")
+    rate = FLOOD / (time.monotonic() - began)
+    # Playwright's locators are script too, and would be counted.
+    page.evaluate(
+        """async (count) => {
+          while (parseInt(document.getElementById("newest").textContent) !== count) {
+            await new Promise(requestAnimationFrame);
+          }
+        }""",
+        FLOOD,
+    )
+    calls = Trace(browser.stop_tracing()).script_ms()
+    figure(f"{rate:.0f} messages a second while scrolled up: the longest script takes {max(calls):.0f} ms")
+    assert len(calls) >= FLOOD
+    assert max(calls) <= TASK_MAX_MS
+    assert watched.bounding_box() == before

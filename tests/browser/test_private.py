@@ -7,32 +7,38 @@ import pytest
 from playwright.sync_api import Page, expect
 
 from tests.browser import axe
-from tests.browser.conftest import PASSWORD, NewContext, enter, log_in, register, token_of, visit
-from tests.browser.test_users import press
+from tests.browser.conftest import (
+    PASSWORD,
+    NewContext,
+    create_room,
+    enter,
+    log_in,
+    open_room,
+    register,
+    room_link,
+    token_of,
+    visit,
+)
+from tests.browser.test_users import act, press
 from tests.faults.cluster import Node
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 
 
-def open_room(page: Page, name: str, *, private: bool = False) -> None:
-    page.fill("#find-name", name)
-    if private:
-        page.locator("#find-private").press("Space")
-    page.press("#find-name", "Enter")
-
-
 def test_a_private_room_is_made_shared_and_left(new_context: NewContext, page: Page, node: Node) -> None:
     register(node, "root", Role="admin")
-    for name in ("Ada", "Bob"):
+    for name in ("Ada", "Bob", "Jacob"):
         register(node, name)
     guest = page
-    expect(guest.locator("#find-private-label")).to_be_hidden()
+    press(guest.locator("#to-create"))
+    expect(guest.locator("#create-private:enabled")).to_be_hidden()
+    guest.keyboard.press("Escape")
     ada, bob = (visit(new_context().pages[0], node) for _ in range(2))
     log_in(ada, node, "Ada")
     log_in(bob, node, "Bob")
-    open_room(ada, "board", private=True)
+    create_room(ada, "board", private=True)
     expect(ada.locator("#title")).to_have_text("board")
-    expect(ada.locator("#rooms li", has_text="board").get_by_role("img", name="private")).to_be_visible()
+    expect(room_link(ada, "board").locator(".lock")).to_be_visible()
     enter(ada, "between us")
     expect(ada.locator("#log .text")).to_have_text(["between us"])
 
@@ -44,26 +50,40 @@ def test_a_private_room_is_made_shared_and_left(new_context: NewContext, page: P
         expect(other.locator("#log")).to_contain_text("private room, and you are not in it")
         expect(other.locator("#log")).not_to_contain_text("between us")
         expect(other.locator("#to-members")).to_be_hidden()
-    open_room(bob, "board", private=True)
-    expect(bob.locator("#find-said")).to_contain_text("private room, and you are not in it")
+    create_room(bob, "board", private=True, wait=False)
+    expect(bob.locator("#create-said")).to_contain_text("private room, and you are not in it")
+    bob.keyboard.press("Escape")
 
     press(ada.locator("#to-members"))
     dialog = ada.locator("#members-dialog")
     expect(dialog.locator("li .name")).to_have_text(["Ada"])
-    press(dialog.get_by_role("button", name="Leave"))
+    act(ada, "Ada", "Leave")
     press(ada.locator("#confirm-yes"))
     expect(dialog.locator("#room-members-said")).to_contain_text("has to have an owner")
-    dialog.get_by_label("Name of an account").fill("nobody")
-    dialog.get_by_label("Name of an account").press("Enter")
-    expect(dialog.locator("#room-members-said")).to_have_text("There is no such account.")
-    dialog.get_by_label("Name of an account").fill("Bob")
-    dialog.get_by_label("Name of an account").press("Enter")
+    person = dialog.get_by_label("Add a person")
+    for name, error in (("nobody", "There is no account with this name."), ("ada", "Ada is already in this room.")):
+        person.fill(name)
+        person.press("Enter")
+        expect(person).to_have_accessible_description(error)
+    # Members are not suggested, and Escape closes only the suggestions.
+    person.fill("a")
+    expect(dialog.get_by_role("option")).to_have_text(["Jacob"])
+    person.press("Escape")
+    expect(dialog.get_by_role("option")).to_have_count(0)
+    person.fill("OB")
+    expect(dialog.get_by_role("option")).to_have_text(["Bob", "Jacob"])
+    for key in ("ArrowDown", "Enter", "Enter"):
+        person.press(key)
     expect(dialog.locator("li .name")).to_have_text(["Ada", "Bob"])
+    expect(person).to_have_value("")
+    dialog.get_by_label("Find a member").fill("DA")
+    expect(dialog.locator("li .name")).to_have_text(["Ada"])
+    dialog.get_by_label("Find a member").clear()
     if axe.is_there():
         assert axe.complaints(ada) == []
 
     # It comes up at once, with what was said before.
-    expect(bob.locator("#rooms li", has_text="board").get_by_role("img", name="private")).to_be_visible()
+    expect(room_link(bob, "board").locator(".lock")).to_be_visible()
     bob.reload()
     bob.wait_for_selector('#state[data-state="live"]')
     expect(bob.locator("#log")).to_contain_text("between us")
@@ -72,13 +92,13 @@ def test_a_private_room_is_made_shared_and_left(new_context: NewContext, page: P
     expect(bob.locator("#let-in-note")).to_be_visible()
     bob.keyboard.press("Escape")
 
-    press(dialog.get_by_role("button", name="Make owner Bob"))
+    act(ada, "Bob", "Make owner")
     press(ada.locator("#confirm-yes"))
-    expect(dialog.locator("li .role")).to_have_text(["owner", "owner"])
-    press(dialog.get_by_role("button", name="Leave"))
+    expect(dialog.locator("li .role")).to_have_text(["Owner", "Owner"])
+    act(ada, "Ada", "Leave")
     press(ada.locator("#confirm-yes"))
     expect(dialog).to_be_hidden()
-    expect(ada.locator("#room-page")).to_contain_text("no longer, yours to see")
+    expect(ada.locator("#room-page")).to_contain_text("do not have access")
     expect(ada.locator("#log")).not_to_contain_text("between us")
     expect(ada.locator("#rooms li", has_text="board")).to_have_count(0)
     headers = {"Authorization": f"Bearer {token_of(node, 'Bob')}"}
@@ -97,3 +117,20 @@ def test_a_private_room_is_made_shared_and_left(new_context: NewContext, page: P
     expect(bob.locator("#rooms li", has_text="board")).to_have_count(0)
     expect(bob.locator("#log")).not_to_contain_text("between us")
     assert PASSWORD not in bob.content()
+
+
+def test_a_logout_leaves_the_private_room_in_every_tab(page: Page, node: Node) -> None:
+    register(node, "Ada")
+    log_in(page, node, "Ada")
+    create_room(page, "layoffs", private=True)
+    other = visit(page.context.new_page(), node, "/#/layoffs")
+    expect(other.locator("#to-members")).to_be_visible()
+    press(other.locator("#to-pins"))
+    press(page.locator("#main-menu"))
+    press(page.get_by_role("menuitem", name="Log out"))
+    for tab in (page, other):
+        expect(tab).to_have_url(f"{node.url}/#/general")
+        expect(tab.locator("#title")).to_have_text("general")
+        expect(tab.locator("#beside")).to_have_count(0)
+        expect(tab.locator("#app")).not_to_contain_text("layoffs")
+    expect(visit(page, node).locator("#title")).to_have_text("general")

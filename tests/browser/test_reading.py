@@ -5,12 +5,13 @@ from __future__ import annotations
 import json
 import os
 import re
+from collections.abc import Callable
 
 import httpx2
 import pytest
 from playwright.sync_api import Page, WebSocketRoute, expect
 
-from tests.browser.conftest import NewContext, post_all, visit
+from tests.browser.conftest import NewContext, enter, open_main_menu, post_all, room_link, visit
 from tests.faults.cluster import Node, wait_for
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
@@ -20,6 +21,7 @@ BACK = int(os.environ.get("RAFTCHAT_TEST_SCROLL_BACK", "500"))  # so many of the
 SCROLL_MS = 180_000 * max(1, MESSAGES // 10_000)
 NODES_MAX = 500
 JUMP_MAX_PX = 2
+HEAP_MAX_MB = 10
 
 
 def fill(node: Node, room: str, count: int) -> None:
@@ -40,12 +42,12 @@ SCROLL = """async ({up, until, ms}) => {
   while (!reached() && performance.now() < end) {
     scroll.scrollTop += up ? -5000 : 5000;
     const box = scroll.getBoundingClientRect();
-    const watched = [...rows()].find((row) => row.getBoundingClientRect().bottom > box.top + 50);
-    const top = watched.getBoundingClientRect().top, before = rows().length;
-    const first = rows()[0];
+    const watched = [...rows()].find((row) => row.getBoundingClientRect().bottom > box.top + 50)
+      .querySelector(".body");
+    const top = watched.getBoundingClientRect().top;
     for (let n = 0; n < 2; n++) {
       await frame();
-      most = Math.max(most, log.children.length);
+      most = Math.max(most, log.querySelectorAll("li").length);
       if (watched.isConnected) jump = Math.max(jump, Math.abs(watched.getBoundingClientRect().top - top));
     }
     for (const row of rows()) ids.add(Number(row.dataset.id));
@@ -56,7 +58,7 @@ SCROLL = """async ({up, until, ms}) => {
 
 @pytest.mark.timeout(60 + 3 * SCROLL_MS // 1000)
 def test_ten_thousand_messages_are_walked_to_the_start_and_some_of_the_way_back(
-    new_context: NewContext, node: Node
+    new_context: NewContext, node: Node, figure: Callable[[str], None]
 ) -> None:
     fill(node, "long", MESSAGES)
     ids = [message["ID"] for message in node.history("long")]
@@ -69,14 +71,21 @@ def test_ten_thousand_messages_are_walked_to_the_start_and_some_of_the_way_back(
         assert found["seen"] >= count * 0.99, found  # what is loaded and dropped between two looks is not counted
         assert found["most"] <= NODES_MAX, found
         assert found["jump"] <= JUMP_MAX_PX, found
+    devtools = page.context.new_cdp_session(page)
+    devtools.send("HeapProfiler.collectGarbage")
+    heap = devtools.send("Runtime.getHeapUsage")
+    script_mb, document_mb = (heap.get(part, 0) / 1e6 for part in ("usedSize", "embedderHeapUsedSize"))
+    figure(f"{MESSAGES} messages scrolled: {script_mb:.1f} MB of script heap, {document_mb:.1f} MB for the document")
+    assert script_mb <= HEAP_MAX_MB
 
 
-def test_news_do_not_move_whoever_reads_above(page: Page, node: Node) -> None:
+def test_news_do_not_move_whoever_reads_above(new_context: NewContext, node: Node) -> None:
     fill(node, "long", 120)
-    visit(page, node, "/#/long")
+    page = visit(new_context().pages[0], node, "/#/long")
     expect(page.locator(".message")).to_have_count(60)
     page.locator("#scroll").evaluate("element => element.scrollTop = 300")
     expect(page.locator(".message")).to_have_count(120)
+    expect(page.locator(".day").first).to_be_in_viewport()  # it sticks to the top
     before = page.locator("#scroll").evaluate("element => element.scrollTop")
     node.must_post("long", "news")
     node.must_post("long", "more news")
@@ -98,9 +107,9 @@ def test_a_room_opens_at_the_first_unread_message(page: Page, node: Node) -> Non
     expect(page.locator("#title")).to_have_text("general")
     for n in range(50):
         node.must_post("ops", f"unread {n}")
-    count = page.locator("#rooms a", has_text="ops").locator(".unread")
-    expect(count).to_contain_text("50 unread")
-    expect(page).to_have_title(re.compile(r"^\(50\) "))
+    count = room_link(page, "ops")
+    expect(count).to_have_accessible_name("ops, 50 unread")
+    expect(page).to_have_title(re.compile(r"^• "))
     page.locator("#rooms a", has_text="ops").click()
     expect(page.locator(".divider")).to_be_in_viewport()
     following = page.locator(".divider + .message")
@@ -109,7 +118,7 @@ def test_a_room_opens_at_the_first_unread_message(page: Page, node: Node) -> Non
     expect(page.get_by_text("unread 49", exact=True)).not_to_be_in_viewport()
     page.locator("#scroll").press("End")
     expect(page.get_by_text("unread 49", exact=True)).to_be_in_viewport()
-    expect(count).to_have_text("")
+    expect(count).to_have_accessible_name("ops")
     page.reload()
     expect(page.get_by_text("unread 49", exact=True)).to_be_in_viewport()
     expect(page.locator(".divider")).to_have_count(0)
@@ -121,8 +130,8 @@ def test_a_link_to_a_message_leads_there(page: Page, node: Node) -> None:
     visit(page, node, f"/#/long/{ids[20]}")
     target = page.locator(f'.message[data-id="{ids[20]}"]')
     expect(target).to_be_in_viewport()
-    expect(target).to_have_class("message marked")
-    expect(page.locator("#newest")).to_have_text("To the newest ↓")
+    expect(target).to_contain_class("marked")
+    expect(page.locator("#newest")).to_have_text("Jump to latest ↓")
     page.click("#newest")
     expect(page.locator(f'.message[data-id="{ids[-1]}"]')).to_be_in_viewport()
     last = page.locator(".message").last
@@ -146,7 +155,7 @@ def test_text_is_rich_and_long_text_is_folded(page: Page, node: Node) -> None:
     assert text.locator("pre").text_content() == "<b>x</b>\n  y"
     assert text.locator("a").get_attribute("href") == "https://example.org/"
     long = page.locator(".message .text").nth(1)
-    expect(page.locator(".fold")).to_have_text("Show all of it")
+    expect(page.locator(".fold")).to_have_text("Show more")
     folded = long.bounding_box()
     page.click(".fold")
     unfolded = long.bounding_box()
@@ -160,7 +169,9 @@ def test_authors_and_days_are_grouped(page: Page, node: Node) -> None:
         assert node.post("general", "x", user=user).status_code == 201
     expect(page.locator(".byline strong")).to_have_text(["ada", "grace", "ada"])
     expect(page.locator(".message.grouped")).to_have_count(1)
-    expect(page.locator(".day")).to_have_count(1)
+    expect(page.locator(".day")).to_have_text(["Today"])
+    gap = "row => document.querySelector('#composer').getBoundingClientRect().top - row.getBoundingClientRect().bottom"
+    assert 0 <= page.locator(".message").last.evaluate(gap) < 20  # a short room stands at the bottom
     times = page.locator(".message time").evaluate_all("all => all.map(each => each.dateTime)")
     assert times == [message["PostedAt"] for message in node.history("general")]
 
@@ -230,19 +241,22 @@ def test_of_tabs_that_nobody_looks_at_one_tells(new_context: NewContext, node: N
     context = new_context()
     context.add_init_script(HIDDEN)
     first = visit(context.pages[0], node)
+    open_main_menu(first)
     first.click("#notify")
-    expect(first.locator("#notify")).to_have_attribute("aria-pressed", "true")
     second = visit(context.new_page(), node)
-    expect(second.locator("#notify")).to_have_attribute("aria-pressed", "true")
-    assert node.post("ops", "wake up", user="Grace").status_code == 201
     for page in (first, second):
-        expect(page.locator("#rooms .unread")).to_contain_text(["", "1 unread"])
+        open_main_menu(page)
+        expect(page.locator("#notify")).to_have_attribute("aria-checked", "true")
+        page.keyboard.press("Escape")
+    assert node.post("ops", "@all wake up", user="Grace").status_code == 201
+    for page in (first, second):
+        expect(room_link(page, "ops")).to_have_attribute("data-unread", "1")
         expect(page).to_have_title("(1) general · raft-chat")
     told = wait_for("somebody is told", lambda: first.evaluate("told") + second.evaluate("told"), 60)
-    assert told == ["Grace in ops: wake up"]
+    assert told == ["Grace in ops: @all wake up"]
     second.evaluate("looked = true; document.dispatchEvent(new Event('visibilitychange'))")
-    assert node.post("ops", "again", user="Grace").status_code == 201
-    expect(first.locator("#rooms .unread")).to_contain_text(["", "2 unread"])
+    assert node.post("general", "@all on the screen", user="Grace").status_code == 201
+    expect(first.locator(".message .text")).to_have_text(["@all on the screen"])
     assert first.evaluate("told.length") + second.evaluate("told.length") == 1
 
 
@@ -272,3 +286,25 @@ def test_where_the_history_has_a_break_there_is_a_mark(
     expect(page.locator(".mark")).to_contain_text(text)
     expect(page.locator(".message .text")).to_have_text(["after"])
     expect(page.locator(".mark")).to_have_count(1)
+
+
+def test_what_came_while_another_page_was_shown_is_below_a_line(page: Page, node: Node) -> None:
+    node.must_post("general", "before")
+    page.fill("#user", "Ada")
+    expect(page.locator(".message")).to_have_count(1)
+
+    def look_away(*texts: str) -> None:
+        page.click("#to-account")
+        for text in texts:
+            node.must_post("general", text)
+        if texts:
+            expect(room_link(page, "general")).to_have_attribute("data-unread", str(len(texts)))
+        page.go_back()
+        expect(page.locator("#message")).to_be_focused()
+
+    look_away()
+    enter(page, "my own")
+    expect(page.locator(".message[data-id]")).to_have_count(2)
+    expect(page.locator(".divider")).to_have_count(0)
+    look_away("one", "two")
+    expect(page.locator(".divider + .message .text")).to_have_text("one")

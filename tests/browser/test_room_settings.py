@@ -9,8 +9,7 @@ import httpx2
 import pytest
 from playwright.sync_api import Locator, Page, expect
 
-from tests.browser.conftest import NewContext, enter, log_in, register, token_of, visit
-from tests.browser.test_private import open_room
+from tests.browser.conftest import NewContext, enter, log_in, open_room, register, room_link, token_of, visit
 from tests.browser.test_users import press
 from tests.faults.cluster import Cluster, Node, wait_for
 
@@ -32,7 +31,7 @@ NEVER_AGAIN = """
 def settings(page: Page) -> Locator:
     """Open the dialog, as far as it is known what may be done."""
     press(page.get_by_role("button", name="Room settings"))
-    dialog = page.get_by_role("dialog", name="Settings of")
+    dialog = page.get_by_role("dialog", name="Settings for")
     expect(dialog.locator("#settings-facts")).to_be_visible()
     return dialog
 
@@ -43,7 +42,7 @@ def agree(page: Page) -> None:
 
 
 def lock(page: Page, room: str) -> Locator:
-    return page.locator("#rooms li", has_text=room).get_by_role("img", name="private")
+    return room_link(page, room).locator(".lock")
 
 
 def headers(node: Node, user: str) -> dict[str, str]:
@@ -80,15 +79,15 @@ def test_an_owner_makes_a_room_private_and_open_again_and_others_see_it(
     press(dialog.get_by_role("button", name="Make private"))
     expect(ada.locator("#confirm-question")).to_have_text("Make board private?")
     agree(ada)
-    expect(dialog.locator("#settings-said")).to_have_text("board is private now.")
+    expect(dialog.locator("#settings-said")).to_have_text("board is now private.")
     expect(dialog.locator("#settings-about")).to_contain_text("you are an owner")
     expect(lock(ada, "board")).to_be_visible()
 
     # Its members are let in where they always are, and the dialog below is there again after that.
     press(dialog.get_by_role("button", name="Members"))
     members = ada.get_by_role("dialog", name="Members of board")
-    members.get_by_label("Name of an account").fill("Bob")
-    members.get_by_label("Name of an account").press("Enter")
+    members.get_by_label("Add a person").fill("Bob")
+    members.get_by_label("Add a person").press("Enter")
     expect(members.locator("li .name")).to_have_text(["Ada", "Bob"])
     ada.keyboard.press("Escape")
     expect(members).to_be_hidden()
@@ -102,38 +101,39 @@ def test_an_owner_makes_a_room_private_and_open_again_and_others_see_it(
     posted = httpx2.post(f"{node.url}/rooms/board", json={"Message": "between us"}, headers=headers(node, "Ada"))
     assert posted.status_code == 201
     expect(bob.locator("#log")).to_contain_text("between us")
-    opens = dialog.get_by_role("button", name="Open to all")
-    expect(dialog.locator("#settings-privacy-why")).to_contain_text("What was said in private stays so")
+    opens = dialog.get_by_role("button", name="Make public")
+    expect(dialog.locator("#settings-privacy-why")).to_contain_text("Private messages stay private")
     expect(opens).to_be_disabled()
-    # What owners may not, though they may set a policy, is said in the server's words.
+    # Owners may set limits, but not beyond the cluster's.
     cluster = httpx2.put(f"{node.url}/retention", json={"MaxAge": "30d"}, headers=headers(node, "root"))
     assert cluster.status_code == 200
-    dialog.get_by_label("Age of messages").fill("60d")
-    press(dialog.get_by_role("button", name="What would go?"))
-    expect(dialog.locator("#room-retention-said")).to_contain_text("kept longer than the cluster does")
-    dialog.get_by_label("Age of messages").fill("1s")
-    dialog.get_by_label("Age of messages").press("Enter")
+    dialog.get_by_label("Keep messages for", exact=True).fill("60")
+    press(dialog.get_by_role("button", name="Preview"))
+    expect(dialog.locator("#room-retention-MaxAge-note")).to_contain_text("longer than the default")
+    dialog.get_by_label("Keep messages for: unit").select_option("seconds")
+    dialog.get_by_label("Keep messages for", exact=True).fill("1")
+    dialog.get_by_label("Keep messages for", exact=True).press("Enter")
     agree(ada)
-    expect(dialog.locator("#room-retention-said")).to_have_text("The room's own policy is set.")
+    expect(dialog.locator("#room-retention-said")).to_have_text("Saved.")
     expect(opens).to_be_enabled(timeout=60_000)
 
     # Bob has the dialog open too, and is told that it is for owners; then the room is everybody's while he looks.
     theirs = settings(bob)
-    expect(theirs.locator("#settings-privacy-why")).to_have_text("Only owners of this room may do this.")
-    expect(theirs.locator("#settings-remove-why")).to_have_text("Only owners of this room may do this.")
-    expect(theirs.get_by_role("button", name="Remove the room")).to_be_disabled()
-    expect(theirs.get_by_label("Age of messages")).to_be_disabled()
+    expect(theirs.locator("#settings-privacy-why")).to_have_text("Only owners of this room can do this.")
+    expect(theirs.locator("#settings-remove-why")).to_have_text("Only owners of this room can do this.")
+    expect(theirs.get_by_role("button", name="Delete room")).to_be_disabled()
+    expect(theirs.get_by_label("Keep messages for", exact=True)).to_have_count(0)
     # Or NEVER_AGAIN no longer knows how often the dialog asks, and what follows shows nothing.
     assert bob.evaluate("refusedTimers") > 0
     press(opens)
     expect(ada.locator("#confirm-no")).to_be_focused()
     agree(ada)
-    expect(dialog.locator("#settings-said")).to_have_text("board is open to all now.")
+    expect(dialog.locator("#settings-said")).to_have_text("board is now public.")
     expect(lock(ada, "board")).to_have_count(0)
     expect(lock(bob, "board")).to_have_count(0)
     expect(bob.locator("#to-members")).to_be_hidden()
-    expect(theirs.locator("#settings-about")).not_to_contain_text("private room, for its members")
-    expect(bob.locator("#room-page")).not_to_contain_text("no longer, yours to see")
+    expect(theirs.locator("#settings-about")).not_to_contain_text("Private room")
+    expect(bob.locator("#room-page")).not_to_contain_text("do not have access")
     expect(bob.locator("#log")).not_to_contain_text("between us")
     bob.keyboard.press("Escape")
     enter(guest, "here at last", "guest")
@@ -152,7 +152,7 @@ def test_a_room_in_use_that_an_administrator_closes_and_opens_again(new_context:
     ada.goto(f"{node.url}/#/hall")
     dialog = settings(ada)
     expect(dialog.locator("#settings-privacy-why")).to_contain_text("only an administrator can make it private")
-    expect(dialog.locator("#room-retention-why")).to_have_text("Only administrators may do this.")
+    expect(dialog.locator("#room-retention-why")).to_have_text("Only administrators can do this.")
     ada.keyboard.press("Escape")
     expect(ada.locator("#to-settings")).to_be_focused()
 
@@ -162,15 +162,16 @@ def test_a_room_in_use_that_an_administrator_closes_and_opens_again(new_context:
     dialog = settings(root)
     press(dialog.get_by_role("button", name="Make private"))
     agree(root)
-    expect(guest.locator("#room-page")).to_contain_text("no longer, yours to see")
-    dialog.get_by_label("Age of messages").fill("1s")
-    dialog.get_by_label("Age of messages").press("Enter")
+    expect(guest.locator("#room-page")).to_contain_text("do not have access")
+    dialog.get_by_label("Keep messages for: unit").select_option("seconds")
+    dialog.get_by_label("Keep messages for", exact=True).fill("1")
+    dialog.get_by_label("Keep messages for", exact=True).press("Enter")
     agree(root)
-    opens = dialog.get_by_role("button", name="Open to all")
+    opens = dialog.get_by_role("button", name="Make public")
     expect(opens).to_be_enabled(timeout=60_000)
     press(opens)
     agree(root)
-    expect(guest.locator("#room-page")).not_to_contain_text("no longer, yours to see")
+    expect(guest.locator("#room-page")).not_to_contain_text("do not have access")
     expect(guest.locator("#rooms li", has_text="hall")).to_be_visible()
     enter(guest, "all of us again", "guest")
     expect(root.locator("#log")).to_contain_text("all of us again")
@@ -188,46 +189,51 @@ def test_a_rooms_own_policy_is_tried_set_and_taken_away_and_the_room_removed(pag
     open_room(page, name)
     expect(page.locator("#log")).to_contain_text("x 4")
     dialog = settings(page)
-    expect(dialog.locator("#settings-title")).to_have_text(f"Settings of {name}")
-    expect(dialog.locator("#settings-about")).to_contain_text("It holds 5 messages")
+    expect(dialog.locator("#settings-title")).to_have_text(f"Settings for {name}")
+    expect(dialog.locator("#settings-about")).to_contain_text("5 messages")
     # A guest owns nothing, whatever else may be done from here.
     expect(dialog.locator("#settings-privacy-why")).to_have_text("This needs a login.")
     expect(dialog.get_by_role("link", name="Log in")).to_be_visible()
-    dialog.get_by_label("Messages", exact=True).fill("2")
-    press(dialog.get_by_role("button", name="What would go?"))
+    dialog.get_by_label("Message limit").fill("2")
+    press(dialog.get_by_role("button", name="Preview"))
     expect(dialog.locator("#room-retention-goes")).to_contain_text("3 messages")
     expect(dialog.locator("#room-retention-goes a")).to_have_text(name)
-    # It was disabled while it waited, which takes the focus; whoever uses a keyboard is where he was.
-    expect(dialog.get_by_role("button", name="What would go?")).to_be_focused()
+    expect(dialog.get_by_role("button", name="Preview")).to_be_focused()
     assert node.get(f"{path}/retention").json()["MaxMessages"] is None
-    press(dialog.get_by_role("button", name="Set…"))
-    expect(page.locator("#confirm-question")).to_have_text(f"Set this policy for {name}?")
+    press(dialog.get_by_role("button", name="Save"))
+    expect(page.locator("#confirm-question")).to_have_text(f"Save these limits for {name}?")
     expect(page.locator("#confirm-explain")).to_contain_text("3 messages")
     agree(page)
-    expect(dialog.locator("#room-retention-said")).to_have_text("The room's own policy is set.")
-    expect(dialog.get_by_role("button", name="Set…")).to_be_focused()
+    expect(dialog.locator("#room-retention-said")).to_have_text("Saved.")
+    expect(dialog.get_by_role("button", name="Save")).to_be_focused()
     assert node.get(f"{path}/retention").json()["MaxMessages"] == 2
     wait_for("retention", lambda: node.texts(segment) == ["x 3", "x 4"], 60)
-    expect(dialog.locator("#settings-about")).to_contain_text("It holds 2 messages")
-    dialog.get_by_label("Age of messages").fill("a while")
-    press(dialog.get_by_role("button", name="Set…"))
-    expect(dialog.locator("#room-retention-said")).to_have_class("said bad")
+    expect(dialog.locator("#settings-about")).to_contain_text("2 messages")
+    dialog.get_by_label("Keep messages for", exact=True).fill("a while")
+    press(dialog.get_by_role("button", name="Save"))
+    expect(dialog.locator("#room-retention-MaxAge-note")).to_contain_text("Enter a number")
     assert httpx2.put(f"{node.url}/retention", json={"MaxAge": "30d"}).status_code == 200
-    press(dialog.get_by_role("button", name="As the cluster"))
+    press(dialog.get_by_role("button", name="Use default"))
     agree(page)
-    expect(dialog.locator("#room-retention-said")).to_have_text("The cluster's policy alone holds here now.")
+    expect(dialog.locator("#room-retention-said")).to_have_text("The default now applies.")
     expect(dialog.locator("#room-retention-cluster")).to_have_text(
-        "Messages older than 30d go by the cluster's policy."
+        "The default applies here: messages are kept for 30 days."
     )
-    expect(dialog.get_by_label("Messages", exact=True)).to_have_value("")
+    expect(dialog.get_by_label("Message limit")).to_have_value("")
     assert node.get(f"{path}/retention").json()["MaxMessages"] is None
 
-    press(dialog.get_by_role("button", name="Remove the room"))
+    press(dialog.get_by_role("button", name="Delete room"))
     expect(page.locator("#confirm-no")).to_be_focused()
     press(page.locator("#confirm-no"))
     expect(page.locator("#confirm")).to_be_hidden()
+    # After a failure, the focus is still on the button.
+    page.route(f"**{path}", lambda route: route.abort(), times=1)
+    press(dialog.locator("#settings-remove"))
+    agree(page)
+    expect(dialog.locator("#settings-said")).to_have_class("said bad")
+    expect(dialog.locator("#settings-remove")).to_be_focused()
     assert node.texts(segment) == ["x 3", "x 4"]
-    press(dialog.get_by_role("button", name="Remove the room"))
+    press(dialog.get_by_role("button", name="Delete room"))
     # Cancelled, and asked again in the same moment: what is answered then is the new question.
     page.evaluate("for (const id of ['confirm-no', 'settings-remove']) document.getElementById(id).click()")
     expect(page.locator("#confirm-explain")).to_contain_text("2 messages")
@@ -255,13 +261,13 @@ def test_without_logins_that_count_nothing_is_private_and_that_is_said(
     node = new_cluster(1, "--auth", "open").start()[1]
     page = visit(new_context().pages[0], node, "/#/lobby")
     dialog = settings(page)
-    expect(dialog.locator("#settings-privacy-why")).to_contain_text("runs without logins that count")
+    expect(dialog.locator("#settings-privacy-why")).to_contain_text("anyone can use any name")
     expect(dialog.get_by_role("button", name="Make private")).to_be_disabled()
     # From the node's own machine the rest is to be had all the same.
-    expect(dialog.get_by_role("button", name="Remove the room")).to_be_enabled()
+    expect(dialog.get_by_role("button", name="Delete room")).to_be_enabled()
     # Through a proxy it is not.
     page.keyboard.press("Escape")
     page.set_extra_http_headers({"X-Forwarded-For": "10.1.1.1"})
     settings(page)
-    expect(dialog.locator("#settings-remove-why")).to_contain_text("on the node's own machine")
-    expect(dialog.get_by_role("button", name="Remove the room")).to_be_disabled()
+    expect(dialog.locator("#settings-remove-why")).to_contain_text("on the server's own machine")
+    expect(dialog.get_by_role("button", name="Delete room")).to_be_disabled()

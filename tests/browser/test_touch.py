@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 from playwright.sync_api import Locator, Page, expect
 
-from tests.browser.conftest import NewContext, visit
+from tests.browser.conftest import NewContext, log_in, register, visit
 from tests.faults.cluster import Node
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
@@ -26,29 +26,33 @@ def tap(page: Page, where: Locator) -> None:
     page.touchscreen.tap(box["x"] + box["width"] / 2, box["y"] + box["height"] / 2)
 
 
-def test_the_buttons_of_a_message_are_there_once_it_was_tapped(phone: Page, node: Node) -> None:
+def test_a_long_press_opens_the_actions_of_a_message_and_a_tap_does_not(phone: Page, node: Node) -> None:
+    register(node, "Ada")
+    log_in(phone, node, "Ada")
     line = "a line that is as long as the page is wide, and then goes on to its very end " * 2
-    phone.fill("#user", "Ada")
     for n in range(4):
         phone.fill("#message", f"{n} {line}")
         phone.tap("#send")
         expect(phone.locator(".message[data-id]")).to_have_count(n + 1)
     rows = phone.locator(".message")
-    acts = phone.locator(".message .acts")
-    for name in ("Copy the text", "Edit this message", "Delete this message"):
+    for name in ("Reply to this message", "Edit this message", "More actions"):
+        rows.nth(2).tap()
         # It lies over the end of the message above.
         tap(phone, rows.nth(2).get_by_role("button", name=name))
         expect(phone.locator("#editing")).to_be_hidden()
         expect(phone.get_by_role("dialog")).to_have_count(0)
-        expect(rows.nth(2).get_by_role("button", name="Copy the text")).to_have_text("Copy")
-    for n in (1, 2):
-        tap(phone, rows.nth(n).locator(".text"))
-        expect(rows.nth(n)).to_be_focused()
-        assert acts.evaluate_all("all => all.map(each => getComputedStyle(each).opacity)") == [
-            "1" if each == n else "0" for each in range(4)
-        ]
-    rows.nth(2).get_by_role("button", name="Edit").tap()
+        expect(phone.locator("#message")).to_have_value("")
+    box = rows.nth(2).bounding_box()
+    assert box is not None
+    finger = phone.context.new_cdp_session(phone)
+    finger.send("Input.dispatchTouchEvent", {"type": "touchStart", "touchPoints": [{"x": 180, "y": box["y"] + 40}]})
+    expect(phone.get_by_role("menu")).to_contain_text("2 a line")
+    # Lifting the finger neither closes the sheet nor chooses the item under it.
+    finger.send("Input.dispatchTouchEvent", {"type": "touchEnd", "touchPoints": []})
+    assert min(phone.get_by_role("menuitem").evaluate_all("all => all.map(item => item.offsetHeight)")) >= 44
+    phone.get_by_role("menuitem", name="Edit").tap()
     expect(phone.locator("#editing")).to_be_visible()
+    expect(phone.locator("#message")).to_have_value(f"2 {line}")
     assert len(node.texts("general")) == 4
 
 
@@ -61,9 +65,15 @@ def test_the_drawer_opens_without_a_keyboard_and_closes_at_the_room_that_is_open
     expect(phone.locator("#side")).to_be_hidden()
     expect(phone.locator("#title")).to_have_text("general")
     phone.tap("#menu")
-    phone.locator("#find-name").fill("general")
-    phone.locator("#find-name").press("Enter")
+    phone.keyboard.press("Control+k")
+    phone.locator("#switcher-name").fill("general")
+    phone.locator("#switcher-name").press("Enter")
     expect(phone.locator("#side")).to_be_hidden()
+    expect(phone.locator("#menu")).to_be_focused()
+    # Someone who was writing goes on writing.
+    phone.tap("#message")
+    phone.keyboard.press("Control+k")
+    phone.keyboard.type("general\n")
     expect(phone.locator("#message")).to_be_focused()
 
 
@@ -80,3 +90,7 @@ def test_enter_begins_a_line_and_the_button_sends(phone: Page, node: Node) -> No
     expect(phone.locator(".message[data-id]")).to_have_count(1)
     expect(phone.locator("#message")).to_be_focused()
     assert node.texts("general") == ["one\ntwo\nthree"]
+    expect(phone.locator("#message")).to_have_attribute("enterkeyhint", "enter")
+    phone.keyboard.type("from an attached keyboard")
+    phone.keyboard.press("Control+Enter")
+    expect(phone.locator(".message[data-id]")).to_have_count(2)

@@ -6,21 +6,36 @@ import httpx2
 import pytest
 from playwright.sync_api import Locator, Page, expect
 
-from tests.browser.conftest import PASSWORD, NewContext, enter, log_in, register, token_of, visit
+from tests.browser.conftest import PASSWORD, NewContext, enter, log_in, open_page, register, token_of, visit
 from tests.browser.test_web_client import ATTACKS
-from tests.faults.cluster import Node
+from tests.faults.cluster import Node, free_port
 from tests.plain import NO_TLS
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 
 
 def press(button: Locator) -> None:
+    expect(button).to_be_enabled()
     button.focus()
     button.press("Enter")
 
 
 def answer(page: Page, button: str) -> None:
-    press(page.get_by_role("dialog").get_by_role("button", name=button, exact=True))
+    press(page.locator("#confirm").get_by_role("button", name=button, exact=True))
+
+
+def act(page: Page, subject: str, action: str) -> None:
+    """Choose an action in the menu of a user, a member or a node."""
+    press(page.get_by_role("button", name=f"Actions for {subject}", exact=True))
+    press(page.get_by_role("menuitem", name=action))
+
+
+def add_learner(page: Page, number: int) -> None:
+    press(page.locator("#to-add-member"))
+    page.get_by_label("Node number").fill(str(number))
+    page.get_by_label("Address").fill(f"http://127.0.0.1:{free_port()}")
+    page.get_by_label("Only keep a copy").press("Space")
+    press(page.locator("#add-member [type=submit]"))
 
 
 def me(node: Node, token: str) -> int:
@@ -28,19 +43,21 @@ def me(node: Node, token: str) -> int:
 
 
 def test_the_first_administrator_is_made_here_and_then_it_is_for_administrators(page: Page, node: Node) -> None:
-    press(page.get_by_role("link", name="Users"))
+    open_page(page, "users")
     expect(page.locator("#users-first")).to_contain_text("There is no administrator yet")
+    press(page.locator("#to-add-user"))
     form = page.locator("#add-user")
     form.get_by_label("Name").fill("root")
     form.get_by_label("Password").fill("short")
     form.get_by_label("Password").press("Enter")
+    expect(form.get_by_label("Password")).to_have_accessible_description("Use at least 8 characters.")
     expect(page.locator("#users tr")).to_have_count(0)
     form.get_by_label("Password").fill(PASSWORD)
     form.get_by_label("administrator").press("Space")
-    press(form.get_by_role("button"))
+    press(form.get_by_role("button", name="Add"))
     # It is for administrators from now on, and this is a guest.
     expect(page.locator("#users-barred-why")).to_have_text("This needs a login.")
-    press(page.get_by_role("link", name="Cluster"))
+    open_page(page, "cluster")
     expect(page.locator("#cluster-barred-why")).to_have_text("This needs a login.")
     expect(page.locator("#cluster-open")).to_be_hidden()
     press(page.locator("#cluster-login"))
@@ -50,24 +67,20 @@ def test_the_first_administrator_is_made_here_and_then_it_is_for_administrators(
     page.keyboard.type(PASSWORD)
     page.keyboard.press("Enter")
     expect(page.locator("#to-account")).to_have_text("root")
-    press(page.get_by_role("link", name="Cluster"))
+    open_page(page, "cluster")
     expect(page.locator("#members tr")).to_have_count(1)
 
     # What an administrator changes there comes with the cookie, and is taken.
     page.fill("#retention [name=MaxMessages]", "5")
-    press(page.get_by_role("button", name="What would go?"))
-    expect(page.locator("#retention-goes")).to_contain_text("Nothing would go now.")
-    press(page.get_by_role("button", name="Set…"))
-    answer(page, "Set")
-    expect(page.locator("#retention-said")).to_have_text("The policy is set.")
-    page.locator("#add-member [name=id]").fill("2")
-    page.locator("#add-member [name=url]").fill("http://127.0.0.1:9")
-    page.locator("#add-member [name=learner]").check()
-    press(page.locator("#add-member button"))
-    answer(page, "Add")
+    press(page.get_by_role("button", name="Preview"))
+    expect(page.locator("#retention-goes")).to_contain_text("Nothing would be deleted now.")
+    press(page.get_by_role("button", name="Save"))
+    answer(page, "Save")
+    expect(page.locator("#retention-said")).to_have_text("Saved.")
+    add_learner(page, 2)
     expect(page.locator("#members tr")).to_have_count(2, timeout=15_000)
-    press(page.get_by_role("button", name="remove node 2"))
-    answer(page, "Remove")
+    act(page, "node 2", "Remove")
+    answer(page, "Remove node")
     expect(page.locator("#members tr")).to_have_count(1, timeout=15_000)
 
     # Somebody who is no administrator is told so.
@@ -77,8 +90,8 @@ def test_the_first_administrator_is_made_here_and_then_it_is_for_administrators(
     expect(page.locator("#to-account")).to_have_text("Log in")
     log_in(page, node, "Ada")
     for name in ("users", "cluster"):
-        press(page.locator(f"#to-{name}"))
-        expect(page.locator(f"#{name}-barred-why")).to_have_text("Only administrators may do this.")
+        open_page(page, name)
+        expect(page.locator(f"#{name}-barred-why")).to_have_text("Only administrators can do this.")
         expect(page.locator(f"#{name}-login")).to_be_hidden()
 
 
@@ -87,58 +100,63 @@ def test_accounts_are_listed_changed_disabled_and_their_logins_ended(page: Page,
     register(node, "Ada")
     token = token_of(node, "Ada")
     log_in(page, node, "root")
-    press(page.locator("#to-users"))
+    open_page(page, "users")
     rows = page.locator("#users tr")
     expect(rows.locator("th")).to_have_text(["Ada", "root"])
     ada = rows.filter(has_text="Ada")
-    expect(ada).to_contain_text("member")
+    expect(ada).to_contain_text("Member")
 
-    press(ada.get_by_role("button", name="Logins"))
-    expect(page.locator("#user-sessions")).to_contain_text("Logins and tokens of Ada")
+    act(page, "Ada", "Logins")
+    expect(page.locator("#user-sessions-title")).to_contain_text("Logins and tokens of Ada")
     expect(page.locator("#user-sessions-list li")).to_have_count(1)
     press(page.locator("#user-sessions-list").get_by_role("button"))
-    answer(page, "End")
+    answer(page, "Revoke")
     expect(page.locator("#user-sessions-none")).to_be_visible()
     assert me(node, token) == 401
     press(page.get_by_role("button", name="Close"))
-    expect(ada.get_by_role("button", name="Logins")).to_be_focused()
+    expect(ada.get_by_role("button")).to_be_focused()
 
     token = token_of(node, "Ada")
-    press(ada.get_by_role("button", name="Password"))
+    act(page, "Ada", "Password")
     page.keyboard.type("too few")
     page.keyboard.press("Enter")
     expect(page.get_by_role("dialog")).to_be_visible()
+    page.keyboard.press("End")
     page.keyboard.type(", no more")
+    # The Enter that confirms an input method's text answers nothing: as most browsers report it, and as Safari does.
+    for composing in ({"isComposing": True}, {"keyCode": 229}):
+        page.get_by_label("New password").dispatch_event("keydown", {"key": "Enter", **composing})
+    expect(page.locator("#confirm")).to_be_visible()
     page.keyboard.press("Enter")
-    expect(page.locator("#users-said")).to_have_text("Ada has another password.")
+    expect(page.locator("#users-said")).to_have_text("Ada has a new password.")
     assert me(node, token) == 401
     with_it = httpx2.post(f"{node.url}/login", json={"User": "Ada", "Password": "too few, no more"}, verify=NO_TLS)
     assert with_it.status_code == 200
 
-    press(ada.get_by_role("button", name="Disable"))
+    act(page, "Ada", "Disable")
     answer(page, "Cancel")
     assert me(node, with_it.json()["Token"]) == 200
-    press(ada.get_by_role("button", name="Disable"))
+    act(page, "Ada", "Disable")
     expect(page.get_by_role("dialog").get_by_role("button", name="Cancel")).to_be_focused()
     answer(page, "Disable")
     expect(page.locator("#users-said")).to_have_text("Ada is disabled.")
-    expect(ada).to_contain_text("disabled")
-    expect(ada.get_by_role("button", name="Enable")).to_be_visible()
+    expect(ada).to_contain_text("Disabled")
+    expect(ada.get_by_role("button")).to_be_focused()
     assert me(node, with_it.json()["Token"]) == 401
-    press(ada.get_by_role("button", name="Enable"))
+    act(page, "Ada", "Enable")
     answer(page, "Enable")
     expect(page.locator("#users-said")).to_have_text("Ada is enabled.")
 
-    press(rows.filter(has_text="root").get_by_role("button", name="Make member"))
+    act(page, "root", "Make member")
     answer(page, "Make member")
     expect(page.locator("#users-said")).to_contain_text("There has to be an administrator")
-    press(ada.get_by_role("button", name="Make admin"))
+    act(page, "Ada", "Make admin")
     answer(page, "Make administrator")
-    expect(ada).to_contain_text("administrator")
+    expect(ada).to_contain_text("Administrator")
     # Who was an administrator a moment ago is told that he is none any more.
-    press(rows.filter(has_text="root").get_by_role("button", name="Make member"))
+    act(page, "root", "Make member")
     answer(page, "Make member")
-    expect(page.locator("#users-barred-why")).to_have_text("Only administrators may do this.")
+    expect(page.locator("#users-barred-why")).to_have_text("Only administrators can do this.")
 
 
 def test_an_account_is_deleted_once_that_is_confirmed_and_its_name_is_free(page: Page, node: Node) -> None:
@@ -146,18 +164,19 @@ def test_an_account_is_deleted_once_that_is_confirmed_and_its_name_is_free(page:
     register(node, "Ada")
     token = token_of(node, "Ada")
     log_in(page, node, "root")
-    press(page.locator("#to-users"))
-    ada = page.locator("#users tr").filter(has_text="Ada")
-    press(ada.get_by_role("button", name="Logins"))
+    open_page(page, "users")
+    act(page, "Ada", "Logins")
     expect(page.locator("#user-sessions")).to_be_visible()
-    press(ada.get_by_role("button", name="Delete"))
+    page.keyboard.press("Escape")
+    act(page, "Ada", "Delete")
     expect(page.get_by_role("dialog")).to_contain_text("This cannot be undone.")
     expect(page.get_by_role("dialog").get_by_role("button", name="Cancel")).to_be_focused()
     answer(page, "Cancel")
     assert me(node, token) == 200
-    press(ada.get_by_role("button", name="Delete"))
-    answer(page, "Delete")
-    expect(page.locator("#users-said")).to_have_text("Ada has no account any more.")
+    act(page, "Ada", "Delete")
+    answer(page, "Delete account")
+    expect(page.locator("#users-said")).to_have_text("The account of Ada was deleted.")
+    expect(page.locator("#users-page")).to_be_focused()
     expect(page.locator("#users th")).to_have_text(["root"])
     expect(page.locator("#user-sessions")).to_be_hidden()
     assert me(node, token) == 401
@@ -171,17 +190,16 @@ def test_more_accounts_than_a_page_and_one_of_them_found(page: Page, node: Node)
             made = client.post("/users", json={"User": f"user-{n:03}", "Password": PASSWORD})
             assert made.status_code == 201
     log_in(page, node, "root")
-    press(page.locator("#to-users"))
+    open_page(page, "users")
     expect(page.locator("#users tr")).to_have_count(100)
+    expect(page.locator("#to-add-user")).to_be_in_viewport()
     press(page.locator("#users-more"))
     expect(page.locator("#users tr")).to_have_count(106)
     expect(page.locator("#users-more")).to_be_hidden()
-    page.locator("#find-user input").fill("USER-104")
-    page.locator("#find-user input").press("Enter")
+    page.locator("#find-user input").fill("ER-104")
     expect(page.locator("#users th")).to_have_text(["user-104"])
     page.locator("#find-user input").fill("nobody")
-    page.locator("#find-user input").press("Enter")
-    expect(page.locator("#users-said")).to_have_text("There is no such account.")
+    expect(page.locator("#users-none")).to_have_text("No user matches “nobody”.")
 
 
 def test_nothing_in_the_name_of_an_account_or_a_program_runs(new_context: NewContext, node: Node) -> None:
@@ -198,15 +216,13 @@ def test_nothing_in_the_name_of_an_account_or_a_program_runs(new_context: NewCon
     assert logged_in.status_code == 200
     page = visit(new_context().pages[0], node)
     log_in(page, node, "root")
-    page.click("#to-users")
+    open_page(page, "users")
     expect(page.locator("#users th")).to_have_count(len(names) + 1)
     assert set(page.locator("#users th").all_text_contents()) == {*names, "root"}
-    row = page.locator("#users tr").filter(
-        has=page.locator(f'th:text-is("{names[0].replace(chr(34), chr(92) + chr(34))}")')
-    )
-    row.get_by_role("button", name="Logins").click()
+    act(page, names[0], "Logins")
     expect(page.locator("#user-sessions-list .label")).to_have_text([ATTACKS[0]])
-    row.get_by_role("button", name="Disable").click()
+    page.keyboard.press("Escape")
+    act(page, names[0], "Disable")
     expect(page.locator("#confirm-question")).to_have_text(f"Disable {names[0]}?")
     page.keyboard.press("Escape")
     assert page.evaluate("typeof attacked") == "undefined"
@@ -221,4 +237,4 @@ def test_nothing_in_the_name_of_an_account_or_a_program_runs(new_context: NewCon
     expect(own.locator(".byline strong")).to_have_text([names[0]])
     for each in (page, own):
         assert each.evaluate("typeof attacked") == "undefined"
-        assert each.locator("main iframe, main script, main svg, main style, main object").count() == 0
+        assert each.locator("main iframe, main script, main svg:not(.icon), main style, main object").count() == 0

@@ -13,7 +13,7 @@ import httpx2
 import pytest
 from playwright.sync_api import Page, expect
 
-from tests.browser.conftest import NewContext, enter, post_all, visit
+from tests.browser.conftest import NewContext, create_room, enter, open_room, post_all, room_link, visit
 from tests.faults.cluster import Node, wait_for
 from tests.plain import NO_TLS
 
@@ -78,6 +78,7 @@ def texts(page: Page) -> list[str]:
     return page.locator(".message .text").all_text_contents()
 
 
+@pytest.mark.smoke
 def test_what_is_posted_is_shown_here_and_in_another_tab(page: Page, node: Node) -> None:
     other = visit(page.context.new_page(), node)
     say(page, "hello", "Ada")
@@ -143,7 +144,7 @@ def test_nothing_that_is_posted_runs(page: Page, node: Node) -> None:
         expect(page.locator("#rooms a")).to_have_count(1 + len(ROOMS))
         for link in page.locator(".text a").all():
             assert (link.get_attribute("href") or "").startswith("https://")
-        assert page.locator("main iframe, main img, main script, main svg, main style, main object").count() == 0
+        assert page.locator("main :is(iframe, img, script, svg:not(.icon), style, object)").count() == 0
         for room in page.locator("#rooms a").all():
             room.click()
         assert page.evaluate("typeof attacked") == "undefined"
@@ -157,14 +158,14 @@ def test_rooms_are_found_made_and_counted(page: Page, node: Node) -> None:
     for n in range(12):
         node.must_post(f"room {n}", "x")
     expect(page.locator("#rooms a")).to_have_count(13)
-    expect(page.locator("#rooms a", has_text="room 3").locator(".unread")).to_have_text("1 1 unread")
-    page.fill("#find-name", "room 1")
-    expect(page.locator("#rooms .name")).to_have_text(["room 1", "room 10", "room 11"])
-    page.fill("#find-name", "größe / ?")
-    page.press("#find-name", "Enter")
-    expect(page.locator("#title")).to_have_text("größe / ?")
-    page.fill("#find-name", "new & shiny")
-    page.press("#find-name", "Enter")
+    expect(room_link(page, "room 3")).to_have_accessible_name("room 3, 1 unread")
+    page.click("#to-browse")
+    page.fill("#browse-name", "room 1")
+    expect(page.locator("#browse-rooms .name")).to_have_text(["room 1", "room 10", "room 11"])
+    page.locator("#browse-rooms .name").first.click()
+    expect(page.locator("#title")).to_have_text("room 1")
+    open_room(page, "größe / ?")
+    create_room(page, "new & shiny")
     expect(page.locator("#empty")).to_be_visible()
     say(page, "first", "Ada")
     assert node.get("/rooms/new%20%26%20shiny").json()[0]["Message"] == "first"
@@ -174,7 +175,7 @@ def test_rooms_are_found_made_and_counted(page: Page, node: Node) -> None:
     expect(page.locator("#rooms .name", has_text="größe")).to_have_count(0)
     page.locator("#rooms a", has_text="room 3").click()
     expect(page.locator("#title")).to_have_text("room 3")
-    expect(page.locator("#rooms a", has_text="room 3").locator(".unread")).to_have_text("")
+    expect(room_link(page, "room 3")).to_have_accessible_name("room 3")
 
 
 def test_a_name_that_cannot_be_one_is_told_before_anything_is_sent(page: Page) -> None:

@@ -29,6 +29,7 @@ class Run:
     indexes: array = field(default_factory=lambda: array("Q"))
     bytes: int = 0
     last_time_ms: int = 0
+    rich: list[int] = field(default_factory=list)
 
 
 class Trim(NamedTuple):
@@ -76,6 +77,8 @@ class MemoryLog:
         for entry in self.all[first_index - 1 : last_index]:
             run = runs.setdefault((entry.kind, entry.key), Run(entry.kind, entry.key))
             run.indexes.append(entry.index)
+            if entry.kind == KIND_POST and not entry.value.startswith(b'"User"'):
+                run.rich.append(entry.index)
             run.bytes += entry.size
             run.last_time_ms = entry.time_ms
         return list(runs.values())

@@ -20,7 +20,7 @@ from .test_accounts import HERE, Story
 OWNER, MEMBER = RoomRole.OWNER, RoomRole.MEMBER
 
 
-class Told(Story):
+class AttemptEvent(Story):
     """A story with zoe, who owns the private room `r`, yan, who is in it, and bob, who is not."""
 
     def __init__(self) -> None:
@@ -44,7 +44,7 @@ def by(account: int) -> By:
 
 
 def test_owners_let_in_and_members_do_not() -> None:
-    story = Told()
+    story = AttemptEvent()
     assert story.roles() == {story.zoe: "owner", story.yan: "member"}
     for who, why in ((story.yan, "owner_only"), (story.bob, "room_not_found"), (LOOPBACK + 99, "room_not_found")):
         for command in (
@@ -65,7 +65,7 @@ def test_owners_let_in_and_members_do_not() -> None:
 
 
 def test_the_last_owner_stays_until_there_is_another() -> None:
-    story = Told()
+    story = AttemptEvent()
     for command in (
         access_commands.remove_member(b"r", story.zoe, by(story.zoe)),
         access_commands.set_member(b"r", story.zoe, MEMBER, by(story.zoe)),
@@ -82,7 +82,7 @@ def test_the_last_owner_stays_until_there_is_another() -> None:
 
 
 def test_an_owner_who_is_disabled_does_nothing_and_administrators_name_another() -> None:
-    story = Told()
+    story = AttemptEvent()
     admin = story.register("root", Role.ADMIN, HERE)
     story.done(account_commands.disable(story.zoe, by(admin)))
     assert story.do(access_commands.set_member(b"r", story.bob, MEMBER, by(story.zoe)))[1] is not None
@@ -96,7 +96,7 @@ def test_an_owner_who_is_disabled_does_nothing_and_administrators_name_another()
 
 
 def test_who_is_deleted_is_in_no_room_and_one_without_members_goes() -> None:
-    story = Told()
+    story = AttemptEvent()
     story.done(access_commands.make_private(b"s", by(story.zoe)))
     story.done(commands.set_retention(b"s", Policy(max_messages=5)))
     for room in ("r", "s", "t"):
@@ -121,7 +121,7 @@ def test_who_is_deleted_is_in_no_room_and_one_without_members_goes() -> None:
 
 
 def test_a_nodes_machine_names_owners_beside_administrators_if_the_node_was_told_so() -> None:
-    story = Told()
+    story = AttemptEvent()
     story.register("root", Role.ADMIN, HERE)
     assert story.do(access_commands.set_member(b"r", story.bob, OWNER, HERE))[1] == "room_not_found"
     story.done(access_commands.set_member(b"r", story.bob, OWNER, By(LOCAL_ADMIN, "::1")))
@@ -130,7 +130,7 @@ def test_a_nodes_machine_names_owners_beside_administrators_if_the_node_was_told
 
 
 def test_a_public_room_in_use_becomes_private_by_administrators_alone() -> None:
-    story = Told()
+    story = AttemptEvent()
     story.post("public")
     assert story.do(access_commands.make_private(b"public", by(story.zoe)))[1] == "room_in_use"
     admin = story.register("root", Role.ADMIN, HERE)
@@ -142,7 +142,7 @@ def test_a_public_room_in_use_becomes_private_by_administrators_alone() -> None:
 
 
 def test_what_was_said_in_private_never_becomes_public() -> None:
-    story = Told()
+    story = AttemptEvent()
     story.post()
     assert story.do(access_commands.open_to_all(b"r", by(story.zoe)))[1] == "room_not_empty"
     story.done(commands.remove_room(b"r"))
@@ -159,7 +159,7 @@ def test_what_was_said_in_private_never_becomes_public() -> None:
 
 
 def test_retention_takes_the_room_and_leaves_its_members() -> None:
-    story = Told()
+    story = AttemptEvent()
     last = story.post()
     story.done(commands.remove_room(b"r", last))
     assert story.state.room(b"r") is None
@@ -170,7 +170,7 @@ def test_limits_hold_and_what_is_given_up_makes_room(monkeypatch: pytest.MonkeyP
     monkeypatch.setattr(access, "MADE_MAX", 2)
     monkeypatch.setattr(access, "ROOMS_MAX", 3)
     monkeypatch.setattr(access, "MEMBERS_MAX", 4)
-    story = Told()
+    story = AttemptEvent()
     story.done(access_commands.make_private(b"s", by(story.zoe)))
     assert story.do(access_commands.make_private(b"t", by(story.zoe)))[1] == "too_many_private_rooms"
     story.done(access_commands.make_private(b"t", by(story.yan)))
@@ -184,7 +184,7 @@ def test_a_state_without_private_rooms_is_as_it_was_and_one_with_them_is_newer()
     story = Story()
     story.register("zoe")
     assert orjson.loads(story.state.encode())["Version"] == 2
-    told = Told()
+    told = AttemptEvent()
     document = orjson.loads(told.state.encode())
     assert document["Version"] == 4
     same = ChatState.decode(told.state.encode())
@@ -218,7 +218,7 @@ def test_a_state_without_private_rooms_is_as_it_was_and_one_with_them_is_newer()
     ],
 )
 def test_what_no_command_says_halts(key: bytes, value: Any) -> None:
-    story = Told()
+    story = AttemptEvent()
     before = story.state.encode()
     index = story.log.command(commands.Command(KIND_ACCESS, key, orjson.dumps(value)))
     with pytest.raises(BadCommand):
@@ -227,7 +227,7 @@ def test_what_no_command_says_halts(key: bytes, value: Any) -> None:
 
 
 def test_what_was_asked_for_in_a_session_that_is_over_by_then_is_void() -> None:
-    story = Told()
+    story = AttemptEvent()
     own = story.login(story.zoe, 1, lifetime_ms=1000)
     until = story.accounts.by_id[story.zoe].sessions[own].expires_ms
     let_in = access_commands.set_member(b"r", story.bob, MEMBER, by(story.zoe))
@@ -240,7 +240,7 @@ def test_what_was_asked_for_in_a_session_that_is_over_by_then_is_void() -> None:
 
 
 def test_commands_that_are_applied_apart_end_a_slice_before_them() -> None:
-    story = Told()
+    story = AttemptEvent()
     first = story.log.post(b"a")
     change = story.log.command(access_commands.remove_member(b"r", story.yan, by(story.zoe)))
     last = story.log.post(b"r")
@@ -252,7 +252,7 @@ def test_commands_that_are_applied_apart_end_a_slice_before_them() -> None:
 
 
 def test_rooms_that_are_hidden_are_not_in_the_list_and_not_counted() -> None:
-    story = Told()
+    story = AttemptEvent()
     for room in ("a", "b", "r", "s"):
         story.post(room)
     for limit in (1, 2, 3, 4):

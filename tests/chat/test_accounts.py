@@ -11,7 +11,8 @@ from raftchat.chat.account_commands import KIND_ACCOUNT, LOCAL_ADMIN, LOOPBACK, 
 from raftchat.chat.accounts import AUDIT_MAX, SESSIONS_MAX, Accounts
 from raftchat.chat.apply import advance
 from raftchat.chat.errors import UnknownKind
-from raftchat.chat.state import ChatState, NewerState
+from raftchat.chat.names import skeletons
+from raftchat.chat.state import VERSION, ChatState, NewerState
 
 from .memory_log import MemoryLog
 
@@ -52,6 +53,65 @@ class Story:
     def login(self, account, number, lifetime_ms=DAY_MS, **members):
         members = {"kind": SessionKind.LOGIN, **members}
         return self.done(commands.begin_session(account, digest(number), lifetime_ms=lifetime_ms, **members))
+
+    def registered_before(self, name):
+        """As nodes did that took the skeletons alone for guards."""
+        command = commands.register(name, f"hash of {name}")
+        value = orjson.loads(command.value) | {"Guards": skeletons(name)}
+        return self.done(command._replace(value=orjson.dumps(value)))
+
+
+@pytest.mark.parametrize(("first", "second"), [("O'Neil", "O’Neil"), ("O’Neil", "O'Neil"), ("O’Neil", "O‘Neil")])
+def test_of_two_who_register_a_name_at_once_on_two_keyboards_the_earlier_entry_wins(first, second):
+    story = Story()
+    story.register(first)
+    assert story.do(commands.register(second, "hash"))[1] == "name_taken"
+
+
+def test_names_that_were_registered_before_are_guarded_too_and_all_of_them_are_found():
+    story = Story()
+    phone = story.registered_before("O’Neil")
+    assert story.accounts.guards("O'Neil").id == phone
+    assert story.accounts.guards("O‘NEIL").id == phone
+    assert story.accounts.guards("ONeil") is None
+    assert story.accounts.named("O'Neil") is None
+    assert story.accounts.meant("o'neil").id == phone
+    # An entry means what it always did.
+    desk = story.registered_before("O'Neil")
+    assert story.accounts.meant("O’Neil").id == phone
+    assert story.accounts.meant("O'Neil").id == desk
+    assert story.accounts.meant("O‘Neil") is None
+    restored = ChatState.decode(story.state.encode()).accounts
+    assert (restored.meant("O’Neil").id, restored.guards("O‘Neil").name) == (phone, "O'Neil")
+    story.done(commands.delete(desk, HERE))
+    assert story.accounts.meant("O'Neil").id == phone
+    story.done(commands.delete(phone, HERE))
+    assert story.accounts.guards("O’Neil") is None
+    story.register("O'Neil")
+
+
+def test_a_name_that_only_looks_like_it_in_some_letters_is_not_meant():
+    story = Story()
+    story.register("O’Neil")
+    assert story.accounts.meant("O'NeiI") is None
+    assert story.accounts.meant("x" * 300) is None
+
+
+@pytest.mark.parametrize(("name", "lookalike"), [("coco", "сосо"), ("zoe", "ｚｏｅ"), ("x2", "x²")])
+def test_a_lookalike_is_found_by_its_password_alone(name, lookalike):
+    story = Story()
+    account = story.register(lookalike)
+    assert story.accounts.named(name) is story.accounts.meant(name) is None
+    assert story.accounts.named(lookalike).id == story.accounts.meant(lookalike).id == account
+    assert story.accounts.logging_in(name).id == account
+
+
+def test_a_lookalike_does_not_hide_the_account_that_is_meant():
+    """Both could be registered when quotes were not guarded."""
+    story = Story()
+    story.registered_before("со'со")
+    latin = story.registered_before("co’co")
+    assert story.accounts.meant("co'co").id == story.accounts.logging_in("co'co").id == latin
 
 
 def test_a_name_belongs_to_the_first_entry_that_asks_for_it():
@@ -332,7 +392,7 @@ def test_what_is_no_state_is_refused():
     story.login(alice, 1)
     document = orjson.loads(story.state.encode())
     with pytest.raises(NewerState):
-        ChatState.decode(orjson.dumps({**document, "Version": 5}))
+        ChatState.decode(orjson.dumps({**document, "Version": VERSION + 1}))
     for broken in (
         {},
         {"Accounts": [], "Sessions": document["Accounts"]["Sessions"], "Audit": []},

@@ -9,7 +9,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from raftchat.chat import attempts
-from raftchat.chat.attempts import CROWD, Attempts, Who, Window
+from raftchat.chat.attempts import AGGREGATE_FACTOR, Attempts, Who, Window
 
 LIMIT, WINDOW_S = 10, 60.0
 
@@ -46,7 +46,7 @@ def test_neither_another_name_nor_another_address_is_kept_out() -> None:
 
 
 def test_an_address_may_not_go_on_with_ever_other_names_but_a_near_one_may() -> None:
-    for near, limit in ((False, CROWD * LIMIT), (True, 1000)):
+    for near, limit in ((False, AGGREGATE_FACTOR * LIMIT), (True, 1000)):
         book = Attempts(LIMIT, WINDOW_S)
         assert sum(tried(book, who(name, "there", near=near), 0.0) for name in range(1000)) == limit
 
@@ -55,7 +55,7 @@ def test_a_name_may_not_be_tried_from_ever_other_addresses_but_its_owner_gets_in
     book = Attempts(LIMIT, WINDOW_S)
     book.count(who("zoe", "home"), 0.0)
     book.right(who("zoe", "home"))
-    assert sum(tried(book, who("zoe", address), 0.0) for address in range(1000)) == CROWD * LIMIT
+    assert sum(tried(book, who("zoe", address), 0.0) for address in range(1000)) == AGGREGATE_FACTOR * LIMIT
     assert book.wait_s(who("zoe", "elsewhere"), 1.0) == 59.0
     # From where she was right before she has ten of her own.
     assert sum(tried(book, who("zoe", "home"), 1.0) for _ in range(20)) == LIMIT

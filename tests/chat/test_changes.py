@@ -10,10 +10,10 @@ import pytest
 
 from raftchat.chat import access_commands as access
 from raftchat.chat import account_commands as accounts
-from raftchat.chat import changes as changes_module
+from raftchat.chat import message_edits as changes_module
 from raftchat.chat.access_commands import RoomRole
 from raftchat.chat.account_commands import LOOPBACK, By, Role
-from raftchat.chat.changes import EDITS_MAX, Places, Right
+from raftchat.chat.apply import apply_command
 from raftchat.chat.commands import (
     KIND_DELETE,
     KIND_EDIT,
@@ -28,7 +28,8 @@ from raftchat.chat.commands import (
     trim_rooms,
 )
 from raftchat.chat.errors import BadCommand, NewerState
-from raftchat.chat.state import ChatState
+from raftchat.chat.message_edits import EDITS_MAX, Places, Right
+from raftchat.chat.state import VERSION, ChatState
 from raftchat.config import Config
 
 CONFIG = Config()
@@ -59,7 +60,7 @@ def posted(state: ChatState, room: bytes, count: int) -> list[int]:
 
 def say(state: ChatState, command: Command) -> int:
     index = state.applied_index + 1
-    state.apply_command(Given(index, command))
+    apply_command(state, Given(index, command))
     return index
 
 
@@ -241,7 +242,7 @@ def test_a_state_with_changes_that_cannot_be_is_refused() -> None:
         with pytest.raises(ValueError, match="not a chat state"):
             ChatState.decode(orjson.dumps({**good, "Changes": bad}))
     with pytest.raises(NewerState):
-        ChatState.decode(orjson.dumps({**good, "Version": 5}))
+        ChatState.decode(orjson.dumps({**good, "Version": VERSION + 1}))
 
 
 @pytest.mark.parametrize(

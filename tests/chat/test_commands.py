@@ -5,10 +5,13 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from raftchat import _log, log_reference
+from raftchat import _log
 from raftchat.chat import commands, invisible
-from raftchat.chat.commands import Refused, check_text, post_value, room_key
+from raftchat.chat.commands import Refused
+from raftchat.chat.message import post_value
+from raftchat.chat.text import check_text, room_key
 from raftchat.config import Config
+from tests.reference_log import log as log_reference
 
 CONFIG = Config()
 

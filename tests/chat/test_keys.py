@@ -8,7 +8,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from raftchat._keys import KeyRows
+from raftchat.chat._keys import KeyRows
 from raftchat.chat.keys import META_SIZE_BYTES, Keys, Known, meta_of
 from raftchat.config import Config
 

@@ -12,7 +12,7 @@ import pytest
 from raftchat.chat import long_json
 from raftchat.chat.access import Member, PrivateRoom
 from raftchat.chat.access_commands import RoomRole
-from raftchat.chat.changes import Right
+from raftchat.chat.message_edits import Right
 from raftchat.chat.policy import Policy
 from raftchat.chat.state import ChatState
 

@@ -9,8 +9,8 @@ from typing import Any
 import orjson
 import pytest
 
-from raftchat.chat.changes import Changes, Right
 from raftchat.chat.long_json import dumps
+from raftchat.chat.message_edits import Changes, Right
 from raftchat.chat.room import Room
 
 ROOMS = [b"a", b"b", b"c"]

@@ -5,7 +5,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from raftchat.chat.errors import Refused
-from raftchat.chat.names import check_account_name, skeletons
+from raftchat.chat.names import check_account_name, guards, looks, skeletons
 from raftchat.config import Config
 
 CONFIG = Config()
@@ -13,6 +13,45 @@ CONFIG = Config()
 
 def collide(one, other):
     return bool(set(skeletons(one)) & set(skeletons(other)))
+
+
+def keep_apart(one, other):
+    """Whether an account of the one name keeps others from registering the other."""
+    return bool(set(guards(one)) & set(guards(other)))
+
+
+@pytest.mark.parametrize("typed", ["O'Neil", "Jean-Pierre", 'Joe "Doc" Smith', "d'Arc-Noël"])
+def test_what_phones_make_of_quotes_and_hyphens_is_taken_for_the_same(typed):
+    """Also between two that both came from a phone. Skeletons stay as they are: those of accounts are in the log."""
+    marks = {"'": "‘’‛′`´ʹʻʼ＇", '"': "“”„″＂", "-": "‐‑‒–—−－"}
+    forms = {typed.replace(mark, other) for mark in marks for other in marks[mark]} | {typed}
+    assert len(forms) > 5
+    for form in forms:
+        assert all(keep_apart(form, other) for other in forms)
+        assert guards(form)[: len(skeletons(form))] == skeletons(form)
+        check_account_name(form, CONFIG)
+    assert skeletons("O’Neil") == ("o’neil",)
+
+
+@pytest.mark.parametrize(
+    ("room", "other", "same"),
+    [
+        ("café", "cafe\u0301", True),
+        ("board", "board\u00a0", True),
+        ("General", "general", True),
+        ("q1–q2", "q1-q2", True),
+        ("team 1", "team\u202f1", True),
+        ("café", "cafe", False),
+        ("team1", "teaml", False),
+        ("x2", "x²", False),
+        ("❤️", "❤", True),
+        ("👩‍💻", "👩💻", False),
+        ("ops", "ορs", False),
+        ("q1 q2", "q1-q2", False),
+    ],
+)
+def test_names_of_rooms_look_the_same_if_people_write_them_the_same(room, other, same):
+    assert (looks(room) == looks(other)) == same
 
 
 @pytest.mark.parametrize(
@@ -81,7 +120,8 @@ def test_case_never_makes_another_name(name):
 
 
 @pytest.mark.parametrize(
-    "name", ["alice", "Jean Paul", "größe", "вера", "ひらがなカナ漢字", "김철수", "a.b", "x1", "😀", "Ω"]
+    "name",
+    ["alice", "Jean Paul", "Марʼяна", "Keʻala", "größe", "вера", "ひらがなカナ漢字", "김철수", "a.b", "x1", "😀", "Ω"],
 )
 def test_names_that_may_be_registered(name):
     check_account_name(name, CONFIG)

@@ -5,13 +5,14 @@ from random import Random
 
 import pytest
 
-from raftchat import _log, log_reference
+from raftchat import _log
 from raftchat.chat import commands, pages
 from raftchat.chat.apply import advance
 from raftchat.chat.commands import remove_room
 from raftchat.chat.policy import Policy
 from raftchat.chat.retention import plan
 from raftchat.chat.state import ChatState
+from tests.reference_log import log
 
 from .memory_log import MemoryLog
 
@@ -92,7 +93,7 @@ class BothLogs:
 
 @pytest.mark.parametrize("compacting", [False, True])
 @pytest.mark.parametrize(
-    ("module", "seed"), [*((_log, seed) for seed in range(12)), *((log_reference, seed) for seed in range(12, 14))]
+    ("module", "seed"), [*((_log, seed) for seed in range(12)), *((log, seed) for seed in range(12, 14))]
 )
 def test_the_log_and_the_one_in_memory_agree(tmp_path, module, seed, compacting):
     random = Random(seed)

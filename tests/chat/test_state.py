@@ -21,7 +21,7 @@ from raftchat.chat.commands import (
     trim_rooms,
 )
 from raftchat.chat.policy import Policy
-from raftchat.chat.state import ChatState, NewerState, UnknownKind
+from raftchat.chat.state import VERSION, ChatState, NewerState, UnknownKind
 
 from .memory_log import MemoryLog
 
@@ -286,8 +286,8 @@ def test_the_hash_tells_states_apart():
 
 def test_what_a_newer_version_wrote_is_told_from_nonsense():
     document = orjson.loads(three_posts()[1].encode())
-    with pytest.raises(NewerState, match="format 5"):
-        ChatState.decode(orjson.dumps({**document, "Version": 5}))
+    with pytest.raises(NewerState, match=f"format {VERSION + 1}"):
+        ChatState.decode(orjson.dumps({**document, "Version": VERSION + 1}))
     for name in document:
         for wrong in (None, "x", [[1]], {"MaxAge": []}):
             if (name, wrong) != ("ClusterPolicy", None):

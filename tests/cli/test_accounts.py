@@ -20,8 +20,8 @@ from raftchat.cli.secrets import check_out, write_token
 from raftchat.cli.token import token
 from raftchat.cli.user import user
 from tests.faults.cluster import raft_chat
-from tests.worker.support import Worker, running
-from tests.worker.test_login import FAST, PASSWORD, login, member, who
+from tests.server.support import Worker, running
+from tests.server.test_login import FAST, PASSWORD, login, member, register, who
 
 
 class Operator:
@@ -141,7 +141,7 @@ def test_the_other_commands_send_the_token_too(operator: Operator) -> None:
 @pytest.mark.parametrize(
     ("arguments", "words"),
     [
-        (["user", "add", "bob"], "no terminal: say --password-file"),
+        (["user", "add", "bob"], "no terminal to prompt for a password: use --password-file"),
         (["user", "add", "bob", "--password-file", "nowhere"], "does not exist"),
         (["user", "add", "bob", "--password-file", "/dev/null"], "should be the password"),
         (["token", "create", "--out", "nowhere/token"], "nothing can be written to nowhere"),
@@ -183,10 +183,17 @@ def test_who_needs_a_token_is_told_how_to_come_by_one(operator: Operator) -> Non
     assert "raft-chat token login" not in wrong.stderr
 
 
+def test_who_has_no_token_is_told_how_the_cluster_is(operator: Operator) -> None:
+    operator.with_password("user", "add", "root", "--admin")
+    result = operator.run("status")
+    assert (result.exit_code, result.stdout) == (1, "")
+    assert "Without one: the node is ready, and node 1 leads, term 1, committed 2" in result.stderr
+
+
 def test_every_command_shows_how_it_is_used(operator: Operator) -> None:
     for name, group in (("user", user), ("token", token)):
         for command in group.commands:
-            assert f"\n  raft-chat {name} {command}" in operator.done(name, command, "--help"), command
+            assert f"\n    raft-chat {name} {command}" in operator.done(name, command, "--help"), command
 
 
 def test_a_password_may_come_from_stdin(operator: Operator) -> None:
@@ -267,3 +274,64 @@ def test_a_token_for_a_link_goes_into_the_file_that_it_leads_to(tmp_path: Path) 
         write_token(token_, str(link))
         assert (link.is_symlink(), target.read_text()) == (True, f"{token_}\n")
     assert stat.S_IMODE(target.stat().st_mode) == 0o600
+
+
+@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16", "utf-16-le"])
+def test_password_and_token_files_may_be_saved_by_windows(operator: Operator, encoding: str) -> None:
+    """What such a file gives is what its owner types elsewhere."""
+    operator.password_file.write_bytes(f"{PASSWORD}\r\n".encode(encoding))
+    operator.with_password("user", "add", "dora")
+    login(operator.worker, "dora", PASSWORD)
+    operator.login("dora")
+    token_file = Path(operator.environment["RAFTCHAT_TOKEN_FILE"])
+    token_file.write_bytes(f"{token_file.read_text().strip()} \r\n\r\n".encode(encoding))
+    assert "(this one)" in operator.done("token", "list")
+
+
+def test_a_password_of_standard_input_may_be_saved_by_windows(operator: Operator) -> None:
+    files = ["--password-file", "-", "--new-password-file", "-"]
+    operator.with_password("user", "add", "dora")
+    operator.login("dora")
+    both = f"{PASSWORD}\r\nanother horse\r\n".encode("utf-16")
+    result = CliRunner(env=operator.environment).invoke(main, ["user", "password", *files], input=both)
+    assert result.exit_code == 0, result.output
+    login(operator.worker, "dora", "another horse")
+
+
+def test_spaces_around_a_password_are_a_part_of_it_and_it_is_said(operator: Operator) -> None:
+    operator.password_file.write_text(f" {PASSWORD}  \n")
+    result = operator.run("user", "add", "dora", "--password-file", str(operator.password_file))
+    assert "begins or ends with a space" in result.stderr
+    login(operator.worker, "dora", f" {PASSWORD}  ")
+
+
+def test_who_has_a_password_with_the_mark_of_its_file_logs_in_by_that_file_and_changes_it(operator: Operator) -> None:
+    """Until now the mark was taken for a part of the password."""
+    assert register(operator.worker, "dora", Password=f"\ufeff{PASSWORD}").status_code == 201
+    operator.password_file.write_bytes(PASSWORD.encode("utf-8-sig"))
+    operator.login("dora")
+    result = operator.run("token", "login", "dora", "--password-file", str(operator.password_file))
+    assert "begins with an invisible character" in result.stderr
+    (operator.directory / "new").write_text("another horse\n")
+    operator.with_password("user", "password", "--new-password-file", str(operator.directory / "new"))
+    login(operator.worker, "dora", "another horse")
+
+
+def test_a_token_of_a_pipe_is_read_once_for_all_pages(operator: Operator, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("raftchat.cli.user.PAGE", 2)
+    for name in "abcd":
+        member(operator.worker, name)
+    operator.with_password("user", "add", "root", "--admin")
+    operator.login("root")
+    ours, theirs = os.pipe()
+    os.write(theirs, Path(operator.environment["RAFTCHAT_TOKEN_FILE"]).read_bytes())
+    os.close(theirs)
+    operator.environment["RAFTCHAT_TOKEN_FILE"] = f"/dev/fd/{ours}"
+    assert len(json.loads(operator.done("user", "list", "--json"))) == 5
+    os.close(ours)
+
+
+def test_an_empty_token_is_named(operator: Operator) -> None:
+    operator.environment["RAFTCHAT_TOKEN"] = "\r\n"
+    result = operator.run("token", "list")
+    assert (result.exit_code, "RAFTCHAT_TOKEN is empty" in result.stderr) == (1, True)

@@ -44,7 +44,7 @@ class Recording(BaseHTTPRequestHandler):
         self.end_headers()
         self.wfile.write(data)
 
-    do_GET = do_POST = do_DELETE = _keep
+    do_GET = do_POST = do_PUT = do_DELETE = _keep
 
     def log_message(self, format: str, *arguments: Any) -> None:
         pass
@@ -132,7 +132,7 @@ def test_a_proxy_that_sends_elsewhere_is_no_success(node: type[Recording], comma
     node.status, node.answer, node.location = status, None, "https://chat.example/"
     result = invoke(*command.split())
     assert result.exit_code == 1
-    assert f"answers {status}: it is elsewhere, https://chat.example/; say that with --url" in result.stderr
+    assert f"answers {status}: it redirects to https://chat.example/; use that as --url" in result.stderr
     assert len(node.asked) == 1
 
 

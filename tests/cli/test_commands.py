@@ -8,6 +8,7 @@ import sys
 
 import click
 import pytest
+from click.testing import CliRunner
 
 from raftchat.cli import COMMANDS, main
 
@@ -20,6 +21,12 @@ def test_each_subcommand_is_where_it_is_said_to_be(name: str) -> None:
     command = main.get_command(click.Context(main), name)
     assert command is not None
     assert command.name == name
+
+
+@pytest.mark.parametrize("name", ["room", "member", "token", "user", "key"])
+def test_a_group_without_a_command_shows_its_help(name: str) -> None:
+    result = CliRunner().invoke(main, [name])
+    assert "\nCommands:\n" in result.output
 
 
 def test_who_starts_a_node_does_not_wait_for_the_other_commands() -> None:

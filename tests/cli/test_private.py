@@ -11,8 +11,8 @@ import pytest
 
 from raftchat.client import Client, Refused
 from tests.cli.test_accounts import Operator
-from tests.worker.support import running
-from tests.worker.test_login import FAST, member
+from tests.server.support import running
+from tests.server.test_login import FAST, member
 
 
 @pytest.fixture
@@ -66,3 +66,84 @@ def test_a_program_keeps_a_private_room(operator: Operator) -> None:
             assert refused.value.problem.code == "room_not_empty"
 
     asyncio.run(asyncio.wait_for(work(), 15))
+
+
+CAFE, CAFE_APART = "café", "cafe\u0301"
+"""One name to the eye: `é`, and `e` with an accent, as file names of macOS have it."""
+
+
+def test_a_name_that_looks_like_a_rooms_is_told_and_nothing_is_changed_by_a_guess(operator: Operator) -> None:
+    for name in ("zoe", "bob"):
+        member(operator.worker, name)
+    operator.login("zoe")
+    operator.done("room", "private", CAFE)
+    for command in (
+        ["private", CAFE_APART],
+        ["open", CAFE_APART],
+        ["open", f"{CAFE}\u00a0"],
+        ["let-in", CAFE_APART, "bob"],
+        ["take-out", f"{CAFE} ", "zoe"],
+    ):
+        result = operator.run("room", *command)
+        assert result.exit_code == 1, command
+        assert CAFE in result.stderr, result.stderr
+    said = operator.run("room", "open", CAFE_APART).stderr
+    assert "no room $'cafe\\u0301', but one that looks the same: 'café'" in said
+    rooms = json.loads(operator.done("room", "list", "--json"))
+    assert [(room["Name"], room["Private"]) for room in rooms] == [(CAFE, True)]
+    # Looking changes nothing.
+    result = operator.run("room", "members", CAFE_APART, "--json")
+    assert ([one["User"] for one in json.loads(result.stdout)], result.exit_code) == (["zoe"], 0)
+    assert "These are in 'café'" in result.stderr
+
+
+def test_names_that_differ_in_case_or_are_there_themselves_are_names_of_their_own(operator: Operator) -> None:
+    member(operator.worker, "zoe")
+    operator.login("zoe")
+    for name in ("board", "Board", "q1-q2"):
+        operator.done("room", "private", name)
+    operator.worker.post("q1–q2", "hello")
+    assert operator.done("room", "open", "q1–q2") == "q1–q2 is everybody's.\n"
+
+
+def test_rooms_that_look_the_same_are_told_apart_in_the_list(operator: Operator) -> None:
+    for name in ("board", "board\u00a0", CAFE_APART, "L'été à Nice", "👩‍💻"):
+        operator.worker.post(name, "hello")
+    lines = operator.done("room", "list").splitlines()[1:]
+    assert [line.split("Z  ")[1] for line in lines] == [
+        "L'été à Nice",
+        "board",
+        r"$'board\u00a0'",
+        r"$'cafe\u0301'",
+        "👩‍💻",
+    ]
+
+
+def test_a_list_that_is_empty_says_what_else_may_be_meant(operator: Operator) -> None:
+    operator.worker.post("Café am Eck", "hello")
+    for more in ([], ["--json"]):
+        result = operator.run("room", "list", "--prefix", CAFE_APART, *more)
+        assert (result.exit_code, "Did you mean 'Café am Eck'?" in result.stderr) == (0, True)
+    assert operator.run("room", "list", "--prefix", "tea").stderr == ""
+
+
+def test_accounts_that_may_be_meant_are_named(operator: Operator) -> None:
+    member(operator.worker, "O'Neil")
+    for command in (["delete", "O’Neil"], ["role", "O’Neil", "member"], ["disable", "O’Neil"]):
+        result = operator.run("user", *command)
+        assert (result.exit_code, 'Did you mean "O\'Neil"?' in result.stderr) == (1, True), result.stderr
+    operator.login("O'Neil")
+    operator.done("room", "private", "board")
+    member(operator.worker, "Zoë–Ann")
+    assert operator.done("room", "let-in", "board", "Zoë-Ann") == "Zoë–Ann is in board.\n"
+    assert operator.run("room", "take-out", "board", "Zoë-Ann").exit_code == 1
+    assert operator.run("token", "create", "--room", "board ").exit_code == 1
+
+
+def test_a_lookalike_is_neither_administered_nor_offered_as_the_one_that_may_be_meant(operator: Operator) -> None:
+    """Who copies it from there could not see the difference either."""
+    member(operator.worker, "\u0441\u043e\u0441\u043e")
+    for command in (["role", "coco", "admin"], ["enable", "coco"], ["delete", "coco"]):
+        result = operator.run("user", *command)
+        assert (result.exit_code, "There is no such account" in result.stderr) == (1, True), command
+        assert "Did you mean" not in result.stderr

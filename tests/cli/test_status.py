@@ -19,3 +19,11 @@ def test_it_says_that_removal_by_age_is_held_back_and_how_far_a_snapshot_is() ->
     assert table(told).endswith("removal by age is held back until 2026-01-31T12:00:00.000Z: a clock is in doubt")
     members[0]["RemovalHeldBack"]["Until"] = None
     assert table(told).endswith("removal by age is held back: a clock is in doubt")
+
+
+def test_it_says_which_feature_level_holds_and_who_keeps_it_low() -> None:
+    members = [{"ID": node, "Role": "voter", "FeatureLevel": 2} for node in (1, 2)]
+    told = {"ID": 1, "Leader": 1, "Term": 2, "Role": "leader", "CommitIndex": 3, "Members": members}
+    assert "feature level 2" in table(told | {"FeatureLevel": 2})
+    members[1]["FeatureLevel"] = 1
+    assert "feature level 1: node 2 runs an older version" in table(told | {"FeatureLevel": 1})

@@ -9,7 +9,7 @@ import pytest
 from click.testing import CliRunner, Result
 
 from raftchat.cli import main
-from tests.storage.data_dir import DataDir, as_copy
+from tests.backup.data_dir import DataDir, as_copy
 
 
 def verify(*arguments: str) -> Result:
@@ -32,7 +32,7 @@ def test_a_missing_oldest_segment_is_a_fault(stopped: DataDir) -> None:
     oldest.unlink()
     result = verify(str(stopped.path))
     assert result.exit_code == 4
-    assert f"what held them is missing ({oldest.name}) (put the file back" in result.stdout
+    assert f"their segments are missing ({oldest.name}) (put the file back" in result.stdout
 
 
 def test_a_copy_that_ends_early_is_not_said_to_be_well(stopped: DataDir, tmp_path: Path) -> None:

@@ -18,9 +18,9 @@ import pytest
 from click.testing import CliRunner, Result
 
 from raftchat.cli import COMMANDS, main, work
-from raftchat.cli.bottom_line import bottom_line
-from raftchat.storage import identity
-from tests.storage.data_dir import DataDir, flip
+from raftchat.cli.serve import progress_bar
+from raftchat.datadir import identity
+from tests.backup.data_dir import DataDir, flip
 
 THREE = "http://127.0.0.1:12379,http://127.0.0.1:22379,http://127.0.0.1:32379"
 
@@ -77,11 +77,15 @@ def test_verify_says_where_and_ends_with_4(stopped: DataDir) -> None:
         (["verify", "nowhere"], 3, "nowhere: No such file or directory"),
         (["verify", "."], 3, "is not a data directory of raft-chat"),
         (["verify"], 2, "Missing argument"),
-        (["backup", "copy", "--data-dir", "nowhere"], 2, "say with --data-dir where the node keeps its data"),
+        (["backup", "copy", "--data-dir", "nowhere"], 2, "name the node's data directory with --data-dir"),
         (["restore", "nowhere"], 2, "does not exist"),
         (["restore", "."], 3, "has no identity file"),
         (["restore", ".", "--id", "2"], 2, "--id 2 is outside --cluster, which names 1"),
-        (["restore", ".", "--cluster", "http://127.0.0.1:1,,http://127.0.0.1:3"], 2, "a new cluster has no ids"),
+        (
+            ["restore", ".", "--cluster", "http://127.0.0.1:1,,http://127.0.0.1:3"],
+            2,
+            "a new cluster has no removed ids",
+        ),
         (["restore", ".", "--epoch", "1"], 2, "--epoch"),
         (["room", "list", "--url", "ftp://x"], 2, "is not a URL"),
         (["room", "list", "--url", "http://127.0.0.1:1"], 1, "no node answers at http://127.0.0.1:1"),
@@ -164,7 +168,7 @@ def test_progress_with_bytes_and_time_left_on_a_terminal(monkeypatch: pytest.Mon
 
 def test_the_bar_of_a_node_leaves_its_line_to_others() -> None:
     terminal = Terminal()
-    draw = bottom_line("Receiving", terminal)
+    draw = progress_bar("Receiving", terminal)
     draw(0, 3 * 2**30, None)
     draw(2**30, 3 * 2**30, 80)
     draw(3 * 2**30, 3 * 2**30, 0)
@@ -206,6 +210,22 @@ def test_each_command_shows_how_it_is_written(command: str) -> None:
     result = invoke(*command.split(), "--help")
     typed = "--id" if command == "serve" else command
     assert re.search(rf"^ +(\w+=\S+ )?raft-chat {typed}", result.stdout, re.M)
+
+
+@pytest.mark.parametrize("command", ["", *every_command()])
+def test_help_fits_on_a_terminal_of_80_columns(command: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("COLUMNS", "80")
+    lines = invoke(*command.split(), "--help").stdout.splitlines()
+    assert not [line for line in lines if len(line) > 80]
+    assert not [line for line in lines if re.match(r"  [\w-]+ .*\.\.\.$", line)], "a sentence in a list that is cut off"
+
+
+def test_examples_name_the_ports_of_the_quick_start() -> None:
+    """Or those of the nodes beside it. The defaults are others."""
+    text = "".join(invoke(*command.split(), "--help").stdout for command in ["", *every_command()])
+    ports = set(re.findall(r"http://127\.0\.0\.1:(\d+)", re.sub(r"\[default:[^]]*\]", "", text)))
+    assert ports == {f"{node}23{kind}" for node in (1, 2, 3, 4, 5) for kind in (79, 80)} & ports
+    assert {"12379", "12380"} <= ports
 
 
 NAMES = [f"room {number:04}" for number in range(2500)]

@@ -12,7 +12,7 @@ import pytest
 from raftchat.client import Arrival, Client, Unreachable
 from tests.certificates import Authority
 from tests.client.support import Clock
-from tests.worker.support import Worker, running
+from tests.server.support import Worker, running
 
 
 @pytest.fixture(scope="module")

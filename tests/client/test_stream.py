@@ -10,7 +10,7 @@ from typing import Any, TypeVar
 import pytest
 from websockets.asyncio.server import ServerConnection
 
-from raftchat.client import Access, Arrival, Client, Deleted, Edited, Event, Refused, Reset
+from raftchat.client import Access, Arrival, Client, Deleted, Edited, Event, Refused, Reset, stream
 from tests.client.support import Ceiling, Clock, hello, node, post
 
 T = TypeVar("T")
@@ -136,7 +136,7 @@ def test_a_stream_learns_where_it_stands_before_anything_comes(epoch: int | None
 
 def test_heartbeats_and_frames_of_kinds_to_come_are_no_events() -> None:
     async def work() -> None:
-        frames = [hello(3), '{"Heartbeat":4}', '{"Presence":{"User":"x"}}', post(5)]
+        frames = [hello(3), '{"Heartbeat":4}', '{"Poll":{"User":"x"}}', post(5)]
         async with node(says(*frames, then=stay)) as (url, _), Client([url], clock=Clock()) as chat:
             assert ids(await take(chat, 1)) == [5]
 
@@ -347,5 +347,36 @@ def test_a_token_that_is_missing_or_over_is_raised_each_time_it_is_asked() -> No
                     await anext(stream)
                 assert (refused.value.problem.status, refused.value.problem.code) == (1008, "login_required")
                 assert len(asked) == times
+
+    run(work())
+
+
+def test_a_heartbeat_is_no_step_back() -> None:
+    """That of a node which is behind the last one: what came from there would come again."""
+
+    async def work() -> None:
+        beat = json.dumps({"Heartbeat": 5})
+        async with (
+            node(says(hello(0), post(8), beat, then=break_off), says(post(8), post(9), then=stay)) as (url, asked),
+            Client([url], clock=Clock(), random=Ceiling()) as chat,
+        ):
+            assert ids(await take(chat, 2, since=0)) == [8, 9]
+            assert asked[1].endswith("since=8&epoch=1")
+
+    run(work())
+
+
+def test_a_node_that_falls_silent_is_left(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Its connection looks open: it was cut off without a word."""
+    monkeypatch.setattr(stream, "SILENCE_MAX_S", 0.3)
+
+    async def work() -> None:
+        async with (
+            node(says(hello(0), post(1), then=stay)) as (silent, _),
+            node(says(post(2), then=stay)) as (other, asked),
+            Client([silent, other], clock=Clock(), random=Ceiling()) as chat,
+        ):
+            assert ids(await take(chat, 2, since=0)) == [1, 2]
+            assert asked[0].endswith("since=1&epoch=1")
 
     run(work())

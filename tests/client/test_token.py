@@ -10,8 +10,8 @@ from pathlib import Path
 import pytest
 
 from raftchat.client import Access, Arrival, Client, Refused
-from tests.worker.support import Worker, running
-from tests.worker.test_login import FAST, bearer, member
+from tests.server.support import Worker, running
+from tests.server.test_login import FAST, PASSWORD, bearer, member
 
 
 @pytest.fixture
@@ -92,3 +92,27 @@ def test_a_guest_is_told_where_there_are_none(tmp_path: Path) -> None:
 
     with running(tmp_path, config=replace(FAST, auth="required", socket_login_timeout_ms=100)) as worker:
         asyncio.run(asyncio.wait_for(work(f"http://127.0.0.1:{worker.port}"), 60))
+
+
+def test_a_login_counts_for_requests_and_streams_until_the_logout(worker: Worker) -> None:
+    member(worker, "zoe")
+
+    async def work() -> None:
+        async with Client([f"http://127.0.0.1:{worker.port}"]) as chat:
+            await chat.login("zoe", PASSWORD)
+            await chat.set_private("board")
+            async with chat.stream(since=0) as stream:
+                posted = await chat.post("board", None, "between us")
+                event = await anext(stream)
+                assert isinstance(event, Arrival)
+                assert (event.message.id, event.message.user, posted.before) == (posted.id, "zoe", False)
+                await chat.logout()
+                # The node ends it with the login, and a guest may hear nothing of that room.
+                with pytest.raises(Refused, match="token_invalid"):
+                    await anext(stream)
+            with pytest.raises(Refused, match="room_private"):
+                await chat.post("board", "guest", "x")
+            with pytest.raises(Refused, match="login_failed"):
+                await chat.login("zoe", "wrong")
+
+    asyncio.run(asyncio.wait_for(work(), 60))

@@ -163,6 +163,12 @@ class Node:
 
         wait_for(f"node {self.id} ready", probe, timeout_s)
 
+    def level_settled(self) -> bool:
+        """It has applied the level that all members know. Also true if it does not tell, as old versions do."""
+        status = self.get("/raft").json()
+        known = [member.get("FeatureLevel") or 1 for member in status.get("Members", ())]
+        return status.get("FeatureLevel", 1) >= min(known, default=1)
+
     def running(self) -> bool:
         return self.process is not None and self.process.poll() is None
 
@@ -177,7 +183,7 @@ class Node:
                 command = child.cmdline()
                 if any(part.startswith("raftchat.node") for part in command):
                     raft = child
-                elif any(part.startswith("raftchat.worker") for part in command):
+                elif any(part.startswith(("raftchat.server", "raftchat.worker")) for part in command):
                     workers.append(child)
                 self.known[child.pid] = child
         self.known[supervisor.pid] = supervisor
@@ -318,6 +324,8 @@ class Cluster:
             node.start()
         for node in self.nodes:
             node.wait_ready()
+        # The leader commits the level by itself, a moment later: tests that count entries must not race with that.
+        wait_for("the feature level is settled", lambda: all(map(Node.level_settled, self.nodes)), START_TIMEOUT_S)
         return self
 
     def new_node(self, *flags: str) -> Node:

@@ -14,21 +14,20 @@ from typing import Any, cast
 from unittest import mock
 
 from raftchat import _log
-from raftchat.node import directory
-from raftchat.node.peer_stream import PeerStream
-from raftchat.node.restore import NewCluster, restore
-from raftchat.node.snapshot_checker import SnapshotChecker
-from raftchat.node.snapshot_receiver import SnapshotReceiver
-from raftchat.node.transfer import BadTransfer, Frames, Manifest, SegmentFile, WantFile, decode_want
-from raftchat.storage import identity, life, segment_files, snapshot
-from raftchat.storage.backup import backup
-from raftchat.storage.errors import StorageError
-from raftchat.storage.hard_state import HardStateFile, OsFile
-from raftchat.storage.incoming import Incoming, install
+from raftchat.backup.backup import backup
+from raftchat.backup.restore import NewCluster, restore
+from raftchat.datadir import identity, incarnation, ownership, segment_files, snapshot
+from raftchat.datadir.errors import StorageError
+from raftchat.datadir.hard_state import HardStateFile, OsFile
+from raftchat.datadir.incoming import Incoming, install
+from raftchat.peers.blocking_connection import PeerStream
+from raftchat.peers.snapshot_checker import SnapshotChecker
+from raftchat.peers.snapshot_protocol import BadTransfer, Frames, Manifest, SegmentFile, WantFile, decode_want
+from raftchat.peers.snapshot_receiver import SnapshotReceiver
+from tests.backup.data_dir import SEGMENT_SIZE_BYTES, URLS, DataDir
 from tests.faults.crash_found import Found
 from tests.faults.crash_kit import Operation, Say, filled
-from tests.node.store_kit import small_config
-from tests.storage.data_dir import SEGMENT_SIZE_BYTES, URLS, DataDir
+from tests.maintenance.store_kit import small_config
 
 NEW_URLS = ["http://127.0.0.1:22379"]
 
@@ -79,13 +78,15 @@ class Bootstrap(Operation):
 
     def perform(self, root: Path, say: Say, ids: Iterator[int]) -> None:
         data = str(root / "data")
-        if directory.examine(data, 1, URLS) is None:
+        if ownership.examine(data, 1, URLS) is None:
             # What is flushed in one run and torn in another must be the same bytes.
             with (
                 mock.patch("secrets.randbits", side_effect=ids),
-                mock.patch.object(life, "_markers", return_value=((1, 1), (2, 2))),
+                mock.patch("secrets.token_hex", return_value="of this cluster"),
+                mock.patch.object(incarnation, "_markers", return_value=((1, 1), (2, 2))),
+                mock.patch.object(incarnation.time, "time_ns", return_value=1),
             ):
-                directory.bootstrap(data, 1, URLS)
+                ownership.bootstrap(data, 1, URLS)
         say("made")
         self.open_log(root, ids).close()
         say("opened")
@@ -150,7 +151,7 @@ class _Receiver(SnapshotReceiver):
         manifest = Manifest(newest.index, newest.term, name, size_bytes, segments)
         # Another connection: what was asked for on the one before is not answered here.
         self._asked.clear()
-        self._gather(cast(Any, self), Frames(), manifest)
+        self._gather(cast("Any", self), Frames(), manifest)
         self._finish(manifest)
 
     def send(self, data: bytes) -> None:

@@ -15,11 +15,11 @@ import pytest
 
 from raftchat import _log
 from raftchat.chat.apply import advance
+from raftchat.datadir import identity, snapshot
+from raftchat.datadir.errors import StorageError
+from raftchat.datadir.hard_state import OsFile
 from raftchat.node.opening import OpenDirectory, open_directory
-from raftchat.storage import identity, snapshot
-from raftchat.storage.errors import StorageError
-from raftchat.storage.hard_state import OsFile
-from tests.node.store_kit import small_config
+from tests.maintenance.store_kit import small_config
 
 NEEDED = {"identity", "hard-state", "LOCK", "life"}
 

@@ -10,9 +10,9 @@ from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
 
 from raftchat import _log
-from raftchat.storage.hard_state import HardStateFile, OsFile
+from raftchat.datadir.hard_state import HardStateFile, OsFile
+from tests.backup.data_dir import SEGMENT_SIZE_BYTES, DataDir
 from tests.faults.crash_found import Found
-from tests.storage.data_dir import SEGMENT_SIZE_BYTES, DataDir
 
 Say = Callable[[str], None]
 TIME_MS = 1_800_000_000_000

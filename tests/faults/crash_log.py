@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
-from raftchat.storage.hard_state import HardStateFile, OsFile
+from raftchat.datadir.hard_state import HardStateFile, OsFile
 from tests.faults.crash_found import Found
 from tests.faults.crash_kit import TIME_MS, Operation, Say, filled, post, sync
 

@@ -25,8 +25,8 @@ from typing import Any
 import orjson
 
 from raftchat._log import LogError
-from raftchat.node.exits import NodeFailed
-from raftchat.storage.errors import StorageError
+from raftchat.console.exits import NodeFailed
+from raftchat.datadir.errors import StorageError
 from tests.faults.crash_operations import ALL
 
 DONE, REFUSED, BROKEN = 0, 10, 11

@@ -9,8 +9,8 @@ from pathlib import Path
 
 from raftchat import _log
 from raftchat.chat.state import ChatState
-from raftchat.storage import segment_files, snapshot
-from raftchat.storage.give_back import given_back_in_steps
+from raftchat.datadir import segment_files, snapshot
+from raftchat.datadir.give_back import given_back_in_steps
 from tests.faults.crash_found import Found
 from tests.faults.crash_kit import Operation, Say, filled
 

@@ -15,7 +15,7 @@ from typing import Any
 import httpx2
 
 from raftchat import _log
-from raftchat.chat.commands import post_value
+from raftchat.chat.message import post_value
 from raftchat.config import Config
 from tests.faults.cluster import Node, wait_for
 from tests.plain import NO_TLS

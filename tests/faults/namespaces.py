@@ -1,4 +1,5 @@
-"""Nodes that have a network: each in a namespace of its own, on one bridge, with links that can be cut one way.
+"""Nodes that have a network: each in a namespace of its own, on one bridge, with links that can be cut one way; and, if
+a test wants it, a name and a hosts file.
 
 Needs root and `ip` (iproute2). What a run that was killed has left behind is removed by the next: names hold the pid of
 their maker. Does not know what a test wants to see.
@@ -23,6 +24,8 @@ AVAILABLE = os.geteuid() == 0 and shutil.which("ip") is not None
 _NAME = re.compile(r"rc([0-9]+)(?:[nb][0-9]*)?")
 _NOWHERE = "02:00:00:00:00:fe"
 PEER_PORT, PORT = 9021, 9121
+HOSTS_FILES = Path("/etc/netns")
+"""`ip netns exec` lays HOSTS_FILES/<namespace>/hosts over /etc/hosts."""
 
 
 def _ip(*arguments: str) -> None:
@@ -43,6 +46,9 @@ def _remove(of: int | None) -> None:
             if made_by == of or (of is None and not psutil.pid_exists(made_by)):
                 with contextlib.suppress(AssertionError):
                     _ip(kind, "del", name)
+                shutil.rmtree(HOSTS_FILES / name, ignore_errors=True)
+    with contextlib.suppress(OSError):
+        HOSTS_FILES.rmdir()  # Unless there are others.
 
 
 @contextlib.contextmanager
@@ -81,7 +87,7 @@ class NetworkCluster(Cluster):
         self.directory = Path(tempfile.mkdtemp(prefix="raft-chat-test-"))
         # Addresses that others can reach are for nodes that prove who they are.
         key = new_key(self.directory)
-        self.peers = [f"http://{self.address(id)}:{PEER_PORT}" for id in range(1, size + 1)]
+        self.peers = [f"http://{self.host(id)}:{PEER_PORT}" for id in range(1, size + 1)]
         self.nodes = []
         for id in range(1, size + 1):
             space = self._space(id)
@@ -95,20 +101,20 @@ class NetworkCluster(Cluster):
             for device in ("lo", "eth0", "hole0", "hole1"):
                 _ip(*inside, "link", "set", device, "up")
             arguments = ["--id", str(id), "--cluster", ",".join(self.peers), "--host", self.address(id)]
-            command = [
-                "ip",
-                "netns",
-                "exec",
-                space,
-                *raft_chat(),
-                *arguments,
-                "--port",
-                str(PORT),
-                "--cluster-key-file",
-                key,
-                *flags,
-            ]
+            arguments += ["--port", str(PORT), *self.key_flags(key), *flags]
+            command = [*self.inside(id), *raft_chat(), *arguments]
             self.nodes.append(Node(id, command, f"http://{self.address(id)}:{PORT}", self.directory))
+
+    def key_flags(self, key: str) -> list[str]:
+        return ["--cluster-key-file", key]
+
+    def inside(self, id: int) -> list[str]:
+        """What is put in front of a command that is to run on that node's machine."""
+        return ["ip", "netns", "exec", self._space(id)]
+
+    def host(self, id: int) -> str:
+        """As it is called in the peer URLs."""
+        return self.address(id)
 
     def _space(self, id: int) -> str:
         return f"rc{self._pid}n{id}"
@@ -142,3 +148,29 @@ class NetworkCluster(Cluster):
     def close(self) -> None:
         super().close()
         _remove(self._pid)
+
+
+class NamedCluster(NetworkCluster):
+    """Its members call each other by name, as machines do. Each has a hosts file of its own, like Debian's."""
+
+    NAMES = ("alpha", "beta", "gamma", "delta")
+
+    def __init__(self, size: int, *flags: str, with_key: bool = True) -> None:
+        self._with_key = with_key
+        super().__init__(size, *flags)
+        for id in range(1, size + 1):
+            self.set_own_address(id, "127.0.1.1")
+
+    def key_flags(self, key: str) -> list[str]:
+        return super().key_flags(key) if self._with_key else []
+
+    def host(self, id: int) -> str:
+        return self.NAMES[id - 1]
+
+    def set_own_address(self, id: int, *own: str) -> None:
+        """What the machine of that node takes its own name for. It knows the others by their addresses."""
+        lines = ["127.0.0.1 localhost", "::1 localhost", *(f"{address} {self.host(id)}" for address in own)]
+        lines += [f"{self.address(other.id)} {self.host(other.id)}" for other in self.nodes if other.id != id]
+        directory = HOSTS_FILES / self._space(id)
+        directory.mkdir(parents=True, exist_ok=True)
+        (directory / "hosts").write_text("\n".join(lines) + "\n")

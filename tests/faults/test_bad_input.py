@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import gzip
 import json
 import socket
 from collections.abc import Callable, Iterator
@@ -83,6 +84,9 @@ CASES = [
     Case("half of a JSON text", post(GOOD[:-5]), {400}),
     Case("two JSON texts", post(GOOD + GOOD), {400}),
     Case("JSON in Latin-1", post('{"Message":"grün","User":"tester"}'.encode("latin-1")), {400}),
+    Case("JSON in UTF-16", post('{"Message":"hello","User":"tester"}'.encode("utf-16")), {400}),
+    Case("a form", post(b"Message=hello&User=tester"), {400}),
+    Case("a compressed body", post(gzip.compress(GOOD), "/rooms/general", "Content-Encoding: gzip"), {415}),
     Case("NaN", post(b'{"Message":NaN,"User":"tester"}'), {400}),
     Case("a lone surrogate", post(b'{"Message":"\\ud800","User":"tester"}'), {400, 422}),
     Case("deeply nested", post(b"[" * 20_000 + b"]" * 20_000), {400, 422}),
@@ -127,6 +131,11 @@ CASES = [
     Case("before of 40 digits", get("before=" + "9" * 40), {400, 422}),
     Case("consistency of a kind unknown", get("consistency=x"), {400, 422}),
     Case("no handshake on /ws", b"GET /ws HTTP/1.1\r\nHost: x\r\n\r\n", {400, 404, 405, 426}),
+    Case("no Host", post(GOOD).replace(b"Host: x\r\n", b""), {400}),
+    Case("two Hosts", post(GOOD, "/rooms/general", "Host: x"), {400}),
+    Case("a name left out of a path", post(b"", "/rooms//retention").replace(b"POST", b"DELETE"), {404}),
+    Case("leadership to a member that was not said", post(b'{"to":2}', "/raft/transfer"), {422}),
+    Case("an empty dry_run", post(b"", "/rooms/general?dry_run=").replace(b"POST", b"DELETE"), {400}),
     Case("not HTTP", b"\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03" + b"\0" * 64 + b"\r\n\r\n", {400}),
     Case("negative length", post(GOOD).replace(LENGTH, b"Length: -1"), {400}),
     Case("length of letters", post(GOOD).replace(LENGTH, b"Length: many"), {400}),

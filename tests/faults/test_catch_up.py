@@ -17,7 +17,7 @@ import httpx2
 import pytest
 
 from bench import history
-from raftchat.storage.files import free_bytes
+from raftchat.datadir.files import free_bytes
 from tests.certificates import Authority
 from tests.faults.cluster import Cluster, Node, new_key, tell_the_same, wait_for
 from tests.node.test_disk_full import mounted
@@ -94,7 +94,7 @@ def test_a_node_that_missed_what_was_compacted_gets_a_snapshot_while_posts_go_on
         away.wait_ready(60)
         seen = len(ids)
         wait_for("posts went on", lambda: len(ids) > seen, 60)
-    assert "Put the snapshot in place" in away.output.read_text()
+    assert "Installed the received snapshot" in away.output.read_text()
     last = away.must_post("meanwhile", "posted by the one that came back")
     assert last > max(ids)
     found = [message["ID"] for message in away.history("meanwhile")]
@@ -133,7 +133,7 @@ def test_a_new_member_of_a_cluster_with_a_long_history_gets_files_and_not_entrie
         newcomer.wait_ready(60)
         seen = len(ids)
         wait_for("posts went on", lambda: len(ids) > seen, 60)
-    assert "Put the snapshot in place" in newcomer.output.read_text()
+    assert "Installed the received snapshot" in newcomer.output.read_text()
     if how == "plain":
         bars = re.findall(
             r"Receiving  \[[#-]{20}\] +(\d+)%(?:  \d:\d\d:\d\d)?  \S+ \S+ of", newcomer.output.read_text()
@@ -174,7 +174,7 @@ def test_a_node_without_room_for_a_second_copy_waits_for_it_and_leaves_the_disk_
         assert free_bytes(str(disk)) > ROOM_BYTES // 2
         filler.unlink()
         away.wait_ready(60)
-        assert "Put the snapshot in place" in away.output.read_text()
+        assert "Installed the received snapshot" in away.output.read_text()
         tell_the_same([*others, away])
         away.kill()
 
@@ -203,5 +203,5 @@ def test_a_node_that_dies_again_and_again_while_it_catches_up_needs_no_hand(
         away.kill()
     away.start()
     away.wait_ready(60)
-    assert "Put the snapshot in place" in away.output.read_text()
+    assert "Installed the received snapshot" in away.output.read_text()
     tell_the_same([*others, away])

@@ -62,6 +62,8 @@ def aged(new_cluster: Callable[..., Cluster], request: pytest.FixtureRequest) ->
             "FAKETIME_TIMESTAMP_FILE": clock_of(node),
             "FAKETIME_NO_CACHE": "1",
             "FAKETIME_DONT_FAKE_MONOTONIC": "1",
+            # With that fix, threads that wait for the interpreter's lock spin, and a busy machine loses its leader.
+            "FAKETIME_FORCE_MONOTONIC_FIX": "0",
         }
     return cluster.start()
 
@@ -148,4 +150,4 @@ def test_a_single_node_a_year_behind_removes_nothing_until_its_clock_is_right_ag
     assert held_by_all(aged.nodes) == rooms
     set_clock(leader, "+0")
     wait_for_holding(aged, left_by_age(rooms, 202 * DAY_S, now_s))
-    assert told(leader, "the wall clock is believed again")
+    assert told(leader, "the wall clock is trusted again")

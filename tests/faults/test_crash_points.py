@@ -4,8 +4,9 @@ Killed before a call, the page cache stays. So from the same calls, and from wha
 worked out what a disk may hold that lost power there. And each call is refused: a full disk, a disk that fails.
 
 What else is proved of crashes: between the stores into a mapping, and on a simulated disk, the reference log
-(tests/log/test_recovery.py, test_disk.py); the order of the keeper's own steps (tests/node/test_keeper_crashes.py);
-each bit of a snapshot and of the hard state (tests/storage); elections on disks that lose power (tests/sim).
+(tests/log/test_recovery.py, test_disk.py); the order of the keeper's own steps
+(tests/maintenance/test_keeper_crashes.py); each bit of a snapshot and of the hard state (tests/datadir); elections on
+disks that lose power (tests/sim).
 """
 
 from __future__ import annotations
@@ -20,7 +21,7 @@ from random import Random
 
 import pytest
 
-from raftchat.storage.verify import BY_ITSELF, verify
+from raftchat.backup.verify import BY_ITSELF, verify
 from tests.faults.crash_found import Found, find
 from tests.faults.crash_kit import Operation
 from tests.faults.crash_operations import ALL

@@ -79,6 +79,7 @@ class Client:
         return None
 
 
+@pytest.mark.smoke
 def test_each_post_under_a_key_is_there_once_with_the_id_it_was_first_answered_with(
     new_cluster: Callable[..., Cluster],
 ) -> None:
@@ -114,7 +115,7 @@ def test_each_post_under_a_key_is_there_once_with_the_id_it_was_first_answered_w
     wait_for("the log begins behind what is missing", compacted, 60, interval_s=0.5)
     away.start()
     away.wait_ready(60)
-    assert "Put the snapshot in place" in away.output.read_text()
+    assert "Installed the received snapshot" in away.output.read_text()
     wait_for("the node that was away leads", lambda: lead(cluster, away), 60)
     answers_stay([away], keys, ids)
     assert httpx2.get(f"{away.url}/rooms/once", timeout=15, verify=NO_TLS).json() == []

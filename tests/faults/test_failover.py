@@ -37,6 +37,7 @@ def time_to_next_201(node: Node, began: float, text: str) -> float:
             time.sleep(0.01)
 
 
+@pytest.mark.smoke
 @pytest.mark.calm
 @pytest.mark.timeout(300)
 def test_a_killed_leader_is_replaced_within_two_election_timeouts(
@@ -113,6 +114,7 @@ def test_a_leader_that_stood_still_for_2_s_never_reads_stale(new_cluster: Callab
     assert not check(load.history)
 
 
+@pytest.mark.smoke
 def test_two_of_three_nodes_down_refuse_posts_and_serve_local_reads(three_nodes: Cluster) -> None:
     survivor, *others = three_nodes.nodes
     survivor.must_post("general", "hello")

@@ -17,13 +17,13 @@ import httpx2
 import orjson
 import pytest
 
-from raftchat.node.restore import NewCluster, restore
-from raftchat.storage.backup import backup
-from raftchat.storage.verify import verify
+from raftchat.backup.backup import backup
+from raftchat.backup.restore import NewCluster, restore
+from raftchat.backup.verify import verify
+from tests.backup.data_dir import contents, new_segment_id
 from tests.faults.cluster import Cluster, Node, command, wait_for
 from tests.faults.hot_copy import Chatter, Expected, copy_in_disorder
 from tests.plain import NO_TLS
-from tests.storage.data_dir import contents, new_segment_id
 
 pytestmark = pytest.mark.process
 
@@ -67,6 +67,13 @@ def test_each_copy_holds_what_was_acknowledged_before_it(
             else:
                 # Some take so long that retention and compaction are sure to come in between.
                 copy_in_disorder(node.data_dir, copy, random, pause_max_s=0.08 if number % 20 == 0 else 0.002)
+                if number % 5 == 1:  # As tools do that leave lock files out,
+                    (copy / "LOCK").unlink()
+                elif number % 5 == 2:  # or those that cannot read one.
+                    (copy / "LOCK").write_bytes(b"")
+                elif number % 5 == 3:
+                    (copy / "LOCK").unlink()
+                    (copy / "life").unlink()
             after = chatter.first_ids()
             report = verify(str(copy))
             assert (report.corrupt, report.unreadable) == ([], []), f"copy {number}"
@@ -88,11 +95,10 @@ def test_each_copy_holds_what_was_acknowledged_before_it(
     )
 
 
-def comes_back_with_join(node: Node) -> None:
-    """Its directory is lost, and the URLs do not say which cluster it was of: that was restored."""
+def comes_back_with_nothing(node: Node) -> None:
+    """Its directory is lost, and the URLs alone do not say which cluster it was of, as that was restored."""
     node.kill()
     shutil.rmtree(node.data_dir)
-    node.command = [*node.command, "--join"]
     node.start()
     node.wait_ready()
     wait_for("it counts", lambda: node.get("/raft").json()["Recovery"] is None, 60)
@@ -131,7 +137,7 @@ def test_nodes_start_on_what_commands_restored(new_cluster: Callable[..., Cluste
         assert cluster[1].must_post("stays", "a new life") > last
         assert {member.texts("stays")[-1] for member in cluster} == {"a new life"}
         if size > 1:
-            comes_back_with_join(cluster[size])
+            comes_back_with_nothing(cluster[size])
         for member in cluster:
             assert member.stop() == 0
             command("verify", member.data_dir)

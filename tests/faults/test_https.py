@@ -14,6 +14,7 @@ from urllib.parse import urlsplit
 import httpx2
 import orjson
 import pytest
+from trustme import KeyType
 from websockets.sync.client import connect
 
 from tests.certificates import Authority
@@ -53,8 +54,8 @@ def test_https_serves_all_and_takes_new_certificates_while_it_runs(
             assert frame["Post"]["Message"] == "hello"
             first = shown(node, trust)
 
-            # Replaced, but nobody told it yet; then it was.
-            authority.issue()
+            # Replaced by one with a key of another type, but nobody told it yet; then it was.
+            authority.issue(kind=KeyType.RSA)
             assert shown(node, trust) == first
             assert node.process is not None
             node.process.send_signal(signal.SIGHUP)
@@ -69,7 +70,7 @@ def test_https_serves_all_and_takes_new_certificates_while_it_runs(
             assert {shown(node, trust) for _ in range(6)} == second
             authority.issue(ends=datetime.datetime.now(datetime.UTC) + datetime.timedelta(days=2, hours=1))
             node.process.send_signal(signal.SIGHUP)
-            wait_for("it is told in time", lambda: "A certificate runs out soon" in node.output.read_text(), 60)
+            wait_for("it is told in time", lambda: "A certificate expires soon" in node.output.read_text(), 60)
 
             # Connections from before go on, and nothing was restarted.
             assert old.post(f"{node.url}/rooms/general", json={"Message": "again", "User": "u"}).status_code == 201
@@ -85,3 +86,19 @@ def test_https_serves_all_and_takes_new_certificates_while_it_runs(
             assert b"HTTP/1" not in sock.recv(4096)
         assert node.stop() == 0
         assert "starting it again" not in node.output.read_text()
+
+
+def test_a_worker_that_is_started_again_shows_what_was_in_use_though_the_files_are_no_good(tmp_path: Path) -> None:
+    authority = Authority(tmp_path)
+    own, trust = authority.issue(), ssl.create_default_context(cafile=str(authority.path))
+    with Cluster(1, *own.flags) as cluster:
+        node = cluster[1]
+        node.url = node.url.replace("http:", "https:")
+        node.start()
+        wait_for("it serves", lambda: " is ready on " in node.output.read_text(), 60)
+        before = shown(node, trust)
+        Path(own.cert).write_text("rubbish")
+        for worker in node.processes().workers:
+            worker.kill()
+        wait_for("it is back", lambda: node.output.read_text().count('"Serving"') == 2, 60)
+        assert shown(node, trust) == before

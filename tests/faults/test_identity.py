@@ -57,10 +57,10 @@ def test_a_member_is_removed_and_added_again_under_its_id(new_cluster: Callable[
     leader.must_post("general", "before")
     change(other, "DELETE", f"/raft/{gone.id}")
     ends_with(gone, 0)
-    refused_at_start(gone, "--join and an empty --data-dir")
+    refused_at_start(gone, "an empty --data-dir")
     leader.must_post("general", "without it")
     change(other, "POST", f"/raft/{gone.id}", cluster.peers[gone.id - 1])
-    refused_at_start(gone, "--join and an empty --data-dir")
+    refused_at_start(gone, "an empty --data-dir")
     before = term(leader)
     shutil.rmtree(gone.data_dir)
     gone.start()
@@ -149,7 +149,7 @@ def test_nodes_of_two_epochs_refuse_each_other(new_cluster: Callable[..., Cluste
     voter.wait_ready()
     assert voter.get("/raft").json()["Epoch"] > epoch
     voter.must_post("general", "in another life")
-    remedy = "a learner that stays starts again with --join and an empty directory"
+    remedy = "a learner that stays starts again with an empty directory"
     wait_for("the learner is told", lambda: remedy in learner.output.read_text(), 60)
     wait_for("the voter says so, too", lambda: remedy in voter.output.read_text(), 60)
     assert learner.texts("general", consistency="local") == ["before"]
@@ -180,3 +180,48 @@ def test_one_directory_is_not_started_twice(new_cluster: Callable[..., Cluster])
     said = again("--data-dir", "elsewhere")
     assert "stop that, or change this node's URL in --cluster" in said
     assert node.must_post("general", "it goes on")
+
+
+@pytest.mark.parametrize("terms", [1, 2])
+def test_a_directory_of_an_earlier_cluster_ends_nobody_and_deceives_nobody(
+    new_cluster: Callable[..., Cluster], terms: int
+) -> None:
+    """All three began anew, at the same URLs; then the old directory of one is moved back. It looks like the original,
+    and its log better than theirs. `terms`: of the earlier cluster; with one, the logs seem to agree up to where the
+    new one ends."""
+    cluster = new_cluster(3).start()
+    for number in range(30):
+        cluster[1].must_post("general", f"earlier {number}")
+    if terms > 1:
+        leader = cluster.leader()
+        leader.kill()
+        leader.start()
+        leader.wait_ready()
+        cluster[1].must_post("general", "earlier, in another term")
+    for node in cluster:
+        assert node.stop() == 0
+        node.data_dir.rename(node.directory / f"earlier-{node.id}")
+    cluster.start()
+    cluster[1].must_post("general", "now")
+    odd, *healthy = [*cluster.followers()[:1], cluster.leader(), *cluster.followers()[1:]]
+    assert odd.stop() == 0
+    shutil.rmtree(odd.data_dir)
+    (odd.directory / f"earlier-{odd.id}").rename(odd.data_dir)
+    odd.start()
+
+    def named() -> bool:
+        return any("contradicts this node" in node.output.read_text() for node in cluster)
+
+    wait_for("it is named", named, 60)
+    wait_for("posts go on", lambda: healthy[1].post("general", "later").status_code == 201, 60)
+    assert healthy[0].texts("general")[0] == "now"
+    assert odd.post("general", "to the odd one", timeout_s=20).status_code == 503
+    assert odd.get("/rooms/general").status_code == 503
+    assert "to the odd one" not in healthy[0].texts("general")
+
+    assert odd.stop() == 0
+    shutil.rmtree(odd.data_dir)
+    odd.start()
+    odd.wait_ready()
+    assert odd.texts("general") == healthy[0].texts("general")
+    assert all(node.running() for node in healthy)

@@ -140,7 +140,7 @@ def test_a_removed_node_stays_away_and_comes_back_with_an_empty_directory(new_cl
     assert "was removed from the cluster" in gone.tail()
     gone.start()
     assert gone.process.wait(30) == 3
-    assert "--join and an empty --data-dir" in gone.tail()
+    assert "an empty --data-dir" in gone.tail()
     assert others[0].get("/raft").json()["Term"] == term
     url = cluster.peers[gone.id - 1]
     assert httpx2.post(f"{others[0].url}/raft/{gone.id}", content=url, timeout=30, verify=NO_TLS).status_code == 204
@@ -251,6 +251,7 @@ def test_two_changes_at_once_are_one_and_a_conflict_or_both(new_cluster: Callabl
         wait_for("members", lambda n=node: {m["ID"] for m in n.get("/raft").json()["Members"]} == wanted, 60)
 
 
+@pytest.mark.smoke
 def test_the_command_line_shows_and_changes_members(new_cluster: Callable[..., Cluster]) -> None:
     cluster = new_cluster(1).start()
     url = cluster[1].url
@@ -279,7 +280,7 @@ def test_the_command_line_shows_and_changes_members(new_cluster: Callable[..., C
         text=True,
     ) as watching:
         assert watching.stdout is not None
-        heads = [line for line in itertools.islice(watching.stdout, 5) if "node 1 leads" in line]
+        heads = list(itertools.islice((line for line in watching.stdout if "node 1 leads" in line), 2))
         assert len(heads) == 2, "again, every second"
         watching.send_signal(signal.SIGINT)
         assert watching.wait(10) == 0
@@ -326,7 +327,7 @@ def test_a_node_joins_by_snapshot_where_the_log_begins_later(new_cluster: Callab
     added = httpx2.post(f"{first.url}/raft/{node.id}", content=cluster.peers[-1], timeout=30, verify=NO_TLS)
     assert added.status_code == 204, added.text
     node.wait_ready(60)
-    assert "Put the snapshot in place" in node.output.read_text()
+    assert "Installed the received snapshot" in node.output.read_text()
     wait_for("it votes", lambda: first.get(f"/raft/{node.id}").json()["Role"] == "voter", 60)
     tell_the_same([node, first])
     assert httpx2.post(f"{first.url}/raft/transfer", json={"To": node.id}, timeout=30, verify=NO_TLS).status_code == 204

@@ -14,11 +14,11 @@ import httpx2
 import psutil
 import pytest
 
-from raftchat.node.codec import encode
-from raftchat.node.handshake import Dialled, GoOn
-from raftchat.node.proof import ClusterKeys
+from raftchat.datadir import identity
+from raftchat.peers.codec import encode
+from raftchat.peers.handshake import Dialled, GoOn
+from raftchat.peers.key_proof import ClusterKeys
 from raftchat.raft.messages import RequestVote, TimeoutNow
-from raftchat.storage import identity
 from tests.faults.cluster import Cluster, Node, new_key, wait_for
 from tests.plain import NO_TLS
 

@@ -68,6 +68,7 @@ def test_a_node_whose_directory_is_moved_away_ends_rather_than_acknowledge_what_
     assert node.texts("general") == ["before"]
 
 
+@pytest.mark.smoke
 def test_a_killed_worker_is_restarted_and_costs_no_message(new_cluster: Callable[..., Cluster]) -> None:
     """Its clients do not know what became of their posts; what they were told stands, and it happens once."""
     cluster = new_cluster(1, "--workers", "2").start()
@@ -113,6 +114,7 @@ def test_a_worker_that_stands_still_is_not_killed_and_catches_up(new_cluster: Ca
         assert [text for text in texts if text in set(posted)] == posted
 
 
+@pytest.mark.smoke
 def test_sigterm_ends_a_node_in_order_and_a_restart_has_everything(three_nodes: Cluster) -> None:
     leader = three_nodes.leader()
     leader.must_post("general", "before")

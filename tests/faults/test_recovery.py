@@ -13,7 +13,7 @@ from random import Random
 import httpx2
 import pytest
 
-from tests.faults.cluster import Cluster, Node, tell_the_same, wait_for
+from tests.faults.cluster import Cluster, Node, command, raft_chat, tell_the_same, wait_for
 from tests.faults.hot_copy import Chatter, copy_in_disorder
 from tests.plain import NO_TLS
 
@@ -144,6 +144,37 @@ def test_a_moved_directory_just_works(new_cluster: Callable[..., Cluster]) -> No
     assert texts(copied, "general") == kept
 
 
+def test_a_cluster_that_was_copied_as_a_whole_goes_on_once_it_is_trusted(new_cluster: Callable[..., Cluster]) -> None:
+    """All disks are replaced at the same time, while no node runs."""
+    cluster = new_cluster(3).start()
+    kept = set(post_many(cluster.leader(), "general", 20, "a"))
+    for node in cluster:
+        node.stop()
+    for node in cluster:
+        elsewhere = cluster.directory / "elsewhere"
+        subprocess.run(["cp", "-a", node.data_dir, elsewhere], check=True)
+        shutil.rmtree(node.data_dir)
+        os.rename(elsewhere, node.data_dir)
+        node.start()
+    remedy = "raft-chat trust "
+    # Each says so only while all others are there.
+    for node in cluster:
+        wait_for("it says what to do", lambda node=node: remedy in node.output.read_text(), 60)  # type: ignore[misc]
+    for node in cluster:
+        assert status(node)["Leader"] == 0
+        said = node.output.read_text().partition(remedy)[2].partition("`")[0]
+        running = subprocess.run([*raft_chat(), "trust", said], capture_output=True, text=True, check=False)
+        assert (running.returncode, "is in use" in running.stderr) == (3, True)
+        node.stop()
+        command("trust", said)
+    for node in cluster:
+        node.start()
+    for node in cluster:
+        node.wait_ready()
+        assert status(node)["Recovery"] is None
+        assert texts(node, "general") == kept
+
+
 def snapshots(node: Node) -> set[str]:
     return {path.name for path in (node.data_dir / "snapshots").glob("*.snapshot")}
 
@@ -160,7 +191,7 @@ def copy_by_and_by(node: Node, copy: Path, parts: Sequence[str], random: Random)
 
 
 def test_copies_of_a_running_node_are_put_back_as_members(new_cluster: Callable[..., Cluster]) -> None:
-    """Their files are of different moments."""
+    """Their files were copied at different times."""
     cluster = new_cluster(3, "--segment-size", "260KiB", "--max-messages", "400", "--delete-grace", "60s").start()
     node, _ = cluster.followers()
     chatter, random = Chatter(cluster.leader().url, SEED), Random(SEED)
@@ -178,7 +209,7 @@ def test_copies_of_a_running_node_are_put_back_as_members(new_cluster: Callable[
         node.wait_ready()
         wait_whole(node)
         tell_the_same([cluster.leader(), node])
-    assert "are of different moments" in node.output.read_text()
+    assert "were copied at different times" in node.output.read_text()
 
 
 def test_a_copy_of_the_only_voter_goes_on_under_another_epoch(new_cluster: Callable[..., Cluster]) -> None:
@@ -215,4 +246,4 @@ def test_a_directory_belongs_to_one_node_of_one_cluster(new_cluster: Callable[..
 
     assert "is in use by another raft-chat" in refused()
     cluster[1].stop()
-    assert "another --data-dir" in refused()
+    assert "holds a cluster of one node, and --cluster names 2" in refused()

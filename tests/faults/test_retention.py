@@ -81,7 +81,7 @@ def test_space_of_what_a_policy_drops_comes_back_while_posts_go_on(
         log = node.data_dir / "log"
         wait_for(
             f"indexes of node {node.id}",
-            lambda log=log: len(list(log.glob("*.idx"))) >= len(list(log.glob("*.log"))) - 1,
+            lambda log=log: len(list(log.glob("*[0-9].idx"))) >= len(list(log.glob("*.log"))) - 1,
             HISTORY_MIB,
             0.2,
         )

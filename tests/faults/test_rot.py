@@ -15,15 +15,17 @@ import orjson
 import pytest
 
 from raftchat import _log
+from raftchat.backup.verify import verify
 from raftchat.chat.apply import advance
 from raftchat.config import Config
-from raftchat.node import directory, opening
-from raftchat.node.exits import CANNOT_START, CORRUPT, NodeFailed
-from raftchat.storage import life
-from raftchat.storage.errors import StorageError
-from raftchat.storage.verify import verify
+from raftchat.console.exits import CANNOT_START, CORRUPT, NodeFailed
+from raftchat.datadir import incarnation, ownership
+from raftchat.datadir.errors import StorageError
+from raftchat.node import opening
+from tests.backup.data_dir import URLS, DataDir
 from tests.faults.cluster import Cluster, wait_for
-from tests.storage.data_dir import URLS, DataDir
+
+pytestmark = pytest.mark.deep
 
 FLIPS_OF_EACH_FILE = 20
 CONFIG = Config(segment_size_bytes=512 * 1024)
@@ -44,7 +46,7 @@ def written(tmp_path_factory: pytest.TempPathFactory) -> DataDir:
     made.post("a", 20)
     made.post("c", 25)
     made.close()
-    life.begin(str(made.path), life.WHOLE)
+    incarnation.begin(str(made.path), incarnation.WHOLE)
     return made
 
 
@@ -60,7 +62,7 @@ def flip(path: Path, offset: int, bit: int) -> None:
 
 def read_back(path: Path) -> dict[str, dict[int, str]]:
     """Everything as a node opens and serves it: room → texts by ID. Raises NodeFailed, LogError."""
-    directory.examine(str(path), 1, URLS)
+    ownership.examine(str(path), 1, URLS)
     opened = opening.open_directory(CONFIG, str(path))
     try:
         reader = _log.LogReader(str(path / "log"))
@@ -167,7 +169,7 @@ def test_a_node_heals_refuses_by_name_or_serves_what_is_whole(new_cluster: Calla
     # Segments that are sealed within a moment share one.
     # The newest is to rot, and the one before it to be what the node begins from.
     wait_for("snapshots", lambda: len(list((node.data_dir / "snapshots").glob("*.snapshot"))) >= 2, 60)
-    wait_for("indexes", lambda: len(list((node.data_dir / "log").glob("*.idx"))) > 2, 60)
+    wait_for("indexes", lambda: len(list((node.data_dir / "log").glob("*[0-9].idx"))) > 2, 60)
     history = node.history("general")
     assert len(history) == 90
     assert node.stop() == 0

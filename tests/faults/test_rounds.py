@@ -45,7 +45,7 @@ class Rounds:
         self._random = random
         self._copies: dict[int, int] = {}
         """Node → member's life (number of its directory) that there is a copy of."""
-        self._lives: Counter[int] = Counter()
+        self._incarnations: Counter[int] = Counter()
 
     @property
     def members(self) -> list[Node]:
@@ -103,7 +103,7 @@ class Rounds:
     async def wipe(self, node: Node) -> None:
         node.kill()
         shutil.rmtree(node.data_dir)
-        self._lives[node.id] += 1
+        self._incarnations[node.id] += 1
         node.start()
 
     async def copy(self, node: Node) -> None:
@@ -111,10 +111,10 @@ class Rounds:
         copy = self._copy(node)
         shutil.rmtree(copy, ignore_errors=True)
         await asyncio.to_thread(shutil.copytree, node.data_dir, copy)
-        self._copies[node.id] = self._lives[node.id]
+        self._copies[node.id] = self._incarnations[node.id]
 
     async def put_back(self, node: Node) -> None:
-        if self._copies.get(node.id) != self._lives[node.id]:
+        if self._copies.get(node.id) != self._incarnations[node.id]:
             await self.copy(node)
             await self.load.acknowledges(50)
         node.kill()
@@ -153,9 +153,9 @@ class Rounds:
         if returns:
             node.start()
             await self._ends(node, 3)
-            assert "--join and an empty --data-dir" in node.tail()
+            assert "an empty --data-dir" in node.tail()
         shutil.rmtree(node.data_dir, ignore_errors=True)
-        self._lives[node.id] += 1
+        self._incarnations[node.id] += 1
         # Whom it knew first may all be gone by now.
         command = [*node.command]
         command[command.index("--cluster") + 1] = ",".join(self.cluster.peers)

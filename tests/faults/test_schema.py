@@ -19,8 +19,8 @@ from schemathesis.config import SchemathesisConfig
 from schemathesis.specs.openapi.checks import negative_data_rejection, positive_data_acceptance
 
 from raftchat.config import Config
-from raftchat.worker.openapi import document
-from raftchat.worker.query import INDEX_MAX
+from raftchat.server.http.query import INDEX_MAX
+from raftchat.server.openapi import document
 from tests.faults.cluster import Cluster, Node
 
 pytestmark = pytest.mark.process
@@ -49,7 +49,18 @@ CANNOT_BE_SAID = {
     "password_too_long",
     "label_too_long",
     "label_invisible_character",
+    "file_name_invalid",
+    "file_name_too_long",
+    "picture_invalid",
     "expires_in_invalid",
+    "name_too_long",
+    "name_invisible_character",
+    "invite_missing",  # one of Setup and Invite is needed
+    "invite_wrong_type",
+    "target_invalid",  # URLs and words of hooks
+    "target_missing",
+    "word_invalid",
+    "invalid_search",  # the query language
 }
 """Codes of what is refused although it is as the document says: limits that JSON Schema has no words for."""
 CURSORS = {"before", "after", "around"}
@@ -85,7 +96,8 @@ def session() -> Iterator[requests.Session]:
         yield session
 
 
-@SCHEMA.exclude(path="/ws").parametrize()
+# The allow list of hooks stays empty, so that the node never connects to a generated address.
+@SCHEMA.exclude(path="/ws").exclude(operation_id="putHookPolicy").parametrize()
 @settings(
     max_examples=max(1, CASES // OPERATIONS),
     deadline=None,
@@ -98,13 +110,17 @@ def test_every_answer_is_as_the_document_says(case: schemathesis.Case, node: Nod
     response = case.call(base_url=node.url, session=session, timeout=DEADLINE_S, allow_redirects=False)
     excluded = [positive_data_acceptance]
     # What is too large to be read (413) is refused, too, which that check does not know.
-    if says_nothing(case, response) or response.status_code == 413:
+    # In a form or a file, every value is bytes, whatever its type was.
+    is_upload = case.media_type in ("multipart/form-data", "application/octet-stream")
+    if is_upload or says_nothing(case, response) or response.status_code == 413:
         excluded.append(negative_data_rejection)
     case.validate_response(response, excluded_checks=excluded)
     if case.meta.generation.mode.is_positive and 400 <= response.status_code < 500:
         # 401 and 403 are about who asks, 429 about how often.
         allowed = response.status_code in (401, 403, 404, 409, 429) or response.json()["code"] in CANNOT_BE_SAID
         allowed = allowed or len(CURSORS & set(case.query or ())) > 1
+        # A form needs a text or a file.
+        allowed = allowed or (is_upload and response.json()["code"].startswith(("message_", "user_", "invalid_")))
         assert allowed, f"{response.status_code} {response.text}: {case.as_curl_command()}"
 
 
@@ -122,6 +138,9 @@ def make_no_administrator(case: schemathesis.Case) -> None:
 
 
 def says_nothing(case: schemathesis.Case, response: schemathesis.Response) -> bool:
-    """A parameter that is an empty list, or one of nothing, is wrong, and is not sent at all."""
+    """A parameter that is an empty list, or one of nothing, is wrong, and is not sent at all.
+
+    An empty one, such as `limit=`, counts as left out, too.
+    """
     sent = parse_qs(urlsplit(response.request.url or "").query, keep_blank_values=True)
-    return any(name not in sent for name in case.query or {})
+    return any("" in sent.get(name, [""]) for name in case.query or {})

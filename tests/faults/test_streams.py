@@ -51,7 +51,7 @@ def test_a_stream_sees_everything_once_while_another_node_dies_and_returns(
 
 
 def test_a_node_that_is_removed_says_that_it_does_not_come_back(three_nodes: Cluster) -> None:
-    """1001, where a node that is only stopped says 1012 (RFC 6455, 7.4.1; `docs/api.md`)."""
+    """1001, where a node that is only stopped says 1012 (RFC 6455, 7.4.1)."""
     leader = three_nodes.leader()
     goes = three_nodes.followers()[0]
     with connect(f"{goes.url.replace('http', 'ws', 1)}/ws", compression=None) as stream:

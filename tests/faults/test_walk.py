@@ -2,7 +2,7 @@
 compaction rewrites: what was there before and is there after is met once, in order.
 
 `WALK_MESSAGES` says how many messages the room has; there is a room for every twenty of them. What a page holds at any
-moment is looked at more closely in `tests/worker/test_walk.py`.
+moment is looked at more closely in `tests/server/test_walk.py`.
 """
 
 from __future__ import annotations
@@ -21,8 +21,8 @@ from tests.faults.cluster import Cluster
 from tests.faults.kept import put
 from tests.faults.steady import Steady
 from tests.plain import NO_TLS
-from tests.worker.test_reads import links
-from tests.worker.test_walk import check, identity
+from tests.server.test_reads import links
+from tests.server.test_walk import check, identity
 
 pytestmark = pytest.mark.process
 T = TypeVar("T", int, str)

@@ -11,23 +11,31 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from raftchat.ipc import frames
-from raftchat.ipc.changes import Action, Change, Ended
+from raftchat.ipc.file_requests import Holding, decode_answer, decode_request, encode_answer, encode_request
 from raftchat.ipc.frames import Accepted, BadFrame, FrameReader, FrameType, Hello, Leader, Refusal
+from raftchat.ipc.keyed_proposals import decode_propose_keyed, encode_propose_keyed
+from raftchat.ipc.membership_requests import Action, Change, Ended
 
 CHANGE = Change(Action.ADD, 4, "http://127.0.0.1:42379", learner=True)
 ENDED = Ended("member_exists", "Node 4 is a member already.")
 CASES: list[tuple[FrameType, bytes, Callable[[memoryview], object], object]] = [
     (FrameType.PROPOSE, frames.encode_propose(7, [b"abc", memoryview(b"def")]), frames.decode_propose, (7, b"abcdef")),
+    (
+        FrameType.PROPOSE_KEYED,
+        encode_propose_keyed(7, [b"abc", b"def"], [b"k" * 16, b"l" * 16]),
+        decode_propose_keyed,
+        (7, b"abcdef", b"k" * 16 + b"l" * 16),
+    ),
     (FrameType.READ, frames.encode_read(8), frames.decode_u64, 8),
     (FrameType.STATUS, frames.encode_status(9), frames.decode_u64, 9),
     (FrameType.VIEW, frames.encode_status(9, view=True), frames.decode_u64, 9),
     (FrameType.COUNTERS, frames.encode_counters({"Posts": 3}), frames.decode_counters, {"Posts": 3}),
-    (FrameType.HELLO, frames.encode_hello(Hello("d/log", 2, 1)), frames.decode_hello, Hello("d/log", 2, 1)),
+    (FrameType.HELLO, frames.encode_hello(Hello("d/log", 2, 1, "c")), frames.decode_hello, Hello("d/log", 2, 1, "c")),
     (
         FrameType.HELLO,
-        frames.encode_hello(Hello("d/log", 2, 1, "d/snapshots/9-1.snapshot")),
+        frames.encode_hello(Hello("d/log", 2, 1, "c", "d/snapshots/9-1.snapshot")),
         frames.decode_hello,
-        Hello("d/log", 2, 1, "d/snapshots/9-1.snapshot"),
+        Hello("d/log", 2, 1, "c", "d/snapshots/9-1.snapshot"),
     ),
     (FrameType.SEGMENT, frames.encode_segment(3, 2**63, 2), frames.decode_segment, (3, 2**63, 2)),
     (FrameType.INDEXED, frames.encode_indexed(3), frames.decode_u64, 3),
@@ -58,6 +66,9 @@ CASES: list[tuple[FrameType, bytes, Callable[[memoryview], object], object]] = [
         frames.decode_attempt,
         (0, b"n" * 16, b"a" * 16, False),
     ),
+    (FrameType.SIGNAL, frames.encode_signal(b"[1]", ordered=True), frames.decode_signal, (True, b"[1]")),
+    (FrameType.FILES, encode_request(3, {"Want": "check"}), decode_request, (3, {"Want": "check"})),
+    (FrameType.FILES_ARE, encode_answer(3, Holding.STORED, b"ab"), decode_answer, (3, (Holding.STORED, b"ab"))),
     (FrameType.ATTEMPTED, frames.encode_attempted(9, 60_000), frames.decode_attempted, (9, 60_000)),
     (FrameType.CHANGED, frames.encode_changed(8, ENDED), frames.decode_changed, (8, ENDED)),
 ]

@@ -10,10 +10,11 @@ from types import ModuleType
 
 import pytest
 
-from raftchat import _log, log_reference
+from raftchat import _log
 from tests.log.kit import Kit
+from tests.reference_log import log
 
-IMPLEMENTATIONS = {"compiled": _log, "reference": log_reference}
+IMPLEMENTATIONS = {"compiled": _log, "reference": log}
 
 
 @pytest.fixture(params=IMPLEMENTATIONS.values(), ids=IMPLEMENTATIONS.keys())

@@ -8,10 +8,10 @@ from random import Random
 
 import pytest
 
-from raftchat import log_reference
-from raftchat._log_check import Place, find, walk
-from raftchat.log_records import BadRecord, check_record
+from raftchat.log.check import Place, find, walk
 from tests.log.kit import SEGMENT_SIZE_BYTES, Kit, record_offsets, sync
+from tests.reference_log import log as log_reference
+from tests.reference_log.records import BadRecord, check_record
 
 LAST = 2**63 - 1
 

@@ -15,9 +15,10 @@ from typing import Any
 import pytest
 import xxhash
 
-from raftchat import _log, log_reference
+from raftchat import _log
 from tests.log.kit import Kit, contents, describe, described, sync
 from tests.log.test_disk import SpyDisk, parse_trace, traced
+from tests.reference_log import log as log_reference
 
 HEADER_BYTES = 104
 ROOMS = [b"r0", b"r1", b"r2"]

@@ -15,9 +15,9 @@ from typing import Any
 
 import pytest
 
-from raftchat import log_reference
-from raftchat.log_disk import File, OsDisk, OsFile
 from tests.log.kit import SEGMENT_SIZE_BYTES, Kit, contents, sync
+from tests.reference_log import log as log_reference
+from tests.reference_log.disk import File, OsDisk, OsFile
 
 FIRST, SECOND, THIRD, FOURTH = (
     "00000001-00000000000000000001.log",

@@ -10,8 +10,9 @@ from typing import Any
 
 import pytest
 
-from raftchat import _log, log_reference
+from raftchat import _log
 from tests.log.kit import Kit, contents, describe, record_offsets
+from tests.reference_log import log as log_reference
 
 
 def garbled(random_: random.Random, data: bytes) -> bytes:

@@ -13,7 +13,7 @@ from typing import Any
 import pytest
 
 from raftchat import _log
-from raftchat.log_header import SegmentHeader, segment_path
+from tests.reference_log.header import SegmentHeader, segment_path
 
 MESSAGES, ROOMS, SEGMENT_SIZE_BYTES = 200_000, 100, 1 << 20
 

@@ -13,9 +13,12 @@ from typing import Any
 import pytest
 import xxhash
 
-from raftchat import _log, log_reference
+from raftchat import _log
 from tests.log.kit import Kit
 from tests.log.test_lookups import index_of, replace
+from tests.reference_log import log as log_reference
+
+pytestmark = pytest.mark.deep
 
 ROOMS = [b"general", b"genera", b"x" * 40, b""]
 LAST = 120

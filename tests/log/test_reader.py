@@ -11,8 +11,9 @@ from typing import Any
 
 import pytest
 
-from raftchat import _log, log_reference
+from raftchat import _log
 from tests.log.kit import Kit, contents
+from tests.reference_log import log as log_reference
 
 
 def rooms(kit: Kit, count: int = 200) -> Any:

@@ -10,8 +10,9 @@ from typing import Any
 import pytest
 import xxhash
 
-from raftchat import _log, log_reference
+from raftchat import _log
 from tests.log.kit import HEADER_BYTES, Kit
+from tests.reference_log import log as log_reference
 
 
 def batch_of(kit: Kit, count: int = 3) -> Any:

@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from raftchat import _log
-from raftchat._log_sync import SyncPoint, SyncThread
+from raftchat.log.sync import SyncPoint, SyncThread
 from tests.log.kit import Kit, sync
 from tests.log.test_disk import traced
 
@@ -142,7 +142,7 @@ def test_a_failed_sync_is_final(fast_directory: Path) -> None:
     printed = traced(
         fast_directory,
         ["-o", "/dev/null", "-e", "inject=fdatasync:error=EIO:when=2"],
-        "from raftchat._log_sync import SyncThread\n"
+        "from raftchat.log.sync import SyncThread\n"
         "log = kit.open()\n"
         "log.append(kit.posts(25, size=20), 1, 1)\n"
         "thread = SyncThread()\n"
@@ -168,7 +168,7 @@ def test_the_log_learns_of_a_failure_before_its_owner_does(fast_directory: Path)
     printed = traced(
         fast_directory,
         ["-o", "/dev/null", "-e", "inject=fdatasync:error=EIO:when=2"],
-        "from raftchat._log_sync import SyncThread\n"
+        "from raftchat.log.sync import SyncThread\n"
         "log = kit.open()\n"
         "log.append(kit.posts(25, size=20), 1, 1)\n"
         "thread = SyncThread()\n"

@@ -5,7 +5,7 @@ import importlib
 import sys
 
 from raftchat.cli import main
-from raftchat.node.supervisor import NodeSettings, run_node
+from raftchat.supervisor.supervisor import NodeSettings, run_node
 
 if __name__ == "__main__":
     module = sys.argv.pop(1)

@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-import configparser
 import importlib
-import shlex
 from pathlib import Path
 from typing import Any
 
@@ -13,10 +11,9 @@ import pytest
 from click.testing import CliRunner
 
 from raftchat.cli import main
-from raftchat.cli.units import Duration, Size
-from raftchat.node import directory
-from raftchat.node.supervisor import NodeSettings
-from raftchat.storage import identity
+from raftchat.cli.param_types import Duration, Size
+from raftchat.datadir import identity, ownership
+from raftchat.supervisor.supervisor import NodeSettings
 from tests.certificates import Authority
 from tests.faults.cluster import free_port
 
@@ -57,7 +54,7 @@ def invoke(*arguments: str, **environment: str) -> tuple[int, str]:
         (["--cluster", "http://[::1"], "is not a URL"),
         (["--cluster", ","], "there is no URL in it"),
         (["--id", "2", "--cluster", "http://127.0.0.1:1,"], "--cluster has no URL for node 2: place 2 is empty"),
-        (["--cluster", "http://127.0.0.1:1,,http://127.0.0.1:3"], "a new cluster has no ids that are gone"),
+        (["--cluster", "http://127.0.0.1:1,,http://127.0.0.1:3"], "a new cluster has no removed ids"),
         (["--cluster", "http://127.0.0.1:1/raft"], "only host and port"),
         (["--cluster", "http://me@127.0.0.1:1"], "only host and port"),
         (["--cluster", "http://127.0.0.1:1,http://127.0.0.1:1/"], "is there twice"),
@@ -69,7 +66,7 @@ def invoke(*arguments: str, **environment: str) -> tuple[int, str]:
         (["--cluster", "https://127.0.0.1:1", "--peer-cert", "c", "--peer-ca", "a"], "--peer-key is missing"),
         (["--tls-cert", "c"], "--tls-cert and --tls-key go together: give both, or neither for plain HTTP"),
         (["--cluster", "http://127.0.0.1:1", "--peer-cert", "c"], "are for https:// peer URLs in --cluster"),
-        (["--cluster", "http://127.0.0.1:1,https://127.0.0.1:2"], "all nodes encrypt what they say, or none"),
+        (["--cluster", "http://127.0.0.1:1,https://127.0.0.1:2"], "all nodes must use the same scheme"),
         (["--cluster", "http://127.0.0.1:9121"], "--port 9121 is also the port of this node's peer URL"),
         (["--election-timeout", "soon"], "is not a duration; write 1000 (milliseconds), 500ms or 2s"),
         (["--election-timeout", "200ms"], "at least three heartbeat intervals"),
@@ -79,7 +76,7 @@ def invoke(*arguments: str, **environment: str) -> tuple[int, str]:
         ),
         (["--segment-size", "64 apples"], "is not a size; write 1048576, 64MiB or 1.5GB"),
         (["--segment-size", "1KiB"], "--segment-size (1024 bytes) must be at least"),
-        (["--host", "127.0.0.1,"], "--host names an address between any two commas"),
+        (["--host", "127.0.0.1,"], "'--host': an address is empty"),
         (["--workers", "0"], "--workers"),
         (["--port", "70000"], "--port"),
         (["--config", "nowhere.toml"], "nowhere.toml"),
@@ -254,32 +251,26 @@ def test_certificates_for_clients_that_cannot_be_used_are_exit_3(started: list[N
     assert started[0].url.startswith("https://127.0.0.1:")
 
 
-def test_a_directory_of_another_node_or_cluster_is_exit_3(started: list[NodeSettings], tmp_path: Path) -> None:
+def test_a_directory_of_another_node_is_exit_3(started: list[NodeSettings], monkeypatch: pytest.MonkeyPatch) -> None:
     mine, other = (f"http://127.0.0.1:{free_port()}" for _ in range(2))
     at = ["--data-dir", "d", "--port", "0"]
-    assert invoke("--cluster", f"{mine},{other}", *at)[0] == 0
-    assert invoke("--id", "2", "--cluster", f"{mine},{other}", *at)[0] == 3
-    assert invoke("--cluster", f"http://127.0.0.1:{free_port()}", *at)[0] == 3
-    assert len(started) == 1
-
-
-@pytest.mark.parametrize("change", ["one more", "one less", "another order"])
-def test_another_cluster_list_than_the_directory_began_with_is_exit_3_and_names_both(
-    started: list[NodeSettings], monkeypatch: pytest.MonkeyPatch, change: str
-) -> None:
-    """Nodes that follow the new list would be a second cluster beside the first."""
-    mine, other = (f"http://127.0.0.1:{free_port()}" for _ in range(2))
-    at = ["--data-dir", "d", "--port", "0"]
-    assert invoke("--cluster", f"{mine},{other}", *at)[0] == 0
-    changed = {"one more": f"{mine},{other},http://127.0.0.1:1", "one less": mine, "another order": f"{other},{mine}"}
     failures: list[str] = []
     monkeypatch.setattr(serve_module.log, "critical", lambda text, *values: failures.append(text % values))
-    assert invoke("--cluster", changed[change], *at)[0] == 3
-    assert f"use --cluster {mine},{other}, or another --data-dir" in failures[0]
-    assert f"started with --cluster {changed[change]};" in failures[0]
+    assert invoke("--cluster", mine, *at)[0] == 0
+    assert invoke("--id", "2", "--cluster", f"{mine},{other}", *at)[0] == 3
+    assert "d belongs to node 1" in failures[0]
+    assert "use --id 1, or another --data-dir: an empty one gets all data from the other members" in failures[0]
     assert len(started) == 1
-    assert invoke("--cluster", f"{mine},{other}", *at)[0] == 0
-    assert len(started) == 2
+
+
+def test_any_list_is_handed_on_to_who_knows_the_members(started: list[NodeSettings]) -> None:
+    """Whether it makes sense depends on who is a member by now, which is in the log."""
+    mine, other, third = (f"http://127.0.0.1:{free_port()}" for _ in range(3))
+    at = ["--data-dir", "d", "--port", "0"]
+    lists = [f"{mine},{other}", f"{mine},{other},{third}", mine, f"{third},{other}"]
+    for given in lists:
+        assert invoke("--cluster", given, *at)[0] == 0
+    assert [",".join(settings.cluster) for settings in started] == lists
 
 
 @pytest.mark.parametrize(
@@ -337,24 +328,14 @@ def test_a_node_joins_on_the_machine_of_one_that_was_removed(started: list[NodeS
     """Node 4 at the URL that was node 3's: an id is a place in the list, and no URL may be there twice."""
     first, gone = "http://127.0.0.1:12379", f"http://127.0.0.1:{free_port()}"
     data_dir = str(tmp_path / "raft-chat-4")
-    directory.join(data_dir, identity.joined(4, gone, "c1", 1, 57))
+    ownership.join(data_dir, identity.joined(4, gone, "c1", 1, 57))
     code, output = invoke("--id", "4", "--join", "--cluster", f"{first},,,{gone}", "--port", "0")
     assert code == 0, output
     (node,) = started
     assert (node.node_id, node.data_dir) == (4, data_dir)
 
 
-def test_the_unit_of_the_readme_can_be_administered_and_may_take_its_time(
-    monkeypatch: pytest.MonkeyPatch, tmp_path: Path
-) -> None:
-    """The first administrator is made at a loopback address; and a node that waits for a majority is not ready, but
-    serves what it has, so systemd must not end it."""
-    readme = Path(__file__).resolve().parents[2] / "README.md"
-    unit = configparser.ConfigParser(interpolation=None)
-    unit.optionxform = str  # type: ignore[assignment,method-assign]
-    unit.read_string(readme.read_text().partition("```ini\n")[2].partition("```")[0])
-    assert (unit["Service"]["Type"], unit["Service"]["TimeoutStartSec"]) == ("notify", "infinity")
-
+def test_several_hosts_share_one_port(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     addresses: list[str] = []
 
     def run_node(given: NodeSettings) -> int:
@@ -366,10 +347,7 @@ def test_the_unit_of_the_readme_can_be_administered_and_may_take_its_time(
         return 0
 
     monkeypatch.setattr(serve_module, "run_node", run_node)
-    key = tmp_path / "cluster.key"
-    assert invoke("key", "new", str(key))[0] == 0
-    command = unit["Service"]["ExecStart"].replace("10.0.0.", "127.7.7.").replace("12379", str(free_port()))
-    command = command.replace("/etc/raft-chat/cluster.key", str(key)).replace("/var/lib/raft-chat", str(tmp_path / "d"))
-    code, output = invoke(*shlex.split(command.replace("--port 12380", "--port 0"))[1:])
+    place = ["--cluster", f"http://127.7.7.1:{free_port()}", "--data-dir", str(tmp_path / "d")]
+    code, output = invoke(*place, "--host", "127.7.7.1,127.0.0.1", "--port", "0")
     assert code == 0, output
     assert addresses == ["127.7.7.1", "127.0.0.1"]

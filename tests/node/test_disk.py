@@ -11,10 +11,10 @@ from typing import Any
 
 import pytest
 
+from raftchat.datadir import hard_state
+from raftchat.datadir.hard_state import HardStateFile, OsFile
 from raftchat.node.disk import Disk
 from raftchat.raft import HardState, Persisted
-from raftchat.storage import hard_state
-from raftchat.storage.hard_state import HardStateFile, OsFile
 
 
 class Point:

@@ -4,15 +4,18 @@ from __future__ import annotations
 
 import contextlib
 import re
+import shutil
 import subprocess
 import time
 from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import httpx2
 import pytest
 
-from tests.faults.cluster import Cluster, Node, wait_for
+from tests.faults.cluster import Cluster, Node, tell_the_same, wait_for
+from tests.plain import NO_TLS
 
 pytestmark = pytest.mark.process
 
@@ -197,6 +200,74 @@ def test_what_is_removed_on_full_disks_makes_room_and_posts_go_on(
         node.wait_ready()
         assert node.running()
         assert node.texts("stays") == (["first"] if by == "room" else [])
+
+
+def test_what_was_removed_between_messages_that_stay_is_won_too(
+    new_cluster: Callable[..., Cluster], small_disk: Path
+) -> None:
+    """A quarter of each segment."""
+    node = new_cluster(1, "--segment-size", "260KiB")[1]
+    node.command = [*node.command, "--data-dir", str(small_disk / "node")]
+    node.start()
+    node.wait_ready()
+
+    def post_while_there_is_room() -> int:
+        with httpx2.Client(timeout=30, verify=NO_TLS) as client:
+            for number in range(DISK_BYTES // len(TEXT)):
+                told = {"Message": f"{number} {TEXT}", "User": "tester"}
+                room = "gone" if number % 4 == 0 else "stays"
+                if client.post(f"{node.url}/rooms/{room}", json=told).status_code == 507:
+                    return number
+        raise AssertionError("the disk was never full")
+
+    removed = post_while_there_is_room() // 4
+    assert httpx2.delete(f"{node.url}/rooms/gone", timeout=30).status_code == 204
+    posted = 0
+
+    def as_many_again() -> bool:
+        nonlocal posted
+        posted += node.post("stays", TEXT).status_code == 201
+        return posted > removed // 2
+
+    wait_for("posts take the room of what was removed", as_many_again, 60)
+
+
+def test_a_member_whose_disk_is_the_smallest_comes_back_though_more_was_posted_than_it_holds(
+    new_cluster: Callable[..., Cluster], small_disk: Path
+) -> None:
+    """What was removed lies on the others' disks for an hour. By itself, and then with an empty directory."""
+    cluster = new_cluster(3, "--segment-size", "260KiB", "--max-bytes", "1MiB")
+    node = on_small_disk(cluster, small_disk)
+    cluster.start()
+    have(cluster, node, lead=False)
+    leader = cluster.leader()
+    with httpx2.Client(timeout=60, verify=NO_TLS) as client, ThreadPoolExecutor(8) as pool:
+
+        def post(number: int) -> int:
+            told = {"Message": f"{number} {TEXT}", "User": "tester"}
+            return client.post(f"{leader.url}/rooms/general", json=told).status_code
+
+        assert set(pool.map(post, range(3 * DISK_BYTES // len(TEXT)))) == {201}
+    assert "The disk is full" in node.output.read_text()
+    committed = leader.get("/raft").json()["CommitIndex"]
+
+    def has_caught_up() -> bool:
+        with contextlib.suppress(httpx2.TransportError):  # Installing a snapshot restarts its workers.
+            applied = node.get("/readyz").json().get("AppliedIndex", 0)
+            return applied >= committed and node.get("/raft").json().get("Recovery", "unknown") is None
+        return False
+
+    for emptied in (False, True):
+        if emptied:
+            node.stop()
+            shutil.rmtree(small_disk / "node")
+            node.start()
+        # A node can be ready while it is behind.
+        wait_for("it has what there is", has_caught_up, 180, 0.5)
+        tell_the_same([leader, node])
+        assert cluster.leader().get("/raft").json()["FirstIndex"] > 1
+    cluster.leader().must_post("general", "again")
+    tell_the_same([leader, node])
 
 
 def test_a_node_without_room_to_start_says_so_with_exit_3(

@@ -14,11 +14,10 @@ from raftchat import _log
 from raftchat.chat.keys import Keys
 from raftchat.config import Config
 from raftchat.ipc.frames import Accepted, Leader, Refusal
-from raftchat.node.codec import Forward, ForwardAccepted, ForwardRefused, WireMessage
 from raftchat.node.driver import Driver
 from raftchat.node.full_disk import RESERVE_MAX_BYTES
 from raftchat.node.key_table import KeyTable
-from raftchat.node.lives import UNBROKEN
+from raftchat.peers.codec import Forward, ForwardAccepted, ForwardRefused, WireMessage
 from raftchat.raft import HardState, Membership, Persisted, Raft, Role
 from raftchat.raft.messages import (
     AppendEntries,
@@ -62,7 +61,9 @@ class LogThatMayBeFull:
 class Node:
     """A driver and everything around it. `told` has what workers were told, in order, whoever they are."""
 
-    def __init__(self, directory: Path, voters: int, recovering: Lives | None = None) -> None:
+    def __init__(
+        self, directory: Path, voters: int, recovering: IncarnationStore | None = None, node_id: int = 1
+    ) -> None:
         self.log = LogThatMayBeFull(
             _log.Log(
                 str(directory),
@@ -72,11 +73,11 @@ class Node:
         )
         self.raft = Raft(
             CONFIG,
-            1,
+            node_id,
             self.log,  # type: ignore[arg-type]
             HardState(),
             [(0, Membership({n: f"http://n{n}" for n in range(1, voters + 1)}))],
-            Random(1),
+            Random(node_id),
             noop=_log.pack(_log.KIND_NOOP, b"", b""),
             pack_membership=lambda m: _log.pack(_log.KIND_MEMBERSHIP, b"", m),
             incarnation=7,
@@ -91,7 +92,7 @@ class Node:
         self.now_ms = 0.0
         self.driver = Driver(
             CONFIG,
-            1,
+            node_id,
             self.raft,
             self.log,  # type: ignore[arg-type]
             self,
@@ -100,7 +101,7 @@ class Node:
             self,
             _log.check_unstamped,
             keys=KeyTable(CONFIG, Keys(CONFIG), 0, self.log, _log.keyed, lambda: self.raft.commit_index),  # type: ignore[arg-type]
-            own_lives=recovering or UNBROKEN,
+            incarnations=recovering,
         )
 
     # Disk
@@ -708,7 +709,7 @@ def test_an_idle_leader_is_due_no_more_often_than_its_heartbeat(one_of_three: No
     assert turns <= 2000 / CONFIG.heartbeat_interval_ms + 5
 
 
-class Lives:
+class IncarnationStore:
     """What the directory and the other members say."""
 
     def __init__(self) -> None:
@@ -728,7 +729,7 @@ class Lives:
 
 
 def test_a_new_member_takes_part_once_all_others_are_new(tmp_path: Path) -> None:
-    lives = Lives()
+    lives = IncarnationStore()
     node = Node(tmp_path, 3, lives)
     node.turn()
     assert node.raft.recovering
@@ -743,7 +744,7 @@ def test_a_new_member_takes_part_once_all_others_are_new(tmp_path: Path) -> None
 
 
 def test_who_heard_of_a_term_waits_for_the_leader(tmp_path: Path) -> None:
-    lives = Lives()
+    lives = IncarnationStore()
     node = Node(tmp_path, 3, lives)
     lives.new_cluster = True
     node.driver.receive(2, AppendEntries(2, 1, 0, 0, 0))
@@ -752,7 +753,7 @@ def test_who_heard_of_a_term_waits_for_the_leader(tmp_path: Path) -> None:
 
 
 def test_who_is_told_that_its_disk_was_put_back_begins_another_life(tmp_path: Path) -> None:
-    lives = Lives()
+    lives = IncarnationStore()
     node = Node(tmp_path, 3, lives)
     lives.new_cluster = True
     node.follow()

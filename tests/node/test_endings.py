@@ -6,8 +6,8 @@ import pytest
 
 from raftchat._log import CorruptLog
 from raftchat.chat.state import UnknownKind
+from raftchat.console.exits import CANNOT_START, CORRUPT, RUNTIME, NodeFailed
 from raftchat.node.endings import ending_of
-from raftchat.node.exits import CANNOT_START, CORRUPT, RUNTIME, NodeFailed
 
 
 @pytest.mark.parametrize(

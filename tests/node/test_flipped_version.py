@@ -7,11 +7,11 @@ from pathlib import Path
 
 import pytest
 
+from raftchat.backup.verify import verify
 from raftchat.config import Config
-from raftchat.node.exits import CORRUPT, NodeFailed
+from raftchat.console.exits import CORRUPT, NodeFailed
 from raftchat.node.opening import open_directory
-from raftchat.storage.verify import verify
-from tests.storage.data_dir import DataDir, flip
+from tests.backup.data_dir import DataDir, flip
 
 
 @pytest.mark.parametrize("compacted", [False, True])

@@ -21,17 +21,17 @@ from raftchat.chat.attempts import Who
 from raftchat.chat.keys import meta_of
 from raftchat.config import Config
 from raftchat.ipc import frames
-from raftchat.ipc.changes import Change
 from raftchat.ipc.frames import SIZE, Accepted, BadFrame, FrameSplitter, Hello
-from raftchat.node.codec import HEADER_SIZE_BYTES, AppendEntries, Forward, decode, encode
+from raftchat.ipc.membership_requests import Change
 from raftchat.node.workers import Worker, Workers
-from raftchat.worker.link import RaftLink
-from raftchat.worker.pending import PendingPosts
+from raftchat.peers.codec import HEADER_SIZE_BYTES, AppendEntries, Forward, decode, encode
+from raftchat.server.services.link import KeyedRecord, RaftLink
+from raftchat.server.services.pending import PendingPosts
 from tests.fuzz import FRAMES, Memory, Mutator
 from tests.ipc.test_frames import CASES
-from tests.node.test_codec import MESSAGES
 from tests.node.test_driver import CONFIG, Node, post
 from tests.node.test_workers import Segment
+from tests.peers.test_codec import MESSAGES
 
 POSTS = [post("hello" * n) for n in range(4)] + [_log.pack(16, b"a", b"keyed", meta_of(b"key", b"a", b"keyed"))]
 
@@ -81,8 +81,8 @@ def test_what_workers_send_to_the_raft_process(tmp_path: Path) -> None:
     class Requests:
         """The driver, told apart from what answers it: `Node` takes every answer down."""
 
-        def propose(self, client: Worker, batch: int, records: Any) -> None:
-            node.driver.propose(node, batch, records)
+        def propose(self, client: Worker, batch: int, records: Any, others: Any = b"") -> None:
+            node.driver.propose(node, batch, records, others)
 
         def read(self, client: Worker, context: int, now_ms: float | None = None) -> bool:
             return node.driver.read(node, context)
@@ -98,7 +98,7 @@ def test_what_workers_send_to_the_raft_process(tmp_path: Path) -> None:
         nonlocal accepted
         workers = Workers(
             Config(),
-            lambda: Hello("d/log", 1, 1),
+            lambda: Hello("d/log", 1, 1, "c"),
             lambda: [Segment(1, 1)],
             lambda sequence: True,
             lambda: b"{}",
@@ -164,7 +164,7 @@ def test_what_the_raft_process_sends_to_workers() -> None:
                 transport = Transport()
                 link.connection_made(transport)
                 link.propose(POSTS[0], lambda outcome: None)
-                link.propose_keyed(POSTS[4], lambda outcome: None)
+                link.propose_keyed(KeyedRecord(POSTS[4], bytes(16)), lambda outcome: None)
                 link.read(lambda index: None)
                 link._flush()
             data, whole = sized(mutator, sources)

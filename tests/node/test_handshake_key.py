@@ -8,18 +8,18 @@ import re
 
 import pytest
 
-from raftchat.node.handshake import (
+from raftchat.peers.handshake import (
     CLUSTER,
     Accepted,
     Answered,
+    ClusterInfo,
     Dialled,
     GoOn,
     HandshakeFailed,
     Refused,
-    Told,
     Welcome,
 )
-from raftchat.node.proof import ClusterKeys
+from raftchat.peers.key_proof import ClusterKeys
 
 KEY, OLD = ClusterKeys([b"k" * 32]), ClusterKeys([b"o" * 32])
 _nonces = itertools.count(1)
@@ -218,7 +218,7 @@ def test_who_the_cluster_is_only_its_nodes_are_told_and_only_by_its_nodes() -> N
     one, other = asking(), accepted()
     answer = other.feed(challenged(one, other))
     assert isinstance(answer, Answered)
-    assert one.feed(answer.reply) == Told(b'{"Secret":1}')
+    assert one.feed(answer.reply) == ClusterInfo(b'{"Secret":1}')
     assert refusal(accepted().feed(b"GET /raft/cluster HTTP/1.1\r\nHost: x\r\n\r\n"))[0] == 401
     one, other = asking(OLD), accepted()
     assert refusal(other.feed(challenged(one, other)))[0] == 401
@@ -231,7 +231,7 @@ def test_who_the_cluster_is_only_its_nodes_are_told_and_only_by_its_nodes() -> N
     plain = asking(None)
     answer = accepted(None).feed(plain.request)
     assert isinstance(answer, Answered)
-    assert plain.feed(answer.reply) == Told(b'{"Secret":1}')
+    assert plain.feed(answer.reply) == ClusterInfo(b'{"Secret":1}')
 
 
 def test_who_has_not_proved_the_key_is_not_listened_to_for_long() -> None:

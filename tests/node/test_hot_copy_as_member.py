@@ -10,10 +10,10 @@ from pathlib import Path
 import pytest
 
 from raftchat.config import Config
-from raftchat.node.exits import CORRUPT, NodeFailed
+from raftchat.console.exits import CORRUPT, NodeFailed
+from raftchat.datadir import incarnation
 from raftchat.node.opening import OpenDirectory, open_directory
-from raftchat.storage import life
-from tests.storage.data_dir import DataDir
+from tests.backup.data_dir import DataDir
 
 THREE = [f"http://127.0.0.1:{port}" for port in (1, 2, 3)]
 SEGMENT_SIZE_BYTES = 65536
@@ -31,12 +31,12 @@ class Copying:
     def copy(self, part: str) -> None:
         shutil.copytree(self.node.path / part, self.path / part)
 
-    def end(self, why: str = life.COPIED) -> str:
+    def end(self, why: str = incarnation.COPIED) -> str:
         """The small files come last. Where it is put back."""
         self.node.close()
         for name in ("hard-state", "identity"):
             shutil.copy2(self.node.path / name, self.path / name)
-        life.begin(str(self.path), why)
+        incarnation.begin(str(self.path), why)
         return str(self.path)
 
     def files(self) -> dict[str, int]:
@@ -143,14 +143,14 @@ def test_others_that_only_a_newer_snapshot_knows_of_are_others(tmp_path: Path) -
     copying.copy("snapshots")
     directory, _, last_index = opened(copying.end())
     assert last_index == 10
-    assert (directory.life.recovering, directory.identity.epoch) == (life.COPIED, copying.node.identity.epoch)
+    assert (directory.life.recovering, directory.identity.epoch) == (incarnation.COPIED, copying.node.identity.epoch)
 
 
 @pytest.mark.parametrize("happened", [log_first, snapshots_first, written_meanwhile])
 def test_of_a_member_that_does_not_recover_nothing_is_left_aside(copying: Copying, happened: object) -> None:
     assert callable(happened)
     happened(copying)
-    path = copying.end(life.WHOLE)
+    path = copying.end(incarnation.WHOLE)
     before = copying.files()
     with pytest.raises(NodeFailed) as refused:
         open_directory(Config(), path)

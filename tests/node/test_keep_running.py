@@ -14,11 +14,12 @@ from typing import Any
 import pytest
 
 from raftchat.config import Config
+from raftchat.console.exits import CANNOT_START, RUNTIME, NodeFailed
+from raftchat.datadir.lock import DirectoryLock
+from raftchat.ipc import control
 from raftchat.ipc.child import ChildConfig
-from raftchat.node import control, supervisor
-from raftchat.node.exits import CANNOT_START, RUNTIME, NodeFailed
-from raftchat.node.supervisor import RAFT_MODULE, NodeSettings, Supervisor
-from raftchat.storage.lock import DirectoryLock
+from raftchat.supervisor import supervisor
+from raftchat.supervisor.supervisor import RAFT_MODULE, NodeSettings, Supervisor
 
 DEADLINE_S = 10
 CONFIG = Config(

@@ -129,4 +129,4 @@ def test_no_post_is_refused_for_the_keys_of_others(node: Node, caplog: pytest.Lo
     for number in range(3):
         node.append(post(f"n{number}"))
         node.table.follow()
-    assert sum("forgotten before their time" in record.message for record in caplog.records) == 1
+    assert sum("forgotten early" in record.message for record in caplog.records) == 1

@@ -9,7 +9,7 @@ import pytest
 from raftchat import _log
 from raftchat.chat.keys import meta_of
 from raftchat.ipc.frames import Accepted, Refusal
-from raftchat.node.codec import Forward, ForwardAccepted, ForwardRefused
+from raftchat.peers.codec import Forward, ForwardAccepted, ForwardRefused
 from raftchat.raft.messages import AppendEntries
 from tests.node.test_driver import Node
 

@@ -9,7 +9,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from raftchat import logs
+from raftchat.console import logs
 
 
 class Terminal(io.StringIO):
@@ -63,7 +63,7 @@ def test_text_has_the_details_behind_and_quotes_what_is_not_one_word() -> None:
     lines = written(io.StringIO(), "text").splitlines()
     assert lines[0].endswith(r"A peer said no peer=2 text='evil\n12:00:00 ERROR fake'")
     assert "\x1b" not in lines[0]
-    assert lines[-1] == "ValueError: broken"
+    assert lines[-1] == "  ValueError: broken"
 
 
 def test_a_line_takes_the_place_of_a_bar(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -76,3 +76,25 @@ def test_colours_are_for_terminals_that_want_them(monkeypatch: pytest.MonkeyPatc
     assert "\x1b[33m" in written(Terminal(), "text")
     monkeypatch.setenv("NO_COLOR", "1")
     assert "\x1b" not in written(Terminal(), "text")
+
+
+HOSTILE = "\x1b[2J\u009b2J\u202etxt\u2028\n12:00:00.000 ERROR   node       fake"
+
+
+@pytest.mark.parametrize("log_format", ["text", "json"])
+def test_what_others_wrote_is_never_obeyed_by_a_terminal(log_format: str) -> None:
+    """In the sentence, a detail, or an exception; the latter two may have names of files and rooms in them."""
+    stream = io.StringIO()
+    logs.setup("node", log_format=log_format, level="info", stream=stream)
+    log = logging.getLogger("raftchat.some.module")
+    log.error("No room %s", HOSTILE, extra={"room": HOSTILE})
+    try:
+        raise ValueError(HOSTILE)
+    except ValueError:
+        log.exception("Failed")
+    said = stream.getvalue()
+    assert not set(said) & {"\x1b", "\u009b", "\u202e", "\u2028"}
+    assert not [line for line in said.splitlines() if line.startswith("12:00:00.000")]
+    if log_format == "json":
+        first = json.loads(said.splitlines()[0])
+        assert (first["Message"], first["room"]) == (f"No room {HOSTILE}", HOSTILE)

@@ -8,10 +8,10 @@ from pathlib import Path
 import pytest
 
 from raftchat.config import Config
-from raftchat.node.exits import CORRUPT, NodeFailed
+from raftchat.console.exits import CORRUPT, NodeFailed
+from raftchat.datadir import incarnation, snapshot
 from raftchat.node.opening import open_directory
-from raftchat.storage import life, snapshot
-from tests.storage.data_dir import DataDir, flip
+from tests.backup.data_dir import DataDir, flip
 
 THREE = [f"http://127.0.0.1:{port}" for port in (1, 2, 3)]
 
@@ -43,12 +43,12 @@ def remove_oldest(directory: DataDir, count: int) -> dict[str, bytes]:
     return removed
 
 
-@pytest.mark.parametrize("why", [life.WHOLE, life.COPIED])
+@pytest.mark.parametrize("why", [incarnation.WHOLE, incarnation.COPIED])
 @pytest.mark.parametrize("count", [1, 2])
 def test_a_log_that_lost_its_oldest_segments_is_refused_by_name(tmp_path: Path, count: int, why: str) -> None:
     directory = filled(tmp_path / "node", "abcd")
     directory.close()
-    life.begin(str(directory.path), why)
+    incarnation.begin(str(directory.path), why)
     assert last_index(directory.path) == directory.log_last_index
     removed = remove_oldest(directory, count)
     with pytest.raises(NodeFailed, match=f"{', '.join(removed)}.*put the file back.*empty directory") as refused:
@@ -84,7 +84,7 @@ def test_a_copy_may_have_come_too_late_for_the_newer_ones_of_what_was_dropped(tm
         directory.post("a", 10)
         directory.seal()
     directory.close()
-    life.begin(str(directory.path), life.COPIED)
+    incarnation.begin(str(directory.path), incarnation.COPIED)
     first, second, third, *_ = sorted((directory.path / "log").glob("*.log"))
     second.unlink()
     data = third.read_bytes()
@@ -107,7 +107,7 @@ def test_a_copy_without_messages_keeps_what_its_log_needs(tmp_path: Path) -> Non
         directory.post("a", 10)
         directory.log.roll()
     directory.close()
-    life.begin(str(directory.path), life.COPIED)
+    incarnation.begin(str(directory.path), incarnation.COPIED)
     before = sorted((directory.path / "log").glob("*.log"))
     before.pop(3).unlink()
     with pytest.raises(NodeFailed, match="a segment is missing"):

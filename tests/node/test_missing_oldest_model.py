@@ -12,12 +12,12 @@ from raftchat import _log
 from raftchat.chat.commands import Command, delete_message, edit_message, remove_room, set_retention
 from raftchat.chat.policy import Policy
 from raftchat.config import Config
-from raftchat.node.exits import CORRUPT, NodeFailed
+from raftchat.console.exits import CORRUPT, NodeFailed
+from raftchat.datadir import incarnation, segment_files, snapshot
 from raftchat.node.opening import open_directory
 from raftchat.node.whole_log import first_message
-from raftchat.storage import life, segment_files, snapshot
-from tests.node.store_kit import Store, open_store, small_config
-from tests.storage.data_dir import flip
+from tests.backup.data_dir import flip
+from tests.maintenance.store_kit import Store, open_store, small_config
 
 ROOMS = ("a", "b", "c")
 
@@ -47,7 +47,7 @@ def copied(store: Store, target: Path, why: str) -> Path:
     store.opened.hard_state_file.write(1, 0, store.owner.commit_index)
     shutil.rmtree(target, ignore_errors=True)
     shutil.copytree(store.path, target)
-    life.begin(str(target), why)
+    incarnation.begin(str(target), why)
     return target
 
 
@@ -85,12 +85,12 @@ def test_only_a_log_that_lost_a_message_is_refused(tmp_path: Path, seed: int) ->
         store.rounds(1)
         store.owner.takes_proposals = True
         there = store.opened.log.last_index
-        copy = copied(store, tmp_path / "copy", rng.choice([life.WHOLE, life.COPIED]))
+        copy = copied(store, tmp_path / "copy", rng.choice([incarnation.WHOLE, incarnation.COPIED]))
         paths = snapshot.paths(str(copy / "snapshots"))
         if len(paths) > 1 and rng.random() < 0.5:
             flip(paths[0], 100)
         assert last_index(copy) == there
-        copy = copied(store, copy, life.WHOLE)
+        copy = copied(store, copy, incarnation.WHOLE)
         if lose_the_oldest_segment(store, copy):
             with pytest.raises(NodeFailed) as failure:
                 last_index(copy)

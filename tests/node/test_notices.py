@@ -7,8 +7,8 @@ from math import inf
 import pytest
 
 from raftchat.config import Config
-from raftchat.node.codec import WireMessage
 from raftchat.node.notices import Notices
+from raftchat.peers.codec import WireMessage
 from raftchat.raft.messages import AppendEntries, PeerMessage, ReadIndexReply
 from tests.raft.memory_log import MemoryLog, post
 

@@ -9,9 +9,10 @@ from pathlib import Path
 
 import pytest
 
+from raftchat.datadir import hard_state
+from raftchat.datadir import incarnation as life
 from raftchat.node.recovery import Recovery
 from raftchat.raft import Membership, Role, Status
-from raftchat.storage import hard_state, life
 
 STATUS = Status(1, Role.FOLLOWER, 0, 0, 0, 0, 0, 0, Membership({1: "a", 2: "b", 3: "c"}), 0, 0, 0, {})
 
@@ -21,7 +22,10 @@ class Node:
         self.directory = str(directory)
         hard_state.create(str(directory / "hard-state"))
         self.turns = 0
-        self.recovery = Recovery(self.directory, life.begin(self.directory, why), {1, 2, 3}, 1, self.wake)
+        self.now_s = 0.0
+        self.recovery = Recovery(
+            self.directory, life.begin(self.directory, why), {1, 2, 3}, 1, self.wake, lambda: self.now_s
+        )
 
     def wake(self) -> None:
         self.turns += 1
@@ -72,9 +76,25 @@ def test_nobody_else_begins_with_others_that_are_new(tmp_path: Path, why: str) -
 def test_what_it_waits_for_is_told(tmp_path: Path) -> None:
     node = Node(tmp_path, life.COPIED)
     assert node.waiting(connected=(2,)).endswith("and node 3 cannot be reached")
+    assert f"raft-chat trust {tmp_path}`" in node.waiting()
     assert "raft-chat restore" in node.waiting()
     assert "node 2 without it" in node.waiting(replace(STATUS, leader=2))
     assert "up to 17 from node 2" in node.waiting(replace(STATUS, leader=2, barrier_index=17))
+
+
+def test_one_directory_of_before_among_empty_ones_is_told_with_both_ways_out(tmp_path: Path) -> None:
+    """Two of three disks were lost; or two of three were emptied, to begin anew."""
+    node = Node(tmp_path, life.NEW)
+    node.recovery.heard(2, True)
+    node.recovery.heard(3, False)
+    assert "2 of the 2 other voters must be up and not recovering, and node 2 started empty as well" in node.waiting()
+    assert "`raft-chat restore`; to begin anew, start all nodes with an empty --data-dir" in node.waiting()
+
+
+def test_who_lacks_something_for_certain_is_not_told_to_trust_it(tmp_path: Path) -> None:
+    node = Node(tmp_path, life.ROLLED_BACK)
+    assert "raft-chat restore" in node.waiting()
+    assert "trust" not in node.waiting()
 
 
 def test_it_is_said_once(tmp_path: Path, caplog: pytest.LogCaptureFixture) -> None:
@@ -86,13 +106,24 @@ def test_it_is_said_once(tmp_path: Path, caplog: pytest.LogCaptureFixture) -> No
     assert all("is recovering (the directory is a copy" in record.getMessage() for record in caplog.records)
 
 
+def test_what_to_do_is_said_once_an_election_would_be_over(tmp_path: Path, caplog: pytest.LogCaptureFixture) -> None:
+    node = Node(tmp_path, life.COPIED)
+    for node.now_s, leader in ((0.0, 0), (1.0, 0), (1.2, 2), (2.5, 0), (2.6, 0)):
+        node.recovery.look(lambda leader=leader: replace(STATUS, leader=leader), lambda peer: True)  # type: ignore[misc]
+        assert "restore" not in caplog.text
+    node.now_s = 4.6
+    node.recovery.look(lambda: STATUS, lambda peer: True)
+    assert "raft-chat trust" in caplog.text
+    assert "raft-chat restore" in caplog.text
+
+
 def test_another_life_begins_where_the_disk_was_put_back(tmp_path: Path, caplog: pytest.LogCaptureFixture) -> None:
     node = Node(tmp_path, life.WHOLE)
     before = node.recovery.incarnation
     (tmp_path / f"{life.FILE_NAME}.tmp").mkdir()
     assert not node.recovery.begin_anew()
     assert not node.recovery.begin_anew()
-    assert ["cannot be written down" in record.getMessage() for record in caplog.records] == [True], "said once"
+    assert ["cannot record that on disk" in record.getMessage() for record in caplog.records] == [True], "said once"
     assert node.recovery.incarnation == before
     (tmp_path / f"{life.FILE_NAME}.tmp").rmdir()
     incarnation = node.recovery.begin_anew()

@@ -10,15 +10,17 @@ from typing import Any
 import orjson
 import pytest
 
+from raftchat.datadir.identity import Identity
+from raftchat.maintenance.ports import Counters, HeldBack
 from raftchat.node.status import status_of
-from raftchat.node.store_ports import Counters, HeldBack
-from raftchat.storage.identity import Identity
 from tests.node.test_driver import Node, post
 
 
 def status_with(node: Node, store: Counters, sending: dict[int, tuple[int, int]]) -> dict[str, Any]:
     workers: Any = type("Workers", (), {"__len__": lambda self: 1, "counters": lambda self: {"posts": 7}})()
-    traffic: Any = SimpleNamespace(sent_bytes=5, dropped_frames=6, connected=lambda peer: True, sending=sending.get)
+    traffic: Any = SimpleNamespace(
+        sent_bytes=5, dropped_frames=6, connected=lambda peer: True, sending=sending.get, level=lambda peer: 1
+    )
     recovery = SimpleNamespace(told=lambda status, connected: None)
     return status_of(
         Identity("c", 1, 1, {1: "http://n1"}),
@@ -57,7 +59,14 @@ def test_the_size_of_the_log_is_told_without_looking_at_its_files(
     told = orjson.loads(orjson.dumps(status))
     assert told["Log"] == {"Segments": len(sizes), "Bytes": sum(sizes)}
     assert (told["DiskFull"], told["Members"][0]["DiskFull"]) == (False, False)
-    assert told["Store"] == {"SnapshotIndex": 30, "AppliedIndex": 40, "Lag": 1, "LiveBytes": 9, "RetiredBytes": 8}
+    assert told["Store"] == {
+        "SnapshotIndex": 30,
+        "AppliedIndex": 40,
+        "Lag": 1,
+        "SearchLag": 0,
+        "LiveBytes": 9,
+        "RetiredBytes": 8,
+    }
     assert told["Counters"]["compactions"] == 2
     assert (told["ProgressFrom"], told["LeaderContactMs"]) == (1, None)
     assert (told["LastIndex"], told["Role"], told["Counters"]["posts"]) == (41, "leader", 7)

@@ -8,7 +8,7 @@ import click
 import pytest
 from click.testing import CliRunner
 
-from raftchat.cli.store_options import store_options
+from raftchat.cli.serve_options import store_options
 from raftchat.config import MIB, Config
 
 

@@ -14,13 +14,13 @@ from dataclasses import replace
 
 import pytest
 
-from raftchat.node.codec import Forward, WireMessage, encode
-from raftchat.node.handshake import Accepted, Dialled, GoOn, Welcome
-from raftchat.node.peer_security import PeerSecurity
-from raftchat.node.proof import ClusterKeys
-from raftchat.node.seal import seal
+from raftchat.peers.codec import Forward, WireMessage, encode
+from raftchat.peers.handshake import Accepted, Dialled, GoOn, Welcome
+from raftchat.peers.key_proof import ClusterKeys
+from raftchat.peers.sealed_frames import seal
+from raftchat.peers.security import PeerSecurity
 from raftchat.raft.messages import AppendReply, RequestVote, TimeoutNow
-from tests.node.test_peers import CONFIG, Node, listen, run, two, until, urls
+from tests.peers.test_transport import CONFIG, Node, listen, run, two, until, urls
 
 KEYED, STRANGE = PeerSecurity(ClusterKeys([b"k" * 32])), PeerSecurity(ClusterKeys([b"s" * 32]))
 FORGED: list[WireMessage] = [TimeoutNow(2, 7), RequestVote(2, (1 << 61), 9, 9, False, False)]

@@ -8,8 +8,8 @@ from typing import Any
 import orjson
 
 from raftchat.config import Config
-from raftchat.node.codec import AnyMessage, ChangeAnswer, ViewAnswer, ViewRequest
 from raftchat.node.views import Views
+from raftchat.peers.codec import AnyMessage, ChangeAnswer, ViewAnswer, ViewRequest
 
 CONFIG = Config()
 DONE = ChangeAnswer(1, None)  # type: ignore[arg-type]  # something that is for others

@@ -37,6 +37,9 @@ def test_each_change_of_role_and_leader_is_told_once(caplog: pytest.LogCaptureFi
     for now_ms in (3, 4):
         w.look(now_ms, Role.PRECANDIDATE, 3, 0, dict)
     w.look(5, Role.CANDIDATE, 4, 0, dict)
+    for now_ms in (5.1, 5.2, 5.3):  # Refused, and again.
+        w.look(now_ms, Role.FOLLOWER, 4, 0, dict)
+        w.look(now_ms, Role.PRECANDIDATE, 4, 0, dict)
     assert lines(caplog) == [("INFO", "Standing for election")]
     for now_ms in (6, 7):
         w.look(now_ms, Role.LEADER, 4, 1, dict)
@@ -124,3 +127,19 @@ def test_a_leader_that_stood_still_itself_accuses_nobody(caplog: pytest.LogCaptu
     caplog.clear()
     w.look(100 * TIMEOUT_MS, Role.LEADER, 1, 1, lambda: {2: follower(0)})
     assert lines(caplog) == []
+
+
+def test_a_node_that_contradicts_this_one_is_named_with_the_remedy_now_and_then(
+    caplog: pytest.LogCaptureFixture,
+) -> None:
+    w = watch(caplog)
+    what = {3: "its entry 7 is of term 5, and here one of term 1 is committed"}
+    w.look(1, Role.FOLLOWER, 1, 0, dict)
+    for now_ms in (2, 3, STILL_INTERVAL_MS):
+        w.look(now_ms, Role.FOLLOWER, 1, 0, dict, what)
+    told = [text for level, text in lines(caplog) if level == "ERROR"]
+    assert len(told) == 1
+    assert f"Node 3 contradicts this node: {what[3]}. " in told[0]
+    assert "start it with an empty --data-dir" in told[0]
+    w.look(STILL_INTERVAL_MS + 2, Role.FOLLOWER, 1, 0, dict, what)
+    assert [level for level, _ in lines(caplog)] == ["ERROR"]

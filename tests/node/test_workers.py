@@ -41,7 +41,7 @@ class Node:
         self.views = asyncio.Queue[Callable[[bytes], None]]()
         self.workers = Workers(
             CONFIG,
-            lambda: Hello("d/log", 1, 1, self.snapshot),
+            lambda: Hello("d/log", 1, 1, "c", self.snapshot),
             lambda: self.segments,
             lambda sequence: sequence in self.indexed,
             lambda: b'{"ID":1}',

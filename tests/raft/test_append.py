@@ -91,7 +91,7 @@ def test_every_conflict_within_a_batch_is_found(own_length: int, same: int) -> N
 
 
 def test_a_batch_behind_a_gap_is_refused() -> None:
-    """3.5; faults.md row 10."""
+    """3.5; known_faults.py 10."""
     cluster = follower(1, 1)
     [(_, reply)] = cluster.step(1, append(log_of(1, 1, 1, 1), 3, 4))
     assert reply == AppendReply(1, 1, False, 2, 0, 3, 2, 1)
@@ -99,14 +99,44 @@ def test_a_batch_behind_a_gap_is_refused() -> None:
 
 
 @pytest.mark.parametrize(("prev_index", "prev_term", "terms_sent"), [(0, 0, [2, 2, 2, 2]), (2, 2, [2]), (3, 2, [2])])
-def test_contradicting_what_is_committed_stops_the_node(prev_index: int, prev_term: int, terms_sent: list[int]) -> None:
-    """3.6.3, state machine safety: only a broken leader can ask for it, and following it would spread the damage."""
+def test_nothing_follows_from_contradicting_what_is_committed(
+    prev_index: int, prev_term: int, terms_sent: list[int]
+) -> None:
+    """3.6.3, state machine safety: a leader that asks for it has other files than it wrote, or this node has."""
     cluster = follower(1, 1, 1, commit=3)
     cluster.settle()
     sent = log_of(*[2] * 4).slice(prev_index + 1, 6 * len(terms_sent) + 6)
-    with pytest.raises(AssertionError):
-        cluster.step(1, AppendEntries(2, 2, prev_index, prev_term, 0, 0, sent))
+    due_ms = cluster[1].election_deadline_ms
+    assert cluster.step(1, AppendEntries(2, 2, prev_index, prev_term, 0, 0, sent)) == []
     assert terms(cluster) == [1, 1, 1]
+    raft = cluster[1].raft
+    assert "here one of term 1 is committed" in raft.contradictions[2]
+    assert (raft.term, raft.leader, cluster[1].election_deadline_ms) == (2, 0, due_ms), "it puts no election off"
+    cluster.step(1, AppendEntries(2, 2, 3, 1, 0))
+    assert raft.leader == 0, "what looks right in the same term does not make it one to follow"
+    cluster.step(1, AppendEntries(2, 3, 3, 1, 0))
+    assert (raft.leader, raft.contradictions) == (2, {})
+
+
+def test_entries_whose_time_goes_back_are_not_taken() -> None:
+    """The log itself refuses them: they are of another one."""
+    cluster = follower(1, 1)
+
+    def refuse(*_: object) -> None:
+        raise ValueError("entry 3 does not follow the log")
+
+    cluster[1].log.append_batch = refuse  # type: ignore[method-assign]
+    cluster.step(1, AppendEntries(2, 1, 2, 1, 0, 0, log_of(1, 1, 1).slice(3, 100)))
+    assert "do not go on from those that both have" in cluster[1].raft.contradictions[2]
+
+
+def test_a_leader_that_changes_what_it_sent_is_not_followed_there() -> None:
+    """3.5: a leader never changes its own log."""
+    cluster = follower(1)
+    cluster.step(1, AppendEntries(2, 3, 1, 1, 0, 0, log_of(1, 2).slice(2, 100)))
+    cluster.step(1, AppendEntries(2, 3, 1, 1, 0, 0, log_of(1, 3).slice(2, 100)))
+    assert terms(cluster) == [1, 2]
+    assert "another entry 2 than before" in cluster[1].raft.contradictions[2]
 
 
 @pytest.mark.parametrize(
@@ -148,7 +178,7 @@ def test_a_follower_commits_up_to_the_last_new_entry(leader_commit: int, committ
 
 
 def test_a_heartbeat_commits_nothing_it_has_not_verified() -> None:
-    """3.5; faults.md row 9: the tail may be another leader's, though it is long enough."""
+    """3.5; known_faults.py 9: the tail may be another leader's, though it is long enough."""
     cluster = follower(1, 1, 2, 2)
     cluster.step(1, AppendEntries(2, 3, 2, 1, 4))
     assert cluster[1].raft.commit_index == 2
@@ -165,7 +195,7 @@ def test_the_commit_index_never_goes_back() -> None:
 
 
 def test_late_and_repeated_messages_change_nothing() -> None:
-    """3.5; faults.md row 10: AppendEntries may be delivered in any order and any number of times."""
+    """3.5; known_faults.py 10: AppendEntries may be delivered in any order and any number of times."""
     cluster = follower()
     leader = log_of(1, 1, 1, 1)
     messages = [append(leader, i, i + 2, i) for i in range(3)]

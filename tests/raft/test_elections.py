@@ -8,7 +8,16 @@ from random import Random
 import pytest
 
 from raftchat.raft import HardState, Raft, Role
-from raftchat.raft.messages import AppendEntries, AppendReply, ReadIndexReply, RequestVote, TimeoutNow, VoteReply
+from raftchat.raft.messages import (
+    AppendEntries,
+    AppendReply,
+    InstallSnapshot,
+    PeerMessage,
+    ReadIndexReply,
+    RequestVote,
+    TimeoutNow,
+    VoteReply,
+)
 from tests.raft.memory_log import log_of
 from tests.raft.support import CONFIG, Cluster, Node, T, members
 
@@ -100,7 +109,7 @@ def not_a_request(message: object) -> bool:
 
 @pytest.mark.parametrize("role", ROLES)
 def test_replies_of_a_lower_term_change_nothing(role: Role) -> None:
-    """3.3: faults.md row 3, old replies are not counted."""
+    """3.3: known_faults.py 3, old replies are not counted."""
     cluster, raft = in_role(role)
     before = raft.status()
     for sender in (2, 3):
@@ -200,7 +209,7 @@ def test_who_cannot_open_its_term_does_not_lead() -> None:
 
 @pytest.mark.parametrize("granted", [True, False])
 def test_repeated_votes_count_once(granted: bool) -> None:
-    """3.4: one vote per server; faults.md row 3, duplicates."""
+    """3.4: one vote per server; known_faults.py 3, duplicates."""
     _, raft = candidate(5)
     for _ in range(5):
         raft.step(VoteReply(2, 1, granted))
@@ -223,7 +232,7 @@ def test_votes_of_outsiders_and_learners_do_not_count() -> None:
 
 
 def test_votes_for_an_earlier_candidacy_do_not_count() -> None:
-    """3.4; faults.md row 3: a vote is for one term."""
+    """3.4; known_faults.py 3: a vote is for one term."""
     cluster, raft = candidate(5)
     cluster[1].time_out()
     for voter in (2, 3):
@@ -282,7 +291,7 @@ def test_a_candidate_that_hears_from_a_leader_follows_it(role: Role, term: int) 
 
 
 def test_stepping_down_within_a_term_keeps_the_vote() -> None:
-    """3.4; faults.md row 2: a candidate that finds a leader of its term has voted all the same."""
+    """3.4; known_faults.py 2: a candidate that finds a leader of its term has voted all the same."""
     cluster, raft = candidate()
     raft.step(AppendEntries(2, 1, 0, 0, 0))
     cluster.turns()
@@ -293,14 +302,26 @@ def test_stepping_down_within_a_term_keeps_the_vote() -> None:
     assert cluster[1].disk.vote == 1
 
 
-def test_two_leaders_in_a_term_stop_the_node() -> None:
-    """Figure 3.2, election safety: if it ever fails, going on would only spread the damage."""
-    _, raft = in_role(Role.LEADER)
-    with pytest.raises(AssertionError, match="election safety"):
-        raft.step(AppendEntries(2, 1, 0, 0, 0))
-    _, raft = in_role(Role.FOLLOWER)
-    with pytest.raises(AssertionError, match="election safety"):
-        raft.step(AppendEntries(3, 1, 0, 0, 0))
+@pytest.mark.parametrize("message", [AppendEntries(3, 1, 0, 0, 0), InstallSnapshot(3, 1, 5, 1, 0, b"{}")])
+@pytest.mark.parametrize("role", [Role.LEADER, Role.FOLLOWER])
+def test_a_second_leader_in_a_term_changes_nothing(role: Role, message: PeerMessage) -> None:
+    """Figure 3.2, election safety: if it ever fails, as somebody has forgotten a vote, the first one stays."""
+    cluster, raft = in_role(role)
+    leader, due_ms = raft.leader, cluster[1].election_deadline_ms
+    raft.step(message)
+    assert (raft.role, raft.leader, cluster[1].election_deadline_ms) == (role, leader, due_ms)
+    assert f"which node {leader} leads" in raft.contradictions[3]
+
+
+def test_nobody_is_followed_to_where_terms_end() -> None:
+    """Each election needs a term that was not there before, so one absurd claim would be the end of them."""
+    for message in (AppendEntries(2, 2**61, 0, 0, 0), RequestVote(2, 2**61, 9, 9), AppendReply(2, 2**61, False, 1)):
+        for role in (Role.LEADER, Role.FOLLOWER):
+            cluster, raft = in_role(role)
+            cluster.sent_by(1)
+            assert cluster.step(1, message) == []
+            assert (raft.term, raft.role) == (1, role)
+            assert "too far ahead" in raft.contradictions[2]
 
 
 def timeout_of(node: Node) -> float:
@@ -365,7 +386,7 @@ def test_only_voters_campaign() -> None:
 
 
 def test_servers_vote_whatever_their_own_configuration_says() -> None:
-    """4.1; faults.md row 18: a learner may have been promoted without knowing it, and its vote be needed."""
+    """4.1; known_faults.py 18: a learner may have been promoted without knowing it, and its vote be needed."""
     cluster = Cluster(Node(4, members([1, 2, 3], [4])))
     assert cluster.step(4, RequestVote(1, 2, 0, 0)) == [(1, VoteReply(4, 2, True))]
     assert cluster[4].disk == HardState(2, 1)

@@ -34,7 +34,7 @@ def test_steps_with_the_mark() -> None:
     assert marked.demote(2) == members([1], [2]), "it is not to become a voter any more"
     assert marked.add(3, "http://node3", learner=True) == members([1], [3], [2])
     assert one.is_single_step(marked)
-    with pytest.raises(ValueError, match="no learner"):
+    with pytest.raises(ValueError, match="not a learner"):
         Membership({1: "a"}, {}, frozenset({1}))
 
 

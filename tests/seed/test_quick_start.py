@@ -128,6 +128,7 @@ def posts(answer: Any) -> list[tuple[str, str]]:
     return [(message["User"], message["Message"]) for message in answer]
 
 
+@pytest.mark.smoke
 def test_single_node(terminal: Terminal) -> None:
     terminal.start(ONE)
     terminal.wait_ready()
@@ -138,6 +139,7 @@ def test_single_node(terminal: Terminal) -> None:
     assert terminal.curl(READ_ROOMS) == ["general"]
 
 
+@pytest.mark.smoke
 def test_three_nodes_take_and_show_messages_on_any_member(terminal: Terminal) -> None:
     for command in THREE:
         terminal.start(command)
@@ -150,6 +152,7 @@ def test_three_nodes_take_and_show_messages_on_any_member(terminal: Terminal) ->
         ]
 
 
+@pytest.mark.smoke
 def test_cluster_recovery(terminal: Terminal) -> None:
     nodes = [terminal.start(command) for command in THREE]
     terminal.wait_ready()

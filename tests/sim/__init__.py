@@ -16,6 +16,9 @@
     clients    who posts and reads, and what they were told
     editor     who edits and deletes messages
     owner      who has accounts, makes rooms private and lets others in
+    marker     who creates, joins, stars and reads rooms
+    searcher   who searches, and compares with a plain scan
+    talker     who replies, reacts and pins, and compares with a model
     checkers/  one property per file, looked at after every event
     mutants/   bugs planted in the core, each of which the checkers must find
     compiled   the same code compiled, for runs of many seeds

@@ -59,6 +59,8 @@ class Client:
 
     def _send(self, node_id: int, posts: list[Post]) -> Request:
         simulation = self._simulation
+        for post in posts:
+            post.committed_before = simulation.committed.last_index
         request = Request(posts[0].number, node_id, posts, b"".join(post.record for post in posts))
         simulation.trace.event(simulation.scheduler.now_us, t.CLIENT, node_id, request.number, len(posts))
         if not simulation.nodes[node_id].submit(request):

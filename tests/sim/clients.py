@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING
 from raftchat.chat.commands import remove_room, set_retention
 from raftchat.chat.keys import meta_of
 from raftchat.chat.policy import Policy
-from raftchat.log_reference import KIND_POST, pack
+from tests.reference_log.log import KIND_POST, pack
 
 from .client import Client
 from .desk import Post, Reading, Request
@@ -82,7 +82,7 @@ class Clients(Client):
         self.posts.append(post)
         text = FILLER[: random.randint(1, plan.text_max_bytes)]
         post.room = room = b"room-%d" % random.randrange(plan.rooms)
-        value = f'"User":"u","Message":"{post.number} {text}"'.encode()
+        post.value = value = f'"User":"u","Message":"{post.number} {text}"'.encode()
         if keyed:
             post.key = b"key-%d" % post.number
             self._keyed.append(post)
@@ -91,7 +91,7 @@ class Clients(Client):
 
     def _repeat(self, posts: Sequence[Post]) -> Request:
         """The same messages under the same keys, to whomever, whatever became of them."""
-        again = [Post(post.number, record=post.record, key=post.key) for post in posts]
+        again = [Post(p.number, record=p.record, key=p.key, room=p.room, value=p.value) for p in posts]
         self.repeats += again
         self._simulation.trace.reached["post repeated under its key"] += len(again)
         return self._send(self._somebody(), again)

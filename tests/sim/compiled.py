@@ -16,10 +16,11 @@ from pathlib import Path
 SOURCES = Path(__file__).parents[2] / "src"
 MODULES = {
     "raft": "*",
-    "node": "ballast catch_up change_rules changes compaction driver forward full_disk key_table log_clock notices "
-    "proposing reach reading reclaim relief retention setbacks upkeep waiting",
+    "maintenance": "ballast compaction maintenance reclaim retention retry_tracker",
+    "node": "driver forward full_disk key_table leader_contact log_clock notices proposing reading step_down waiting",
+    "node/membership": "requests rules",
     "chat": "apply keys",
-    "storage": "hard_state snapshot",
+    "datadir": "hard_state snapshot",
 }
 """Package → what of it. Not the reference log: the simulator derives its own from it, and remembers what it checked."""
 
@@ -54,7 +55,7 @@ def files() -> list[str]:
 def build(directory: Path) -> None:
     """Raises CalledProcessError."""
     shutil.rmtree(directory, ignore_errors=True)
-    shutil.copytree(SOURCES / "raftchat", directory / "raftchat", ignore=shutil.ignore_patterns("__pycache__", "web"))
+    shutil.copytree(SOURCES / "raftchat", directory / "raftchat", ignore=shutil.ignore_patterns("__pycache__"))
     command = [sys.executable, "-c", _SETUP, "-q", "build_ext", "--inplace", *files()]
     # As mypyc finds modules by where they lie, nothing of the plain sources may be in its way.
     subprocess.run(command, cwd=directory, env=os.environ | {"MYPYPATH": str(directory)}, check=True)

@@ -10,8 +10,11 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
-from raftchat.ipc.changes import Ended
+from raftchat.chat.keys import key_after, meta_of
+from raftchat.chat.state import ChatState
 from raftchat.ipc.frames import Accepted, Leader, Refusal
+from raftchat.ipc.membership_requests import Ended
+from tests.reference_log.log import KIND_POST, pack
 
 if TYPE_CHECKING:
     from .node import SimNode
@@ -46,6 +49,12 @@ class Post(Asked):
     key: bytes = b""
     """Empty: it is not to be tried again."""
     room: bytes = b""
+    key_now: bytes = b""
+    """Under which it is posted anew, if it was."""
+    value: bytes = field(default=b"", repr=False)
+    """Of a message's record, which can be posted anew; empty: it is a change of one."""
+    committed_before: int = 0
+    """The last entry that was committed anywhere when it was asked for."""
 
 
 @dataclass(slots=True, eq=False)
@@ -74,6 +83,7 @@ class Desk:
 
     def __init__(self, node: SimNode, simulation: Simulation) -> None:
         self._node = node
+        self._committed = simulation.committed
         self._reached = simulation.trace.reached
         self._observers = simulation.observers
         self.applied_index = 0
@@ -84,6 +94,9 @@ class Desk:
         self._awaited: dict[int, list[tuple[int, Post]]] = {}
         """Index → (term, post)."""
         self._waiting: list[Reading] = []
+        self._doubted: list[tuple[int, bytes, Post]] = []
+        """Acknowledged under a key: it is to be seen whether they are there still. Up to where the state has to be
+        applied, the key, and the post."""
 
     def propose(self, request: Request) -> None:
         self._batch += 1
@@ -98,7 +111,7 @@ class Desk:
             (post,) = request.posts
             post.index = accepted.first_index
             self._reached["key known, its post committed"] += 1
-            self._tell(post, "ok")
+            self._settle(post)
             return
         for index, post in enumerate(request.posts, accepted.first_index):
             post.index = index
@@ -137,10 +150,34 @@ class Desk:
 
     def _decide(self, index: int, term: int, post: Post) -> None:
         if self._node.view.terms[index] == term:
-            self._tell(post, "ok")
+            self._settle(post)
         else:
             self._reached["post overwritten"] += 1
             self._tell(post, "failed")
+
+    def _settle(self, post: Post) -> None:
+        """It is committed. Under a key that may have been long ago, and its room removed since."""
+        if post.key and post.value:
+            self._doubted.append((self._committed.last_index, post.key_now or post.key, post))
+            self._node.keeper.hurry()
+        else:
+            self._tell(post, "ok")
+
+    def applied(self, state: ChatState) -> None:
+        """As the worker does it (`worker.keyed`), which has a state of its own."""
+        if not self._doubted:
+            return
+        doubted, self._doubted = self._doubted, []
+        for at_least, key, post in doubted:
+            if state.applied_index < at_least:
+                self._doubted.append((at_least, key, post))
+            elif not state.removed_rooms.had(post.room, post.index):
+                self._tell(post, "ok")
+            elif not post.outcome:
+                self._reached["post went with its room, and is posted anew"] += 1
+                post.key_now = key_after(key, post.index)
+                meta = meta_of(post.key_now, post.room, post.value)
+                self.propose(Request(post.number, 0, [post], pack(KIND_POST, post.room, post.value, meta)))
 
     def _tell(self, post: Post, outcome: str) -> None:
         if post.settle(outcome) and outcome == "ok":
@@ -158,6 +195,8 @@ class Desk:
     def commit(self, index: int) -> None:
         before, self.applied_index = self.applied_index, index
         self._node.keeper.wake()
+        if self._doubted:
+            self._node.keeper.hurry()
         if self._awaited:
             for at in range(before + 1, index + 1):
                 for term, post in self._awaited.pop(at, ()):

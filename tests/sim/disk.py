@@ -15,7 +15,7 @@ from collections.abc import Callable
 from random import Random
 from typing import Any
 
-from raftchat.storage.ballast import SPENT_BYTES
+from raftchat.datadir.ballast import SPENT_BYTES
 
 
 class PowerLoss(Exception):

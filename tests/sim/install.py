@@ -9,11 +9,11 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TYPE_CHECKING
 
-from raftchat.log_header import read_header
-from raftchat.log_reference import Log, Segment, has_index, write_index
-from raftchat.node.transfer import Manifest, SegmentFile
+from raftchat.datadir import snapshot as snapshots
+from raftchat.peers.snapshot_protocol import Manifest, SegmentFile
 from raftchat.raft.messages import InstallSnapshot
-from raftchat.storage import snapshot as snapshots
+from tests.reference_log.header import read_header
+from tests.reference_log.log import Log, Segment, has_index, write_index
 
 from .disk import PowerLoss, SimDisk
 from .plan import stream

@@ -12,16 +12,27 @@ from collections.abc import Collection, Mapping, Sequence
 from math import inf
 from typing import TYPE_CHECKING, Any
 
-from raftchat.chat.kept import Kept, kept
+from raftchat.chat.feature_level import KNOWN
 from raftchat.chat.retention import Command
+from raftchat.chat.snapshot_references import SnapshotReferences, kept
 from raftchat.chat.state import ChatState
-from raftchat.log_reference import Compacted, LogError, LogReader, Segment, compact, has_index, pack, place, write_index
-from raftchat.node import scrub
-from raftchat.node.store_keeper import better_below
-from raftchat.node.store_ports import Taken, View
-from raftchat.node.upkeep import Upkeep
+from raftchat.datadir import snapshot as snapshots
+from raftchat.maintenance import scrub
+from raftchat.maintenance.maintenance import Maintenance
+from raftchat.maintenance.ports import Taken, View
+from raftchat.node.maintenance_thread import better_below
 from raftchat.raft import NotLeader, Overloaded
-from raftchat.storage import snapshot as snapshots
+from tests.reference_log.log import (
+    Compacted,
+    LogError,
+    LogReader,
+    Segment,
+    compact,
+    has_index,
+    pack,
+    place,
+    write_index,
+)
 
 from .disk import PowerLoss
 from .scheduler import MS
@@ -62,7 +73,7 @@ class Keeper:
         """It cannot be given up."""
         start = node.storage.found
         self.reader = LogReader("log", disk=self._disk)
-        self.upkeep = Upkeep(self._plan.config, IDENTITY, start, self.reader, self, self, self, node.keys.encode)
+        self.upkeep = Maintenance(self._plan.config, IDENTITY, start, self.reader, self, self, self, node.keys.encode)
         self._snapshots = list(start.snapshots)
         if start.snapshots:
             self._offer(start.snapshots[-1])
@@ -82,6 +93,10 @@ class Keeper:
     def wake(self) -> None:
         """There is more to apply."""
         self._round_after(self._plan.config.store_interval_ms * MS)
+
+    def hurry(self) -> None:
+        """The desk waits for this state. A real worker has its own, and does not wait for maintenance."""
+        self._round_after(min(self._plan.config.store_interval_ms, self._plan.config.heartbeat_interval_ms) * MS)
 
     def _round_after(self, delay_us: int) -> None:
         """At most one round is due; a later one gives way."""
@@ -112,6 +127,7 @@ class Keeper:
         """Raises PowerLoss."""
         self._seal_early()
         self.upkeep.round()
+        self._node.desk.applied(self.state)
         for see in self._see.kept:
             see(self._node)
 
@@ -139,6 +155,7 @@ class Keeper:
             0,
             1,
             *self._node.driver.disk_is,
+            level=KNOWN,
         )
 
     def indexed(self, sequence: int) -> None:
@@ -245,7 +262,7 @@ class Keeper:
         self._disk.write_durably(path, snapshots.encode(snapshot))
         return path
 
-    def kept(self, path: str) -> Kept:
+    def kept(self, path: str) -> SnapshotReferences:
         return kept(ChatState.decode(self._storage.snapshot(path).state))
 
     def drop_incoming(self, commit_index: int) -> bool:

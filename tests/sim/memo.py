@@ -13,9 +13,11 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from functools import lru_cache
 
-from raftchat import log_index, log_lookup, log_part, log_records, log_segment
-from raftchat.log_records import Header
-from raftchat.log_segment import SegmentFile
+from tests.reference_log import index as log_index
+from tests.reference_log import lookup, part, records
+from tests.reference_log import segment as log_segment
+from tests.reference_log.records import Header
+from tests.reference_log.segment import SegmentFile
 
 from .disk import SimFile
 
@@ -28,23 +30,23 @@ _plain_record, _plain_records_of = SegmentFile.record, log_index.records_of
 @contextmanager
 def remembered_checks() -> Iterator[None]:
     """Within this block, for the reference log on a simulated disk."""
-    plain, plain_salt = log_records.check_record, log_records.salt
+    plain, plain_salt = records.check_record, records.salt
     remembered = lru_cache(_RECORDS_MAX)(plain)
     log_index.check_record = log_segment.check_record = remembered  # type: ignore[assignment,attr-defined]
-    log_records.salt = lru_cache(_SALTS_MAX)(plain_salt)
+    records.salt = lru_cache(_SALTS_MAX)(plain_salt)
     SegmentFile.record = _record  # type: ignore[method-assign]
     _use_records_of(_records_of)
     try:
         yield
     finally:
         log_index.check_record = log_segment.check_record = plain  # type: ignore[attr-defined]
-        log_records.salt = plain_salt
+        records.salt = plain_salt
         SegmentFile.record = _plain_record  # type: ignore[method-assign]
         _use_records_of(_plain_records_of)
 
 
 def _use_records_of(function: object) -> None:
-    for module in (log_index, log_part, log_lookup):
+    for module in (log_index, part, lookup):
         module.records_of = function  # type: ignore[attr-defined]
 
 

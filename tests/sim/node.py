@@ -11,15 +11,15 @@ from typing import TYPE_CHECKING, Any
 
 from raftchat import _log
 from raftchat.chat.keys import Keys
-from raftchat.ipc.changes import Change
-from raftchat.log_reference import KIND_MEMBERSHIP, KIND_NOOP, pack
+from raftchat.ipc.membership_requests import Change
 from raftchat.node.catch_up import CatchUp
-from raftchat.node.codec import ChangeAnswer, ChangeRequest, Forward, ForwardAccepted, ForwardRefused, WireMessage
 from raftchat.node.driver import Driver
 from raftchat.node.key_table import KeyTable
-from raftchat.node.transfer import Manifest
+from raftchat.peers.codec import ChangeAnswer, ChangeRequest, Forward, ForwardAccepted, ForwardRefused, WireMessage
+from raftchat.peers.snapshot_protocol import Manifest
 from raftchat.raft import Membership, NotLeader, Persisted, Raft, Role
 from raftchat.raft.messages import AppendEntries, AppendReply, InstallSnapshot
+from tests.reference_log.log import KIND_MEMBERSHIP, KIND_NOOP, pack
 
 from . import trace as t
 from .desk import Desk, Reading, Request
@@ -130,7 +130,7 @@ class SimNode:
             _log.check_unstamped,
             request=stream(plan.seed, f"requests/{self.id}/{self.life}").getrandbits(62),
             keys=self.keys,
-            own_lives=storage,
+            incarnations=storage,
         )
         self._disk_was = self.driver.disk_is
 
@@ -254,6 +254,8 @@ class SimNode:
         if self.driver.clock_leapt:
             self._trace.reached["clock leap not followed"] += 1
         raft = self.raft
+        # Nobody lies here, so the code would.
+        assert not raft.contradictions, raft.contradictions
         self.role, self.term, self.leader, self.commit_index = raft.role, raft.term, raft.leader, raft.commit_index
         digest = self.storage.view.digests[-1]
         state = (self.role, self.term, self.commit_index, digest)

@@ -14,7 +14,7 @@ from raftchat.chat import account_commands as accounts
 from raftchat.chat.access_commands import RoomRole
 from raftchat.chat.account_commands import LOOPBACK, By, Role, SessionKind
 from raftchat.chat.commands import Command, remove_room
-from raftchat.log_reference import pack
+from tests.reference_log.log import pack
 
 from .client import Client
 from .desk import Post

@@ -61,6 +61,8 @@ class Plan:
     """Mean pause of who edits and deletes messages; 0: nobody does."""
     deleted_share: float
     """Of these changes that are deletions."""
+    marks: bool
+    """The owner's accounts also change their own rooms."""
     owner_us: int
     """Mean pause of who has accounts and makes rooms private; 0: nobody does."""
     seal_entries: int
@@ -108,6 +110,7 @@ def draw(seed: int) -> Plan:
         admin_us=random.choice((0, 3, 10)) * SECOND,
         editor_us=changes.choice((0, 0, 3, 6)) * SECOND,
         deleted_share=changes.choice((0.2, 0.5)),
+        marks=seed % 10 in (2, 9),
         owner_us=changes.choice((0, 0, 0, 3, 6)) * SECOND,
         seal_entries=random.choice((4, 10, 25, 60, 0)),
         file_us=random.choice((1, 20, 200)) * MS,
@@ -117,6 +120,8 @@ def draw(seed: int) -> Plan:
         keyed_share=random.choice((0.0, 0.5, 1.0)),
         repeat_share=random.choice((0.1, 0.4)),
     )
+    if plan.marks:
+        plan = replace(plan, owner_us=SECOND)  # Marks need accounts early in the run.
     # Members change until shortly before the faults stop.
     return replace(plan, heal_us=max(plan.heal_us, FAULTS_S[1] * SECOND)) if changing else plan
 

@@ -15,10 +15,12 @@ from . import plan as p
 from .checkers import Observers, Violation
 from .clients import Clients
 from .editor import Editor
+from .marker import Marker
 from .network import Network
 from .node import SimNode
 from .owner import Owner
 from .scheduler import MS, NodeClock, Scheduler
+from .searcher import Searcher
 from .trace import Trace
 from .view import Committed
 
@@ -69,6 +71,8 @@ class Simulation:
         self.clients = Clients(self, p.stream(seed, "clients"))
         self.editor = Editor(self, p.stream(seed, "editor"))
         self.owner = Owner(self, p.stream(seed, "owner"))
+        self.marker = Marker(self, p.stream(seed, "marker"))
+        self.searcher = Searcher(self, p.stream(seed, "searcher"))
         self.checkers: list[Checker] = []
         self.faults: list[Fault] = []
 
@@ -150,7 +154,7 @@ class Simulation:
         for fault in self.faults:
             self.say(f"fault: {fault}")
             scheduler.after(0, fault.start)
-        for client in (self.clients, self.editor, self.owner):
+        for client in (self.clients, self.editor, self.owner, self.marker, self.searcher):
             client.start()
         scheduler.run_until(plan.heal_us)
         self._heal()
@@ -164,6 +168,8 @@ class Simulation:
             require()
         for see in self.observers.ended:
             see()
+        if self.searcher.wrong:
+            raise Violation("search", self.searcher.wrong[0])
 
     def _heal(self) -> None:
         self.faulty = False
@@ -215,7 +221,9 @@ class Simulation:
             if reading.outcome != "ok":
                 raise Violation("liveness", f"read on node {reading.node_id}: {reading.outcome or 'pending'}")
         pending = [post.number for post in (*self.clients.posts, *self.clients.repeats) if not post.outcome]
-        pending += [asked.number for asked in (*self.editor.tries, *self.owner.tries) if not asked.outcome]
+        pending += [
+            asked.number for asked in (*self.editor.tries, *self.owner.tries, *self.marker.tries) if not asked.outcome
+        ]
         if pending:
             raise Violation("liveness", f"posts or commands {pending} are still undecided")
         live = self.members_up()

@@ -7,14 +7,14 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from raftchat.chat.kept import kept
 from raftchat.chat.keys import Keys
+from raftchat.chat.snapshot_references import kept
 from raftchat.chat.state import ChatState
-from raftchat.log_reference import KIND_MEMBERSHIP, SyncPoint
-from raftchat.node.store_ports import Start, Taken
+from raftchat.datadir import snapshot as snapshots
+from raftchat.datadir.hard_state import HardStateFile, initial
+from raftchat.maintenance.ports import Start, Taken
 from raftchat.raft import HardState, Membership, Persisted
-from raftchat.storage import snapshot as snapshots
-from raftchat.storage.hard_state import HardStateFile, initial
+from tests.reference_log.log import KIND_MEMBERSHIP, SyncPoint
 
 from .disk import PowerLoss, SimDisk, SimSlotFile
 from .plan import stream
@@ -118,8 +118,8 @@ class Storage:
     def lose(self, copy: SimDisk | None, *, noticed: bool = True) -> None:
         """The disk is lost: replaced by that older copy of it, or by an empty one. The node is down.
 
-        Production tells an empty directory, and a copy, from the original by what `storage/life.py` looks at; unless
-        it lies where the original lay, as if it were that one: then it is not `noticed`.
+        Production tells an empty directory, and a copy, from the original by what `datadir/incarnation.py` looks at;
+        unless it lies where the original lay, as if it were that one: then it is not `noticed`.
         """
         assert not self._node.up
         if noticed:
@@ -131,7 +131,7 @@ class Storage:
         self.view = View()
         self.durable_index, self.durable_hard_state, self.durable_before_crash = 0, HardState(), (0, 0)
 
-    # The driver's `Lives`
+    # The driver's `IncarnationStore`
 
     def is_new_cluster(self) -> bool:
         """A lost disk is told from a first start by who asks the others: this cluster is never new again."""

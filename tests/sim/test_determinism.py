@@ -11,6 +11,8 @@ import pytest
 
 from .run import run_seed
 
+pytestmark = pytest.mark.deep
+
 SEEDS = (3, 11, 26)
 _ROOT = Path(__file__).parents[2]
 

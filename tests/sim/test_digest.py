@@ -11,11 +11,20 @@ from raftchat.chat import access_commands as access
 from raftchat.chat import account_commands as accounts
 from raftchat.chat.access_commands import RoomRole
 from raftchat.chat.account_commands import LOOPBACK, By, Role, SessionKind
+from raftchat.chat.apply import apply_command
 from raftchat.chat.commands import KIND_POST, Command, delete_message, edit_message, remove_room, set_retention
+from raftchat.chat.conversation.commands import react
+from raftchat.chat.feature_level import raise_level
+from raftchat.chat.files.commands import set_picture
+from raftchat.chat.hooks.commands import create_hook
+from raftchat.chat.my_rooms import Mark, create_room, set_marks
 from raftchat.chat.policy import Policy
+from raftchat.chat.social.direct import open_direct
+from raftchat.chat.social.topics import set_topic
 from raftchat.chat.state import ChatState
+from raftchat.chat.team import commands as team
 from raftchat.config import Config
-from raftchat.log_reference import Entry
+from tests.reference_log.log import Entry
 
 from .checkers.chat_state import run_of
 from .checkers.digest import REST, differences, digest
@@ -34,7 +43,26 @@ COMMANDS = (
     accounts.begin_session(10, b"d" * 32, SessionKind.API, lifetime_ms=10_000, label="bot", rooms=["kept"]),
     access.make_private(b"board", By(10, "::1")),
     access.set_member(b"board", 9, RoomRole.MEMBER, By(10, "::1")),
+    raise_level(2, "setup"),
+    set_marks([Mark(10, 11, "kept", joined=False, starred=True, notify="all", read_id=1)]),
+    create_room(b"empty"),
+    open_direct(b"dm", [9, 10]),
+    set_topic(b"kept", "news"),
+    create_hook(b"kept", accounts.LOCAL_ADMIN, "alerts", "digest"),
+    react(b"kept", 1, 10, "👍"),
+    set_picture(9, "a" * 64, 100),
+    team.set_name("Acme", By(9, "::1")),
+    team.invite("code", 10_000, 2, ["board"], By(9, "::1")),
 )
+
+
+def document_of(state: ChatState) -> Any:
+    return orjson.loads(state.encode().partition(b"\n")[0])
+
+
+def decoded(document: Any, state: ChatState) -> ChatState:
+    """With the rows of `state`."""
+    return ChatState.decode(b"".join((orjson.dumps(document), b"\n", *state.conversation.rows.pieces())))
 
 
 def full_state() -> ChatState:
@@ -45,7 +73,7 @@ def full_state() -> ChatState:
         if command.kind == KIND_POST:
             state.apply(index, index, [run_of(entry)])
         else:
-            state.apply_command(entry)
+            apply_command(state, entry)
     return state
 
 
@@ -70,19 +98,27 @@ def test_a_digest_stays_what_it_was_while_the_state_goes_on() -> None:
     before, again = digest(state), digest(full_state())
     by = By(10, "::1")
     for index, command in enumerate(
-        (delete_message(b"kept", 1, 9), access.remove_member(b"board", 9, by), accounts.revoke(10, None)), 14
+        (delete_message(b"kept", 1, 9), access.remove_member(b"board", 9, by), accounts.revoke(10, None)),
+        len(COMMANDS) + 1,
     ):
-        state.apply_command(Entry(index, 1, 2000, command.kind, command.key, b"", command.value))
+        apply_command(state, Entry(index, 1, 2000, command.kind, command.key, b"", command.value))
     assert before == again
-    assert differences(digest(state), before) == ["applied", "accounts", "changes", "access"]
+    assert differences(digest(state), before) == ["applied", "accounts", "changes", "access", "conversation"]
 
 
 @pytest.mark.parametrize(
     ("left_out", "differs"),
     [
         ({"Changes": None}, ["changes"]),
-        ({"Private": None}, ["access"]),
-        ({"Private": None, "Accounts": None}, ["accounts", "access"]),
+        ({"Private": None, "Direct": None}, ["access", "directs"]),
+        ({"Conversation": None}, ["conversation"]),
+        ({"Topics": None}, ["topics"]),
+        ({"Hooks": None}, ["hooks"]),
+        (
+            {"Private": None, "Accounts": None, "MyRooms": None, "Direct": None},
+            ["accounts", "access", "my_rooms", "directs"],
+        ),
+        ({"MyRooms": None}, ["my_rooms"]),
         ({"RemovedBelow": [0, 0]}, ["removed"]),
         ({"RoomPolicies": []}, ["policies"]),
         ({"Rooms": [], "Changes": None}, ["totals", "rooms", "order", "changes"]),
@@ -91,26 +127,26 @@ def test_a_digest_stays_what_it_was_while_the_state_goes_on() -> None:
 def test_what_is_left_out_is_seen(left_out: dict[str, Any], differs: list[str]) -> None:
     """None: the member is not there at all."""
     state = full_state()
-    document = orjson.loads(state.encode()) | left_out
+    document = document_of(state) | left_out
     for name in [name for name, value in left_out.items() if value is None]:
         del document[name]
-    found = ChatState.decode(orjson.dumps(document))
+    found = decoded(document, state)
     assert differences(digest(found), digest(state)) == differs
 
 
 @pytest.mark.parametrize("part", ["Sessions", "Audit"])
 def test_each_part_of_the_accounts_is_seen(part: str) -> None:
     state = full_state()
-    document = orjson.loads(state.encode())
+    document = document_of(state)
     del document["Accounts"][part][-1]
-    found = ChatState.decode(orjson.dumps(document))
+    found = decoded(document, state)
     assert differences(digest(found), digest(state)) == ["accounts"]
 
 
 def test_a_right_that_is_another_one_is_seen() -> None:
     state = full_state()
-    document = orjson.loads(state.encode())
+    document = document_of(state)
     document["Accounts"]["Accounts"][0][3] = "member"
     document["Private"]["Rooms"][0][3][0][1] = "owner"
-    found = ChatState.decode(orjson.dumps(document))
+    found = decoded(document, state)
     assert differences(digest(found), digest(state)) == ["accounts", "access"]

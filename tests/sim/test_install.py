@@ -5,9 +5,9 @@ from __future__ import annotations
 from dataclasses import replace
 from random import Random
 
-from raftchat.log_records import pack
-from raftchat.log_reference import Log, write_index
-from raftchat.node.transfer import SegmentFile
+from raftchat.peers.snapshot_protocol import SegmentFile
+from tests.reference_log.log import Log, write_index
+from tests.reference_log.records import pack
 
 from .disk import SimDisk
 from .install import is_whole

@@ -7,8 +7,8 @@ from random import Random
 
 import pytest
 
-from raftchat.log_reference import KIND_POST, CorruptLog, Log, LogReader, pack
-from raftchat.log_segment import SegmentFile
+from tests.reference_log.log import KIND_POST, CorruptLog, Log, LogReader, pack
+from tests.reference_log.segment import SegmentFile
 
 from .disk import SimDisk, SimFile
 from .memo import remembered_checks

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from raftchat import log_reference
-from raftchat.log_records import pack
+from tests.reference_log import log as log_reference
+from tests.reference_log.records import pack
 
 from .checkers.messages import counting
 

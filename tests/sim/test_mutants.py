@@ -19,18 +19,21 @@ from .mutants.table import RARE, print_table
 from .run import CHECKERS, OUTSIDE, run_seed
 from .simulation import Result
 
+pytestmark = pytest.mark.deep
+
 SEEDS_MAX = 1000
 LIKELY = {
     ("access-missing-from-snapshot", False): 21,
-    ("ack-before-fsync", True): 127,
+    ("ack-before-fsync", True): 158,
     ("change-before-own-term-commit", False): 11,
     ("changes-missing-from-snapshot", False): 11,
     ("conflicting-suffix-kept-on-snapshot-install", False): 15,
     ("duplicate-votes-counted", False): 150,
     ("last-term-ignored", False): 46,
     ("learners-counted", False): 30,
-    ("old-term-committed-by-count", False): 153,
-    ("old-term-committed-by-count", True): 153,
+    ("my-rooms-missing-from-snapshot", False): 52,
+    ("old-term-committed-by-count", False): 226,
+    ("old-term-committed-by-count", True): 226,
     ("old-term-votes-counted", False): 44,
     ("read-without-a-round", False): 66,
     ("recovered-tail-not-synced", False): 30,

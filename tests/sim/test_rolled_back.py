@@ -4,8 +4,12 @@ from __future__ import annotations
 
 from collections import Counter
 
+import pytest
+
 from .faults.rolled_back import RolledBack
 from .run import run_seed
+
+pytestmark = pytest.mark.deep
 
 SEEDS = 8
 

@@ -6,6 +6,8 @@ import pytest
 
 from .run import replay_command, run_seed
 
+pytestmark = pytest.mark.deep
+
 SEEDS = 100
 CHUNK = 25
 

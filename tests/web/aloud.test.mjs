@@ -3,9 +3,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { mountAloud } from "../../web/components/aloud.js";
-import { plainText } from "../../web/markdown.js";
-import { Store } from "../../web/store.js";
+import { mountAloud } from "../../web/room/aloud.js";
+import { plainText } from "../../web/text/markdown.js";
+import { Store } from "../../web/state/store.js";
 import { Page } from "./page.mjs";
 
 const message = (ID, Message = `m${ID}`, User = "Ada") => ({ ID, User, Message });
@@ -17,18 +17,19 @@ function shown(t) {
   globalThis.requestAnimationFrame = (call) => frames.push(call);
   const page = new Page();
   const store = new Store({ user: "Grace" });
-  Object.assign(store, { page: "room", room: "ops" });
+  store.setPage("room");
+  store.setRoom("ops");
   mountAloud(store, page.find);
   const region = page.find("aloud");
   const arrive = (...messages) => {
     for (const each of messages) {
-      store.window.arrive(each, true);
-      store.changed("messages", { history: false });
+      store.timeline.window.arrive(each, true);
+      store.timeline.changed({ history: false });
     }
   };
   const load = (...messages) => {
-    store.window.replace(messages, PAGE);
-    store.messagesChanged();
+    store.timeline.window.replace(messages, PAGE);
+    store.timeline.loaded();
   };
   // What is said now, and has not been before.
   const heard = () => {

@@ -4,16 +4,16 @@ import assert from "node:assert/strict";
 import { beforeEach, test } from "node:test";
 
 import { Problem } from "../../web/raftchat.js";
-import { ReadMarks } from "../../web/read-marks.js";
-import { Session } from "../../web/session.js";
-import { Store } from "../../web/store.js";
+import { ReadMarks } from "../../web/state/read-marks.js";
+import { Session } from "../../web/state/session.js";
+import { Store } from "../../web/state/store.js";
 import { FakeChat, fakeStorage } from "./fakes.mjs";
 import { settled } from "./page.mjs";
 
 const stored = fakeStorage();
 beforeEach(() => stored.clear());
 
-const ids = ({ window }) => window.messages.map(({ ID }) => ID);
+const ids = ({ timeline: { window } }) => window.messages.map(({ ID }) => ID);
 
 // A room "here" with so many messages, and a session that knows nothing of it yet.
 function page(count) {
@@ -66,7 +66,7 @@ test("a link to a message leads there, whatever is heard before its page is here
   await settled();
   assert.deepEqual(cursors(asked), [{ around: 20 }]);
   await asked[0].answer();
-  assert.deepEqual([asked.length, store.show, store.following], [1, { id: 20, mark: true }, false]);
+  assert.deepEqual([asked.length, store.timeline.show, store.timeline.following], [1, { id: 20, mark: true }, false]);
   assert.ok(ids(store).includes(20));
 });
 
@@ -87,7 +87,7 @@ test("a link to a message leads there also if its page is asked for again", asyn
   await settled();
   assert.deepEqual(cursors(asked), Array(5).fill({ around: 20 }));
   await asked[4].answer();
-  assert.deepEqual(store.show, { id: 20, mark: true });
+  assert.deepEqual(store.timeline.show, { id: 20, mark: true });
   t.mock.timers.tick(100_000);
   assert.equal(asked.length, 5);
 });
@@ -98,7 +98,7 @@ test("of two pages that were asked for, the later one is shown, in whatever orde
   session.open("here", 20);
   session.open("here", 200);
   await asked[0].answer();
-  assert.deepEqual([store.loading, ids(store)], [true, []]);
+  assert.deepEqual([store.timeline.loading, ids(store)], [true, []]);
   await asked[1].answer();
   assert.ok(ids(store).includes(200));
 });
@@ -107,14 +107,14 @@ test("older messages that come after one has gone to the newest are let go of", 
   const { chat, store, session } = page(500);
   await session.open("here", 100);
   const asked = held(chat);
-  session.loadOlder();
-  session.toEnd();
+  store.timeline.loadOlder();
+  store.timeline.toEnd();
   assert.deepEqual(cursors(asked), [{ before: 70 }, {}]);
   await asked[1].answer();
   await asked[0].answer();
-  assert.deepEqual([ids(store)[0], ids(store).length, store.loading], [441, 60, false]);
+  assert.deepEqual([ids(store)[0], ids(store).length, store.timeline.loading], [441, 60, false]);
   // And if it cannot be had, nothing is held up.
-  session.loadOlder();
+  store.timeline.loadOlder();
   await asked[2].answer();
   assert.equal(ids(store)[0], 341);
 });
@@ -129,7 +129,7 @@ test("what comes while the newest page is on its way is there with it", async ()
   const { chat, store, session } = page(500);
   await session.open("here", 300);
   const asked = held(chat);
-  session.toEnd();
+  store.timeline.toEnd();
   const before = await asked[0].now();
   session.receive("here", chat.post("here"));
   await asked[0].answer(before);
@@ -141,7 +141,7 @@ test("what comes while the newest page is on its way is there with it", async ()
   await asked[1].answer();
   session.open("here", 480);
   await asked[2].answer();
-  session.loadNewer();
+  store.timeline.loadNewer();
   assert.equal(asked.length, 3, "the end is here");
 });
 
@@ -149,7 +149,7 @@ test("what comes while one scrolls to the end is there, too", async () => {
   const { chat, store, session } = page(200);
   await session.open("here", 100);
   const asked = held(chat);
-  session.loadNewer();
+  store.timeline.loadNewer();
   const before = await asked[0].now();
   session.receive("here", chat.post("here"));
   const edited = { ...chat.post("here"), Message: "edited" };
@@ -160,7 +160,7 @@ test("what comes while one scrolls to the end is there, too", async () => {
   session.deleted("here", deleted.ID);
   await asked[0].answer(before);
   hasNoHole(store, 202);
-  assert.equal(store.window.messages.at(-1).Message, "edited");
+  assert.equal(store.timeline.window.messages.at(-1).Message, "edited");
 });
 
 test("what is caught up with has no hole, though others come meanwhile and a page has to be asked for again", async (t) => {
@@ -192,8 +192,8 @@ test("whoever is too far behind to catch up finds what follows when he scrolls t
   session.receive("here", chat.post("here"));
   await settled();
   hasNoHole(store, 510);
-  assert.deepEqual([store.window.hasNewer, store.following], [true, false]);
-  for (let n = 0; n < 4; n++) await session.loadNewer();
+  assert.deepEqual([store.timeline.window.hasNewer, store.timeline.following], [true, false]);
+  for (let n = 0; n < 4; n++) await store.timeline.loadNewer();
   hasNoHole(store, 811);
 });
 
@@ -203,27 +203,27 @@ test("what came while the stream was away is found below a line; what comes late
   await session.open("here");
   session.opened();
   await settled();
-  session.read(10);
+  store.timeline.read(10);
   session.receive("here", chat.post("here"));
-  assert.equal(store.divider, null);
-  session.read(11);
+  assert.equal(store.timeline.divider, null);
+  store.timeline.read(11);
   // Nothing was missed.
   session.opened();
   await settled();
   session.receive("here", chat.post("here"));
-  assert.equal(store.divider, null);
+  assert.equal(store.timeline.divider, null);
   for (const who of ["stream", "page"]) {
-    const last = store.window.last;
-    session.read(last);
+    const last = store.timeline.window.last;
+    store.timeline.read(last);
     const missed = [chat.post("here"), chat.post("here")];
     session.opened();
     if (who === "stream") for (const message of missed) session.receive("here", message);
     await settled();
-    assert.deepEqual([store.divider, store.window.last], [last, last + 2]);
+    assert.deepEqual([store.timeline.divider, store.timeline.window.last], [last, last + 2]);
   }
 });
 
-const shown = ({ window }, id) => window.messages.find(({ ID }) => ID === id)?.Message;
+const shown = ({ timeline: { window } }, id) => window.messages.find(({ ID }) => ID === id)?.Message;
 
 for (const [where, target] of [["at the end", 0], ["at a message far above", 100]]) {
   test(`what was changed after a page was read and before the stream began is shown as it is (${where})`, async () => {
@@ -243,7 +243,7 @@ for (const [where, target] of [["at the end", 0], ["at a message far above", 100
     session.opened();
     await settled();
     assert.equal(shown(store, edited), "newer");
-    assert.equal(store.below, 0);
+    assert.equal(store.timeline.below, 0);
     // From then on the stream tells.
     const asked = held(chat);
     session.opened();
@@ -265,11 +265,11 @@ test("a page that was read before a change was told does not bring back what was
   };
   session.open("here", 300);
   await old(0, 299, 301);
-  session.loadOlder();
+  store.timeline.loadOlder();
   await old(1, 250, 251);
-  session.loadNewer();
+  store.timeline.loadNewer();
   await old(2, 350, 351);
-  session.loadNewer();
+  store.timeline.loadNewer();
   await asked[3].answer();
   session.opened();
   chat.post("here");
@@ -293,7 +293,7 @@ test("one's own message that goes out while there is no stream hides none that o
     session.outboxChanged({ key: `k${own.ID}`, room: "here", user: "ada", text: own.Message, state: "sent", ...own });
   };
   await session.open("here");
-  session.read(10);
+  store.timeline.read(10);
   post();
   // First where there are no WebSockets, then when the stream opens.
   session.refresh();
@@ -304,22 +304,22 @@ test("one's own message that goes out while there is no stream hides none that o
   session.opened();
   await settled();
   hasNoHole(store, 16);
-  session.read(16);
+  store.timeline.read(16);
   store.setConnection({ name: "waiting" });
   post();
-  session.read(19);
+  store.timeline.read(19);
   store.setConnection({ name: "open" });
   session.opened();
   await settled();
   hasNoHole(store, 19);
-  assert.equal(store.divider, 16);
+  assert.equal(store.timeline.divider, 16);
 });
 
 test("a line is of the room that was open when the stream came back", async () => {
   const { chat, store, session } = page(10);
   chat.post("ops");
   await session.open("here");
-  session.read(10);
+  store.timeline.read(10);
   session.opened();
   await settled();
   const asked = held(chat);
@@ -328,7 +328,7 @@ test("a line is of the room that was open when the stream came back", async () =
   session.receive("ops", chat.post("ops"));
   for (const each of asked) await each.answer();
   session.receive("ops", chat.post("ops"));
-  assert.deepEqual([store.divider, ids(store)], [null, [11, 12, 13]]);
+  assert.deepEqual([store.timeline.divider, ids(store)], [11, [11, 12, 13]], "above its own first unread message");
 });
 
 test("whoever reads above keeps his line when the stream is back", async () => {
@@ -336,11 +336,11 @@ test("whoever reads above keeps his line when the stream is back", async () => {
   await session.open("here");
   session.opened();
   await settled();
-  Object.assign(store, { following: false, divider: 5 });
+  Object.assign(store.timeline, { following: false, divider: 5 });
   chat.post("here");
   session.opened();
   await settled();
-  assert.deepEqual([store.divider, store.window.last], [5, 11]);
+  assert.deepEqual([store.timeline.divider, store.timeline.window.last], [5, 11]);
 });
 
 test("where the history has a break there is a mark also in rooms that are opened later", async () => {
@@ -348,10 +348,10 @@ test("where the history has a break there is a mark also in rooms that are opene
   for (const room of ["trimmed", "whole", "never opened"]) for (let n = 0; n < 4; n++) chat.post(room);
   const open = async (room) => {
     await session.open(room);
-    session.read(store.window.last);
+    store.timeline.read(store.timeline.window.last);
     // Each is above the first message that is left.
-    assert.ok(store.marks.every(({ after }) => after < store.window.first));
-    return store.marks.map(({ text }) => text.split(" ")[0]);
+    assert.ok(store.timeline.marks.every(({ after }) => after < store.timeline.window.first));
+    return store.timeline.marks.map(({ text }) => text.split(" ")[0]);
   };
   await session.loadRooms();
   for (const room of ["trimmed", "whole", "here"]) assert.deepEqual(await open(room), []);

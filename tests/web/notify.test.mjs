@@ -1,11 +1,10 @@
-// Notifications where they can be had, and where the browser only looks as if they could.
+// Notifications in browsers that have them, and in those that only seem to.
 
 import assert from "node:assert/strict";
 import { beforeEach, test } from "node:test";
 
-import { mountNotify } from "../../web/components/notify.js";
-import { Store } from "../../web/store.js";
-import { Page, settled } from "./page.mjs";
+import { mountNotify } from "../../web/frame/notify.js";
+import { Store } from "../../web/state/store.js";
 
 const MESSAGE = { ID: 7, User: "Ada", Message: "hello" };
 let told = [];
@@ -17,11 +16,11 @@ Object.defineProperty(globalThis, "navigator", { value: {}, configurable: true }
 beforeEach(() => {
   told = [];
   const stored = new Map();
-  globalThis.localStorage = { getItem: (name) => stored.get(name) ?? null, setItem: (name, value) => stored.set(name, value) };
+  globalThis.localStorage = { getItem: (name) => stored.get(name) ?? null, setItem: stored.set.bind(stored) };
 });
 
 // works: whether one can be made; with Chrome on Android none can, whatever is permitted.
-function shown({ works, permission = "default" }) {
+function shown({ works, permission = "default", claimNotification }) {
   globalThis.Notification = class extends EventTarget {
     static permission = permission;
 
@@ -33,38 +32,53 @@ function shown({ works, permission = "default" }) {
       if (Notification.permission === "granted") told.push(`${title}: ${options.body}`);
     }
   };
-  const page = new Page();
-  page.hidden = true;
-  page.addEventListener = () => {};
+  globalThis.document = { hidden: true, addEventListener() {} };
   const store = new Store();
-  mountNotify(store, page.find);
-  const click = async () => {
-    page.find("notify").click();
-    await settled();
-  };
-  const arrive = () => store.changed("arrived", { room: "ops", message: MESSAGE, own: false });
-  return { button: page.find("notify"), click, arrive };
+  const notices = [];
+  const notifier = mountNotify({ store, chat: { on() {}, claimNotification }, notice: (text) => notices.push(text) });
+  const arrive = () => store.changed("arrived", { room: "ops", message: MESSAGE, own: false, mentioned: true });
+  return { ...notifier, store, notices, arrive };
 }
 
-test("whoever wants to be told is, of what comes while nobody looks", async () => {
-  const { button, click, arrive } = shown({ works: true });
+test("a hidden tab notifies once notifications are turned on", async () => {
+  const { state, toggle, arrive } = shown({ works: true });
   arrive();
-  await click();
+  await toggle();
   arrive();
-  assert.deepEqual([told, button.textContent, button.disabled], [["Ada in ops: hello"], "Notifications", false]);
+  assert.deepEqual([told, state()], [["Ada in ops: hello"], "on"]);
 });
 
+for (const [why, answer, readID, count] of [
+  ["it is the first to ask", async () => true, 0, 1],
+  ["no node answers", () => Promise.reject(new Error("down")), 0, 1],
+  ["another device was first", async () => false, 0, 0],
+  ["the message is read meanwhile", async () => true, MESSAGE.ID, 0],
+]) {
+  test(`an account's device shows ${count} if ${why}`, async ({ mock }) => {
+    mock.timers.enable({ apis: ["setTimeout"] });
+    const { store, toggle, arrive } = shown({ works: true, claimNotification: answer });
+    store.setAccount({ ID: 1, User: "me" });
+    await toggle();
+    arrive();
+    store.noteRoom("ops").readID = readID;
+    mock.timers.tick(5000);
+    await new Promise(setImmediate);
+    assert.equal(told.length, count);
+  });
+}
+
 test("where none can be made, that is said before a permission is asked for", async () => {
-  const { button, click, arrive } = shown({ works: false });
-  await click();
-  assert.deepEqual([button.textContent, button.disabled], ["No notifications in this browser", true]);
+  const { state, toggle, notices, arrive } = shown({ works: false });
+  await toggle();
+  assert.equal(state(), "unavailable");
+  assert.equal(notices.length, 1);
   assert.equal(Notification.permission, "default");
   arrive();
 });
 
 test("where none can be made though they are permitted, the message arrives all the same", () => {
   localStorage.setItem("raft-chat.notify", "true");
-  const { button, arrive } = shown({ works: false, permission: "granted" });
+  const { state, arrive } = shown({ works: false, permission: "granted" });
   arrive();
-  assert.deepEqual([button.textContent, button.disabled], ["No notifications in this browser", true]);
+  assert.equal(state(), "unavailable");
 });

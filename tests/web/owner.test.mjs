@@ -3,11 +3,11 @@
 import assert from "node:assert/strict";
 import { beforeEach, test } from "node:test";
 
-import { keepDraft, readDraft } from "../../web/drafts.js";
-import { StoredOutbox } from "../../web/outbox.js";
-import { Owner, storedOwner } from "../../web/owner.js";
+import { keepDraft, readDraft } from "../../web/state/drafts.js";
+import { StoredOutbox } from "../../web/state/outbox.js";
+import { Owner, storedOwner } from "../../web/state/owner.js";
 import { RaftChat } from "../../web/raftchat.js";
-import { Store } from "../../web/store.js";
+import { Store } from "../../web/state/store.js";
 import { fakeStorage, World } from "./fakes.mjs";
 
 const stored = fakeStorage();

@@ -3,18 +3,16 @@
 import assert from "node:assert/strict";
 import { beforeEach, test } from "node:test";
 
-import { fit } from "../../web/components/switcher.js";
-import { firstStop } from "../../web/components/walk.js";
-import { blocks, inline, isLong } from "../../web/markdown.js";
-import { heir, StoredOutbox } from "../../web/outbox.js";
-import { policyText } from "../../web/policy.js";
-import { ReadMarks } from "../../web/read-marks.js";
-import { byCodePoints } from "../../web/room-list.js";
+import { fit } from "../../web/frame/rooms.js";
+import { firstStop } from "../../web/room/walk.js";
+import { heir, StoredOutbox } from "../../web/state/outbox.js";
+import { ReadMarks } from "../../web/state/read-marks.js";
+import { byCodePoints } from "../../web/state/room-list.js";
 import { where } from "../../web/route.js";
-import { Session } from "../../web/session.js";
-import { Store } from "../../web/store.js";
-import { tabName, Tabs } from "../../web/tab.js";
-import { MessageWindow } from "../../web/window.js";
+import { Session } from "../../web/state/session.js";
+import { Store } from "../../web/state/store.js";
+import { tabName, Tabs } from "../../web/state/tab.js";
+import { MessageWindow } from "../../web/state/window.js";
 import { fakeStorage } from "./fakes.mjs";
 
 const stored = fakeStorage();
@@ -63,69 +61,6 @@ test("what arrived while a page was on its way stays, in its place", () => {
   assert.deepEqual(ids(window), [5, 6, 7, 8, 9, 12]);
   assert.equal(window.arrive({ ID: 11 }, true), "shown");
   assert.deepEqual(ids(window), [5, 6, 7, 8, 9, 11, 12]);
-});
-
-test("Markdown: what is known becomes a tree, what is not stays as it is", () => {
-  assert.deepEqual(inline("a **b _c_ d** `x*y*` ~~no~~ _e_ snake_case_name 2*3*4"), [
-    "a ",
-    { kind: "strong", inline: ["b ", { kind: "emphasis", inline: ["c"] }, " d"] },
-    " ",
-    { kind: "code", text: "x*y*" },
-    " ",
-    { kind: "struck", inline: ["no"] },
-    " ",
-    { kind: "emphasis", inline: ["e"] },
-    " snake_case_name 2*3*4",
-  ]);
-  assert.deepEqual(inline("see https://example.org/a_b_c?x=1, or http://x.org/."), [
-    "see ",
-    { kind: "link", href: "https://example.org/a_b_c?x=1", inline: ["https://example.org/a_b_c?x=1"] },
-    ", or ",
-    { kind: "link", href: "http://x.org/", inline: ["http://x.org/"] },
-    ".",
-  ]);
-  assert.deepEqual(inline("[here](https://example.org/)"), [{ kind: "link", href: "https://example.org/", inline: ["here"] }]);
-  assert.deepEqual(blocks("a\n```js\nx < y\n**z**\n```\n> q\n> r\nb"), [
-    { kind: "text", inline: ["a"] },
-    { kind: "code", text: "x < y\n**z**" },
-    { kind: "quote", inline: ["q\nr"] },
-    { kind: "text", inline: ["b"] },
-  ]);
-  assert.deepEqual(blocks("```\nnever closed"), [{ kind: "text", inline: ["```\nnever closed"] }]);
-});
-
-test("Markdown: a parenthesis that an address opens is part of it, one around it is not", () => {
-  const raft = "https://en.wikipedia.org/wiki/Raft_(algorithm)";
-  const link = (href, label = href) => ({ kind: "link", href, inline: [label] });
-  assert.deepEqual(inline(`${raft}, (${raft}), (see ${raft}.)`), [link(raft), ", (", link(raft), "), (see ", link(raft), ".)"]);
-  assert.deepEqual(inline(`([Raft](${raft}))`), ["(", link(raft, "Raft"), ")"]);
-  assert.deepEqual(inline(`[Raft](${raft}#a_(b)c) [x](https://x.org/)`), [link(`${raft}#a_(b)c`, "Raft"), " ", link("https://x.org/", "x")]);
-  assert.deepEqual(inline("(http://x.org/a)b) http://x.org/(a"), ["(", link("http://x.org/a)b"), ") ", link("http://x.org/(a")]);
-  assert.deepEqual(inline("http://). https://* http://x.org/._'a'_"), [
-    "http://). https://* ",
-    link("http://x.org/"),
-    ".",
-    { kind: "emphasis", inline: ["'a'"] },
-  ]);
-});
-
-test("Markdown: no other scheme is ever a link", () => {
-  for (const text of ["javascript:x", "[a](javascript:x)", "[a](data:text/html,x)", "ftp://x.org/", "[a](//x.org)", "vbscript:x"]) {
-    assert.ok(!JSON.stringify(blocks(text)).includes('"link"'), text);
-  }
-});
-
-test("Markdown: hostile texts of 32 KiB take no time to speak of", () => {
-  const hostile = ["*", "**a ", "_", "`", "[", "[a](", "~~", "```\n", "> ", "http://", "http://.", "* a", "**", "[](https://", "_a", "*a "];
-  hostile.push("http://x(", "http://x)", "http://(a)", "[a](http://b(", "[a](http://b(c)", "[a](http://b[a](http://c)", "[a](http://(b)(");
-  for (const piece of hostile) {
-    for (const text of [piece.repeat(32768 / piece.length), `${piece}${" ".repeat(32000)}x`, `${piece}${".".repeat(32000)}`]) {
-      const start = performance.now();
-      blocks(text);
-      isLong(text);
-      assert.ok(performance.now() - start < 500, JSON.stringify(piece));
-    }
-  }
 });
 
 test("addresses name rooms and messages", () => {
@@ -242,8 +177,11 @@ for (const [reason, restored] of [["trimmed", false], ["epoch", true], ["ahead",
     await new Promise(setImmediate);
     assert.equal(seen.get("r"), restored ? 0 : 9);
     assert.equal(store.rooms.get("r").lastID, restored ? 3 : 9);
-    assert.deepEqual(store.marks.map(({ after, text }) => [after, /restored/.test(text)]), [[restored ? 0 : 3, restored]]);
-    assert.deepEqual(ids(store.window), [1, 2, 3]);
+    assert.deepEqual(
+      store.timeline.marks.map(({ after, text }) => [after, /restored/.test(text)]),
+      [[restored ? 0 : 3, restored]],
+    );
+    assert.deepEqual(ids(store.timeline.window), [1, 2, 3]);
   });
 }
 
@@ -260,8 +198,4 @@ test("the way through the messages begins at what is in view", () => {
 test("small things", () => {
   assert.ok(byCodePoints("a", "b") < 0 && byCodePoints("\u{1F600}", "\uFF5E") > 0 && byCodePoints("ab", "a") > 0);
   assert.deepEqual(["general", "gen", "a-gen", "agen", "g.e.n", "x"].map((name) => fit(name, "gen")), [1, 0, 2, 3, 4, Infinity]);
-  assert.deepEqual(
-    [policyText("MaxAge", 2592000), policyText("MaxAge", 90), policyText("MaxBytes", 10 * 2 ** 30), policyText("MaxBytes", 1000), policyText("MaxRooms", null)],
-    ["30d", "90s", "10GiB", "1000", ""],
-  );
 });

@@ -3,10 +3,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { AccountsApi } from "../../web/accounts.js";
-import { PrivateApi } from "../../web/private.js";
+import { AccountsApi } from "../../web/api/accounts.js";
+import { PrivateApi } from "../../web/api/private.js";
 import { RaftChat } from "../../web/raftchat.js";
-import { RoomApi } from "../../web/room.js";
+import { RoomApi } from "../../web/api/room.js";
 import { World } from "./fakes.mjs";
 
 test("a name of dots is told before a request about something else is made of it", async () => {
@@ -17,7 +17,7 @@ test("a name of dots is told before a request about something else is made of it
   const accounts = new AccountsApi(chat);
   for (const name of [".", ".."]) {
     const asked = [
-      () => privates.takeOut("board", name),
+      () => privates.removeMember("board", name),
       () => privates.make(name),
       () => rooms.remove(name),
       () => accounts.delete(name),
@@ -27,7 +27,7 @@ test("a name of dots is told before a request about something else is made of it
     for (const ask of asked) await assert.rejects(ask, { code: "invalid_path", passing: false });
   }
   assert.equal(world.requests.length, 0);
-  privates.takeOut("board", "...");
+  privates.removeMember("board", "...");
   assert.equal(world.request.url.pathname, "/rooms/board/members/...");
   chat.start();
   chat.send({ room: "..", user: "ada", text: "x" });

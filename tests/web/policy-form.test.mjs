@@ -1,122 +1,116 @@
-// The form for a retention policy: what is set is what was confirmed, and nothing else.
+// The form for retention limits saves what was confirmed, and nothing else.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { policyForm } from "../../web/components/policy-form.js";
 import { Problem } from "../../web/raftchat.js";
-import { answered, Page, settled } from "./page.mjs";
+import { CLUSTER_LIMITS, fromField, toField } from "../../web/text/policy.js";
+import { PolicyForm } from "../../web/ui/policy-form.js";
+import { answered } from "./page.mjs";
 
 const NOTHING = { Messages: 0, Bytes: 0, Rooms: [], Truncated: false };
-const texts = Object.fromEntries(["set", "isSet", "remove", "removed", "yes", "explain"].map((name) => [name, () => name]));
+const [AGE, COUNT, SIZE, , , EMPTY_AGE] = CLUSTER_LIMITS;
 
-function shown() {
-  const page = new Page();
-  const api = { get: answered(), try: answered(), set: answered(), remove: answered() };
-  const ask = answered();
-  const changed = [];
-  const form = policyForm({
-    prefix: "p",
-    fields: ["MaxAge", "MaxMessages"],
+function shown(stored = {}) {
+  const api = { policy: answered(), tryPolicy: answered(), setPolicy: answered(), removePolicy: answered() };
+  const [ask, saved] = [answered(), answered()];
+  const policy = new PolicyForm({
+    limits: [AGE, COUNT],
     api: Object.fromEntries(Object.entries(api).map(([name, { call }]) => [name, call])),
-    texts,
+    subject: () => "ops",
     ask: ask.call,
-    find: page.find,
-    explain: (problem) => problem.message,
-    changed: (policy) => changed.push(policy),
+    draw() {},
+    saved: saved.call,
   });
-  const write = (name, text) => (page.find("p").elements[name].value = text);
-  const said = () => page.find("p-said").textContent;
-  return { page, api, ask, changed, form, write, said, fields: page.find("p-fields") };
+  policy.show(stored);
+  return { api, ask, saved, policy, form: policy.form };
 }
 
-test("what is set is what was tried and confirmed, whatever the fields hold by then", async () => {
-  const { page, api, ask, changed, write, said, fields } = shown();
-  write("MaxAge", "30d");
-  page.find("p").submit();
-  assert.deepEqual(api.try.calls, [[{ MaxAge: "30d" }]]);
-  write("MaxAge", "1s");
-  await api.try.answer(NOTHING);
-  write("MaxMessages", "1");
-  await ask.answer(true);
-  assert.deepEqual(api.set.calls, [[{ MaxAge: "30d" }]]);
-  assert.equal(fields.disabled, true);
-  await api.set.answer({ MaxAge: 2592000 });
-  assert.deepEqual([changed, said(), fields.disabled], [[{ MaxAge: 2592000 }], "isSet", false]);
-  assert.equal(page.find("p").elements.MaxAge.value, "30d");
+test("a stored value is shown in its largest exact unit, and sent back unchanged", () => {
+  const read = (limit) => (value) => `${toField(limit, value).text} ${toField(limit, value).unit}`;
+  assert.deepEqual([2592000, 90, 1.5, 0].map(read(AGE)), ["30 days", "90 seconds", "1500 milliseconds", "0 days"]);
+  assert.deepEqual([10 * 2 ** 30, 1e10, 1001].map(read(SIZE)), ["10 GiB", "10 GB", "1001 bytes"]);
+  const back = (limit, value) => {
+    const field = toField(limit, value);
+    assert.ok(field.units.includes(field.unit));
+    return fromField(limit, field).value;
+  };
+  for (const base of [2, 3, 10, 60]) {
+    for (let n = 1; n < 2 ** 51; n *= base) {
+      assert.deepEqual([back(AGE, n / 1000), back(SIZE, n), back(COUNT, n)], [`${n}ms`, n, n]);
+    }
+  }
+  assert.deepEqual([back(SIZE, 2 ** 53 - 1), back(EMPTY_AGE, 0), back(EMPTY_AGE, null)], [2 ** 53 - 1, "0ms", null]);
 });
 
-test("one act at a time, and none can be begun meanwhile", async () => {
-  const { page, api, ask, write, fields, said } = shown();
-  write("MaxAge", "30d");
-  page.find("p-try").click();
-  assert.equal(fields.disabled, true);
-  page.find("p").submit();
-  page.find("p-try").click();
-  page.find("p-remove").click();
-  await settled();
-  assert.deepEqual([api.try.calls.length, ask.calls.length], [1, 0]);
-  await api.try.fail(new Problem("not now", { status: 503 }));
-  assert.deepEqual([said(), fields.disabled], ["not now", false]);
-
-  page.find("p-remove").click();
-  assert.equal(fields.disabled, true);
-  page.find("p").submit();
-  await ask.answer(true);
-  assert.deepEqual([api.try.calls.length, api.remove.calls.length], [1, 1]);
-  await api.remove.answer(null);
-  assert.equal(fields.disabled, true);
-  await api.get.answer({});
-  assert.deepEqual([said(), fields.disabled], ["removed", false]);
+test("a number that could be misread is refused", () => {
+  const hours = (text) => fromField(AGE, { text, unit: "hours" });
+  for (const text of [" 1.5 ", "1,5", "１.５"]) assert.equal(hours(text).value, "5400000ms");
+  for (const text of ["1,000", "1.000", "30d", "-1", "0", "1e3", "9".repeat(400)]) assert.ok(hours(text).error, text);
+  assert.match(fromField(COUNT, { text: "1.5", unit: "" }).error, /whole number/);
 });
 
-test("what was confirmed of a form that was begun anew meanwhile is not done, and that is said", async () => {
-  for (const begun of ["p", "p-remove"]) {
-    const { page, api, ask, form, write, said, fields } = shown();
-    write("MaxAge", "1s");
-    if (begun === "p") page.find("p").submit();
-    else page.find("p-remove").click();
-    if (begun === "p") await api.try.answer(NOTHING);
-    assert.equal(ask.calls.length, 1);
-    form.show({ MaxAge: 60 });
-    assert.equal(fields.disabled, false);
+test("what is saved is what was previewed and confirmed, whatever the fields hold by then", async () => {
+  const { api, ask, saved, policy, form } = shown();
+  policy.edit("MaxAge", { text: "30" });
+  policy.save();
+  assert.deepEqual(api.tryPolicy.calls, [[{ MaxAge: "2592000000ms", MaxMessages: null }]]);
+  policy.edit("MaxAge", { text: "1" });
+  await api.tryPolicy.answer(NOTHING);
+  policy.edit("MaxMessages", { text: "1" });
+  await ask.answer(true);
+  assert.deepEqual([api.setPolicy.calls, form.busy], [api.tryPolicy.calls, true]);
+  await api.setPolicy.answer({ MaxAge: 2592000 });
+  assert.deepEqual([saved.calls.length, form.text, form.busy, policy.fields.MaxAge.text], [1, "Saved.", false, "30"]);
+});
+
+test("one request at a time", async () => {
+  const { api, ask, policy, form } = shown();
+  const tryAll = () => Promise.all([policy.save(), policy.dryRun(), policy.useDefault()]);
+  policy.dryRun();
+  await tryAll();
+  assert.deepEqual([api.tryPolicy.calls.length, ask.calls.length], [1, 0]);
+  await api.tryPolicy.fail(new Problem("not now", { status: 503 }));
+  assert.deepEqual([form.text, form.busy], ["not now", false]);
+
+  policy.useDefault();
+  await ask.answer(true);
+  await api.removePolicy.answer(null);
+  await tryAll();
+  assert.deepEqual([api.tryPolicy.calls.length, api.removePolicy.calls.length], [1, 1]);
+  await api.policy.answer({});
+  assert.deepEqual([form.text, form.busy], ["The default now applies.", false]);
+});
+
+test("a confirmation that comes after a reload changes nothing, and the form says so", async () => {
+  for (const action of ["save", "useDefault"]) {
+    const { api, ask, policy, form } = shown();
+    policy[action]();
+    if (action === "save") await api.tryPolicy.answer(NOTHING);
+    policy.show({ MaxAge: 60 });
     await ask.answer(true);
-    assert.deepEqual([api.set.calls, api.remove.calls], [[], []]);
-    assert.match(said(), /^Nothing was changed/);
+    assert.deepEqual([api.setPolicy.calls, api.removePolicy.calls], [[], []]);
+    assert.match(form.text, /^Nothing was changed/);
   }
 });
 
-test("what a dry run finds of a form that was begun anew meanwhile is neither shown nor asked about", async () => {
-  const { page, api, ask, form, said } = shown();
-  page.find("p").submit();
-  form.show({});
-  await api.try.answer(NOTHING);
-  assert.deepEqual([ask.calls, said(), page.find("p-goes").hidden], [[], "", true]);
-  // The one of before does not hold up the one of now.
-  page.find("p").submit();
-  assert.equal(api.try.calls.length, 2);
+test("a preview that comes after a reload is dropped, and holds nothing up", async () => {
+  const { api, ask, policy, form } = shown();
+  policy.save();
+  policy.show({});
+  await api.tryPolicy.answer(NOTHING);
+  assert.deepEqual([ask.calls, form.text, policy.preview], [[], "", null]);
+  policy.save();
+  assert.equal(api.tryPolicy.calls.length, 2);
 });
 
-test("a form that is not for whoever is here stays disabled, and the focus is where it was after an act", async () => {
-  const { page, api, form, fields } = shown();
-  form.allow(false);
-  assert.equal(fields.disabled, true);
-  form.allow(true);
-  const button = page.find("p-try");
-  button.focus();
-  button.click();
-  page.activeElement = page.body;
-  form.allow(true);
-  assert.deepEqual([fields.disabled, form.busy], [true, true]);
-  await api.try.answer(NOTHING);
-  assert.deepEqual([fields.disabled, form.busy, page.activeElement], [false, false, button]);
-});
-
-test("nothing is set from a form whose policy is not there yet", async () => {
-  const { page, api, form, fields } = shown();
-  form.load();
-  assert.equal(fields.disabled, true);
-  page.find("p").submit();
-  await api.get.answer({ MaxMessages: 7 });
-  assert.deepEqual([api.try.calls, fields.disabled, page.find("p").elements.MaxMessages.value], [[], false, "7"]);
+test("nothing is saved before the stored limits have loaded, nor after that failed", async () => {
+  const { api, policy } = shown(null);
+  policy.load();
+  await policy.save();
+  await api.policy.fail(new Problem("not now", { status: 503 }));
+  await policy.save();
+  policy.load();
+  await api.policy.answer({ MaxMessages: 7 });
+  assert.deepEqual([api.tryPolicy.calls, policy.loaded, policy.fields.MaxMessages.text], [[], true, "7"]);
 });

@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 
 import { MemoryOutbox, Problem, RaftChat } from "../../web/raftchat.js";
+import { retryAfter } from "../../web/raftchat-request.js";
 import { ID, World } from "./fakes.mjs";
 
 const client = (world, options = {}) => ({ chat: new RaftChat({ nodes: ["http://a:1/", "http://b:2/"], io: world.io, ...options }) });
@@ -179,6 +180,7 @@ test("what an earlier page left is sent, unless nodes may have forgotten its key
   outbox.save({ ...left, key: "new", text: "new", at: world.time - 1000 });
   const { chat } = client(world, { outbox });
   assert.deepEqual(chat.entries.map(({ key, state }) => [key, state]), [["old", "failed"], ["new", "sending"]]);
+  assert.ok(chat.entries.every(({ unsure }) => unsure), "that page may have posted them");
   chat.start();
   await world.settle();
   assert.equal(world.request.headers["Idempotency-Key"], "new");
@@ -188,6 +190,8 @@ test("what an earlier page left is sent, unless nodes may have forgotten its key
   await world.settle();
   assert.equal(world.request.headers["Idempotency-Key"], "key-1", "as a new one: it is not known whether the first was posted");
   assert.equal(JSON.parse(world.request.body).Message, "old");
+  assert.deepEqual(chat.entries.map(({ key }) => key), ["key-1"], "and in the place of the first");
+  assert.deepEqual(outbox.load().map(({ key }) => key), ["key-1"]);
 });
 
 test("a post whose answer breaks off within its body is tried again under its key", async () => {
@@ -240,6 +244,22 @@ test("a 429 is waited out as long as it says", async () => {
   assert.equal(world.requests.length, 1);
   await world.pass(1);
   assert.equal(world.requests.length, 2);
+});
+
+test("Retry-After has seconds or a date, and what cannot be read is as if it was not there", () => {
+  const Date = "Sun, 06 Nov 1994 08:49:37 GMT";
+  const wait = (said, others = { Date }) => retryAfter(new Headers({ "Retry-After": said, ...others }));
+  for (const said of ["7", "Sun, 06 Nov 1994 08:49:44 GMT", "Sunday, 06-Nov-94 08:49:44 GMT", "Sun Nov  6 08:49:44 1994"]) {
+    assert.equal(wait(said), 7, said);
+  }
+  for (const said of ["", "soon", "-7", "7.5", "2099-01-01", "0x10", "Infinity", "Sun, 06 Nov 1994 08:49:30 GMT", "Sun, never 00:00:00"]) {
+    assert.equal(wait(said), 0, said);
+  }
+  // A timer for longer than 25 days would end at once.
+  for (const said of ["9".repeat(400), "99999999", "Fri, 31 Dec 9999 23:59:59 GMT"]) assert.equal(wait(said), 3600, said);
+  const soon = wait(new globalThis.Date(globalThis.Date.now() + 100_000).toUTCString(), {});
+  assert.ok(soon > 90 && soon <= 100, soon);
+  assert.equal(retryAfter(new Headers()), 0);
 });
 
 test("a post goes where the stream is", async () => {

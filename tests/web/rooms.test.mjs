@@ -3,10 +3,10 @@
 import assert from "node:assert/strict";
 import { beforeEach, test } from "node:test";
 
-import { sorter } from "../../web/components/rooms.js";
-import { ReadMarks } from "../../web/read-marks.js";
-import { Session } from "../../web/session.js";
-import { Store } from "../../web/store.js";
+import { sorter } from "../../web/frame/rooms.js";
+import { ReadMarks } from "../../web/state/read-marks.js";
+import { Session } from "../../web/state/session.js";
+import { Store } from "../../web/state/store.js";
 import { FakeChat, fakeStorage } from "./fakes.mjs";
 import { settled } from "./page.mjs";
 

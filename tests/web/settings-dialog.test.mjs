@@ -3,10 +3,11 @@
 import assert from "node:assert/strict";
 import { afterEach, test } from "node:test";
 
-import { mountSettings } from "../../web/components/settings.js";
+import { RoomSettings } from "../../web/dialogs/settings.js";
 import { Problem } from "../../web/raftchat.js";
-import { Store } from "../../web/store.js";
-import { answered, Page, settled } from "./page.mjs";
+import { Store } from "../../web/state/store.js";
+import { FakeDialog } from "./dialog.mjs";
+import { answered, settled } from "./page.mjs";
 
 const POLICY = { MaxAge: null, MaxMessages: null, MaxBytes: null, Effective: {} };
 const VAULT = { Name: "vault", Messages: 0, Bytes: 0, FirstID: 0, Private: true, Role: "owner" };
@@ -17,19 +18,21 @@ afterEach(() => ends.splice(0).forEach((end) => end()));
 
 // The dialog, open, of a room that `facts(room, { all })` tells of.
 async function opened({ facts = async (room) => ({ ...VAULT, Name: room }), tryPolicy, role = "admin" } = {}) {
-  const page = new Page();
   const store = new Store();
-  Object.assign(store, { page: "room", room: "vault", account: { ID: 1, User: "root", Role: role } });
+  store.setRoom("vault");
+  Object.assign(store, { page: "room", account: { ID: 1, User: "root", Role: role } });
   const ask = answered();
   const access = { make: answered(), open: answered() };
   const told = [];
-  const session = Object.fromEntries(["roleChanged", "roomOpened", "roomRemoved"].map((name) => [name, (room) => told.push(`${name} ${room}`)]));
+  const events = ["roleChanged", "roomOpened", "roomRemoved"];
+  const session = Object.fromEntries(events.map((name) => [name, (room) => told.push(`${name} ${room}`)]));
   const remove = answered();
   const api = { policy: async () => POLICY, facts, tryPolicy, remove: remove.call };
-  mountSettings(store, session, api, { make: access.make.call, open: access.open.call }, () => {}, ask.call, page.find);
-  ends.push(() => page.find("settings-dialog").close());
+  const privateRooms = { make: access.make.call, open: access.open.call };
+  const settings = new RoomSettings({ store, session, rooms: api, privateRooms, ask: ask.call }, FakeDialog);
+  ends.push(() => settings.dialog.close());
   const open = async () => {
-    page.find("to-settings").click();
+    settings.show(store.room);
     await settled();
   };
   const enter = async (room) => {
@@ -37,10 +40,14 @@ async function opened({ facts = async (room) => ({ ...VAULT, Name: room }), tryP
     await settled();
     await open();
   };
-  const text = (id) => page.find(`settings-${id}`).textContent;
-  const click = (act) => page.find(`settings-${act}`).click();
+  // Returns whether the action got as far as its question.
+  const click = (action) => {
+    const before = ask.calls.length;
+    settings[action]();
+    return ask.calls.length > before;
+  };
   await open();
-  return { page, store, ask, access, remove, told, enter, open, text, click };
+  return { settings, store, ask, access, remove, told, enter, open, click };
 }
 
 test("what cannot be told just now is not said to be nothing", async () => {
@@ -49,75 +56,72 @@ test("what cannot be told just now is not said to be nothing", async () => {
     if (all && !there) throw UNAVAILABLE;
     return all ? { ...VAULT, Role: null } : null;
   };
-  const { page, store, text } = await opened({ facts });
-  assert.match(text("about"), /cannot be told/);
-  assert.match(text("said"), /choosing a new leader/);
-  assert.equal(page.find("settings-facts").hidden, true);
+  const { settings, store } = await opened({ facts });
+  assert.match(settings.about, /could not be loaded/);
+  assert.deepEqual([settings.problem, settings.known], [UNAVAILABLE, null]);
   there = true;
   store.changed("rights", "vault");
   await settled();
-  assert.match(text("about"), /^A private room/);
-  assert.deepEqual([text("said"), page.find("settings-facts").hidden], ["", false]);
+  assert.match(settings.about, /^Private room/);
+  assert.equal(settings.problem, null);
 });
 
 test("one act at a time: meanwhile none can be begun", async () => {
-  const { page, ask, access, remove, told, text, click } = await opened();
-  page.find("settings-open").focus();
-  click("open");
+  const { settings, ask, access, remove, told, click } = await opened();
+  click("makePublic");
   await ask.answer(true);
   assert.deepEqual(access.open.calls, [["vault"]]);
-  assert.match(text("said"), /^Waiting/);
-  assert.deepEqual(["private", "open", "members", "remove"].map(click), [false, false, false, false]);
+  assert.match(settings.form.text, /^Working/);
+  assert.deepEqual(["makePrivate", "makePublic", "delete"].map(click), [false, false, false]);
   await access.open.fail(UNAVAILABLE);
-  assert.match(text("said"), /choosing a new leader/);
-  assert.equal(page.activeElement, page.find("settings-open"));
+  assert.match(settings.form.text, /reconnecting/);
 
-  click("remove");
+  click("delete");
   await ask.answer(true);
-  assert.equal(click("open"), false);
+  assert.equal(click("makePublic"), false);
   await remove.answer(null);
-  assert.deepEqual([told, page.find("settings-dialog").open], [["roomRemoved vault"], false]);
+  assert.deepEqual([told, settings.dialog.open], [["roomRemoved vault"], false]);
 });
 
 test("how an act ended is said where it was begun, and holds up no other room", async () => {
-  const { page, ask, access, remove, told, enter, text, click } = await opened();
-  click("open");
+  const { settings, ask, access, remove, told, enter, click } = await opened();
+  click("makePublic");
   await ask.answer(true);
   await enter("attic");
-  assert.deepEqual([text("title"), text("said")], ["Settings of attic", ""]);
-  assert.equal(click("remove"), true);
+  assert.deepEqual([settings.room, settings.form.text], ["attic", ""]);
+  assert.equal(click("delete"), true);
   await ask.answer(true);
   assert.deepEqual(remove.calls, [["attic"]]);
   await access.open.answer({});
-  assert.match(text("said"), /^Waiting/);
-  assert.equal(click("open"), false);
+  assert.match(settings.form.text, /^Working/);
+  assert.equal(click("makePublic"), false);
   // It was done all the same.
   assert.deepEqual(told, ["roomOpened vault"]);
 
   await enter("vault");
   await remove.answer(null);
-  assert.deepEqual([told[1], page.find("settings-dialog").open], ["roomRemoved attic", true]);
+  assert.deepEqual([told[1], settings.dialog.open], ["roomRemoved attic", true]);
 });
 
 test("whoever comes back to the room before an act has ended is told how it did", async () => {
-  const { page, ask, access, open, text, click } = await opened();
-  click("open");
+  const { settings, ask, access, open, click } = await opened();
+  click("makePublic");
   await ask.answer(true);
-  page.find("settings-dialog").close();
+  settings.dialog.close();
   await open();
-  assert.match(text("said"), /^Waiting/);
-  assert.equal(click("remove"), false);
+  assert.match(settings.form.text, /^Working/);
+  assert.equal(click("delete"), false);
   await access.open.answer({});
-  assert.equal(text("said"), "vault is open to all now.");
-  assert.equal(click("remove"), true);
+  assert.equal(settings.form.text, "vault is now public.");
+  assert.equal(click("delete"), true);
 });
 
 test("what goes by a policy that was tried in a dialog that is closed by then is not asked about", async () => {
   const going = answered();
-  const { page, ask } = await opened({ tryPolicy: going.call });
-  page.find("room-retention").submit();
+  const { settings, ask } = await opened({ tryPolicy: going.call });
+  settings.policy.save();
   assert.equal(going.calls.length, 1);
-  page.find("settings-dialog").close();
+  settings.dialog.close();
   await going.answer({ Messages: 0, Bytes: 0, Rooms: [], Truncated: false });
   assert.deepEqual(ask.calls, []);
 });

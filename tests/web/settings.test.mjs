@@ -4,16 +4,16 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { AccountsApi } from "../../web/accounts.js";
-import { ClusterApi } from "../../web/cluster.js";
-import { clusterAgeText, goingText, policyText, roomGoingText, settingText, writtenPolicy } from "../../web/policy.js";
-import { PrivateApi } from "../../web/private.js";
+import { AccountsApi } from "../../web/api/accounts.js";
+import { ClusterApi } from "../../web/api/cluster.js";
+import { defaultAgeText, previewText, roomPreviewText } from "../../web/text/policy.js";
+import { PrivateApi } from "../../web/api/private.js";
 import { Problem, RaftChat } from "../../web/raftchat.js";
-import { ReadMarks } from "../../web/read-marks.js";
-import { aboutText, rights, standing } from "../../web/rights.js";
-import { RoomApi } from "../../web/room.js";
-import { Session } from "../../web/session.js";
-import { Store } from "../../web/store.js";
+import { ReadMarks } from "../../web/state/read-marks.js";
+import { aboutText, messageRights, rights, standing } from "../../web/state/rights.js";
+import { RoomApi } from "../../web/api/room.js";
+import { Session } from "../../web/state/session.js";
+import { Store } from "../../web/state/store.js";
 import { World } from "./fakes.mjs";
 
 const refusedWith = (status, code) => new Problem("as the server says it", { status, code });
@@ -33,7 +33,7 @@ test("who may make a room private", () => {
   assert.equal(may(root, PUBLIC).makePrivate, "");
   assert.match(may(null, null).makePrivate, /needs a login/);
   assert.match(may(null, PUBLIC, refusedWith(401, "login_required")).makePrivate, /needs a login/);
-  assert.match(may(root, null, null, "open").makePrivate, /without logins/);
+  assert.match(may(root, null, null, "open").makePrivate, /any name/);
 });
 
 test("whoever a login would help is known by what is refused, not by the words for it", () => {
@@ -47,13 +47,13 @@ test("whoever a login would help is known by what is refused, not by the words f
 });
 
 test("who may open a private room again, and when", () => {
-  assert.match(may(ada, VAULT).open, /holds no message/);
+  assert.match(may(ada, VAULT).open, /only an empty room/);
   assert.equal(may(ada, { ...VAULT, ...EMPTY }).open, "");
   // A deleted message is not told of any more, but counts until retention passes it.
-  assert.match(may(ada, { ...VAULT, ...EMPTY, FirstID: 7 }).open, /holds no message/);
+  assert.match(may(ada, { ...VAULT, ...EMPTY, FirstID: 7 }).open, /only an empty room/);
   assert.match(may(ada, { ...VAULT, ...EMPTY, Role: "member" }, OWNER_ONLY).open, /Only owners/);
   assert.equal(may(root, { ...VAULT, ...EMPTY, Role: null }).open, "");
-  assert.match(may(root, { ...VAULT, ...EMPTY, Role: null }, null, "open").open, /without logins/);
+  assert.match(may(root, { ...VAULT, ...EMPTY, Role: null }, null, "open").open, /any name/);
 });
 
 test("members are there for members and administrators; policy and end for whom the server lets have the policy", () => {
@@ -66,11 +66,11 @@ test("members are there for members and administrators; policy and end for whom 
 
 test("what a room is, in words", () => {
   const about = (account, facts, refusal) => aboutText(may(account, facts, refusal), facts);
-  assert.equal(about(ada, VAULT), "A private room, for its members alone; you are an owner. It holds 3 messages, 300\u00a0B.");
+  assert.equal(about(ada, VAULT), "Private room · you are an owner · 3 messages (300\u00a0B)");
   assert.match(about(ada, { ...VAULT, Role: "member" }, OWNER_ONLY), /you are a member/);
   assert.match(about(root, { ...VAULT, Role: null }), /you are not in it/);
-  assert.match(about(ada, { ...PUBLIC, Messages: 1 }, ADMIN_ONLY), /^A public room: .* It holds 1 message, 300\u00a0B\.$/);
-  assert.match(about(null, null), /not yours to see/);
+  assert.match(about(ada, { ...PUBLIC, Messages: 1 }, ADMIN_ONLY), /^Public room · 1 message \(300\u00a0B\)$/);
+  assert.match(about(null, null), /you are not in it/);
 });
 
 test("where somebody stands is what the server answers", async () => {
@@ -132,45 +132,39 @@ test("whatever the page asks, it asks alike: JSON, 20 s, no body if there is non
   const asked = [];
   const answers = { status: 200, headers: new Headers({ Link: "</users?after=Ada>" }), json: async () => [{ User: "Ada" }] };
   const chat = { request: async (...given) => (asked.push(given), answers) };
-  const cluster = new ClusterApi(chat, "http://own/");
-  await cluster.settings();
+  const cluster = new ClusterApi(chat);
   await cluster.add(4, "http://n4:2", true);
   await cluster.transfer(2);
   await cluster.tryPolicy({ MaxAge: "1d" });
-  await new PrivateApi(chat).letIn("a b", "Bob", "member");
+  await new PrivateApi(chat).setMember("a b", "Bob", "member");
   const accounts = new AccountsApi(chat);
   assert.deepEqual(await accounts.users("Aa", 5), { users: [{ User: "Ada" }], more: true });
   await accounts.setRole("Bob", "admin");
   await accounts.delete("a/b");
   assert.deepEqual(asked, [
-    ["web/settings.json", {}, { method: "GET" }, 20_000, "http://own/"],
-    ["raft/4", { role: "learner" }, { method: "POST", body: "http://n4:2" }, 20_000, undefined],
-    ["raft/transfer", {}, { method: "POST", body: '{"To":2}' }, 20_000, undefined],
-    ["retention", { dry_run: true }, { method: "PUT", body: '{"MaxAge":"1d"}' }, 20_000, undefined],
-    ["rooms/a%20b/members/Bob", {}, { method: "PUT", body: '{"Role":"member"}' }, 20_000, undefined],
-    ["users", { limit: 5, after: "Aa" }, { method: "GET" }, 20_000, undefined],
-    ["users/Bob/role", {}, { method: "PUT", body: '{"Role":"admin"}' }, 20_000, undefined],
-    ["users/a%2Fb", {}, { method: "DELETE" }, 20_000, undefined],
+    ["raft/4", { role: "learner" }, { method: "POST", body: "http://n4:2" }, 20_000],
+    ["raft/transfer", {}, { method: "POST", body: '{"To":2}' }, 20_000],
+    ["retention", { dry_run: true }, { method: "PUT", body: '{"MaxAge":"1d"}' }, 20_000],
+    ["rooms/a%20b/members/Bob", {}, { method: "PUT", body: '{"Role":"member"}' }, 20_000],
+    ["users", { limit: 5, after: "Aa" }, { method: "GET" }, 20_000],
+    ["users/Bob/role", {}, { method: "PUT", body: '{"Role":"admin"}' }, 20_000],
+    ["users/a%2Fb", {}, { method: "DELETE" }, 20_000],
   ]);
 });
 
-test("policies as they are written, and what would go", () => {
-  assert.deepEqual(writtenPolicy({ MaxAge: " 30d ", MaxMessages: "100", MaxBytes: "  " }), { MaxAge: "30d", MaxMessages: 100 });
-  // The server refuses it: it was taken for seconds.
-  assert.deepEqual(writtenPolicy({ MaxAge: "30" }), { MaxAge: "30" });
-  assert.deepEqual([0.001, 1.5, 0].map((age) => policyText("EmptyRoomAge", age)), ["1ms", "1500ms", "0"]);
+test("what a policy would delete, in words", () => {
+  const oneDay = "The default applies here: messages are kept for 1 day.";
   const nothing = { Messages: 0, Bytes: 0, Rooms: [], Truncated: false };
-  assert.equal(goingText(nothing), "Nothing would go now.");
-  assert.match(settingText(nothing), /^Nothing goes at once/);
+  assert.equal(previewText(nothing), "Nothing would be deleted now.");
+  assert.equal(previewText({ ...nothing, Rooms: [{ Removed: true }] }), "1 room would be deleted now.");
   const some = { Messages: 1, Bytes: 2048, Rooms: [{}], Truncated: true };
-  assert.equal(goingText(some), "More than 1 message (2.0\u00a0KiB) would go:");
-  assert.match(settingText(some), /^1 message \(2.0\u00a0KiB\) at once/);
-  assert.equal(roomGoingText({ Messages: 2, Bytes: 9, Removed: true }), "2 messages, 9\u00a0B, and the room");
-  assert.equal(clusterAgeText({ ...POLICY, Effective: { MaxAge: 86400 } }), "Messages older than 1d go by the cluster's policy.");
-  assert.equal(clusterAgeText({ ...POLICY, MaxAge: 60, Effective: { MaxAge: 60 } }), "");
-  assert.equal(clusterAgeText({ ...POLICY, Effective: POLICY }), "");
+  assert.equal(previewText(some), "More than 1 message (2.0\u00a0KiB) would be deleted now.");
+  assert.equal(roomPreviewText({ Messages: 2, Bytes: 9, Removed: true }), "2 messages (9\u00a0B) and the room itself");
+  assert.equal(defaultAgeText({ ...POLICY, Effective: { MaxAge: 86400 } }), oneDay);
+  assert.equal(defaultAgeText({ ...POLICY, MaxAge: 60, Effective: { MaxAge: 60 } }), "");
+  assert.equal(defaultAgeText({ ...POLICY, Effective: POLICY }), "");
   // An owner set it when the cluster kept messages longer.
-  assert.equal(clusterAgeText({ ...POLICY, MaxAge: 172800, Effective: { MaxAge: 86400 } }), "Messages older than 1d go by the cluster's policy.");
+  assert.equal(defaultAgeText({ ...POLICY, MaxAge: 172800, Effective: { MaxAge: 86400 } }), oneDay);
 });
 
 // A session on the room "board", whose messages and rooms are what the test says they are.
@@ -198,17 +192,23 @@ test("a room that is opened again is there for its members and for those who had
   Object.assign(there, { messages: [], rooms: [] });
   session.roomOpened("board");
   await settled();
-  assert.deepEqual([store.rooms.get("board"), store.problem, store.window.messages, told], [undefined, "", [], ["board"]]);
+  assert.deepEqual(
+    [store.rooms.get("board"), store.timeline.problem, store.timeline.window.messages, told],
+    [undefined, "", [], ["board"]],
+  );
 
   session.roleChanged("board", null);
-  assert.deepEqual([store.refused, told.length], [true, 2]);
-  assert.match(store.problem, /not, or no longer, yours/);
+  assert.deepEqual([store.timeline.refused, told.length], [true, 2]);
+  assert.match(store.timeline.problem, /do not have access/);
   Object.assign(there, { messages: [{ ID: 7 }], rooms: [{ Name: "board", LastID: 7 }] });
   let listed = 0;
-  store.on("rooms", () => (listed += Number(!store.refused)));
+  store.on("rooms", () => (listed += Number(!store.timeline.refused)));
   session.roomOpened("board");
   await settled();
-  assert.deepEqual([store.refused, store.problem, store.window.messages], [false, "", [{ ID: 7 }]]);
+  assert.deepEqual(
+    [store.timeline.refused, store.timeline.problem, store.timeline.window.messages],
+    [false, "", [{ ID: 7 }]],
+  );
   assert.equal(store.rooms.get("board").role, "");
   assert.ok(listed, "the list of rooms has it again");
 });
@@ -218,11 +218,14 @@ test("a room that was removed here is empty; a private one is nobody's", async (
   Object.assign(open.there, { messages: [], rooms: [] });
   open.session.roomRemoved("board");
   await settled();
-  assert.deepEqual([open.store.window.messages, open.store.problem, open.store.rooms.has("board")], [[], "", false]);
+  assert.deepEqual(
+    [open.store.timeline.window.messages, open.store.timeline.problem, open.store.rooms.has("board")],
+    [[], "", false],
+  );
 
   const { store, session } = await watching("owner");
   session.roomRemoved("board");
-  assert.deepEqual([store.window.messages, store.refused], [[], true]);
+  assert.deepEqual([store.timeline.window.messages, store.timeline.refused], [[], true]);
 });
 
 test("however often a room is opened again, its page and the list are asked for once, and once more", async () => {
@@ -248,7 +251,7 @@ test("however often a room is opened again, its page and the list are asked for 
   await answer();
   assert.deepEqual(asked, { rooms: 2, messages: 2 });
   await answer();
-  assert.deepEqual([asked, waiting, store.window.messages], [{ rooms: 2, messages: 2 }, [], [{ ID: 8 }]]);
+  assert.deepEqual([asked, waiting, store.timeline.window.messages], [{ rooms: 2, messages: 2 }, [], [{ ID: 8 }]]);
   session.roomOpened("board");
   assert.deepEqual(asked, { rooms: 3, messages: 3 });
   // Whoever has gone elsewhere meanwhile has nothing of that room read once more.
@@ -272,4 +275,30 @@ test("a list of rooms that cannot be had is tried again once at a time", async (
   t.mock.timers.tick(2000);
   await settled();
   assert.equal(asked, 6);
+});
+
+test("of a message only that is offered which the server does", () => {
+  const guest = { account: null, auth: "optional", keeper: "", name: "Ada", room: "r", rooms: new Map() };
+  const known = { ...guest, account: { ID: 5, User: "Ada", Role: "member" } };
+  const owner = { ...known, rooms: new Map([["r", { role: "owner" }]]) };
+  const administrator = { ...known, account: { ...known.account, Role: "admin" } };
+  const own = { ID: 7, User: "Ada" };
+  const others = { ID: 8, User: "Bob" };
+  const fromBefore = { ID: 3, User: "Ada" }; // a guest's, who had the name before the account
+  const offers = (who, ...messages) =>
+    messages.map((message) => {
+      const rights = messageRights(who, message);
+      return `${rights.edit ? "e" : ""}${rights.delete ? "d" : ""}`;
+    });
+  assert.deepEqual(offers(guest, own, others, { ID: 1, User: "" }), ["", "", ""]);
+  assert.deepEqual(offers({ ...guest, name: "" }, { ID: 1, User: "" }), [""]);
+  // Whoever is on the node's own machine while there is no administrator deletes; nobody can tell whose it is, so none edits.
+  assert.deepEqual(offers({ ...guest, keeper: "here" }, own, others), ["d", ""]);
+  assert.deepEqual(offers({ ...guest, keeper: "elsewhere" }, own), [""]);
+  assert.deepEqual(offers(known, own, others, fromBefore), ["ed", "", ""]);
+  assert.deepEqual(offers(owner, own, others, fromBefore), ["ed", "d", "d"]);
+  assert.deepEqual(offers(administrator, own, others), ["ed", "d"]);
+  // Where names are free, nothing is anybody's own.
+  assert.deepEqual(offers({ ...known, auth: "open" }, own), [""]);
+  assert.deepEqual(offers({ ...administrator, auth: "open" }, own, others), ["d", "d"]);
 });

@@ -36,6 +36,19 @@ test("it goes on after the last ID on the next node, and repeats nothing", async
   assert.equal(chat.position, 12);
 });
 
+test("changes that share an index all arrive, and so does the reply after them", () => {
+  const world = new World();
+  const { chat, told } = client(world, { since: 7, conversation: true });
+  chat.on("changed", (room, message, index) => told.push([room, message.ID, index]));
+  chat.start();
+  assert.equal(world.socket.url.searchParams.get("conversation"), "true");
+  world.socket.opens();
+  for (const id of [2, 3]) world.socket.says({ RoomName: "r", Changed: ID(id), Index: 8 });
+  assert.equal(chat.position, 8);
+  world.socket.says({ RoomName: "r", Post: ID(9) });
+  assert.deepEqual(told, [["r", 2, 8], ["r", 3, 8], "r:9"]);
+});
+
 test("since, epoch and rooms are what it was given", () => {
   const world = new World();
   const { chat, told } = client(world, { since: 7, epoch: 3, rooms: ["x y", "z"] });

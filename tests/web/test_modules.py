@@ -5,6 +5,8 @@ from __future__ import annotations
 import subprocess
 from pathlib import Path
 
+from raftchat.chat.conversation.commands import is_emoji
+
 HERE = Path(__file__).parent
 
 
@@ -13,3 +15,11 @@ def test_what_needs_no_document() -> None:
     assert len(files) >= 2
     done = subprocess.run(["node", "--test", *files], capture_output=True, text=True, timeout=120)
     assert done.returncode == 0, done.stdout + done.stderr
+
+
+def test_the_server_takes_every_emoji_of_the_picker() -> None:
+    script = """import { findEmoji, toned } from "../../web/room/emoji.js";
+    for (const { emoji } of findEmoji("")) console.log(emoji, toned(emoji, "🏾"));"""
+    listed = subprocess.check_output(["node", "--input-type=module", "-e", script], cwd=HERE, encoding="utf-8")
+    assert len(set(listed.split())) > 1600
+    assert [emoji for emoji in listed.split() if not is_emoji(emoji)] == []

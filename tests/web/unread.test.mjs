@@ -3,14 +3,19 @@
 import assert from "node:assert/strict";
 import { beforeEach, test } from "node:test";
 
-import { ReadMarks } from "../../web/read-marks.js";
-import { Session } from "../../web/session.js";
-import { Store } from "../../web/store.js";
+import { ReadMarks } from "../../web/state/read-marks.js";
+import { Session } from "../../web/state/session.js";
+import { Store } from "../../web/state/store.js";
 import { FakeChat, fakeStorage } from "./fakes.mjs";
 import { settled } from "./page.mjs";
 
 const stored = fakeStorage();
 beforeEach(() => stored.clear());
+
+async function recounted(t) {
+  t.mock.timers.tick(1000);
+  await settled();
+}
 
 // A tab that has the room "here" open and is heard to tell `arrived`; `hear` is the stream.
 async function tab(chat, { user = "", open = "here", now } = {}) {
@@ -41,7 +46,7 @@ test("a room whose last message was deleted is read by whoever has seen what is 
   chat.delete("ops", last.ID);
   assert.deepEqual(first.badge("ops"), [2, false]);
   await first.session.open("ops");
-  first.session.read(first.store.window.last);
+  first.store.timeline.read(first.store.timeline.window.last);
   assert.deepEqual(first.badge("ops"), [0, false]);
   assert.deepEqual((await tab(chat)).badge("ops"), [0, false]);
 });
@@ -49,13 +54,11 @@ test("a room whose last message was deleted is read by whoever has seen what is 
 test("one that is deleted while it is in view, or is the only one, leaves nothing unread either", async () => {
   const chat = new FakeChat();
   chat.post("here");
-  const { session, store, hear, badge } = await tab(chat);
+  const { session, hear, badge } = await tab(chat);
   const last = chat.post("here");
   hear("here", last);
   chat.delete("here", last.ID);
   session.deleted("here", last.ID);
-  assert.deepEqual(badge("here"), [1, false]);
-  session.read(store.window.last);
   assert.deepEqual(badge("here"), [0, false]);
   const only = chat.post("ops");
   hear("ops", only);
@@ -84,7 +87,8 @@ test("what the list of rooms knows before the stream tells it is counted all the
   assert.deepEqual([badge("ops"), badge("never opened")], [[2, false], [1, false]]);
 });
 
-test("what came between the list of rooms and the stream is neither told nor counted, but known", async () => {
+test("what came between the list of rooms and the stream is counted", async (t) => {
+  t.mock.timers.enable({ apis: ["setTimeout"] });
   const chat = new FakeChat();
   chat.post("here");
   const { session, badge } = await tab(chat);
@@ -92,10 +96,12 @@ test("what came between the list of rooms and the stream is neither told nor cou
   chat.position = chat.index;
   session.opened();
   await settled();
-  assert.deepEqual(badge("ops"), [0, true]);
+  await recounted(t);
+  assert.deepEqual(badge("ops"), [1, false]);
 });
 
-test("in a room that nobody has opened, what came after the first visit is unread, also after a reload", async () => {
+test("in a room that nobody has opened, what came after the first visit is unread, also after a reload", async (t) => {
+  t.mock.timers.enable({ apis: ["setTimeout"] });
   const chat = new FakeChat();
   chat.post("here");
   chat.post("old");
@@ -104,10 +110,10 @@ test("in a room that nobody has opened, what came after the first visit is unrea
   hear("ops", chat.post("ops"));
   hear("old", chat.post("old"));
   const again = await tab(chat);
-  assert.deepEqual([again.badge("ops"), again.badge("old")], [[0, true], [0, true]]);
-  // Where nobody has read yet, there is no place to go on from.
+  await recounted(t);
+  assert.deepEqual([again.badge("ops"), again.badge("old")], [[1, false], [1, false]]);
   await again.session.open("old");
-  assert.deepEqual([again.store.following, again.store.divider], [true, null]);
+  assert.deepEqual([again.store.timeline.following, again.store.timeline.divider], [false, 2]);
 });
 
 test("tabs keep each other's marks, and what is read in one is read in all", async () => {
@@ -119,9 +125,9 @@ test("tabs keep each other's marks, and what is read in one is read in all", asy
     for (const each of [one, two]) each.hear(room, message);
   }
   await one.session.open("ops");
-  one.session.read(one.store.window.last);
+  one.store.timeline.read(one.store.timeline.window.last);
   await two.session.open("dev");
-  two.session.read(two.store.window.last);
+  two.store.timeline.read(two.store.timeline.window.last);
   assert.deepEqual([two.badge("ops"), one.badge("dev")], [[1, false], [1, false]]);
   // As the browser tells of what another tab has stored.
   for (const each of [one, two]) each.session.readElsewhere();
@@ -147,8 +153,9 @@ test("one's own message from elsewhere is no news, and what is old is counted bu
   assert.deepEqual([badge("ops"), arrived], [[2, false], [news.ID]]);
   // An account's name is its own, whatever a guest calls himself.
   session.accountChanged({ ID: 1, User: "bob" });
+  const before = badge("ops");
   hear("ops", chat.post("ops", "bob", "2026-01-31T19:59:00Z"));
-  assert.deepEqual([badge("ops"), arrived.length, store.name], [[2, false], 1, "bob"]);
+  assert.deepEqual([badge("ops"), arrived.length, store.name], [before, 1, "bob"]);
 });
 
 for (const first of ["the answer", "the stream"]) {
@@ -157,7 +164,7 @@ for (const first of ["the answer", "the stream"]) {
     chat.post("here");
     chat.post("ops");
     const { session, store, arrived, hear, badge } = await tab(chat, { user: "Ada", open: "ops" });
-    session.read(store.window.last);
+    store.timeline.read(store.timeline.window.last);
     const entry = { key: "k", room: "ops", user: "Ada", text: "late", state: "sending", problem: null };
     session.outboxChanged(entry);
     await session.open("here");
@@ -171,7 +178,7 @@ for (const first of ["the answer", "the stream"]) {
     if (first === "the stream") sent();
     assert.deepEqual([badge("ops"), arrived], [[2, false], others.map(({ ID }) => ID)]);
     await session.open("ops");
-    assert.equal(store.divider, 2);
+    assert.equal(store.timeline.divider, 2);
   });
 }
 

@@ -1,4 +1,4 @@
-"""What an entry of the log means to the chat: commands (what is written) and the state over committed entries.
+"""The chat's state machine: the commands in the log, and the state that committed entries produce.
 
 Pure functions of bytes and numbers. Does not know Raft, HTTP, files, processes or the time of day.
 """

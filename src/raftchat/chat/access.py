@@ -1,10 +1,10 @@
-"""Private rooms and who is in them, as a deterministic function of the commands of kind 23.
+"""Private rooms and their members, as a deterministic function of the commands of kind 23.
 
-A name that is private stays so until somebody opens it: also where retention removed the room, and where the room was
-removed as a whole, which leaves it without members. So nobody who does not know yet speaks in public. Everything that
-depends on a race is decided here, alike on every node. Knows accounts by their IDs; not requests, nor `--auth`.
+A room name stays private until somebody opens it, so an uninformed client never posts in public by accident. This also
+holds after retention removed the room, or after a removal of the whole room, which leaves it without members. Races are
+resolved here, identically on every node. Knows accounts by ID; does not know requests or `--auth`.
 
-The limits below are part of the function: nodes with other ones would differ, so they are no settings.
+The limits below are not settings: nodes with different values would diverge.
 """
 
 from __future__ import annotations
@@ -14,18 +14,17 @@ from collections.abc import Callable, Iterable, Mapping
 from typing import Any, NamedTuple
 
 from raftchat.chat.access_commands import RoomAct, RoomRole, parse
-from raftchat.chat.account_commands import LOCAL_ADMIN, LOOPBACK
 from raftchat.chat.accounts import Account, Accounts, Record
 from raftchat.chat.long_json import element, in_order
 from raftchat.chat.room import Room
 
 ROOMS_MAX = 100_000
 MADE_MAX = 1_000
-"""Made by one account."""
+"""Private rooms created by one account."""
 MEMBERS_MAX = 1_000_000
 """Of all rooms together."""
 ACTS_MAX = 1_000
-"""The newest acts of owners that are kept; apart from those of administrators, which nobody else may push out."""
+"""Length of the owners' audit log. It is separate, so that owners cannot push out the administrators' records."""
 
 
 class Member(NamedTuple):
@@ -39,28 +38,28 @@ class PrivateRoom:
 
     def __init__(self, maker: int, made_ms: int) -> None:
         self.maker = maker
-        """ID of the account that made it, whether or not it is in it."""
+        """ID of the account that created it, which need not be a member. 0: a direct room."""
         self.made_ms = made_ms
         """Log time."""
         self.members: dict[int, Member] = {}
-        """By account. None: the room was removed, and its name is closed."""
+        """By account ID. Empty: the room was removed, and its name is closed."""
 
 
 class Access:
     def __init__(self) -> None:
         self.rooms: dict[bytes, PrivateRoom] = {}
-        """By key. What is not in here is everybody's."""
+        """By room key. All other rooms are public."""
         self.acts: deque[Record] = deque(maxlen=ACTS_MAX)
-        """What owners did."""
+        """The owners' audit log."""
         self.on_change: Callable[[bytes, Iterable[int], bool], None] = lambda key, accounts, was_public: None
-        """Told of each room (key) whose members, or privacy, changed, which accounts' rights that changes, and whether
-        it was a public room that everybody knew."""
+        """Called when a room's members or privacy change. Arguments: the room key, the affected accounts, and whether
+        the room existed as a public room before."""
         self._of: dict[int, set[bytes]] = {}
         self._made: dict[int, int] = {}
         self._members = 0
 
     def __bool__(self) -> bool:
-        """Whether there is anything to remember."""
+        """Whether there is anything to put into a snapshot."""
         return bool(self.rooms) or bool(self.acts)
 
     def of(self, account: int) -> Iterable[bytes]:
@@ -68,34 +67,39 @@ class Access:
         return self._of.get(account, ())
 
     def role(self, key: bytes, account: int) -> RoomRole | None:
-        """None: not in it, or it is not private."""
+        """None if the account is not a member or the room is not private."""
         private = self.rooms.get(key)
         member = None if private is None else private.members.get(account)
         return None if member is None else member.role
 
     def is_vacant(self, key: bytes) -> bool:
-        """Private, and nobody is in it."""
+        """Whether the room is private and has no members."""
         private = self.rooms.get(key)
         return private is not None and not private.members
 
     def apply(self, index: int, time_ms: int, key: bytes, value: bytes, room: Room | None, accounts: Accounts) -> None:
-        """`room`: of that key, if there is one. Raises ValueError before anything was changed if it is no command about
-        private rooms."""
+        """`room`: the room of `key`, if it exists. A malformed command raises ValueError and changes nothing."""
         act, given = parse(key, value)
         by = given["By"]
-        asks = accounts.by_id.get(by)
-        if asks is not None and asks.disabled:
-            asks = None
-        is_admin = by == LOCAL_ADMIN or (by == LOOPBACK and not accounts.admins) or (asks is not None and asks.is_admin)
-        is_owner = asks is not None and self.role(key, by) is RoomRole.OWNER
+        requester = accounts.by_id.get(by)
+        if requester is not None and requester.disabled:
+            requester = None
+        is_admin = accounts.may_administer(by)
+        is_owner = requester is not None and self.role(key, by) is RoomRole.OWNER
         target = accounts.by_id.get(given.get("Account", 0))
         if accounts.is_over(given["Session"], time_ms):
             refusal: str | None = "token_invalid"
+        elif key in self.rooms and not self.rooms[key].maker:
+            refusal = "room_direct"
         elif act is RoomAct.MAKE:
-            refusal = self._make(key, time_ms, room, asks, is_admin=is_admin)
+            refusal = self._make(key, time_ms, room, requester, is_admin=is_admin)
         elif key not in self.rooms:
             refusal = "room_not_found"
-        elif not is_admin and not is_owner and not (act is RoomAct.REMOVE and asks is not None and asks is target):
+        elif (
+            not is_admin
+            and not is_owner
+            and not (act is RoomAct.REMOVE and requester is not None and requester is target)
+        ):
             refusal = "owner_only" if self.role(key, by) is not None else "room_not_found"
         elif act is RoomAct.OPEN:
             refusal = self._open(key, room)
@@ -108,27 +112,29 @@ class Access:
         if refusal is not None:
             accounts.refuse(index, refusal)
             return
-        name = "" if asks is None else asks.name
-        what, of = _said(act, given, key, target)
+        name = "" if requester is None else requester.name
+        what, of = _audit_text(act, given, key, target)
         record = Record(index, time_ms, name, given["From"], what, of)
         (self.acts if is_owner or not is_admin else accounts.audit).append(record)
 
-    def _make(self, key: bytes, time_ms: int, room: Room | None, asks: Account | None, *, is_admin: bool) -> str | None:
-        if asks is None:
+    def _make(
+        self, key: bytes, time_ms: int, room: Room | None, requester: Account | None, *, is_admin: bool
+    ) -> str | None:
+        if requester is None:
             return "forbidden"
         private = self.rooms.get(key)
         if private is not None and private.members:
-            return None if asks.id in private.members else "room_private"
+            return None if requester.id in private.members else "room_private"
         if private is None and room is not None and not is_admin:
             return "room_in_use"
-        if self._made.get(asks.id, 0) >= MADE_MAX or (private is None and len(self.rooms) >= ROOMS_MAX):
+        if self._made.get(requester.id, 0) >= MADE_MAX or (private is None and len(self.rooms) >= ROOMS_MAX):
             return "too_many_private_rooms"
         if self._members >= MEMBERS_MAX:
             return "too_many_members"
         if private is not None:
             self._forget(key)
-        self._add(key, PrivateRoom(asks.id, time_ms), {asks.id: Member(RoomRole.OWNER, time_ms)})
-        self.on_change(key, [asks.id], private is None and room is not None)
+        self._add(key, PrivateRoom(requester.id, time_ms), {requester.id: Member(RoomRole.OWNER, time_ms)})
+        self.on_change(key, [requester.id], private is None and room is not None)
         return None
 
     def _open(self, key: bytes, room: Room | None) -> str | None:
@@ -137,6 +143,10 @@ class Access:
         members = self._forget(key)
         self.on_change(key, members, False)
         return None
+
+    def admit(self, key: bytes, time_ms: int, account: Account, accounts: Accounts) -> None:
+        """Add an invited account to a private room, if the room has an owner and there is space."""
+        self._set_member(key, time_ms, account, RoomRole.MEMBER, accounts)
 
     def _set_member(
         self, key: bytes, time_ms: int, target: Account | None, role: RoomRole, accounts: Accounts
@@ -164,7 +174,7 @@ class Access:
         members = self.rooms[key].members
         if target.id not in members:
             return None
-        # There may be none any more, whose account was deleted: that keeps nobody in it.
+        # Other members may always leave, even if the last owner's account was deleted.
         if members[target.id].role is RoomRole.OWNER and not self._has_owner_without(key, target, accounts):
             return "last_owner"
         del members[target.id]
@@ -173,15 +183,27 @@ class Access:
         return None
 
     def _has_owner_without(self, key: bytes, target: Account, accounts: Accounts) -> bool:
-        """Whether the room keeps an owner if that account is none; one who can act, if this one can."""
+        """Whether the room has an owner besides `target`. If `target` is an enabled owner, the other must be too."""
         members = self.rooms[key].members
         owners = [id for id, member in members.items() if member.role is RoomRole.OWNER and id != target.id]
         able = [id for id in owners if not accounts.by_id[id].disabled]
         is_able_owner = self.role(key, target.id) is RoomRole.OWNER and not target.disabled
         return bool(able) if is_able_owner else bool(owners)
 
+    def seat(self, key: bytes, accounts: tuple[int, ...], time_ms: int) -> str | None:
+        """Make an unused or vacant room private for these members, without an owner. Returns why not, or None."""
+        if key not in self.rooms and len(self.rooms) >= ROOMS_MAX:
+            return "too_many_private_rooms"
+        if self._members + len(accounts) > MEMBERS_MAX:
+            return "too_many_members"
+        if key in self.rooms:
+            self._forget(key)
+        self._add(key, PrivateRoom(0, time_ms), dict.fromkeys(accounts, Member(RoomRole.MEMBER, time_ms)))
+        self.on_change(key, accounts, False)
+        return None
+
     def vacate(self, key: bytes) -> None:
-        """The room was removed: if it is private, nobody is in it any more, and its name is closed."""
+        """Drop all members of a private room that was removed. Its name stays closed."""
         private = self.rooms.get(key)
         if private is None or not private.members:
             return
@@ -190,8 +212,7 @@ class Access:
         self.on_change(key, members, False)
 
     def leave_all(self, account: int) -> list[bytes]:
-        """The account is no more, and so in no room, whether or not another owner is left there. The rooms (keys) that
-        nobody is in since."""
+        """Remove a deleted account from all rooms, even as last owner. Returns the keys of rooms that became vacant."""
         left = sorted(self.of(account))
         for key in left:
             del self.rooms[key].members[account]
@@ -208,7 +229,7 @@ class Access:
             self._of.setdefault(account, set()).add(key)
 
     def _forget(self, key: bytes) -> list[int]:
-        """Who was in it."""
+        """Drop a private room and return its former members."""
         private = self.rooms.pop(key)
         self._made[private.maker] -= 1
         if not self._made[private.maker]:
@@ -232,16 +253,16 @@ class Access:
 
     @classmethod
     def from_json(cls, document: dict[str, Any], accounts: Accounts) -> Access:
-        """What `to_json` gave. Raises ValueError, KeyError or TypeError if it is something else."""
+        """The inverse of `to_json`. Raises ValueError, KeyError or TypeError on malformed input."""
         access = cls()
         for name, maker, made_ms, members in document["Rooms"]:
             key = name.encode()
             given = {account: Member(RoomRole(role), since_ms) for account, role, since_ms in members}
             numbers = (maker, made_ms, *given, *(member.since_ms for member in given.values()))
             if not key or key in access.rooms or any(type(number) is not int or number < 0 for number in numbers):
-                raise ValueError(f"not a chat state: private room {name!r} makes no sense")
+                raise ValueError(f"not a chat state: private room {name!r} is invalid")
             if not given.keys() <= accounts.by_id.keys() or len(given) != len(members):
-                raise ValueError(f"not a chat state: in private room {name!r} are others than accounts")
+                raise ValueError(f"not a chat state: private room {name!r} has unknown or duplicate members")
             access._add(key, PrivateRoom(maker, made_ms), given)
         access.acts.extend(Record(*record) for record in document["Acts"])
         return access
@@ -252,8 +273,8 @@ def _room_json(key: bytes, private: PrivateRoom) -> Any:
     return element(key.decode(), private.maker, private.made_ms, members, rows=len(private.members))
 
 
-def _said(act: RoomAct, given: Mapping[str, Any], key: bytes, target: Account | None) -> tuple[str, str]:
-    """What was done, and to what, in words."""
+def _audit_text(act: RoomAct, given: Mapping[str, Any], key: bytes, target: Account | None) -> tuple[str, str]:
+    """The action and its target, as text for the audit log."""
     room = key.decode()
     if act is RoomAct.NOTE:
         return given["What"], given["Of"]

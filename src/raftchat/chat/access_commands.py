@@ -1,9 +1,8 @@
-"""Commands about private rooms: the entries of kind 23. Their key is the room, their value a JSON object with exactly
-the members of its act.
+"""Encodes and parses the commands about private rooms (kind 23). `access.py` applies them.
 
-Does not know what becomes of one (`access.py`). `By` says who did it, so that the right to do so is checked when it is
-applied: an account's ID, LOOPBACK or LOCAL_ADMIN. `From` is the address it came from, for the record. What was asked
-for with a token also has `Session` (`account_commands.asked_in`).
+The key is the room. The value is a JSON object with exactly the members of its act. `By` is the requester, whose
+permission is checked when the command is applied: an account's ID, LOOPBACK or LOCAL_ADMIN. `From` is the requester's
+address, for the audit log. A request made with a token also has `Session` (`account_commands.asked_in`).
 """
 
 from __future__ import annotations
@@ -48,12 +47,12 @@ def _command(key: bytes, act: RoomAct, by: By, **members: Any) -> Command:
 
 
 def make_private(key: bytes, by: By) -> Command:
-    """The room is private, and the account that asks its owner."""
+    """Make the room private, with the requester as its owner."""
     return _command(key, RoomAct.MAKE, by)
 
 
 def open_to_all(key: bytes, by: By) -> Command:
-    """It is private no more. Void while it holds messages."""
+    """Make the room public. Has no effect while it holds messages."""
     return _command(key, RoomAct.OPEN, by)
 
 
@@ -66,13 +65,12 @@ def remove_member(key: bytes, account: int, by: By) -> Command:
 
 
 def note(key: bytes, what: str, of: str, by: By) -> Command:
-    """That something else is about to be done by an owner of the room."""
+    """Add an audit record for an action that an owner of the room is about to take."""
     return _command(key, RoomAct.NOTE, by, What=what, Of=of)
 
 
 def parse(key: bytes, value: bytes) -> tuple[RoomAct, dict[str, Any]]:
-    """The members without `Act`, and `Session` as `take_session` gives it. Raises ValueError unless it is what one of
-    the functions above makes."""
+    """The act and the other members, with `Session` from `take_session`. Raises ValueError if malformed."""
     if not key.decode():
         raise ValueError("a command about a private room has the room as its key")
     given = orjson.loads(value)

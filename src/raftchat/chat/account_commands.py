@@ -1,12 +1,11 @@
-"""Commands about accounts: the entries of kind 20. Their key is empty, their value a JSON object with exactly the
-members of its act.
+"""Encodes and parses the commands about accounts (kind 20). `accounts.py` applies them.
 
-Does not know what becomes of one (`accounts.py`), nor passwords or tokens: there are only hashes in here.
+The key is empty. The value is a JSON object with exactly the members of its act. Passwords and tokens appear only as
+hashes.
 
-`By` says who did it, so that the right to do so is checked when it is applied: an account's ID, 0 for a client on a
-node's own machine while there is no administrator, -1 for one where the node was started so that it may in any case,
-null for what needs no such right (one's own account). `From` is the address it came from, for the record. What was
-asked for with a token also has `Session` (`asked_in`).
+`By` is the requester, whose permission is checked when the command is applied: an account's ID, LOOPBACK, LOCAL_ADMIN,
+or null if no administrator is needed (one's own account). `From` is the requester's address, for the audit log. A
+request made with a token also has `Session` (`asked_in`).
 """
 
 from __future__ import annotations
@@ -18,13 +17,13 @@ from typing import Any, NamedTuple
 import orjson
 
 from raftchat.chat.commands import Command
-from raftchat.chat.names import skeletons
+from raftchat.chat.names import guards
 
 KIND_ACCOUNT = 20
 LOOPBACK = 0
 """`By` of a client on a node's own machine, as long as there is no administrator."""
 LOCAL_ADMIN = -1
-"""`By` of a client on the own machine of a node with `Config.local_admin`, whoever else administers."""
+"""`By` of a client on the machine of a node with `Config.local_admin`, even if there are administrators."""
 DIGEST_SIZE_BYTES = 32
 
 
@@ -51,10 +50,10 @@ class SessionKind(StrEnum):
 
 
 class By(NamedTuple):
-    """Who asks for an administrative act."""
+    """The requester of an administrative action."""
 
     account: int
-    """Its ID, LOOPBACK or LOCAL_ADMIN."""
+    """An account's ID, LOOPBACK or LOCAL_ADMIN."""
     address: str
 
 
@@ -92,23 +91,23 @@ def _command(act: Act, by: By | None, **members: Any) -> Command:
 
 
 def register(name: str, password_hash: str, role: Role = Role.MEMBER, by: By | None = None) -> Command:
-    """Void if the name, or one that looks like it, is taken.
+    """Create an account. Has no effect if the name, or a confusable one, is taken.
 
-    What looks like it is in the command: nodes whose tables of Unicode are of another version must not differ.
+    The command carries the name's skeletons, so that nodes with different Unicode versions do not diverge.
     """
-    return _command(Act.REGISTER, by, User=name, Guards=skeletons(name), Hash=password_hash, Role=role)
+    return _command(Act.REGISTER, by, User=name, Guards=guards(name), Hash=password_hash, Role=role)
 
 
 def set_password(
     account: int, password_hash: str, *, if_password: int | None, keep: int = 0, by: By | None = None
 ) -> Command:
-    """`if_password`: only if that is still the entry that set the password. Ends the account's logins but `keep`; by an
-    administrator, all its sessions."""
+    """Set the password and end all logins except `keep`. Done by an administrator, it ends all sessions. `if_password`:
+    apply only if that entry set the current password."""
     return _command(Act.PASSWORD, by, Account=account, Hash=password_hash, If=if_password, Keep=keep)
 
 
 def disable(account: int, by: By) -> Command:
-    """It cannot log in any more, and its sessions end."""
+    """Block the account's logins and end its sessions."""
     return _command(Act.DISABLE, by, Account=account)
 
 
@@ -117,7 +116,7 @@ def enable(account: int, by: By) -> Command:
 
 
 def delete(account: int, by: By) -> Command:
-    """There is no such account any more, and its name is free."""
+    """Delete the account and free its name."""
     return _command(Act.DELETE, by, Account=account)
 
 
@@ -136,7 +135,7 @@ def begin_session(
     rooms: Iterable[str] | None = None,
     by: By | None = None,
 ) -> Command:
-    """`digest`: of its token. `if_password`: only if that entry still is the one that set the password."""
+    """`digest`: of the session's token. `if_password`: apply only if that entry set the current password."""
     return _command(
         Act.SESSION,
         by,
@@ -156,18 +155,17 @@ def revoke(account: int, sessions: Iterable[int] | None, by: By | None = None) -
 
 
 def record(what: str, of: str, by: By) -> Command:
-    """That something else is about to be done by an administrator."""
+    """Add an audit record for an action that an administrator is about to take."""
     return _command(Act.RECORD, by, What=what, Of=of)
 
 
 def asked_in(command: Command, account: int, session: int) -> Command:
-    """The same, about accounts or private rooms, but void if that session of that account is over by then."""
+    """Bind an account or access command to a session: it has no effect if the session ends before it is applied."""
     return command._replace(value=orjson.dumps({**orjson.loads(command.value), "Session": [account, session]}))
 
 
 def take_session(given: dict[str, Any]) -> tuple[int, int] | None:
-    """Take the session, with its account before it, out of a command's members; None: it was asked for in none. Raises
-    ValueError."""
+    """Pop (account ID, session ID) from a command's members, if present. Raises ValueError if malformed."""
     if "Session" not in given:
         return None
     session = given.pop("Session")
@@ -177,8 +175,7 @@ def take_session(given: dict[str, Any]) -> tuple[int, int] | None:
 
 
 def parse(key: bytes, value: bytes) -> tuple[Act, dict[str, Any]]:
-    """The members without `Act`, and `Session` as `take_session` gives it. Raises ValueError unless it is what one of
-    the functions above makes."""
+    """The act and the other members, with `Session` from `take_session`. Raises ValueError if malformed."""
     if key:
         raise ValueError("a command about accounts has no key")
     given = orjson.loads(value)
@@ -191,13 +188,13 @@ def parse(key: bytes, value: bytes) -> tuple[Act, dict[str, Any]]:
     for name, types in members.items():
         least = LOCAL_ADMIN if name == "By" else 0
         if type(given[name]) not in types or (type(given[name]) is int and given[name] < least):
-            raise ValueError(f"{name} of {act} is of another type")
+            raise ValueError(f"{name} of {act} has the wrong type or is out of range")
     if "Role" in given:
         given["Role"] = Role(given["Role"])
     if act is Act.SESSION:
         _check_session(given)
     if act is Act.REGISTER and not (given["User"] and given["Guards"] and _all(given["Guards"], str)):
-        raise ValueError("an account has a name, and guards it")
+        raise ValueError("an account needs a name and guards")
     if act is Act.REVOKE and not _all(given["Sessions"], int):
         raise ValueError("sessions are numbers")
     return act, {**given, "Session": session}
@@ -207,7 +204,7 @@ def _check_session(given: dict[str, Any]) -> None:
     given["Kind"] = SessionKind(given["Kind"])
     given["Digest"] = bytes.fromhex(given["Digest"])
     if len(given["Digest"]) != DIGEST_SIZE_BYTES or not given["Lifetime"]:
-        raise ValueError("a session has the digest of a token, and lasts")
+        raise ValueError("a session needs a token digest and a lifetime")
     if not _all(given["Rooms"], str):
         raise ValueError("rooms are names")
 

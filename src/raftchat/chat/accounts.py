@@ -1,11 +1,10 @@
-"""Accounts, their sessions and what administrators did, as a deterministic function of the commands of kind 20.
+"""Accounts, sessions and the administrators' audit log, as a deterministic function of the commands of kind 20.
 
-Everything that depends on a race is decided here, when a command is applied, and alike on every node: a name that is
-taken, a password that was changed meanwhile, a right that was lost, a token that was revoked. Why a command was void
-is kept for whoever proposed it (`refusal`). Knows hashes and digests, never a password or a token; not HTTP, nor what a
-session may do.
+Races are resolved when a command is applied, identically on every node: a taken name, a changed password, a lost
+permission, a revoked token. The proposer can ask why its command had no effect (`refusal`). Knows only hashes of
+passwords and tokens. Does not know HTTP or what a session may do.
 
-The limits below are part of the function: nodes with other ones would differ, so they are no settings.
+The limits below are not settings: nodes with different values would diverge.
 """
 
 from __future__ import annotations
@@ -13,22 +12,22 @@ from __future__ import annotations
 import heapq
 from bisect import bisect_left, bisect_right, insort
 from collections import deque
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from typing import Any, NamedTuple
 
+from raftchat.chat import names
 from raftchat.chat.account_commands import DIGEST_SIZE_BYTES, LOCAL_ADMIN, LOOPBACK, Act, Role, SessionKind, parse
 from raftchat.chat.errors import Refused
 from raftchat.chat.names import skeletons
 
 ACCOUNTS_MAX = 1_000_000
 SESSIONS_MAX = 100
-"""Logins of one account, of which the one that would end first is ended for another; and as many API tokens, which end
-for nobody."""
+"""Logins per account, and as many API tokens. A further login ends the one that expires first; a token is refused."""
 AUDIT_MAX = 1_000
-"""The newest acts of administrators that are kept."""
+"""Length of the audit log."""
 _FOR_ADMINISTRATORS = frozenset((Act.DISABLE, Act.ENABLE, Act.DELETE, Act.ROLE, Act.RECORD))
 _REFUSALS_MAX = 100_000
-"""More than a worker applies between two looks at what became of its commands."""
+"""More commands than a worker applies between two checks of their results."""
 
 
 class Account:
@@ -36,8 +35,7 @@ class Account:
 
     def __init__(self, id: int, name: str, guards: tuple[str, ...], role: Role, created_ms: int) -> None:
         self.id = id
-        """Index of the entry that registered it: what was posted under its name before is not its own, but a guest's or
-        that of another account, which had the name until it was deleted."""
+        """Index of the entry that registered it. Earlier posts under its name are a guest's or a deleted account's."""
         self.name = name
         self.guards = guards
         """The name's skeletons, as they were when it was registered."""
@@ -56,7 +54,7 @@ class Account:
 
 
 class Session:
-    """What a token stands for."""
+    """A login or an API token."""
 
     __slots__ = ("account", "created_ms", "digest", "expires_ms", "id", "kind", "label", "rooms")
 
@@ -82,48 +80,61 @@ class Session:
         """Keys of the only rooms that it may see and post to. None: all."""
         self.created_ms = created_ms
         self.expires_ms = expires_ms
-        """Log time at which it is no more."""
+        """Log time."""
 
 
 class Record(NamedTuple):
-    """One act of an administrator."""
+    """One record of an audit log."""
 
     id: int
     """Index of its entry."""
     time_ms: int
     by: str
-    """The administrator's name; empty: a client on a node's own machine."""
+    """The requester's name; empty for a client on a node's own machine."""
     address: str
     what: str
     of: str
 
     def said(self) -> dict[str, Any]:
-        """For a line in a log."""
+        """The fields for a log line."""
         return {"entry": self.id, "by": self.by or "loopback", "from": self.address, "what": self.what, "of": self.of}
+
+
+def _missing_guards(account: Account) -> list[str]:
+    """The guards that an account lacks because it was registered before `names.guards` included the typed name."""
+    if names.typed(account.name) == account.name:
+        return []  # The common case.
+    try:
+        return [guard for guard in names.guards(account.name) if guard not in account.guards]
+    except Refused:
+        return []
 
 
 class Accounts:
     def __init__(self) -> None:
         self.admins = 0
-        """Accounts that may administer."""
+        """Number of enabled administrators."""
         self.revision = 0
-        """Changes whenever sessions end, or rights."""
+        """Changes whenever a session ends or permissions change."""
         self.audit: deque[Record] = deque(maxlen=AUDIT_MAX)
         self.sessions: dict[bytes, Session] = {}
         """By the digest of the token. An expired one may still be here."""
         self._by_id: dict[int, Account] = {}
         self._by_skeleton: dict[str, Account] = {}
+        self._typed: dict[str, list[Account]] = {}
+        """Accounts by their `_missing_guards`. In no snapshot, and absent from other versions, so the effect of a
+        command must not depend on it."""
         self._names: list[tuple[str, int]] = []
-        """In order, with IDs."""
-        self._ends: list[tuple[int, int, Session]] = []
-        """A heap of (expires_ms, session's ID, session), also of some that are no more."""
+        """Sorted (name, ID)."""
+        self._expiries: list[tuple[int, int, Session]] = []
+        """A heap of (expires_ms, session ID, session). May contain sessions that have ended."""
         self._refusals: dict[int, str] = {}
 
     def __len__(self) -> int:
         return len(self._by_id)
 
     def __bool__(self) -> bool:
-        """Whether there is anything to remember: also of who administered before there was an account."""
+        """Whether there is anything to put into a snapshot. Audit records can precede the first account."""
         return bool(self._by_id) or bool(self.audit)
 
     @property
@@ -131,7 +142,12 @@ class Accounts:
         return self._by_id
 
     def named(self, name: str) -> Account | None:
-        """The account of that name, whichever way its case is written. `name` may be any text."""
+        """The account of that name, ignoring case. Confusable names do not match. `name` may be any text."""
+        account = self._folded(name)
+        return account if account is not None and names.looks(account.name) == names.looks(name) else None
+
+    def _folded(self, name: str) -> Account | None:
+        """Like `named`, but confusable letters of other scripts match too."""
         try:
             folded = skeletons(name)[0]
         except Refused:
@@ -140,77 +156,109 @@ class Accounts:
         return account if account is not None and account.guards[0] == folded else None
 
     def guards(self, name: str) -> Account | None:
-        """The account that a name could be taken for. `name`: one that `check_user` lets pass."""
+        """The account that `name` could be mistaken for. `name` must pass `check_user`."""
         if not self._by_id:
             return None
-        return next((self._by_skeleton[s] for s in skeletons(name) if s in self._by_skeleton), None)
+        return next((account for guard in names.guards(name) for account in self._guarding(guard)), None)
+
+    def meant(self, name: str) -> Account | None:
+        """The account that a typed name (any text) means: `named`, else the only one that differs just in quotes and
+        hyphens."""
+        if (account := self.named(name)) is not None:
+            return account
+        try:
+            typed = names.alike(name)
+        except Refused:
+            return None
+        look = names.looks(name)
+        found = [account for account in self._guarding(typed) if names.looks(account.name) == look]
+        return found[0] if len(found) == 1 else None
+
+    def logging_in(self, name: str) -> Account | None:
+        """The account whose password to check: `meant`, else one with a confusable name, as Japanese keyboards write
+        `ｚｏｅ`. This is safe because the password must match too."""
+        return self.meant(name) or self._folded(name)
+
+    def _guarding(self, guard: str) -> Iterator[Account]:
+        if guard in self._by_skeleton:
+            yield self._by_skeleton[guard]
+        yield from self._typed.get(guard, ())
 
     def after(self, name: str | None, limit: int) -> tuple[list[Account], bool]:
-        """At most `limit` accounts in order of name, those behind `name`, and whether more follow."""
+        """At most `limit` accounts that sort after `name`, in order, and whether more follow."""
         start = 0 if name is None else bisect_right(self._names, (name, 1 << 63))
         found = self._names[start : start + limit + 1]
         return [self._by_id[id] for _, id in found[:limit]], len(found) > limit
 
-    def is_over(self, asks: tuple[int, int] | None, time_ms: int) -> bool:
-        """Whether the session (account, ID) in which a command was asked for has ended by then, in log time."""
-        if asks is None:
+    def is_over(self, session_ref: tuple[int, int] | None, time_ms: int) -> bool:
+        """Whether a command's session (account ID, session ID) has ended by the log time `time_ms`."""
+        if session_ref is None:
             return False
-        account = self._by_id.get(asks[0])
-        session = None if account is None else account.sessions.get(asks[1])
+        account = self._by_id.get(session_ref[0])
+        session = None if account is None else account.sessions.get(session_ref[1])
         return session is None or session.expires_ms <= time_ms
 
-    def ended_unseen(self, log_time_ms: int, time_ms: int) -> Session | None:
-        """One that has ended by `time_ms`, though nothing in the log says so yet, whose time is `log_time_ms`."""
-        if not self._ends or self._ends[0][0] > time_ms:
+    def expired_since(self, log_time_ms: int, time_ms: int) -> Session | None:
+        """A session that has expired by `time_ms`, but not yet by the log's time `log_time_ms`."""
+        if not self._expiries or self._expiries[0][0] > time_ms:
             return None
-        return next((s for ends_ms, _, s in self._ends if log_time_ms < ends_ms <= time_ms and self.is_here(s)), None)
+        return next(
+            (s for ends_ms, _, s in self._expiries if log_time_ms < ends_ms <= time_ms and self.is_here(s)), None
+        )
 
     def is_here(self, session: Session) -> bool:
-        """Whether nobody has ended it."""
+        """Whether no command has ended the session yet."""
         return self.sessions.get(session.digest) is session
 
     def refusal(self, index: int) -> str | None:
-        """Why the command at an index that was applied lately had no effect; None: it had."""
+        """Why a recently applied command had no effect; None if it succeeded."""
         return self._refusals.get(index)
 
     def refuse(self, index: int, why: str) -> None:
-        """The command at that index, of these or about private rooms, had no effect."""
+        """Record why an account or access command had no effect."""
         self._refusals[index] = why
         if len(self._refusals) > _REFUSALS_MAX:
             del self._refusals[next(iter(self._refusals))]
 
     def apply(self, index: int, time_ms: int, key: bytes, value: bytes) -> int | None:
-        """The ID of the account that is no more since; None: there is none. Raises ValueError before anything was
-        changed if it is no command about accounts."""
+        """Returns the ID of the account it deleted, if any. A malformed command raises ValueError, changing nothing."""
         act, given = parse(key, value)
         self._expire(time_ms)
-        # Both may be gone afterwards.
-        asks, account = self._by_id.get(given["By"]), self._by_id.get(given.get("Account", 0))
+        # Look both up first: the command may delete them.
+        requester, account = self._by_id.get(given["By"]), self._by_id.get(given.get("Account", 0))
         if self.is_over(given["Session"], time_ms):
             refusal: str | None = "token_invalid"
+        elif not self._is_authorised(act, given["By"]):
+            refusal = "forbidden"
+        elif "Account" in given and account is None:
+            refusal = "account_not_found"
         else:
-            refusal = self._unauthorised(act, given["By"]) or getattr(self, f"_{act}")(index, time_ms, given)
+            refusal = getattr(self, f"_{act}")(index, time_ms, given)
         if refusal is not None:
             self.refuse(index, refusal)
             return None
         if given["By"] is not None:
-            self._note(index, time_ms, act, given, asks, account)
+            self._note(index, time_ms, act, given, requester, account)
         return account.id if account is not None and act is Act.DELETE else None
 
-    def _unauthorised(self, act: Act, by: int | None) -> str | None:
-        if by is None:
-            return "forbidden" if act in _FOR_ADMINISTRATORS else None
-        if by == LOCAL_ADMIN:
-            return None
-        if by == LOOPBACK:
-            return "forbidden" if self.admins else None
+    def _is_authorised(self, act: Act, by: int | None) -> bool:
+        return act not in _FOR_ADMINISTRATORS if by is None else self.may_administer(by)
+
+    def may_administer(self, by: int) -> bool:
+        """`by`: an account's ID, LOOPBACK or LOCAL_ADMIN."""
         account = self._by_id.get(by)
-        return None if account is not None and account.is_admin else "forbidden"
+        return by == LOCAL_ADMIN or (by == LOOPBACK and not self.admins) or (account is not None and account.is_admin)
 
     def _note(
-        self, index: int, time_ms: int, act: Act, given: dict[str, Any], asks: Account | None, account: Account | None
+        self,
+        index: int,
+        time_ms: int,
+        act: Act,
+        given: dict[str, Any],
+        requester: Account | None,
+        account: Account | None,
     ) -> None:
-        """`asks`: who did it; None: a client on a node's own machine. `account`: that it is about."""
+        """Add an audit record. `requester` is None for a client on a node's own machine. `account` is the target."""
         what, of = str(act), ""
         if act is Act.RECORD:
             what, of = given["What"], given["Of"]
@@ -220,9 +268,9 @@ class Accounts:
             of = account.name
         if act in (Act.REGISTER, Act.ROLE):
             what = f"{what} {given['Role']}"
-        self.audit.append(Record(index, time_ms, "" if asks is None else asks.name, given["From"], what, of))
+        self.audit.append(Record(index, time_ms, "" if requester is None else requester.name, given["From"], what, of))
 
-    # One function for each act. They return why it is void, or None; until then nothing is changed.
+    # One handler per act. Each returns None, or a refusal code without having changed anything.
 
     def _register(self, index: int, time_ms: int, given: dict[str, Any]) -> str | None:
         name = given["User"]
@@ -242,13 +290,13 @@ class Accounts:
         self._by_id[account.id] = account
         for guard in account.guards:
             self._by_skeleton[guard] = account
+        for guard in _missing_guards(account):
+            self._typed.setdefault(guard, []).append(account)
         insort(self._names, (account.name, account.id))
         self.admins += account.is_admin
 
     def _password(self, index: int, time_ms: int, given: dict[str, Any]) -> str | None:
-        account = self._by_id.get(given["Account"])
-        if account is None:
-            return "account_not_found"
+        account = self._by_id[given["Account"]]
         if given["If"] not in (None, account.password_id):
             return "password_changed"
         account.password_hash, account.password_id = given["Hash"], index
@@ -258,9 +306,7 @@ class Accounts:
         return None
 
     def _disable(self, index: int, time_ms: int, given: dict[str, Any]) -> str | None:
-        account = self._by_id.get(given["Account"])
-        if account is None:
-            return "account_not_found"
+        account = self._by_id[given["Account"]]
         if account.is_admin and self.admins == 1:
             return "last_admin"
         self.admins -= account.is_admin
@@ -270,9 +316,7 @@ class Accounts:
         return None
 
     def _enable(self, index: int, time_ms: int, given: dict[str, Any]) -> str | None:
-        account = self._by_id.get(given["Account"])
-        if account is None:
-            return "account_not_found"
+        account = self._by_id[given["Account"]]
         self.admins += account.disabled and account.role is Role.ADMIN
         account.disabled = False
         self.revision += 1
@@ -282,18 +326,20 @@ class Accounts:
         refusal = self._disable(index, time_ms, given)
         if refusal is not None:
             return refusal
-        # It stays disabled for whoever still holds it.
+        # Code that still holds the object sees it as disabled.
         account = self._by_id.pop(given["Account"])
         for guard in account.guards:
             del self._by_skeleton[guard]
+        for guard in _missing_guards(account):
+            self._typed[guard].remove(account)
+            if not self._typed[guard]:
+                del self._typed[guard]
         del self._names[bisect_left(self._names, (account.name, account.id))]
         self.revision += 1
         return None
 
     def _role(self, index: int, time_ms: int, given: dict[str, Any]) -> str | None:
-        account = self._by_id.get(given["Account"])
-        if account is None:
-            return "account_not_found"
+        account = self._by_id[given["Account"]]
         if given["Role"] is not Role.ADMIN and account.is_admin and self.admins == 1:
             return "last_admin"
         self.admins -= account.is_admin
@@ -303,9 +349,7 @@ class Accounts:
         return None
 
     def _session(self, index: int, time_ms: int, given: dict[str, Any]) -> str | None:
-        account = self._by_id.get(given["Account"])
-        if account is None:
-            return "account_not_found"
+        account = self._by_id[given["Account"]]
         if account.disabled:
             return "account_disabled"
         if given["If"] not in (None, account.password_id):
@@ -323,9 +367,7 @@ class Accounts:
         return None
 
     def _revoke(self, index: int, time_ms: int, given: dict[str, Any]) -> str | None:
-        account = self._by_id.get(given["Account"])
-        if account is None:
-            return "account_not_found"
+        account = self._by_id[given["Account"]]
         for id in list(account.sessions) if given["Sessions"] is None else given["Sessions"]:
             if id in account.sessions:
                 self._end(account.sessions[id])
@@ -337,7 +379,7 @@ class Accounts:
     def _begin(self, session: Session) -> None:
         self.sessions[session.digest] = session
         session.account.sessions[session.id] = session
-        heapq.heappush(self._ends, (session.expires_ms, session.id, session))
+        heapq.heappush(self._expiries, (session.expires_ms, session.id, session))
 
     def _end(self, session: Session) -> None:
         del self.sessions[session.digest]
@@ -345,16 +387,15 @@ class Accounts:
         self.revision += 1
 
     def _expire(self, time_ms: int) -> None:
-        while self._ends and self._ends[0][0] <= time_ms:
-            session = heapq.heappop(self._ends)[2]
+        while self._expiries and self._expiries[0][0] <= time_ms:
+            session = heapq.heappop(self._expiries)[2]
             if self.is_here(session):
                 self._end(session)
-        if len(self._ends) > 2 * len(self.sessions) + SESSIONS_MAX:
-            self._ends = [(s.expires_ms, s.id, s) for s in self.sessions.values()]
-            heapq.heapify(self._ends)
+        if len(self._expiries) > 2 * len(self.sessions) + SESSIONS_MAX:
+            self._expiries = [(s.expires_ms, s.id, s) for s in self.sessions.values()]
+            heapq.heapify(self._expiries)
 
     def end_all_sessions(self) -> None:
-        """No token is worth anything any more."""
         for session in list(self.sessions.values()):
             self._end(session)
 
@@ -382,13 +423,13 @@ class Accounts:
 
     @classmethod
     def from_json(cls, document: dict[str, Any]) -> Accounts:
-        """What `to_json` gave. Raises ValueError, KeyError or TypeError if it is something else."""
+        """The inverse of `to_json`. Raises ValueError, KeyError or TypeError on malformed input."""
         accounts = cls()
         for id, name, guards, role, disabled, password_hash, password_id, created_ms in document["Accounts"]:
             account = Account(id, name, tuple(guards), Role(role), created_ms)
             account.disabled, account.password_hash, account.password_id = disabled, password_hash, password_id
             if id in accounts._by_id or not guards or type(disabled) is not bool:
-                raise ValueError("two accounts of one ID, or one that guards no name, or is neither disabled nor not")
+                raise ValueError("an account has a duplicate ID, no guards, or an invalid disabled flag")
             accounts._add(account)
         for id, owner, digest, kind, label, rooms, created_ms, expires_ms in document["Sessions"]:
             keys = None if rooms is None else frozenset(room.encode() for room in rooms)
@@ -403,7 +444,7 @@ class Accounts:
                 expires_ms,
             )
             if len(session.digest) != DIGEST_SIZE_BYTES or session.digest in accounts.sessions:
-                raise ValueError("a session without a token of its own")
+                raise ValueError("a session has an invalid or duplicate token digest")
             accounts._begin(session)
         accounts.audit.extend(Record(*record) for record in document["Audit"])
         return accounts

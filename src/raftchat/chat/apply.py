@@ -1,15 +1,18 @@
-"""How committed entries become state: scanned in runs, and one by one where the order of two entries matters.
-
-Does not know where a source has the entries from, nor what is done with the state.
-"""
+"""Applies committed entries to the state: posts in runs, commands one by one, by their rows in `state.COMMANDS`."""
 
 from __future__ import annotations
 
 from collections.abc import Container, Sequence
 from typing import Protocol
 
-from raftchat.chat.commands import KIND_MEMBERSHIP, KIND_NOOP, KIND_POST
-from raftchat.chat.state import ChatState, Entry, Run
+from raftchat.chat.commands import (
+    KIND_MEMBERSHIP,
+    KIND_NOOP,
+    KIND_POST,
+)
+from raftchat.chat.errors import BadCommand, UnknownKind
+from raftchat.chat.message import members_in
+from raftchat.chat.state import COMMANDS, ChatState, Entry, Run
 
 _IN_RUNS = (KIND_POST, KIND_NOOP, KIND_MEMBERSHIP)
 
@@ -21,30 +24,52 @@ class Source(Protocol):
     def entries(self, first_index: int, last_index: int) -> Sequence[Entry]: ...
 
 
-def advance(state: ChatState, source: Source, first_index: int, last_index: int, *, apart: Container[int] = ()) -> None:
-    """Apply the entries `first_index` to `last_index`, which follow those applied so far. A command of a kind in
-    `apart` that is not the first of them ends it early, right before: so the state is that of all before it.
+def apply_command(state: ChatState, entry: Entry) -> None:
+    """Apply one command, the entry after those applied so far. Raises UnknownKind before anything was changed."""
+    assert entry.index == state.applied_index + 1, (entry.index, state.applied_index)
+    row = COMMANDS.get(entry.kind)
+    if row is None:
+        raise UnknownKind(entry.kind, entry.index)
+    state.commands += row.may_change_rights
+    try:
+        row.apply(state, entry)
+    except ValueError as error:
+        raise BadCommand(entry.kind, entry.index, str(error)) from error
+    state.applied_index = entry.index
+    state.applied_time_ms = max(state.applied_time_ms, entry.time_ms)
 
-    Posts commute but for their order within a room, so they are applied in runs; commands are applied one at a time,
-    between the posts before and after them. Raises UnknownKind with the state as it is before that entry, and what
-    reading the log may raise; then the process must halt, as the state would be wrong from there on.
+
+def advance(state: ChatState, source: Source, first_index: int, last_index: int, *, apart: Container[int] = ()) -> None:
+    """Apply the entries `first_index` to `last_index`, which follow those applied so far.
+
+    Stops early, right before a command whose kind is in `apart`, unless that command is the first entry.
+
+    Posts of different rooms commute, so they are applied in runs between the commands. Raises the log's read errors,
+    and UnknownKind with the state as it was before that entry. The process must then halt, or its state would be wrong.
     """
     assert first_index == state.applied_index + 1, (first_index, state.applied_index)
     runs = source.scan(first_index, last_index)
     commands = sorted((index, run.kind) for run in runs if run.kind not in _IN_RUNS for index in run.indexes)
     if not commands:
-        state.apply(first_index, last_index, runs)
+        _apply_runs(state, source, last_index, runs)
         return
     for index, kind in commands:
         _advance_posts(state, source, index - 1)
         if kind in apart and index > first_index:
             return
         (entry,) = source.entries(index, index)
-        state.apply_command(entry)
+        apply_command(state, entry)
     _advance_posts(state, source, last_index)
 
 
 def _advance_posts(state: ChatState, source: Source, last_index: int) -> None:
     first_index = state.applied_index + 1
     if first_index <= last_index:
-        state.apply(first_index, last_index, source.scan(first_index, last_index))
+        _apply_runs(state, source, last_index, source.scan(first_index, last_index))
+
+
+def _apply_runs(state: ChatState, source: Source, last_index: int, runs: Sequence[Run]) -> None:
+    state.apply(state.applied_index + 1, last_index, runs)
+    for index in sorted([index for run in runs for index in run.rich]):
+        (entry,) = source.entries(index, index)
+        state.apply_rich_post(entry, members_in(entry.value))

@@ -1,10 +1,8 @@
-"""How often somebody may give a wrong password: counted for a name, an address, and both together. Pure; the time is an
-argument.
+"""Limits failed logins per name, per address, and per pair of both. Pure: the time is an argument.
 
-Names and addresses are digests: who tries what is not kept, and a name that belongs to no account counts
-as any other. Does not know passwords, requests, nor how nodes tell each other (`node/attempts.py`).
-
-An attempt counts from when it begins, so that many at a time are no way round; one that turns out right is taken back.
+Names and addresses are stored only as digests. A name without an account counts like any other. An attempt counts from
+its start, so parallel attempts cannot bypass the limit. A successful attempt is taken back. `node/login_attempts.py`
+shares attempts between nodes.
 """
 
 from __future__ import annotations
@@ -12,11 +10,10 @@ from __future__ import annotations
 from collections.abc import Hashable
 from typing import NamedTuple
 
-CROWD = 10
-"""From one address with all names together, and with one name from all addresses, so many times as many are allowed as
-with one name from one address."""
+AGGREGATE_FACTOR = 10
+"""The limits per address and per name are this multiple of the limit per pair."""
 KEYS_MAX = 30_000
-"""Of each kind. A hash of a password takes long enough that no cluster meets as many within the window."""
+"""Per window. Password hashing is so slow that no cluster sees this many keys within the window's time."""
 FAMILIAR_MAX = 30_000
 
 
@@ -25,12 +22,12 @@ class Who(NamedTuple):
     """Digest of the folded name; whether there is such an account does not matter."""
     address: bytes
     near: bool
-    """On a node's own machine, where a proxy may stand for everybody: not limited as an address."""
+    """The client is on a node's own machine. It may be a proxy for everybody, so the limit per address is off."""
 
 
 class Window:
-    """At most `limit` for each key in any stretch of `window_s`. What is older is forgotten, and never are more than
-    `keys_max` keys remembered, whoever makes them up. `now_s` never goes back."""
+    """A sliding window: at most `limit` events per key in any `window_s`. It holds at most `keys_max` keys, however
+    many clients invent. `now_s` must never go back."""
 
     def __init__(self, limit: int, window_s: float, keys_max: int = KEYS_MAX) -> None:
         if limit < 1 or window_s <= 0 or keys_max < 1:
@@ -39,14 +36,13 @@ class Window:
         self._window_s = window_s
         self._keys_max = keys_max
         self._times_s: dict[Hashable, list[float]] = {}
-        """Oldest first, not more than the limit. The key that counted longest ago is the first."""
+        """At most `limit` times per key, oldest first. The least recently counted key comes first."""
 
     def __len__(self) -> int:
-        """How many keys are remembered."""
         return len(self._times_s)
 
     def wait_s(self, key: Hashable, now_s: float) -> float:
-        """0: one more may be counted. Else so many seconds later."""
+        """Seconds until another event is allowed; 0: now."""
         times_s = self._times_s.get(key)
         if times_s is None or len(times_s) < self._limit:
             return 0.0
@@ -54,7 +50,7 @@ class Window:
 
     def count(self, key: Hashable, now_s: float) -> None:
         times_s = self._times_s.pop(key, [])
-        # One that is over is of no more use, and what is more than the limit tells nothing more.
+        # Drop times that have expired or exceed the limit: they cannot affect `wait_s`.
         while times_s and (times_s[0] + self._window_s <= now_s or len(times_s) >= self._limit):
             del times_s[0]
         times_s.append(now_s)
@@ -62,7 +58,7 @@ class Window:
         self._forget(now_s)
 
     def take_back(self, key: Hashable) -> None:
-        """The latest did not count after all."""
+        """Undo the latest `count`."""
         times_s = self._times_s.get(key)
         if times_s is not None:
             times_s.pop()
@@ -73,7 +69,7 @@ class Window:
         self._times_s.pop(key, None)
 
     def _forget(self, now_s: float) -> None:
-        """At most two of the oldest, so that each call costs the same; more only if there is no room."""
+        """Evict up to two expired or surplus keys, so that each call takes constant time."""
         for _ in range(2):
             oldest = next(iter(self._times_s))
             if self._times_s[oldest][-1] + self._window_s > now_s and len(self._times_s) <= self._keys_max:
@@ -84,21 +80,21 @@ class Window:
 
 
 class Attempts:
-    """Those that one node knows of. `limit`: with one name from one address within `window_s`; 0: no limit."""
+    """The login attempts that one node knows of. `limit`: per name and address within `window_s`; 0: no limit."""
 
     def __init__(self, limit: int, window_s: float) -> None:
         self._limited = limit > 0
         self._pairs = Window(max(limit, 1), window_s)
-        self._addresses = Window(max(limit, 1) * CROWD, window_s)
-        self._accounts = Window(max(limit, 1) * CROWD, window_s)
+        self._addresses = Window(max(limit, 1) * AGGREGATE_FACTOR, window_s)
+        self._accounts = Window(max(limit, 1) * AGGREGATE_FACTOR, window_s)
         self._familiar: dict[tuple[bytes, bytes], None] = {}
-        """Name and address that were right together; the latest last."""
+        """The (name, address) pairs that logged in successfully, the latest last."""
 
     def wait_s(self, who: Who, now_s: float) -> float:
-        """0: it may be tried. Else so many seconds later.
+        """Seconds until an attempt is allowed; 0: now.
 
-        With a name from everywhere as often as is allowed: those are let through who were right from where they are, so
-        that nobody is kept out of an account by others who try it.
+        An address that logged in to the account before is exempt from the limit per name. So others cannot lock the
+        owner out by guessing.
         """
         if not self._limited:
             return 0.0

@@ -19,6 +19,9 @@ class Run(Protocol):
     def bytes(self) -> int: ...
     @property
     def last_time_ms(self) -> int: ...
+    @property
+    def rich(self) -> Sequence[int]:
+        """Those of `indexes` that are rich posts (`message.py`)."""
 
 
 class Entry(Protocol):

@@ -1,4 +1,4 @@
-"""What can be wrong with input before it is in the log, and with a command once it is. Does not know who is told."""
+"""The chat's exceptions: invalid input, and entries or snapshots that this version cannot read."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ class Refused(ValueError):
 
 
 class UnknownKind(Exception):
-    """A committed entry that this version cannot interpret. To skip it would be to differ from newer nodes for ever."""
+    """A committed entry that this version cannot interpret. Skipping it would make this node diverge."""
 
     def __init__(self, kind: int, index: int, reason: str | None = None) -> None:
         super().__init__(

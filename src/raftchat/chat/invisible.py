@@ -1,12 +1,11 @@
-"""Characters of a name that cannot be seen, or that turn the text around it: with them two names look like one.
+"""Finds invisible and text-reordering characters, which would let two names look the same.
 
-A name is an identifier that people tell apart by eye (Unicode TR 36; UTS 39, "General Security Profile"). So what has
-no glyph of its own (Default_Ignorable_Code_Point) has no place in one, nor have the controls that reorder text: letters
-that run from right to left order themselves and need none.
+People tell names apart by eye (Unicode TR 36; UTS 39, "General Security Profile"). So a name must not contain
+characters without a glyph (Default_Ignorable_Code_Point) or bidirectional controls. Right-to-left letters need none.
 
-What makes something visible is let be: a joiner after a virama, a non-joiner between letters that would connect (RFC
-5892, appendix A), a joiner between emoji, the tags of a flag, a variation selector behind what has variants. Messages
-are not names: they may have anything.
+Characters with a visible effect are allowed: a joiner after a virama, a non-joiner between letters that would connect
+(RFC 5892, appendix A), a joiner between emoji, the tags of a flag, a variation selector after a character with
+variants. These rules do not apply to messages.
 """
 
 from __future__ import annotations

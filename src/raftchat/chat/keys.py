@@ -1,39 +1,70 @@
-"""Idempotency keys: which message was posted under which key, as long as a client may ask again.
+"""Idempotency keys: which message was posted under which key, for as long as a client may retry.
 
-A keyed post carries a digest of its key and of itself in its record (`meta`), so the table follows from the log alone.
-Nothing is decided when an entry is applied: a leader looks here before it appends, and whoever leads has every
-committed entry in its log (Leader Completeness, dissertation 3.6), so a key that is committed is known to it. Knows
-neither logs nor requests.
+A keyed post's record carries digests of its key and its content (`meta`), so the table follows from the log alone. The
+leader checks the table before it appends; applying an entry decides nothing. A leader has every committed entry (Leader
+Completeness, dissertation 3.6), so it knows every committed key.
 """
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable
 from struct import Struct
 from typing import NamedTuple
 
 import xxhash
 
-from raftchat._keys import KeyRows
+from raftchat.chat._keys import KeyRows
 from raftchat.config import Config
 
 KEY_SIZE_BYTES = 16
+"""Of a key's digest."""
 META_SIZE_BYTES = 24
 """XXH3-128 of the key, then XXH3-64 of what is posted, little-endian."""
 
 _U64 = Struct("<Q")
+_QUOTED = re.compile(rb'"((?:[^"\\]|\\["\\])+)"')
+_ESCAPED = re.compile(rb'\\(["\\])')
+_TO_ESCAPE = re.compile(rb'(["\\])')
 _FORGET_MAX = 64
-"""By one new key: after a quiet day the old ones go little by little, not in one turn of the loop."""
+"""Keys evicted per new key. After a quiet day, old keys expire gradually and do not block the event loop."""
 
 
 def meta_of(key: bytes, room: bytes, value: bytes) -> bytes:
     """The `meta` of a post's record. `room`: the record's key; `value`: its value."""
     body = xxhash.xxh3_64_intdigest(_U64.pack(len(room)) + room + value)
-    return xxhash.xxh3_128_digest(key) + _U64.pack(body)
+    return digest_of(key) + _U64.pack(body)
+
+
+def digest_of(key: bytes) -> bytes:
+    """Hashes the key exactly as sent. Every version does so, and therefore recognises the other versions' keys."""
+    return xxhash.xxh3_128_digest(key)
+
+
+def bare(key: bytes) -> bytes:
+    """Unquote a structured-field string (RFC 9651, section 3.3.3): `"abc"` gives `abc`. Other keys are unchanged."""
+    quoted = _QUOTED.fullmatch(key)
+    return key if quoted is None else _ESCAPED.sub(rb"\1", quoted[1])
+
+
+def other_form(key: bytes) -> bytes:
+    """The other spelling of a key: quoted as a structured-field string, or unquoted."""
+    if not key.startswith(b'"') and b'"' not in key and b"\\" not in key:
+        return b'"%b"' % key  # The common case.
+    said = bare(key)
+    return said if bare(said) == said != key else b'"%b"' % _TO_ESCAPE.sub(rb"\\\1", key)
+
+
+def key_after(key: bytes, post_id: int) -> bytes:
+    """The key for a post that is repeated under `key` after the original, `post_id`, was removed with its room.
+
+    It is the same on every node. It cannot collide with a client's key, which has no line feed.
+    """
+    return b"%b\n%d" % (bare(key), post_id)
 
 
 class Known(NamedTuple):
-    """What a key was used for."""
+    """The post that used a key."""
 
     post_id: int
     time_ms: int
@@ -42,7 +73,7 @@ class Known(NamedTuple):
 
 
 class Keys:
-    """Keys of one log. One counts for `key_age_ms`; beyond `keys_max` the oldest go earlier, after `key_age_min_ms`."""
+    """The keys of one log. They expire after `key_age_ms`; beyond `keys_max`, the oldest after `key_age_min_ms`."""
 
     def __init__(self, config: Config) -> None:
         self._age_ms = config.key_age_ms
@@ -50,14 +81,14 @@ class Keys:
         self._count_max = config.keys_max
         self._rows = KeyRows()
         self.forgotten_early = 0
-        """Before `key_age_ms`, since this process started."""
+        """Keys evicted before `key_age_ms` since this process started."""
 
     def __len__(self) -> int:
-        """Some may be here still that do not count any more."""
+        """May include expired keys."""
         return len(self._rows)
 
     def add(self, index: int, time_ms: int, meta: bytes) -> None:
-        """The entry at `index`, behind all that are here, was posted with this `meta`; forgets what is too old."""
+        """Record a post's `meta` and evict expired keys. `index` must be above all earlier ones."""
         self._rows.add(index, time_ms, meta)
         self._forget(time_ms, _FORGET_MAX)
 
@@ -67,21 +98,25 @@ class Keys:
             self.forgotten_early += self._rows.forget(max(0, time_ms - self._age_min_ms), self._count_max, at_most)
 
     def find(self, meta: bytes, time_ms: int) -> Known | None:
-        """What the key in `meta` was used for, within the time that keys are kept before `time_ms` (log time)."""
+        """The post that used the key in `meta`, unless the key has expired by `time_ms` (log time)."""
         found = self._rows.find(meta)
         return None if found is None or found[1] + self._age_ms < time_ms else Known(*found)
 
+    def knows_any(self, digests: bytes) -> bool:
+        """Whether any of these keys (concatenated `digest_of`) is present, even if expired."""
+        return self._rows.knows_any(digests)
+
     def cut(self, last_index: int) -> None:
-        """Entries above `last_index` are not in the log any more."""
+        """Drop the keys above `last_index`, after the log was truncated."""
         self._rows.cut(last_index)
 
     def encode(self, last_index: int) -> list[memoryview]:
-        """Those of entries up to `last_index`, which are committed, in pieces that any thread may read at any time."""
+        """The keys up to the committed index `last_index`, in pieces that any thread may read at any time."""
         return self._rows.views(last_index)
 
     @classmethod
     def decode(cls, pieces: Iterable[bytes | memoryview], config: Config) -> Keys:
-        """What `encode` gave. Raises ValueError if it is something else."""
+        """The inverse of `encode`. Raises ValueError on malformed input."""
         keys = cls(config)
         for piece in pieces:
             keys._rows.extend(piece)

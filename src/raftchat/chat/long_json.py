@@ -1,5 +1,4 @@
-"""JSON of what may be long, written in slices: one call for all of it would keep the interpreter from other threads for
-as long as it takes. Does not know what it says."""
+"""Encodes large JSON documents in slices. A single call would hold the GIL, and block other threads, for too long."""
 
 from __future__ import annotations
 
@@ -14,16 +13,13 @@ import orjson
 T = TypeVar("T", int, bytes)
 
 SLICE = 1_000
-"""So many elements are written in one call, which takes about a millisecond."""
+"""Elements encoded per call, which takes about a millisecond."""
 FEW = 10
-"""With more in it, an element is written by itself."""
+"""An element with more rows than this is encoded separately."""
 
 
 def dumps(value: Any) -> bytes:
-    """What `orjson.dumps` makes of it, where a generator is an array: its elements are made when their turn comes.
-
-    Dicts, lists and generators are cut, down to what is none of these: tuples stay whole.
-    """
+    """Like `orjson.dumps`, with generators as lazy arrays. Slices dicts, lists and generators, but never tuples."""
     return b"".join(pieces(value))
 
 
@@ -54,13 +50,13 @@ def _is_cut(value: Any) -> bool:
 
 
 def element(*members: Any, rows: int) -> list[Any] | tuple[Any, ...]:
-    """An array with generators among its members, which have about so many elements."""
+    """An array whose generator members yield about `rows` elements: a sliceable list if large, else a tuple."""
     if rows > FEW:
         return list(members)
     return tuple([list(member) if type(member) is GeneratorType else member for member in members])
 
 
 def in_order(values: Iterable[T]) -> Iterator[T]:
-    """What `sorted` gives."""
+    """Like `sorted`, but sorts in slices."""
     rest = iter(values)
     return heapq.merge(*iter(lambda: sorted(islice(rest, SLICE)), []))

@@ -1,13 +1,15 @@
-"""Which names of accounts are too much alike, and which may be registered at all.
+"""Validates account names and detects confusable ones.
 
-A name's *skeletons* are what is left of it when what cannot be told apart by eye, or is the same but for its case, is
-made the same. Two names collide if they share one. There are two of each name: a letter may look like another in one
-case only (Greek Ν and ν are like N and v), so it is first folded and then compared by its looks, and the other way
-round.
+A *skeleton* is a name with case and look-alike letters normalised. Two names collide if they share one. A name has two,
+because a letter may resemble another in one case only (Greek Ν and ν resemble N and v). One skeleton folds case first,
+the other maps look-alikes first.
 
-Letters that look alike are those of Unicode's confusables.txt (UTS 39, section 4) that Cyrillic, Greek and Armenian
-share with Latin, and I, l, 1 and |, O and 0. What else may look alike is kept apart by registering names of one script
-only (UTS 39, section 5.2, "highly restrictive"). Does not know who has which name.
+The look-alikes are those of Unicode's confusables.txt (UTS 39, section 4) that Cyrillic, Greek and Armenian share with
+Latin, plus I, l, 1 and |, and O and 0. Against all others, a name must use a single script (UTS 39, section 5.2,
+"highly restrictive").
+
+Phones write ’ for ' and – for -. Skeletons keep these apart, and cannot change because they are in the log. So a name's
+`guards`, which it reserves and which must be free, also include its skeletons with ASCII punctuation.
 """
 
 from __future__ import annotations
@@ -16,8 +18,8 @@ import re
 import unicodedata
 from functools import lru_cache
 
-from raftchat.chat.commands import check_user
 from raftchat.chat.errors import Refused
+from raftchat.chat.text import check_user
 from raftchat.config import NAME_SIZE_MAX_BYTES, Config
 
 _LOOKS = str.maketrans(
@@ -38,28 +40,56 @@ _FOLDED_LOOKS = str.maketrans(
     "аеѕіјорсухһԁԛԝѵүӏ" + "αγικνορσυχϲϳ" + "հոսօցքղյ" + "ıɑɡ",
     "aesijopcyxhdqwvyl" + "ayikvopouxcj" + "hnuogpnj" + "iag",
 )
-# What has no glyph of its own and may yet be in a name, as it shapes its neighbours (`invisible.py`).
+_TYPED = str.maketrans(
+    dict.fromkeys("‘’‛′`´ʹʻʼˈ՚׳ꞌ＇", "'") | dict.fromkeys("“”„‟″״＂", '"') | dict.fromkeys("‐‑‒–—―−˗⁃﹘﹣－", "-")
+)
+# Characters without a glyph that names may contain, because they shape their neighbours (`invisible.py`).
 _SHAPING = re.compile("[\u200c\u200d\ufe00-\ufe0f\U000e0020-\U000e007f]")
+_VARIANTS = re.compile("[\ufe00-\ufe0f]")
 _TOGETHER = ({"LATIN", "CJK", "HIRAGANA", "KATAKANA"}, {"LATIN", "CJK", "BOPOMOFO"}, {"LATIN", "CJK", "HANGUL"})
 
 
 @lru_cache(maxsize=4096)
 def skeletons(name: str) -> tuple[str, ...]:
-    """One or two, in lower case, without white space at the ends or more than one space between.
+    """The name's one or two skeletons, in lower case, with white space trimmed and collapsed.
 
-    Raises Refused `user_too_long`, before anything else: normalising takes the square of a text's length (marks that
-    have to be put in order), and may make it 18 times as long (U+FDFA). What raises is not in the cache either.
+    Raises Refused `user_too_long` first: normalisation takes quadratic time (it sorts combining marks) and can make a
+    text 18 times as long (U+FDFA). A refused name is not cached.
     """
     if len(name.encode(errors="replace")) > NAME_SIZE_MAX_BYTES:
         raise Refused("user_too_long", f"No name has more than {NAME_SIZE_MAX_BYTES} bytes in UTF-8.")
     name = _SHAPING.sub("", name)
     plain = unicodedata.normalize("NFKC", name)
     folded = unicodedata.normalize("NFKC", plain.casefold()).translate(_FOLDED_LOOKS)
-    # Twice: NFKC makes of some letters others that look different (ϲ becomes ς), and of others those that are known.
+    # Map before and after NFKC, which destroys some look-alikes (ϲ becomes ς) and creates others.
     looks = unicodedata.normalize("NFKC", name.translate(_LOOKS)).translate(_LOOKS)
     looks = unicodedata.normalize("NFKC", looks.casefold())
     first, second = " ".join(folded.split()), " ".join(looks.split())
     return (first,) if first == second else (first, second)
+
+
+@lru_cache(maxsize=4096)
+def guards(name: str) -> tuple[str, ...]:
+    """The skeletons that an account reserves: of its name, then of the `typed` name. Raises like `skeletons`."""
+    return tuple(dict.fromkeys((*skeletons(name), *skeletons(typed(name)))))
+
+
+def typed(name: str) -> str:
+    """The name with ASCII apostrophes, quotes and hyphens."""
+    return name.translate(_TYPED)
+
+
+def alike(name: str) -> str:
+    """A form shared by all confusable names, across keyboards and scripts. Use it to choose whose password is tried,
+    never to identify an account. Raises like `skeletons`."""
+    return skeletons(typed(name))[0]
+
+
+def looks(name: str) -> str:
+    """A form shared by names that differ only in case, encoding of accents, or the kind of space, quote or hyphen.
+    Stricter than `alike`: it keeps x2 and x² apart, and Latin and Cyrillic letters."""
+    composed = unicodedata.normalize("NFC", _VARIANTS.sub("", typed(name)))
+    return " ".join(unicodedata.normalize("NFC", composed.casefold()).split())
 
 
 def check_account_name(name: str, config: Config) -> None:
@@ -69,11 +99,13 @@ def check_account_name(name: str, config: Config) -> None:
         raise Refused("user_dot", "'.' and '..' cannot be names of accounts.")
     if " ".join(name.split()) != name:
         raise Refused("user_space", "The name begins or ends with white space, or has more than one space in a row.")
-    found = {_script(char) for char in unicodedata.normalize("NFKC", name) if unicodedata.category(char)[0] == "L"}
+    found = {
+        _script(char) for char in unicodedata.normalize("NFKC", typed(name)) if unicodedata.category(char)[0] == "L"
+    }
     if len(found) > 1 and not any(found <= together for together in _TOGETHER):
         raise Refused("user_mixed_scripts", f"The name mixes letters of {', '.join(sorted(found))}.")
 
 
 def _script(char: str) -> str:
-    """The first word of a letter's name is its script's, for all scripts that are alike enough to be mixed up."""
+    """The first word of a letter's Unicode name. For all confusable scripts, this names the script."""
     return unicodedata.name(char, "UNKNOWN").split(" ")[0].split("-")[0]

@@ -1,7 +1,7 @@
-"""Which messages a page holds: cursors over a room's ascending IDs, which the log looks up.
+"""Cursor pagination over a room's ascending message IDs.
 
-Knows numbers only. IDs are no positions, they have gaps (other rooms' messages), and a cursor need not be in the room:
-a page is defined by order alone, so it stays right while messages are posted and removed.
+IDs have gaps (other rooms' messages), and a cursor need not be an ID of the room. A page is defined by order alone, so
+it stays correct while messages are posted and removed.
 """
 
 from __future__ import annotations
@@ -9,11 +9,11 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import NamedTuple, Protocol
 
-from raftchat.chat.changes import Changes
+from raftchat.chat.message_edits import Changes
 from raftchat.chat.room import Room
 
 _STEP = 100
-"""So many are looked up at once where some were deleted."""
+"""The fewest IDs fetched per lookup when deleted messages must be skipped."""
 
 
 class Source(Protocol):
@@ -66,10 +66,10 @@ class Page(NamedTuple):
 
 
 def select(source: Source, room: Room, key: bytes, last_index: int, how: str, cursor: int, limit: int) -> Page:
-    """One page of a room, whose state is that after entry `last_index`. Raises what reading the log may raise.
+    """One page of a room, as of entry `last_index`. Raises the log's read errors.
 
-    `how`: `newest`; `before` or `after` the ID `cursor`, which need not exist; `around`: with it, or where it would be,
-    in the middle, and fewer than `limit` only where the room ends.
+    `how` is `newest`, `before`, `after` or `around`. The ID `cursor` need not exist. `around` centres the page on it,
+    and returns fewer than `limit` only if the room has no more.
     """
     assert room.last_id <= last_index
     end = last_index + 1
@@ -104,14 +104,14 @@ def select(source: Source, room: Room, key: bytes, last_index: int, how: str, cu
         used = min(len(left), max(limit // 2, limit - len(right)))
         ids = [*left[len(left) - used :], *right[: limit - used]]
     if not ids:
-        # All are deleted. Or the log is ahead of this state: it has let go of what is still to be removed here.
+        # All are deleted, or the log has already dropped messages whose removal this state has yet to apply.
         return Page(ids, None, None)
     first, last = ids[0], ids[-1]
     ended = len(ids) < limit
     has_older = first > room.first_id and (how == "after" or not ended)
     has_newer = last < room.last_id and how != "newest" and (how == "before" or not ended)
-    # Where the room's end was deleted, it is asked whether anything is left beyond the page. To look for the new end
-    # would pass all that were deleted before it, for every page.
+    # If the room's first or last message is deleted, probe for one message beyond the page. Finding the new end would
+    # scan all deleted messages there, for every page.
     if has_older and is_deleted(room.first_id):
         has_older = bool(older(first, 1))
     if has_newer and is_deleted(room.last_id):
@@ -120,6 +120,6 @@ def select(source: Source, room: Room, key: bytes, last_index: int, how: str, cu
 
 
 def part(page: Page, start: int, stop: int) -> Page:
-    """What `ids[start:stop]` of a page are, at least one, as a page."""
+    """The page of `ids[start:stop]`, which must not be empty."""
     ids = page.ids[start:stop]
     return Page(ids, ids[0] if start else page.older, ids[-1] if stop < len(page.ids) else page.newer)

@@ -1,7 +1,4 @@
-"""Retention policies: what they may say, and how that is written in JSON (requests, answers, log, snapshot alike).
-
-Does not know rooms' contents, nor how a policy is carried out (`retention.py`).
-"""
+"""Retention policies and their JSON form in requests, answers, log and snapshots. `retention.py` enforces them."""
 
 from __future__ import annotations
 
@@ -16,9 +13,9 @@ from raftchat.units import parse_duration_ms, parse_size
 
 EMPTY_ROOM_AGE_DEFAULT_MS = 3_600_000
 POLICY_MAX = 2**53 - 1
-"""Milliseconds, bytes, a number: what any JSON reader takes as it is."""
+"""The largest limit, in milliseconds, bytes or items. Every JSON parser represents it exactly."""
 _UNIT = re.compile(r"(?:(?i:ms|[shd])|m)\s*\Z")
-"""An age's; `M` might be months."""
+"""The unit of an age. `M` is excluded because it might mean months."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -32,29 +29,31 @@ class Policy:
     max_age_ms: int | None = None
     max_messages: int | None = None
     max_bytes: int | None = None
-    """What the records occupy in the log."""
+    """Size of the records in the log."""
+    max_file_bytes: int | None = None
+    """Size of the files of messages. `files/state.py` enforces it."""
     max_rooms: int | None = None
     empty_room_age_ms: int | None = EMPTY_ROOM_AGE_DEFAULT_MS
-    """A room without messages goes this long after its last message or trim. None: it stays."""
+    """An empty room is removed this long after its last message or trim. None: never."""
     by_owner: bool = False
-    """A room's that no administrator set: it never has messages kept longer than the cluster does, whenever that is
-    told so. Not a member in JSON: nobody says it of oneself."""
+    """A room policy that no administrator set. It can never keep messages longer than the cluster's current policy. Not
+    a JSON member, because clients must not set it."""
 
     def own_age_ms(self, cluster: Policy) -> int | None:
-        """Of a room's policy, its age if that is what holds; None: the cluster's does."""
+        """This room policy's age limit if it is in effect; None if the cluster's applies."""
         own_ms, cluster_ms = self.max_age_ms, cluster.max_age_ms
         longer = own_ms is not None and cluster_ms is not None and own_ms > cluster_ms
         return None if self.by_owner and longer else own_ms
 
     def beside(self, cluster: Policy) -> Policy:
-        """Of a room's policy, what holds for the room, the cluster's age included."""
+        """The effective policy of the room, including the cluster's age limit."""
         own_ms = self.own_age_ms(cluster)
         return replace(self, max_age_ms=cluster.max_age_ms if own_ms is None else own_ms)
 
     @classmethod
     def from_json(cls, value: Any, *, cluster: bool) -> Policy:
-        """From a decoded JSON object: durations are a number of seconds or `"30d"`, sizes bytes or `"1GiB"`; null is no
-        limit. A text with a number alone, or with `M`, may be meant as anything, and messages would be gone: refused.
+        """Parse a decoded JSON object. Durations are seconds or `"30d"`, sizes bytes or `"1GiB"`; null is no limit. A
+        duration string with `M` or without a unit is refused, because a wrong guess would remove messages.
 
         What is missing is as in `Policy()`. Raises Refused: `body_wrong_type`, `retention_unknown_member`,
         `retention_wrong_type`, `retention_invalid`, `retention_out_of_range`.
@@ -78,25 +77,21 @@ class Policy:
         return cls(**limits)
 
     def to_json(self, *, cluster: bool) -> dict[str, int | str | None]:
-        """All members; `from_json` of it is this policy again. Durations are seconds where they are whole ones."""
-        members = _MEMBERS if cluster else _ROOM_MEMBERS
-        written: dict[str, int | str | None] = {}
-        for name, (attribute, read, _) in members.items():
-            limit: int | None = getattr(self, attribute)
-            if limit is not None and read is _duration_ms:
-                written[name] = limit // 1000 if limit % 1000 == 0 else f"{limit}ms"
-            else:
-                written[name] = limit
-        return written
+        """All members, in a form that `from_json` reads back exactly. Durations are seconds if they are whole."""
+        return self._members(cluster, lambda ms: ms // 1000 if ms % 1000 == 0 else f"{ms}ms")
 
     def shown(self, *, cluster: bool) -> dict[str, int | float | None]:
         """As `to_json`, for clients: durations are always a number of seconds. Exact up to some ten thousand years."""
-        members = _MEMBERS if cluster else _ROOM_MEMBERS
-        shown: dict[str, int | float | None] = {}
-        for name, (attribute, read, _) in members.items():
+        return self._members(cluster, _seconds)
+
+    def _members(self, cluster: bool, duration: Callable[[int], Any]) -> dict[str, Any]:
+        members = {}
+        for name, (attribute, read, _) in (_MEMBERS if cluster else _ROOM_MEMBERS).items():
             limit: int | None = getattr(self, attribute)
-            shown[name] = _seconds(limit) if limit is not None and read is _duration_ms else limit
-        return shown
+            if limit is None and name == "MaxFileBytes":
+                continue  # Nodes below feature level 2 would halt at this member.
+            members[name] = duration(limit) if limit is not None and read is _duration_ms else limit
+        return members
 
 
 def _seconds(duration_ms: int) -> int | float:
@@ -145,7 +140,7 @@ def _duration_ms(name: str, given: Any) -> int:
             limit_ms = parse_duration_ms(given, "s")
         except ValueError:
             limit_ms = None
-        # Nothing is nothing in any unit.
+        # Zero needs no unit.
         if limit_ms is None or (limit_ms and not _UNIT.search(given)):
             raise Refused(
                 "retention_invalid",
@@ -157,7 +152,7 @@ def _duration_ms(name: str, given: Any) -> int:
         return given * 1000
     if type(given) is not float or not math.isfinite(given):
         raise Refused("retention_wrong_type", f'{name} must be a number of seconds, a duration like "30d", or null.')
-    # Seconds that are a float may be none in milliseconds. What is below zero stays so, however little it is.
+    # A huge float could overflow when multiplied. A tiny negative value must not round to zero.
     limit_ms = round(given * 1000) if abs(given) < 1e300 else round(given) * 1000
     return min(limit_ms, -1) if given < 0 else limit_ms
 
@@ -167,6 +162,7 @@ _ROOM_MEMBERS: dict[str, _Member] = {
     "MaxAge": ("max_age_ms", _duration_ms, 1),
     "MaxMessages": ("max_messages", _count, 1),
     "MaxBytes": ("max_bytes", _size_bytes, 1),
+    "MaxFileBytes": ("max_file_bytes", _size_bytes, 1),
 }
 _MEMBERS: dict[str, _Member] = {
     **_ROOM_MEMBERS,
@@ -181,6 +177,6 @@ class Policies:
 
     cluster: Policy | None = None
     cluster_was_set: bool = False
-    """A policy for the cluster was once set or removed: what flags say at bootstrap does not count any more."""
+    """A cluster policy was set or removed at some time, so the bootstrap flags no longer apply."""
     rooms: dict[bytes, Policy] = field(default_factory=dict)
     """By room key; the room need not exist."""

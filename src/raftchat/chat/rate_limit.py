@@ -1,7 +1,6 @@
-"""How often somebody may do something: a token bucket for each key. Pure; the time is an argument.
+"""A token bucket per key. Pure: the time is an argument.
 
-Does not know what is limited, nor who the keys are. A bucket that is full again is forgotten, so memory follows who is
-active now; and never more than `keys_max` are remembered, whoever makes up keys.
+Full buckets are dropped, so only active keys take memory. At most `keys_max` are kept, however many clients invent.
 """
 
 from __future__ import annotations
@@ -19,17 +18,15 @@ class RateLimit:
         self._burst = burst
         self._keys_max = keys_max
         self._full_at_s: dict[Hashable, float] = {}
-        """Key → when its bucket will be full again. The one that was used longest ago is the first."""
+        """Key → when its bucket will be full again. The least recently used key comes first."""
 
     def __len__(self) -> int:
-        """How many keys are remembered."""
         return len(self._full_at_s)
 
     def take(self, key: Hashable, now_s: float, cost: float = 1) -> float:
-        """0: it may, and it counts. Else it may not, and this is how many seconds later it may. `now_s` never goes
-        back; `cost` is at most `burst`."""
+        """Take `cost` tokens (at most `burst`) and return 0, or return the seconds to wait. `now_s` never goes back."""
         full_at_s = max(self._full_at_s.pop(key, now_s), now_s)
-        # What is missing from the bucket is what must still flow in.
+        # Taking tokens delays the time at which the bucket is full.
         after_s = full_at_s + cost / self._rate_per_s
         wait_s = after_s - now_s - self._burst / self._rate_per_s
         if wait_s <= 1e-9:
@@ -40,7 +37,7 @@ class RateLimit:
         return wait_s
 
     def give_back(self, key: Hashable, now_s: float, cost: float = 1) -> None:
-        """It did not count after all."""
+        """Undo a `take`."""
         full_at_s = self._full_at_s.get(key, now_s) - cost / self._rate_per_s
         if full_at_s > now_s:
             self._full_at_s[key] = full_at_s
@@ -48,7 +45,7 @@ class RateLimit:
             self._full_at_s.pop(key, None)
 
     def _forget(self, now_s: float) -> None:
-        """At most two of the oldest, so that each call costs the same; more only if there is no room."""
+        """Evict up to two full or surplus buckets, so that each call takes constant time."""
         for _ in range(2):
             oldest = next(iter(self._full_at_s), None)
             if oldest is None or (self._full_at_s[oldest] > now_s and len(self._full_at_s) <= self._keys_max):

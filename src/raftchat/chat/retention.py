@@ -1,19 +1,20 @@
-"""Which messages and rooms the policies remove now, as commands for the log. Planned by the leader, carried out by all.
+"""Plans which messages and rooms the retention policies remove. The leader proposes the plan's commands.
 
-A pure function of a state, what the log finds, and a time, which `retention_clock.py` tells. Does not know who
-proposes the commands, nor how disk space comes back. To plan again before the commands of the last plan are applied
-gives the same commands, which then apply once: each holds only for what it was made from.
+A plan is a pure function of the state, the log, and a time from `retention_clock.py`. Planning again before the last
+plan is applied gives the same commands. They take effect once, because each is conditional on the state it was made
+from. Does not know how disk space is reclaimed.
 """
 
 from __future__ import annotations
 
 import heapq
-from collections.abc import Iterable, Iterator, Mapping
-from typing import NamedTuple, TypeVar
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import Any, NamedTuple, Protocol, TypeVar
 
 from raftchat.chat.commands import Command, RoomTrim, remove_room, trim_json, trim_rooms
+from raftchat.chat.entries import Entry
 from raftchat.chat.policy import Policies, Policy
-from raftchat.chat.retention_plan import Plan, RoomLoss, Source, Trim
 from raftchat.chat.room import Room
 from raftchat.chat.state import ChatState
 
@@ -25,7 +26,69 @@ _STILL_ACTIVE_MS = 60_000
 _COMMAND_OVERHEAD_BYTES = 64
 """A record's header, the brackets of its value, padding."""
 _CLUSTERS_SHARE = 4
-"""One in so many rooms that a plan may change is for the cluster's limits, however many exceed their own."""
+"""One in this many of a plan's rooms is reserved for the cluster's limits, however many rooms exceed their own."""
+
+
+class Trim(Protocol):
+    """A room's new floor and the messages below it. Implemented by `_log.Trim`."""
+
+    @property
+    def floor(self) -> int: ...
+    @property
+    def messages(self) -> int: ...
+    @property
+    def bytes(self) -> int: ...
+    @property
+    def first_id(self) -> int: ...
+
+
+class Source(Protocol):
+    """The needed part of `_log.LogReader`. It must have seen all entries that the state has applied."""
+
+    def entries(self, first_index: int, last_index: int) -> Sequence[Entry]: ...
+    def trim(
+        self, key: bytes, floor: int, last_index: int, *, messages: int, bytes: int, before_ms: int, below: int
+    ) -> Trim: ...
+    def nth_oldest(self, floors: Mapping[bytes, int], last_index: int, *, messages: int, bytes: int) -> int: ...
+
+
+class RoomLoss(NamedTuple):
+    key: bytes
+    messages: int
+    bytes: int
+    removed: bool
+    """The room itself is removed too."""
+
+
+@dataclass(slots=True)
+class Plan:
+    commands: list[Command] = field(default_factory=list)
+    """To be proposed in this order."""
+    rooms: list[RoomLoss] = field(default_factory=list)
+    """Which rooms lose something; each once."""
+    unreadable: dict[bytes, Exception] = field(default_factory=dict)
+    """Read errors by skipped room. The empty key stands for the cluster's limits."""
+    more: bool = False
+    """More than `rooms_max` rooms are due: plan again once this plan is applied."""
+
+    @property
+    def messages(self) -> int:
+        return sum(room.messages for room in self.rooms)
+
+    @property
+    def bytes(self) -> int:
+        return sum(room.bytes for room in self.rooms)
+
+    def to_json(self) -> dict[str, Any]:
+        """The answer to a dry run."""
+        return {
+            "Messages": self.messages,
+            "Bytes": self.bytes,
+            "Rooms": [
+                {"Name": room.key.decode(), "Messages": room.messages, "Bytes": room.bytes, "Removed": room.removed}
+                for room in self.rooms
+            ],
+        }
 
 
 def plan(
@@ -40,23 +103,24 @@ def plan(
     look_at_all: bool = False,
     faults: tuple[type[Exception], ...] = (),
 ) -> Plan:
-    """What these policies remove at `now_ms` (`RetentionClock`) from the state. Raises what reading the log may raise,
-    but for `faults`: what cannot be read for one of these is left out, and told of as `unreadable`.
+    """Plan what the policies remove at `now_ms` (`RetentionClock`). Without a cluster policy, the defaults apply.
 
-    Whole rooms go first (empty ones, then the least recently active beyond `max_rooms`), then messages by the rooms'
-    own limits and by age, then the oldest of all until the cluster's limits hold. `rooms_max`: at most so many rooms
-    are looked at in detail and changed. Without a policy of the cluster its defaults hold. Every message beyond a limit
-    is in the plan, so a busy room has something in each: how often there is one is for who asks to say.
+    Whole rooms go first: empty ones, then the least recently active beyond `max_rooms`. Next go messages by age and by
+    the rooms' own limits, then the oldest of all until the cluster's limits hold. A plan covers every message beyond a
+    limit, so a busy room appears in each. The caller decides how often to plan.
 
-    What the cluster's limits take depends on what all rooms lose by their own. So where these are more than
-    `rooms_max`, the cluster's wait, unless `look_at_all`: then the others are looked at, too, some µs each, and wait.
+    At most `rooms_max` rooms are examined in detail and changed. The cluster's limits depend on what all rooms lose by
+    their own, so they wait if more rooms than that are due. With `look_at_all` they do not wait: the remaining rooms
+    are measured too, at some µs each, and trimmed by a later plan.
+
+    Raises the log's read errors except `faults`. Rooms with those are skipped and listed in `unreadable`.
     """
     planner = _Planner(state, source, now_ms, cluster or Policy(), rooms, record_size_max_bytes, rooms_max, faults)
     return planner.plan(look_at_all=look_at_all)
 
 
 class _Cut(NamedTuple):
-    """Where a room's floor comes to lie, and what that takes from it."""
+    """A room's new floor, and how much it removes."""
 
     floor: int
     messages: int
@@ -65,7 +129,7 @@ class _Cut(NamedTuple):
 
 
 class _Limits(NamedTuple):
-    """`Source.trim`: what has to go at least."""
+    """Arguments of `Source.trim`: the minimum to remove."""
 
     messages: int = 0
     bytes: int = 0
@@ -97,15 +161,15 @@ class _Planner:
         self._removed: dict[bytes, Room] = {}
         self._cuts: dict[bytes, _Cut] = {}
         self._waiting: dict[bytes, int] = {}
-        """Rooms that exceed limits of their own and are for a later plan: where their floors will come to lie."""
+        """The future floors of rooms that exceed their own limits but are left to a later plan."""
         self._messages, self._bytes = state.messages, state.bytes
-        """What all that leaves."""
+        """The totals that remain after these removals."""
         self._plan = Plan()
 
     def plan(self, *, look_at_all: bool) -> Plan:
         self._remove_rooms(self._empty_rooms())
         self._remove_rooms(self._rooms_beyond_max())
-        # Of rooms that go whole there are not ever more: the cluster's limits can wait for them.
+        # The backlog of whole rooms does not keep growing, so the cluster's limits can wait for it.
         look_at_all &= not self._plan.more
         self._cut_by_own_limits(share=look_at_all and any(self._beyond_clusters()))
         if self._plan.more and look_at_all and any(self._beyond_clusters()):
@@ -116,10 +180,9 @@ class _Planner:
         return self._plan
 
     def _least(self, found: Iterable[T]) -> list[T]:
-        """The least of these, ascending: as many as may still be changed, and one that tells `_take` of more.
+        """The smallest items, ascending: as many as rooms may still be changed, plus one so `_take` sees a rest.
 
-        Not all of them sorted: that is one call, during which nobody else has the interpreter. With 500,000 rooms the
-        leader was silent for so long that it was deposed.
+        A full sort would hold the GIL throughout. With 500,000 rooms, that silences a leader until it is deposed.
         """
         return heapq.nsmallest(self._left + 1, found)
 
@@ -130,7 +193,7 @@ class _Planner:
         self._plan.more |= len(taken) < len(found)
         return taken
 
-    # Rooms that go whole
+    # Removing whole rooms
 
     def _empty_rooms(self) -> list[bytes]:
         age_ms = self._cluster.empty_room_age_ms
@@ -159,21 +222,21 @@ class _Planner:
             room = self._removed[key] = self._state.rooms[key]
             self._messages, self._bytes = self._messages - room.count, self._bytes - room.bytes
 
-    # Messages that go
+    # Removing messages
 
     def _staying(self, rooms: Iterable[tuple[bytes, Room]]) -> Iterator[tuple[bytes, Room]]:
-        """Of these rooms those that have messages, can be read, and do not go anyway."""
+        """Those rooms that have messages, are readable, and are not removed by this plan."""
         left_out = {*self._removed, *self._plan.unreadable}
         return ((key, room) for key, room in rooms if room.count and key not in left_out)
 
     def _oldest(self, but: Iterable[bytes]) -> list[tuple[int, bytes]]:
-        """Of all other rooms that stay, those with the oldest messages: the ID of the first, and the key."""
+        """(first ID, key) of the remaining rooms with the oldest messages, except those in `but`."""
         left_out = {*self._removed, *self._plan.unreadable, *but}
         rooms = self._state.rooms.items()
         return self._least((room.first_id, key) for key, room in rooms if room.count and key not in left_out)
 
     def _cut_by_own_limits(self, *, share: bool) -> None:
-        """`share`: if not all of these rooms may be changed, some others may."""
+        """`share`: if more rooms are due than may be changed, reserve a share for the cluster's limits."""
         rooms = self._state.rooms
         own = ((key, rooms[key]) for key in self._policies if key in rooms)
         due = {key: room.first_id for key, room in self._staying(own) if self._exceeds(key, room)}
@@ -198,9 +261,9 @@ class _Planner:
         )
 
     def _look_at_waiting(self) -> None:
-        """What the other rooms will lose by their own limits: the cluster's must not take as much from elsewhere."""
+        """Measure what the deferred rooms will lose, so that the cluster's limits do not remove it elsewhere too."""
         ages = self._cluster.max_age_ms is not None
-        # Log time does not go back: what comes after a message that is not too old is not either.
+        # Log time never goes back: all messages after a young enough one are young enough too.
         young = (cut.first_id for key, cut in self._cuts.items() if cut.first_id and key not in self._policies)
         first_young = min(young, default=self._state.applied_index + 1) if ages else 0
         for key, room in self._staying(self._state.rooms.items()):
@@ -223,10 +286,9 @@ class _Planner:
             return False
 
     def _older_than(self, before_ms: int) -> list[tuple[int, bytes]]:
-        """Of the rooms that the cluster's age holds for and whose oldest message is older than that, the first as many
-        as `_least` gives: that message, and the key.
+        """(first ID, key) of the rooms under the cluster's age limit with an older message, limited by `_least`.
 
-        Log time does not go back, so the room's first message with the lowest ID is the oldest: few are looked up.
+        Log time never goes back, so a binary search over the first IDs needs few lookups.
         """
         others = {key for key, policy in self._policies.items() if policy.own_age_ms(self._cluster) is not None}
         oldest = self._oldest(others)
@@ -243,7 +305,7 @@ class _Planner:
                 high -= 1
                 continue
             low, high = (middle + 1, high) if too_old else (low, middle)
-        # Where some cannot be read, fewer are left than there are places, though more may follow.
+        # Unreadable rooms shorten the list, so `_take` would not notice that more may follow.
         self._plan.more |= not are_all and low == len(oldest)
         return oldest[:low]
 
@@ -252,7 +314,7 @@ class _Planner:
         return entry.time_ms
 
     def _cut_oldest(self) -> None:
-        """The cluster's limits, for what the other rules have left."""
+        """Enforce the cluster's limits on what the other rules have left."""
         beyond_messages, beyond_bytes = self._beyond_clusters()
         if not beyond_messages and not beyond_bytes:
             return
@@ -264,7 +326,7 @@ class _Planner:
                 floors, self._state.applied_index, messages=beyond_messages, bytes=beyond_bytes
             )
         except self._faults as error:
-            # How much of the others is old depends on what cannot be read.
+            # Without the unreadable part, the oldest messages cannot be determined.
             self._plan.unreadable[b""] = error
             return
         again = sorted((cut.first_id, key) for key, cut in self._cuts.items() if 0 < cut.first_id < below)
@@ -278,7 +340,7 @@ class _Planner:
         return _beyond(self._messages, cluster.max_messages), _beyond(self._bytes, cluster.max_bytes)
 
     def _cut(self, key: bytes, limits: _Limits) -> None:
-        """Find where the floor comes to lie, above where it was already put."""
+        """Raise the room's planned floor until `limits` are met."""
         room, before = self._state.rooms[key], self._cuts.get(key)
         trim = self._trim(key, before.floor if before else room.floor, limits)
         if trim is not None and trim.messages:
@@ -286,7 +348,7 @@ class _Planner:
             self._cuts[key] = _Cut(trim.floor, gone.messages + trim.messages, gone.bytes + trim.bytes, trim.first_id)
 
     def _trim(self, key: bytes, floor: int, limits: _Limits) -> Trim | None:
-        """What that takes from a room, and from all; None: it cannot be read."""
+        """Measure a trim and subtract it from the totals. None if the log is unreadable there."""
         try:
             trim = self._source.trim(key, floor, self._state.applied_index, **limits._asdict())
         except self._faults as error:
@@ -295,7 +357,7 @@ class _Planner:
         self._messages, self._bytes = self._messages - trim.messages, self._bytes - trim.bytes
         return trim
 
-    # As commands
+    # Building the commands
 
     def _write(self) -> None:
         commands = self._plan.commands
@@ -311,8 +373,8 @@ class _Planner:
             room = self._state.rooms[key]
             trim = RoomTrim(key, room.floor, *cut)
             if not cut.first_id and room.count > 1 and self._now_ms - room.last_time_ms < _STILL_ACTIVE_MS:
-                # That none stays is void if someone posts before it is applied, and in a busy room someone always
-                # will. So all but the newest go first, which holds in any case.
+                # A trim that empties the room has no effect if a post precedes it, as always happens in a busy room. So
+                # first trim all but the newest message, which works in any case.
                 last_index, messages = self._state.applied_index, room.count - 1
                 try:
                     but_one = self._source.trim(
@@ -324,12 +386,7 @@ class _Planner:
                     continue
                 yield RoomTrim(key, room.floor, but_one.floor, but_one.messages, but_one.bytes, but_one.first_id)
                 trim = RoomTrim(
-                    key,
-                    but_one.floor,
-                    cut.floor,
-                    cut.messages - but_one.messages,
-                    cut.bytes - but_one.bytes,
-                    0,
+                    key, but_one.floor, cut.floor, cut.messages - but_one.messages, cut.bytes - but_one.bytes, 0
                 )
             yield trim
 
@@ -338,7 +395,6 @@ _NO_POLICY = Policy()
 
 
 def _beyond(has: int, most: int | None) -> int:
-    """How much of what there is has to go."""
     return 0 if most is None else max(0, has - most)
 
 

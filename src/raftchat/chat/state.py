@@ -1,27 +1,26 @@
-"""The chat as a deterministic function of the committed entries: which rooms there are, what is left of each, policies.
+"""The chat state: rooms, policies, accounts and edits, as a deterministic function of the committed entries.
 
-Every process that applies the same entries, in whatever slices, holds the same state. It is given runs (entries
-grouped by kind and key, `_log.KeyRun`), so Python runs per room and batch. Nothing is kept per message: a room's
-messages are those from its floor on, and the log finds them. Does not know where entries come from, what a message
-says, or who asks.
+Processes that apply the same entries hold the same state, however the entries are batched. Posts arrive as runs,
+grouped by kind and key, so Python code runs once per room and batch. Plain messages cost nothing: a room's messages are
+those from its floor on, and the log finds them.
 """
 
 from __future__ import annotations
 
 import bisect
-from collections.abc import Container, Iterable, Mapping, Set
+from collections.abc import Callable, Container, Iterable, Mapping, Set
 from dataclasses import replace
 from itertools import islice
-from typing import Any
+from typing import Any, NamedTuple
 
 import orjson
 import xxhash
 
+from raftchat.chat import feature_level, my_rooms
 from raftchat.chat.access import Access
 from raftchat.chat.access_commands import KIND_ACCESS, RoomRole
 from raftchat.chat.account_commands import KIND_ACCOUNT, LOOPBACK
 from raftchat.chat.accounts import Accounts
-from raftchat.chat.changes import Changes, Right
 from raftchat.chat.commands import (
     KIND_DELETE,
     KIND_EDIT,
@@ -38,17 +37,30 @@ from raftchat.chat.commands import (
     parse_retention,
     parse_trims,
 )
+from raftchat.chat.conversation.commands import KIND_PIN, KIND_REACTION, parse_toggle
+from raftchat.chat.conversation.store import Conversation
 from raftchat.chat.entries import Entry, Run
 from raftchat.chat.errors import BadCommand, NewerState, UnknownKind
+from raftchat.chat.files import commands as file_commands
+from raftchat.chat.files.state import Files
+from raftchat.chat.hooks.commands import KIND_DELIVERIES, KIND_HOOK
+from raftchat.chat.hooks.registry import Hooks
 from raftchat.chat.long_json import dumps, in_order
+from raftchat.chat.message_edits import Changes, Right
 from raftchat.chat.policy import Policies, Policy
+from raftchat.chat.removed_rooms import RemovedRooms
 from raftchat.chat.room import Room
+from raftchat.chat.social import direct, topics
+from raftchat.chat.team.apply import apply_team
+from raftchat.chat.team.commands import KIND_TEAM
+from raftchat.chat.team.team import Team
 
-__all__ = ["ChatState", "Entry", "NewerState", "Room", "Run", "UnknownKind"]
+__all__ = ["COMMANDS", "ChatState", "Entry", "NewerState", "Room", "Run", "UnknownKind"]
 
-VERSION = 4
-"""Of the encoded state. 3: without private rooms, 2: without changed messages too, 1: nor accounts, as it still is
-written while there are none."""
+VERSION = 5
+"""Format of the encoded state. 2 added accounts, 3 changed messages, 4 private rooms, 5 all of feature level 2. The
+lowest sufficient version is written, so that older programs can read it where possible."""
+VERSION_WITHOUT_LEVEL = 4
 VERSION_WITHOUT_PRIVATE = 3
 VERSION_WITHOUT_CHANGES = 2
 VERSION_WITHOUT_ACCOUNTS = 1
@@ -57,25 +69,35 @@ VERSION_WITHOUT_ACCOUNTS = 1
 class ChatState:
     def __init__(self) -> None:
         self.applied_index = 0
-        """The state is that after this entry."""
+        """Index of the last applied entry."""
         self.applied_time_ms = 0
         """Its log time."""
         self.commands = 0
-        """Applied by this process: what follows from commands alone is as it was while this is."""
+        """Counts the applied commands that may change rights. A cached permission is valid while this is unchanged."""
         self.messages = 0
         self.bytes = 0
-        """What all messages' records occupy in the log."""
+        """Size of all messages' records in the log."""
         self.removed_below = 0
-        """Every message that was ever removed has an ID below this. Many that have one were not."""
+        """Every removed message has an ID below this. Live messages may too."""
         self.rooms_removed_below = 0
-        """The same of the messages of rooms that were removed as a whole."""
+        """The same bound for messages whose whole room was removed."""
+        self.level = feature_level.FIRST
+        """Feature level of the cluster."""
         self.policies = Policies()
         self.accounts = Accounts()
         self.changes = Changes()
         self.access = Access()
+        self.removed_rooms = RemovedRooms()
+        self.my_rooms = my_rooms.MyRooms()
+        self.files = Files()
+        self.conversation = Conversation()
+        self.team = Team()
+        self.hooks = Hooks()
+        self.directs = direct.Directs()
+        self.topics = topics.Topics()
         self._rooms: dict[bytes, Room] = {}
         self._keys: list[bytes] = []
-        """In order. By code point and by byte of UTF-8 are the same order."""
+        """Sorted. UTF-8 byte order equals code point order."""
         self._empty: set[bytes] = set()
 
     def __len__(self) -> int:
@@ -84,7 +106,7 @@ class ChatState:
 
     @property
     def rooms(self) -> Mapping[bytes, Room]:
-        """By key, in no order that means anything."""
+        """By key, in arbitrary order."""
         return self._rooms
 
     @property
@@ -95,6 +117,23 @@ class ChatState:
     def room(self, key: bytes) -> Room | None:
         """The room of a key (its name in UTF-8), None if there is none."""
         return self._rooms.get(key)
+
+    def is_listed(self, key: bytes) -> bool:
+        """Whether the room was posted to, was created, or is private."""
+        return key in self._rooms or key in self.my_rooms.created or key in self.access.rooms
+
+    def listed_room(self, key: bytes) -> Room | None:
+        """Like `room`, with an empty stand-in for a created or private room without posts."""
+        room = self._rooms.get(key)
+        if room is None and self.is_listed(key):
+            private = self.access.rooms.get(key)
+            room = Room(key.decode(), 0)
+            room.last_time_ms = self.my_rooms.created[key] if private is None else private.made_ms
+        return room
+
+    def may_read(self, account: int, key: bytes) -> bool:
+        """Whether the room is public, or the account is a member."""
+        return key not in self.access.rooms or self.access.role(key, account) is not None
 
     def floors(self) -> dict[bytes, int]:
         """For each room the lowest index that a message of it can have."""
@@ -128,6 +167,7 @@ class ChatState:
         room = self._rooms.get(run.key)
         if room is None:
             room = self._rooms[run.key] = Room(names[run.key], run.indexes[0])
+            self.my_rooms.appear(run.key, run.indexes[0])
         assert room.last_id < run.indexes[0]
         if not room.count:
             room.first_id = run.indexes[0]
@@ -139,57 +179,179 @@ class ChatState:
         self.messages += len(run.indexes)
         self.bytes += run.bytes
 
+    def apply_rich_post(self, entry: Entry, members: Mapping[str, Any]) -> None:
+        """Called for each rich post in order, after `apply`. So the room's numbers may include later posts."""
+        if "Files" in members:
+            self.files.apply_post(entry, members["Files"], self.accounts, self.policies)
+        if self._rooms[entry.key].floor <= members.get("Thread", -1) < entry.index:
+            self.conversation.add_reply(entry.key, members["Thread"], entry.index)
+
     def _list(self, keys: Iterable[bytes]) -> None:
         keys = list(keys)
         if len(keys) * 100 < len(self._keys):
-            # To sort looks at all rooms, also where a few are new.
+            # Sorting would visit all rooms although few are new.
             for key in keys:
                 bisect.insort(self._keys, key)
         elif keys:
             self._keys.extend(keys)
             self._keys.sort()
 
-    def apply_command(self, entry: Entry) -> None:
-        """Apply one command, the entry after those applied so far. Raises UnknownKind before anything was changed."""
-        assert entry.index == self.applied_index + 1, (entry.index, self.applied_index)
-        self.commands += 1
-        try:
-            if entry.kind == KIND_TRIM:
-                trims = parse_trims(entry.key, entry.value)
-                if any(trim.floor > entry.index for trim in trims):
-                    raise ValueError("a trim of what is not posted yet")
-                for trim in trims:
-                    self._trim(trim, entry.time_ms)
-            elif entry.kind == KIND_REMOVE_ROOM:
-                self._remove(entry.key, parse_remove(entry.key, entry.value))
-            elif entry.kind == KIND_RETENTION:
-                self._set_policy(entry)
-            elif entry.kind == KIND_ACCOUNT:
-                gone = self.accounts.apply(entry.index, entry.time_ms, entry.key, entry.value)
-                # What was said in private where nobody is any more, nobody could read again (as if the last one goes).
-                for key in self.access.leave_all(gone) if gone is not None else ():
-                    self._remove(key, None)
-            elif entry.kind == KIND_ACCESS:
-                self._change_access(entry)
-            elif entry.kind in (KIND_EDIT, KIND_DELETE):
-                change = parse_change(entry.kind, entry.key, entry.value)
-                if change.id >= entry.index:
-                    raise ValueError("a change of what is not posted yet")
-                room, right = self._rooms.get(entry.key), self._right(entry.key, change)
-                self.changes.apply(room, entry.key, change.id, entry.index, change.by, right)
+    # Command handlers, listed in `COMMANDS`. Each raises ValueError if its entry is malformed.
+
+    def apply_trims(self, entry: Entry) -> None:
+        trims = parse_trims(entry.key, entry.value)
+        if any(trim.floor > entry.index for trim in trims):
+            raise ValueError("a trim of messages that are not posted yet")
+        for trim in trims:
+            self._trim(trim, entry.time_ms)
+
+    def apply_removal(self, entry: Entry) -> None:
+        self._remove(entry.key, parse_remove(entry.key, entry.value))
+
+    def apply_policy(self, entry: Entry) -> None:
+        policy, if_unset = parse_retention(entry.key, entry.value)
+        policies = self.policies
+        if if_unset and policies.cluster_was_set:
+            return
+        if not entry.key:
+            policies.cluster, policies.cluster_was_set = policy, True
+        elif policy is not None:
+            policies.rooms[entry.key] = policy
+        else:
+            policies.rooms.pop(entry.key, None)
+        self.files.enforce(entry.key, policies)
+
+    def apply_upload(self, entry: Entry) -> None:
+        self.files.apply_upload(entry, self.accounts)
+
+    def apply_picture(self, entry: Entry) -> None:
+        self.files.apply_picture(entry, self.accounts)
+
+    def apply_account(self, entry: Entry) -> None:
+        admins = self.accounts.admins
+        gone = self.accounts.apply(entry.index, entry.time_ms, entry.key, entry.value)
+        if self.accounts.admins < admins:
+            self.team.forget_former_admins(self.accounts)
+        if gone is not None:
+            self.my_rooms.forget_account(gone)
+            self.files.forget_account(gone)
+            self.conversation.forget_account(gone, entry.index)
+            self.hooks.forget_account(gone)
+        # Nobody could read a private room without members, so it is removed, as when the last member leaves.
+        for key in self.access.leave_all(gone) if gone is not None else ():
+            self._remove(key, None)
+
+    def apply_access(self, entry: Entry) -> None:
+        was_vacant = self.access.is_vacant(entry.key)
+        was_private = entry.key in self.access.rooms
+        room = self.listed_room(entry.key)
+        self.access.apply(entry.index, entry.time_ms, entry.key, entry.value, room, self.accounts)
+        if self.access.is_vacant(entry.key) and not was_vacant:
+            self._remove(entry.key, None)
+        elif was_vacant and self.access.rooms.get(entry.key) is not None and not self.access.is_vacant(entry.key):
+            # New members must not see posts that were still in flight to the former members.
+            self._remove_messages(entry.key)
+        if was_private and entry.key not in self.access.rooms:
+            self.topics.forget(entry.key)
+        if (private := self.access.rooms.get(entry.key)) is not None:
+            self.my_rooms.forget_room(entry.key, private.members)
+            self.hooks.forget_room(entry.key, private.members)
+        elif was_private and entry.key in self._rooms:
+            self.my_rooms.appear(entry.key, entry.index)
+        elif was_private:
+            self.my_rooms.forget_room(entry.key)
+
+    def apply_marks(self, entry: Entry) -> None:
+        for mark in my_rooms.parse_marks(entry.key, entry.value):
+            key = mark.room.encode()
+            if key in self.access.rooms:
+                sees = self.access.role(key, mark.account) is not None
             else:
-                raise UnknownKind(entry.kind, entry.index)
-        except ValueError as error:
-            raise BadCommand(entry.kind, entry.index, str(error)) from error
-        self.applied_index = entry.index
-        self.applied_time_ms = max(self.applied_time_ms, entry.time_ms)
+                sees = mark.posting or self.is_listed(key)
+            if sees and not self.accounts.is_over((mark.account, mark.session), entry.time_ms):
+                room = self._rooms.get(key)
+                self.my_rooms.apply(entry.index, mark, 0 if room is None else room.last_id)
+
+    def apply_creation(self, entry: Entry) -> None:
+        session, key, mine = my_rooms.parse_creation(entry.key, entry.value), entry.key, self.my_rooms
+        if self.accounts.is_over(session, entry.time_ms):
+            self.accounts.refuse(entry.index, "token_invalid")
+        elif key in self.access.rooms:
+            self.accounts.refuse(entry.index, "room_private")
+        elif key not in mine.created and not self._may_create(key):
+            self.accounts.refuse(entry.index, "too_many_rooms")
+        else:
+            if not self.is_listed(key):
+                mine.appear(key, entry.index)
+                mine.on_change(key, None)
+            mine.create(key, entry.time_ms)
+            if session is not None and not mine.record(session[0], key).joined:
+                mine.apply(entry.index, my_rooms.Mark(*session, key.decode(), joined=True), 0)
+
+    def _may_create(self, key: bytes) -> bool:
+        """Retention never takes a created room off the list, so `MaxRooms` has to hold when it is created."""
+        created, policy = self.my_rooms.created, self.policies.cluster
+        if policy is not None and policy.max_rooms is not None:
+            others = len(created) if key in self._rooms else len(self) + sum(k not in self._rooms for k in created)
+            if others >= policy.max_rooms:
+                return False
+        return len(created) < my_rooms.CREATED_MAX
+
+    def apply_direct(self, entry: Entry) -> None:
+        if refusal := self.directs.apply(entry, self.accounts, self.access, name_in_use=self.is_listed(entry.key)):
+            self.accounts.refuse(entry.index, refusal)
+        elif entry.key in self.directs.people:
+            # Somebody may have joined the unused name, for a post that never came.
+            self.my_rooms.forget_room(entry.key, self.access.rooms[entry.key].members)
+            self.hooks.forget_room(entry.key, self.access.rooms[entry.key].members)
+
+    def apply_topic(self, entry: Entry) -> None:
+        if refusal := self.topics.apply(entry, self.accounts, self.access, is_listed=self.is_listed(entry.key)):
+            self.accounts.refuse(entry.index, refusal)
+
+    def apply_hook(self, entry: Entry) -> None:
+        self.hooks.apply(entry, self.accounts, self.access)
+
+    def apply_deliveries(self, entry: Entry) -> None:
+        self.hooks.apply_progress(entry)
+
+    def apply_toggle(self, entry: Entry) -> None:
+        toggle, room = parse_toggle(entry.kind, entry.value), self._rooms.get(entry.key)
+        is_live = (
+            room is not None and room.floor <= toggle.id <= room.last_id and not self.changes.is_deleted(toggle.id)
+        )
+        if self.accounts.is_over(toggle.session, entry.time_ms) or (toggle.by and toggle.by not in self.accounts.by_id):
+            self.accounts.refuse(entry.index, "token_invalid")
+        elif not is_live or (toggle.by and not self.may_read(toggle.by, entry.key)):
+            self.accounts.refuse(entry.index, "message_not_found")
+        elif refusal := self.conversation.toggle(entry.key, toggle, entry.index):
+            self.accounts.refuse(entry.index, refusal)
+
+    def apply_level(self, entry: Entry) -> None:
+        level, setup_code = feature_level.parse(entry.key, entry.value)
+        self.level = max(self.level, level)
+        self.team.setup_code = self.team.setup_code or setup_code
+
+    def apply_change(self, entry: Entry) -> None:
+        change = parse_change(entry.kind, entry.key, entry.value)
+        if change.id >= entry.index:
+            raise ValueError("a change of a message that is not posted yet")
+        room, right = self._rooms.get(entry.key), self._right(entry.key, change)
+        self.changes.apply(room, entry.key, change.id, entry.index, change.by, right)
+        if change.text is None and entry.index in self.changes.entries:
+            self._message_deleted(entry.key, change.id, entry.index)
+
+    def _message_deleted(self, key: bytes, message_id: int, index: int) -> None:
+        """Forget what belongs to a message that the entry `index` deleted."""
+        self.files.references.forget_message(key, message_id)
+        self.conversation.forget_message(key, message_id, index)
 
     def change_refusal(self, key: bytes, change: MessageChange) -> str | None:
-        """Why a change of a message that is there would be void (`Changes.refusal`)."""
+        """Why a change of an existing message would have no effect (`Changes.refusal`)."""
         return self.changes.refusal(change.id, change.by, self._right(key, change))
 
     def _right(self, key: bytes, change: MessageChange) -> Right:
-        """Whether somebody may change it is for workers to say: here it only counts whose places it takes."""
+        """Choose the quota for a change. The permission itself is checked by the workers."""
         if change.text is not None:
             return Right.EDIT
         account = self.accounts.by_id.get(change.by)
@@ -198,9 +360,9 @@ class ChatState:
         return Right.OWNER if self.access.role(key, change.by) is RoomRole.OWNER else Right.DELETE
 
     def _trim(self, trim: RoomTrim, time_ms: int) -> None:
-        """Nothing if the room is not any more as the leader saw it: it will look again.
+        """Has no effect if the room no longer matches the plan. The leader will plan again.
 
-        That none stays holds only if nothing was posted since: which message would be the first now, nobody here knows.
+        A trim that empties the room applies only if nothing was posted since, as the new first ID would be unknown.
         """
         room = self._rooms.get(trim.key)
         if room is None or room.floor != trim.from_floor:
@@ -222,30 +384,31 @@ class ChatState:
         self.messages -= trim.messages
         self.bytes -= trim.bytes
         self.changes.forget(trim.key, trim.floor)
-
-    def _change_access(self, entry: Entry) -> None:
-        was_vacant = self.access.is_vacant(entry.key)
-        room = self._rooms.get(entry.key)
-        self.access.apply(entry.index, entry.time_ms, entry.key, entry.value, room, self.accounts)
-        if self.access.is_vacant(entry.key) and not was_vacant:
-            self._remove(entry.key, None)
-        elif was_vacant and self.access.rooms.get(entry.key) is not None and not self.access.is_vacant(entry.key):
-            # What was on its way to those who were in it before is not for those who are now.
-            self._remove_messages(entry.key)
+        self.files.references.forget(trim.key, trim.floor)
+        self.conversation.forget_below(trim.key, trim.floor)
 
     def _remove(self, key: bytes, if_last_id: int | None) -> None:
         room = self._rooms.get(key)
         if if_last_id is None:
             self.policies.rooms.pop(key, None)
             self.access.vacate(key)
+            self.team.forget_room(key)
+            self.hooks.forget_room(key)
         if room is not None and if_last_id in (None, room.last_id):
-            self._remove_messages(key)
+            self._remove_messages(key, by_retention=if_last_id is not None)
+        if if_last_id is None or not self.is_listed(key):
+            self.my_rooms.forget_room(key)
+            self.topics.forget(key)
 
-    def _remove_messages(self, key: bytes) -> None:
+    def _remove_messages(self, key: bytes, *, by_retention: bool = False) -> None:
         room = self._rooms.get(key)
         if room is None:
             return
+        if not by_retention:
+            self.removed_rooms.add(key, room, self.changes.deleted_ids(key), self.applied_time_ms)
         self.changes.forget(key)
+        self.files.references.forget(key)
+        self.conversation.forget_room(key)
         del self._rooms[key]
         del self._keys[bisect.bisect_left(self._keys, key)]
         self._empty.discard(key)
@@ -253,18 +416,6 @@ class ChatState:
         self.removed_below = max(self.removed_below, self.rooms_removed_below)
         self.messages -= room.count
         self.bytes -= room.bytes
-
-    def _set_policy(self, entry: Entry) -> None:
-        policy, if_unset = parse_retention(entry.key, entry.value)
-        policies = self.policies
-        if if_unset and policies.cluster_was_set:
-            return
-        if not entry.key:
-            policies.cluster, policies.cluster_was_set = policy, True
-        elif policy is not None:
-            policies.rooms[entry.key] = policy
-        else:
-            policies.rooms.pop(entry.key, None)
 
     def rooms_after(
         self, limit: int, after: str | None = None, prefix: str = "", hides: Container[bytes] = ()
@@ -283,13 +434,13 @@ class ChatState:
             shown = (key for key in islice(self._keys, start, None) if key not in hides)
             keys = list(islice(shown, limit + 1))
         if prefix_key and keys and not keys[-1].startswith(prefix_key):
-            # Names that share a prefix lie next to each other: what follows the first that does not is of no interest.
+            # Names with the same prefix are adjacent, so cut at the first name without it.
             keys = keys[: bisect.bisect_left(keys, True, key=lambda key: not key.startswith(prefix_key))]
         more = len(keys) > limit
         return [self._rooms[key] for key in keys[:limit]], more
 
     def encode(self) -> bytes:
-        """All of it as JSON: equal states give equal bytes."""
+        """One line of JSON, then the rows of `conversation`, if any. Equal states give equal bytes."""
         policies = self.policies
         cluster = None if policies.cluster is None else policies.cluster.to_json(cluster=True)
         document: dict[str, Any] = {
@@ -314,25 +465,51 @@ class ChatState:
             document["Changes"] = self.changes.to_json()
         if self.access:
             document["Private"] = self.access.to_json()
-        return dumps(document)
+        if self.removed_rooms:
+            # Older versions ignore this member.
+            document["RemovedRooms"] = self.removed_rooms.to_json()
+        if self.level > feature_level.FIRST:
+            document["Level"] = self.level
+        if self.my_rooms:
+            document["MyRooms"] = self.my_rooms.to_json()
+        if self.files:
+            document["Files"] = self.files.to_json()
+        if self.directs:
+            document["Direct"] = self.directs.to_json()
+        if self.topics:
+            document["Topics"] = self.topics.to_json()
+        if self.hooks:
+            document["Hooks"] = self.hooks.to_json()
+        if self.team:
+            document["Team"] = self.team.to_json()
+        if self.conversation:
+            document["Conversation"] = self.conversation.to_json()
+        rows = self.conversation.rows.pieces()
+        return b"".join((dumps(document), b"\n", *rows)) if rows else dumps(document)
 
     def _version(self) -> int:
-        if self.access:
+        if self.level > feature_level.FIRST or self.my_rooms:
             return VERSION
+        if self.access:
+            return VERSION_WITHOUT_LEVEL
         if self.changes:
             return VERSION_WITHOUT_PRIVATE
         return VERSION_WITHOUT_CHANGES if self.accounts else VERSION_WITHOUT_ACCOUNTS
 
     @classmethod
     def decode(cls, data: bytes) -> ChatState:
-        """What `encode` wrote. Raises NewerState, and ValueError if it is something else."""
-        document = orjson.loads(data)
+        """The inverse of `encode`. Raises NewerState, or ValueError on malformed input."""
+        end = data.find(b"}\n") + 1 or len(data)
+        document = orjson.loads(data[:end])
         if type(document) is not dict or type(version := document.get("Version")) is not int:
             raise ValueError("not a chat state")
         if version > VERSION:
             raise NewerState(version)
         try:
-            return cls._decoded(document)
+            state = cls._decoded(document)
+            if "Conversation" in document:
+                state.conversation = Conversation.from_json(document["Conversation"], memoryview(data)[end + 1 :])
+            return state
         except (KeyError, TypeError, AttributeError) as error:
             raise ValueError(f"not a chat state: {error!r}") from error
 
@@ -372,13 +549,29 @@ class ChatState:
             state.changes = Changes.from_json(document["Changes"], state._rooms, state.applied_index)
         if "Private" in document:
             state.access = Access.from_json(document["Private"], state.accounts)
+        if "RemovedRooms" in document:
+            state.removed_rooms = RemovedRooms.from_json(document["RemovedRooms"])
+        if "MyRooms" in document:
+            state.my_rooms = my_rooms.MyRooms.from_json(document["MyRooms"], state.accounts.by_id)
+        if "Hooks" in document:
+            state.hooks = Hooks.from_json(document["Hooks"], state.accounts.by_id)
+        if "Team" in document:
+            state.team = Team.from_json(document["Team"])
+        state.directs = direct.Directs.from_json(document.get("Direct", ()), state.access)
+        state.topics = topics.Topics.from_json(document.get("Topics", ()))
+        if "Files" in document:
+            state.files = Files.from_json(document["Files"])
+        if "Level" in document:
+            state.level = document["Level"]
+            if type(state.level) is not int or not feature_level.FIRST < state.level <= feature_level.KNOWN:
+                raise ValueError(f"not a chat state: feature level {state.level!r}")
         return state
 
     def may_lack(self, rooms: Iterable[bytes] | None, index: int, hides: Container[bytes] = ()) -> bool:
-        """Whether messages with an ID above `index` may have been removed: of these rooms (keys), of all if None.
-        `hides`: rooms that are to be as if they had never been.
+        """Whether messages above `index` may have been removed from `rooms` (keys; None: all). Rooms in `hides` are
+        treated as if they never existed.
 
-        False is certain. True is not: what is left of a room may begin above `index` although what went did not.
+        False is certain. True is not: a room's floor may be above `index` although no removed message was.
         """
         if rooms is None or self.removed_below <= index + 1:
             return self.removed_below > index + 1
@@ -395,12 +588,54 @@ class ChatState:
         return xxhash.xxh3_128_hexdigest(self.encode())
 
 
+class CommandKind(NamedTuple):
+    kind: int
+    """In the record's header (docs/log-format.md)."""
+    name: str
+    apply: Callable[[ChatState, Entry], None]
+    """Raises ValueError if the entry is malformed."""
+    since_level: int = feature_level.FIRST
+    """The feature level that the cluster needs before this kind may be proposed (`feature_level.py`)."""
+    posts_matter: bool = False
+    """Its effect depends on earlier posts, so a restore rechecks it if posts are missing (`backup/recount.py`)."""
+    may_change_rights: bool = True
+    """False keeps the permissions that the fast path of posts has cached (`ChatState.commands`)."""
+
+
+COMMANDS = {
+    row.kind: row
+    for row in (
+        CommandKind(KIND_TRIM, "trim", ChatState.apply_trims, posts_matter=True),
+        CommandKind(KIND_REMOVE_ROOM, "remove room", ChatState.apply_removal, posts_matter=True),
+        CommandKind(KIND_RETENTION, "retention", ChatState.apply_policy),
+        CommandKind(KIND_ACCOUNT, "account", ChatState.apply_account),
+        CommandKind(KIND_EDIT, "edit", ChatState.apply_change),
+        CommandKind(KIND_DELETE, "delete", ChatState.apply_change),
+        CommandKind(KIND_ACCESS, "access", ChatState.apply_access, posts_matter=True),
+        CommandKind(feature_level.KIND_LEVEL, "feature level", ChatState.apply_level, since_level=2),
+        CommandKind(my_rooms.KIND_MARKS, "marks", ChatState.apply_marks, my_rooms.LEVEL, may_change_rights=False),
+        CommandKind(my_rooms.KIND_CREATE_ROOM, "create room", ChatState.apply_creation, my_rooms.LEVEL),
+        CommandKind(KIND_REACTION, "reaction", ChatState.apply_toggle, since_level=2, may_change_rights=False),
+        CommandKind(KIND_PIN, "pin", ChatState.apply_toggle, since_level=2, may_change_rights=False),
+        CommandKind(direct.KIND_DIRECT, "direct room", ChatState.apply_direct, direct.LEVEL),
+        CommandKind(topics.KIND_TOPIC, "topic", ChatState.apply_topic, topics.LEVEL, may_change_rights=False),
+        CommandKind(
+            file_commands.KIND_UPLOAD, "upload", ChatState.apply_upload, file_commands.LEVEL, may_change_rights=False
+        ),
+        CommandKind(file_commands.KIND_PICTURE, "picture", ChatState.apply_picture, file_commands.LEVEL),
+        CommandKind(KIND_TEAM, "team", apply_team, since_level=2),
+        CommandKind(KIND_HOOK, "hook", ChatState.apply_hook, since_level=2, may_change_rights=False),
+        CommandKind(KIND_DELIVERIES, "deliveries", ChatState.apply_deliveries, since_level=2, may_change_rights=False),
+    )
+}
+
+
 def _true_or_false(value: Any) -> bool:
     if type(value) is not bool:
-        raise ValueError("not a chat state: what is true or false is neither")
+        raise ValueError("not a chat state: expected true or false")
     return value
 
 
 def _key(text: str) -> bytes:
-    # What a client asks for need not be a name that could exist.
+    # A client's query may contain surrogates, unlike a valid name.
     return text.encode("utf-8", "surrogatepass")

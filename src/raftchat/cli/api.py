@@ -1,88 +1,166 @@
-"""What subcommands that ask a running node have in common: requests over REST, and how their failure is told.
-
-Knows the HTTP interface, as any client does; nothing of the node's inside.
-"""
+"""REST requests, shared options and error messages for the subcommands that talk to a running node."""
 
 from __future__ import annotations
 
 import http.client
 import json
 import os
+import re
+import ssl
 from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any
 from urllib.error import HTTPError, URLError
-from urllib.parse import urlsplit
-from urllib.request import HTTPRedirectHandler, ProxyHandler, Request, build_opener
+from urllib.parse import quote, urlsplit
+from urllib.request import HTTPRedirectHandler, HTTPSHandler, ProxyHandler, Request, build_opener
 
 import click
 
-from raftchat import __version__
-from raftchat.cli import work
-from raftchat.node.exits import RUNTIME
+from raftchat import __version__, text_files
+from raftchat.cli import local_nodes, work
+from raftchat.cli.param_types import expand_home
+from raftchat.cli.settings import Setting
+from raftchat.console.exits import RUNTIME
 
+DEFAULT_URL = "http://127.0.0.1:9121"
+"""The URL of a node that was started without --port."""
 TIMEOUT_S = 30.0
+PROBE_TIMEOUT_S = 3.0
+ANSWER_SIZE_MAX = 1000
+"""Bytes read when probing a server that may not be a node."""
+SHOWN_MAX = 3
 CHANGE_TIMEOUT_S = 180.0
-"""For changes of the members: a node knows how long it waits for a decision, which its election timeout says."""
+"""For membership changes. It is long because the node has its own limit, which depends on its election timeout."""
 
 
-class Unanswered(Exception):
-    """The request was not answered as hoped. The message is for the user."""
+class RequestFailed(Exception):
+    """The message is for the user. `code` is the API's error code, or empty."""
+
+    def __init__(self, message: str, code: str = "") -> None:
+        super().__init__(message)
+        self.code = code
 
 
-class _StaysHere(HTTPRedirectHandler):
-    """To follow would make a GET of a POST, and of nothing done a success; and take the token along to another host."""
+class _NoRedirects(HTTPRedirectHandler):
+    """A redirect would turn a POST into a GET that seems to succeed, and could send the token to another host."""
 
     def redirect_request(self, *_: Any) -> None:
         return None
 
 
+class _DiscoveredUrl(str):
+    """The URL of a node on this machine, chosen because --url was not given."""
+
+    notice = ""
+    """Printed once, before the first request."""
+
+
+def example(*lines: str) -> str:
+    """Format examples as a help epilog that click does not rewrap."""
+    return "\n".join(["\b", "Example:" if len(lines) == 1 else "Examples:", *(f"  {line}" for line in lines)])
+
+
+json_array_option = click.option("--json", "as_json", is_flag=True, help="Print the result as a JSON array.")
+
+
 def url_option(function: Any) -> Any:
     return click.option(
         "--url",
-        default=lambda: os.environ.get("RAFTCHAT_URL", "http://127.0.0.1:9121"),
-        show_default="http://127.0.0.1:9121",
+        cls=Setting,
+        envvar="RAFTCHAT_URL",
+        metavar="URL",
         callback=_checked,
-        help="HTTP API of any node; else RAFTCHAT_URL in the environment says it.",
+        help="HTTP API of any node. By default, the command tries port 9121 of this machine. If no node answers there,"
+        " it uses and names a node on a loopback address that is run by root, a system account or you.  [default:"
+        " RAFTCHAT_URL, else the node on this machine]",
     )(function)
 
 
-def _checked(ctx: click.Context, param: click.Parameter, url: str) -> str:
-    parts = urlsplit(url)
-    if parts.scheme not in ("http", "https") or not parts.hostname:
-        raise click.BadParameter(f"{url!r} is not a URL of http://host:port", ctx, param)
-    return url.rstrip("/")
+def _checked(ctx: click.Context, param: click.Parameter, url: str | None) -> str:
+    if url is None:
+        return _discover()
+    url = url.strip()
+    try:
+        parts = urlsplit(url)
+        is_url = parts.scheme in ("http", "https") and parts.hostname and parts.port != 0
+    except ValueError:
+        is_url = False
+    if is_url:
+        return url.rstrip("/")
+    raise click.BadParameter(f"{url!r} is not a URL; write it as http://127.0.0.1:12380", ctx, param)
+
+
+def _discover() -> _DiscoveredUrl:
+    """Choose a node on this machine. Raises ClickException.
+
+    The default port wins if a node is there. Otherwise the first trusted node is used, if all trusted nodes belong to
+    one cluster.
+    """
+    nodes = local_nodes.running()
+    trusted = [node for node in nodes if node.is_trusted]
+    if not nodes or any(node.url == DEFAULT_URL for node in trusted) or _is_node(DEFAULT_URL):
+        return _DiscoveredUrl(DEFAULT_URL)
+    others = [f"{node.url} (user {node.uid})" for node in nodes if not node.is_trusted]
+    left_out = ", ".join(others[:SHOWN_MAX]) + ", …" * (len(others) > SHOWN_MAX)
+    if not trusted:
+        raise click.ClickException(f"only other users run nodes on this machine; choose one with --url: {left_out}")
+    if len({node.cluster for node in trusted}) > 1:
+        places = ", ".join(node.url for node in trusted)
+        raise click.UsageError(f"nodes of several clusters run on this machine; choose one with --url: {places}")
+    found = _DiscoveredUrl(trusted[0].url)
+    found.notice = f"Asking node {trusted[0].id}, which runs on this machine: {found}"
+    if others:
+        found.notice += f". Not asked without --url, as other users run them: {left_out}"
+    return found
+
+
+def _is_node(url: str) -> bool:
+    """Whether raft-chat answers at `url`. A timeout counts as yes, so that a busy node is not skipped."""
+    try:
+        with build_opener(ProxyHandler({}), _NoRedirects()).open(f"{url}/livez", timeout=PROBE_TIMEOUT_S) as response:
+            return bool(json.loads(response.read(ANSWER_SIZE_MAX)) == {"Live": True})
+    except (OSError, http.client.HTTPException, ValueError) as error:
+        return isinstance(getattr(error, "reason", error), TimeoutError)
 
 
 def token_headers() -> dict[str, str]:
-    """The token of the environment, RAFTCHAT_TOKEN or the file of RAFTCHAT_TOKEN_FILE, if there is one.
+    """The Authorization header from RAFTCHAT_TOKEN or RAFTCHAT_TOKEN_FILE, if one is set. Raises RequestFailed.
 
-    Never of the command line, which every user of the machine can read. Raises Unanswered.
+    There is no flag for the token, because every user of the machine can read a command line.
     """
-    token = os.environ.get("RAFTCHAT_TOKEN")
+    token, source = os.environ.get("RAFTCHAT_TOKEN"), "RAFTCHAT_TOKEN"
     path = os.environ.get("RAFTCHAT_TOKEN_FILE")
     if token is None and path is not None:
-        try:
-            with open(path, encoding="ascii") as file:
-                token = file.read()
-        except (OSError, UnicodeDecodeError) as error:
-            reason = getattr(error, "strerror", None) or "it is no text"
-            raise Unanswered(f"the token's file {path} cannot be read: {reason}") from None
+        token, source = _read_token(path), f"{path} (RAFTCHAT_TOKEN_FILE)"
     if token is None:
         return {}
-    token = token.strip()
+    token = token.strip().lstrip("\ufeff")
+    if not token:
+        raise RequestFailed(f"{source} is empty; get a token with `raft-chat token login NAME`")
     if not token.isascii() or not token.isprintable():
-        raise Unanswered("what RAFTCHAT_TOKEN or RAFTCHAT_TOKEN_FILE gives is no token")
+        raise RequestFailed(f"{source} contains no token; a token is one word: rct_…")
     return {"Authorization": f"Bearer {token}"}
+
+
+def _read_token(path: str) -> str:
+    """Read the file only once per command, because it may be a pipe. Raises RequestFailed."""
+    context = click.get_current_context(silent=True)
+    known: dict[str, str] = {} if context is None else context.meta.setdefault("raftchat.tokens", {})
+    if path not in known:
+        try:
+            known[path] = text_files.read(expand_home(path))
+        except text_files.Unreadable as error:
+            raise RequestFailed(f"the token's file {error}") from None
+    return known[path]
 
 
 @contextmanager
 def explained() -> Iterator[None]:
-    """`Unanswered` as one line on stderr and an exit code."""
+    """Turn `RequestFailed` into one line on stderr and an exit code."""
     try:
         yield
-    except Unanswered as error:
-        click.echo(work.red(f"Error: {error}"), err=True)
+    except RequestFailed as error:
+        work.say(f"Error: {error}", err=True, is_bad=True)
         raise SystemExit(RUNTIME) from None
 
 
@@ -95,21 +173,53 @@ def ask(
     *,
     as_guest: bool = False,
 ) -> Any:
-    """The JSON that is answered; None for an answer without content. `as_guest`: whatever token there is, it is not
-    sent. Raises Unanswered."""
+    """Send a request and return the JSON answer, or None if it is empty. `as_guest`: send no token. Raises
+    RequestFailed."""
     return _answer(url, Request(url + path, data=body, method=method), timeout_s, as_guest=as_guest)[0]
 
 
+def send(url: str, path: str, method: str, body: dict[str, Any] | None = None, *, as_guest: bool = False) -> Any:
+    """Like `ask`, with a JSON body."""
+    return ask(url, path, method, b"" if body is None else json.dumps(body).encode(), as_guest=as_guest)
+
+
+def user_path(name: str) -> str:
+    return f"/users/{quote(name, safe='')}"
+
+
 def ask_page(url: str, path: str) -> tuple[Any, bool]:
-    """The JSON of one page, and whether its Link header says that there is another. Raises Unanswered."""
+    """The JSON of one page, and whether its Link header says that there is another. Raises RequestFailed."""
     page, link = _answer(url, Request(url + path))
     return page, 'rel="next"' in link
 
 
+def ask_pages(url: str, path: str) -> Iterator[Any]:
+    """The JSON of a page, and of those that follow by its Link header. Raises RequestFailed."""
+    while path:
+        page, link = _answer(url, Request(url + path))
+        yield page
+        path = following[1] if (following := re.search(r'<(/[^>]*)>; rel="next"', link)) else ""
+
+
+def one(url: str, answer: Any, *members: str) -> dict[str, Any]:
+    """Return `answer` if it is an object with these members. Otherwise raise RequestFailed."""
+    if not isinstance(answer, dict) or not answer.keys() >= set(members):
+        raise RequestFailed(f"the server at {url} is not raft-chat")
+    return answer
+
+
+def each(url: str, answer: Any, *members: str) -> list[dict[str, Any]]:
+    """Return `answer` if it is a list of objects with these members. Otherwise raise RequestFailed."""
+    return [one(url, item, *members) for item in (answer if isinstance(answer, list) else [None])]
+
+
 def _answer(url: str, request: Request, timeout_s: float = TIMEOUT_S, *, as_guest: bool = False) -> tuple[Any, str]:
-    # A proxy that is meant for the web has no way to a node.
-    opener = build_opener(ProxyHandler({}), _StaysHere())
-    # A login is listed under this name.
+    if isinstance(url, _DiscoveredUrl) and url.notice:
+        work.say(url.notice, err=True)
+        url.notice = ""
+    # Ignore the environment's proxy: a proxy for the web cannot reach a node.
+    opener = build_opener(ProxyHandler({}), _NoRedirects(), HTTPSHandler(context=_tls(url)))
+    # The User-Agent becomes the label of a login session.
     headers = {"User-Agent": f"raft-chat {__version__}"} | ({} if as_guest else token_headers())
     for name, value in headers.items():
         request.add_header(name, value)
@@ -119,25 +229,55 @@ def _answer(url: str, request: Request, timeout_s: float = TIMEOUT_S, *, as_gues
             return json.loads(data) if data else None, response.headers.get("Link", "")
     except HTTPError as error:
         if error.code // 100 == 3 and (place := error.headers.get("Location")):
-            raise Unanswered(f"{url} answers {error.code}: it is elsewhere, {place}; say that with --url") from None
-        raise Unanswered(f"{url} answers {error.code}: {_detail(error)}") from None
+            raise RequestFailed(f"{url} answers {error.code}: it redirects to {place}; use that as --url") from None
+        detail, code = _problem(error)
+        raise RequestFailed(f"{url} answers {error.code}: {detail}", code) from None
     except (URLError, OSError, http.client.HTTPException, ValueError) as error:
-        reason = getattr(error, "reason", None) or error
-        reason = getattr(reason, "strerror", None) or reason
-        raise Unanswered(
-            f"no node answers at {url} ({reason}); say with --url where one serves HTTP, as it told when it started"
-        ) from None
+        raise RequestFailed(_no_answer(url, error)) from None
 
 
-def _detail(error: HTTPError) -> str:
-    """Of a problem document, its detail, and what to do; else the status line's words."""
+def _no_answer(url: str, error: Exception) -> str:
+    """Describe a failed connection and its remedy."""
+    reason = getattr(error, "reason", None) or error
+    if isinstance(reason, ssl.SSLCertVerificationError):
+        remedy = "to trust your own certificate authority, set SSL_CERT_FILE=ca.pem"
+        if "mismatch" in reason.verify_message:
+            remedy = "use --url with a host that the certificate names"
+        return f"the certificate at {url} is not accepted ({reason.verify_message}); {remedy}"
+    if isinstance(reason, ssl.SSLError) and url.startswith("https:"):
+        return f"{url} does not speak HTTPS: use --url http:{url.partition(':')[2]}"
+    if isinstance(reason, ConnectionResetError) and url.startswith("http:"):
+        return f"{url} ends the connection; if that node has a certificate, use --url https:{url.partition(':')[2]}"
+    words = getattr(reason, "strerror", None) or reason
+    if isinstance(url, _DiscoveredUrl) and url == DEFAULT_URL:
+        return f"no node runs on this machine, nor answers at {url} ({words}); name a node with --url"
+    return f"no node answers at {url} ({words}); set --url to the URL that a node printed when it started"
+
+
+def _tls(url: str) -> ssl.SSLContext | None:
+    """The TLS context for `url`; None for the default one.
+
+    The certificate of a discovered node is not verified, because certificates rarely cover loopback addresses. The
+    kernel has already identified the node's user (`local_nodes.py`).
+    """
+    if not isinstance(url, _DiscoveredUrl) or not url.startswith("https:"):
+        return None
+    context = ssl.create_default_context()
+    context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
+    return context
+
+
+def _problem(error: HTTPError) -> tuple[str, str]:
+    """The detail, with a remedy, and the code of a problem document. For other answers, the HTTP reason phrase."""
     try:
         problem = json.load(error)
         detail = str(problem["detail"])
         if problem.get("code") in ("login_required", "token_invalid"):
-            detail += " (raft-chat token login NAME --out FILE, then RAFTCHAT_TOKEN_FILE=FILE in the environment.)"
+            # Replace the advice for programs with advice for the command line.
+            detail = detail.partition(":")[0].rstrip(".")
+            detail += ": `raft-chat token login NAME --out FILE`, then `export RAFTCHAT_TOKEN_FILE=FILE`"
         elif problem.get("retryable") and "again" not in detail:
             detail += " This may be tried again."
-        return detail
+        return detail, str(problem.get("code", ""))
     except (ValueError, KeyError, TypeError):
-        return error.reason
+        return error.reason, ""

@@ -1,39 +1,52 @@
-"""`raft-chat backup DEST`: a copy of a node's directory, at once and while it runs.
-
-Knows flags and how the result is told; how the copy is made is in `storage.backup`.
-"""
+"""`raft-chat backup DEST`: copies a node's data directory, also while the node runs. See `backup/backup.py`."""
 
 from __future__ import annotations
 
 import os
+from datetime import UTC, datetime
+from pathlib import Path
 
 import click
 
+from raftchat.backup import rotation, uploaded_files
+from raftchat.backup.backup import Backup
+from raftchat.backup.backup import backup as make_backup
+from raftchat.backup.verify import Finding, verify
 from raftchat.cli import work
-from raftchat.cli.paths import GivenPath
+from raftchat.cli.param_types import GivenPath, Number
 from raftchat.cli.settings import option
-from raftchat.storage.backup import backup as make_backup
+from raftchat.cli.verify import oldest_message
+from raftchat.console.exits import CANNOT_START, CORRUPT, NodeFailed
+from raftchat.datadir.file_store import FileStore
 from raftchat.units import format_size
 
 EPILOG = """
 \b
+Examples:
   raft-chat backup /var/backups/raft-chat-monday --data-dir /var/lib/raft-chat
-  raft-chat backup ./monday --id 1               of ./raft-chat-1
-  raft-chat verify ./monday                      to be sure of every byte
-  raft-chat restore ./monday --data-dir ./new    to make a new cluster of it
+  raft-chat backup ./monday --id 1               copy ./raft-chat-1
+  raft-chat backup ./nightly --keep 7            add one, remove the oldest
+  raft-chat verify ./monday                      check every byte
+  raft-chat restore ./monday --data-dir ./new    create a new cluster from it
 
-On the same file system immutable files are hard links, which cost no time and no room; copy the backup on from there
-(cp -a, rsync, tar) to another disk. One backup of one node is a backup of the cluster.
+On the same file system, immutable files become hard links, which take no time and no space. Then copy the backup to
+another disk (cp -a, rsync, tar). A backup of one node is a backup of the cluster.
 
 Exit codes: 0 done, 2 wrong usage, 3 cannot read or write, 4 corrupt data.
 """
 
 
-@click.command(epilog=EPILOG, short_help="Copy a node's directory, which may be running.")
+@click.command(epilog=EPILOG, short_help="Copy a node's data directory, also while it runs.")
 @click.argument("destination", metavar="DEST", type=GivenPath())
-@option("--id", "node_id", type=click.IntRange(1), default=1, help="Node whose ./raft-chat-<id> is meant.")
+@option("--id", "node_id", type=Number(1), default=1, help="Node id, for the default of --data-dir.")
 @option("--data-dir", type=GivenPath(file_okay=False), help="The node's data directory.  [default: ./raft-chat-<id>]")
-def backup(destination: str, node_id: int, data_dir: str | None) -> None:
+@click.option(
+    "--keep",
+    type=Number(1),
+    help="Make DEST a folder of dated backups: add one, verify it, and point DEST/latest to it. Then remove all but "
+    "this many. Backups of another cluster, or from before a restore, are never removed.",
+)
+def backup(destination: str, node_id: int, data_dir: str | None, keep: int | None) -> None:
     """Copy a node's directory to DEST, which must be empty or not exist yet. The node may be running.
 
     The copy holds everything that was acknowledged before it began.
@@ -41,10 +54,48 @@ def backup(destination: str, node_id: int, data_dir: str | None) -> None:
     work.begin("backup")
     source = data_dir or f"raft-chat-{node_id}"
     if not os.path.isdir(source):
-        raise click.UsageError(f"there is no directory {source}; say with --data-dir where the node keeps its data")
-    with work.explained(), work.progress(f"Backup of {source}") as on_progress:
-        made = make_backup(source, destination, on_progress)
-    click.echo(
+        raise click.UsageError(f"there is no directory {source}; name the node's data directory with --data-dir")
+    with work.explained():
+        if keep is None:
+            _report(destination, _copy(source, destination))
+            if missing := uploaded_files.missing_files(destination):
+                work.say(f"files missing: {len(missing)} ({uploaded_files.COPY_AGAIN})", is_bad=True)
+            return
+        with rotation.staged(source, Path(destination)) as new:
+            made = _copy(source, str(new))
+            lacking = [os.path.basename(fault.path) for fault in _require_sound(source, str(new))]
+            path, removed = rotation.rotate(new, keep, datetime.now(UTC), lacking)
+        _report(str(path), made)
+        for path in removed:
+            work.say(f"{path}: removed")
+        if lacking:
+            raise NodeFailed(
+                CORRUPT,
+                f"The new backup is kept, but uploaded files are missing or damaged in it: {len(lacking)}. "
+                f"Run `raft-chat verify {source}`",
+            )
+
+
+def _copy(source: str, destination: str) -> Backup:
+    with work.progress(f"Backup of {source}") as on_progress:
+        return make_backup(source, destination, on_progress)
+
+
+def _require_sound(source: str, copy: str) -> list[Finding]:
+    """Returns the faults of uploaded files. One that is lost for good must not end the backups of all else."""
+    with work.progress("Verifying the backup") as on_progress:
+        report = verify(copy, on_progress, oldest_message)
+    found, uploads = [*report.corrupt, *report.unreadable, *report.warnings], Path(FileStore(copy).directory)
+    if faults := [fault for fault in found if Path(fault.path).parent != uploads]:
+        raise NodeFailed(
+            CORRUPT if report.corrupt else CANNOT_START,
+            f"The new backup is discarded, and the older ones stay: {faults[0]}. Run `raft-chat verify {source}`",
+        )
+    return found
+
+
+def _report(destination: str, made: Backup) -> None:
+    work.say(
         f"{destination}: up to entry {made.last_index}; {made.linked} files linked, {made.copied} copied "
         f"({format_size(made.copied_bytes)})"
     )

@@ -1,7 +1,4 @@
-"""`raft-chat key new`: makes the key that the nodes of a cluster prove to each other.
-
-Knows how to get randomness and make a file; what a key is for is in `node/proof.py`.
-"""
+"""`raft-chat key new`: creates the key with which nodes authenticate each other. See `peers/key_proof.py`."""
 
 from __future__ import annotations
 
@@ -10,33 +7,39 @@ import secrets
 
 import click
 
-from raftchat.cli.paths import GivenPath
-from raftchat.node import cluster_key
-from raftchat.node.exits import RUNTIME
-from raftchat.node.proof import KEY_SIZE_BYTES
+from raftchat.cli import work
+from raftchat.cli.param_types import GivenPath
+from raftchat.console.exits import RUNTIME
+from raftchat.peers import key_file
+from raftchat.peers.key_proof import KEY_SIZE_BYTES
 
 EPILOG = """
 \b
+Examples:
   raft-chat key new cluster.key
-  raft-chat --id 1 --cluster … --cluster-key-file cluster.key        on every node, with the same file
+  raft-chat --id 1 --cluster … --cluster-key-file cluster.key
+
+All nodes need the same key: create it once, then copy it.
 """
 
 
 @click.group(epilog=EPILOG)
 def key() -> None:
-    """Make the cluster's key."""
+    """Create the cluster key."""
 
 
-@key.command(epilog=EPILOG)
+@key.command(epilog=EPILOG, short_help="Create a new key, in FILE or on standard output.")
 @click.argument("file", required=False, type=GivenPath(dir_okay=False))
 def new(file: str | None) -> None:
-    """Make a new key, in a FILE that only its owner can read, or on standard output."""
+    """Create a new key, in a FILE that only its owner can read, or on standard output."""
     made = secrets.token_bytes(KEY_SIZE_BYTES)
     if file is None:
         click.echo(made.hex())
         return
     try:
-        cluster_key.make(os.path.abspath(file), made)
+        key_file.make(os.path.abspath(file), made)
     except OSError as error:
-        click.echo(f"raft-chat: {file}: {error.strerror}", err=True)
+        remedy = "; it is kept, because all nodes need the same key" if isinstance(error, FileExistsError) else ""
+        work.say(f"raft-chat: {file}: {error.strerror}{remedy}", err=True)
         raise SystemExit(RUNTIME) from None
+    work.say(f"{file} has a new key. Copy it to all nodes, and start each with --cluster-key-file.", err=True)

@@ -1,7 +1,4 @@
-"""`raft-chat restore SRC`: a new cluster out of a copy of an old one.
-
-Knows flags, and what to do next; how it is done is in `node.restore`.
-"""
+"""`raft-chat restore SRC`: creates a new cluster from a copy of a data directory. See `backup/restore.py`."""
 
 from __future__ import annotations
 
@@ -10,46 +7,52 @@ import shlex
 
 import click
 
+from raftchat.backup.restore import NewCluster
+from raftchat.backup.restore import restore as make_directory
+from raftchat.backup.uploaded_files import COPY_AGAIN
 from raftchat.cli import work
-from raftchat.cli.paths import GivenPath
+from raftchat.cli.param_types import GivenPath, Number, PeerUrls, require_no_gaps
 from raftchat.cli.settings import option
-from raftchat.cli.units import PeerUrls, require_no_gaps
-from raftchat.node.restore import NewCluster
-from raftchat.node.restore import restore as make_directory
 
 EPOCHS = 2**31
-"""An epoch is greater than the old one by at most this: two restores of one copy meet with a chance of 1 in so many."""
+"""The epoch grows by a random number up to this, so two restores of one copy collide with a chance of 1 in EPOCHS."""
 
 EPILOG = """
 \b
 A single node:
   raft-chat restore ./monday --data-dir ./new --cluster http://127.0.0.1:12379
-  raft-chat --id 1 --cluster http://127.0.0.1:12379 --port 12380 --data-dir ./new
+  raft-chat --id 1 --cluster http://127.0.0.1:12379 --port 12380 \\
+    --data-dir ./new
 \b
-Three nodes: restore each from the same copy, the second and third with the epoch that the first restore tells.
+Three nodes: restore each from the same copy, the second and third with the
+epoch that the first restore prints.
   raft-chat restore ./monday --id 1 --cluster URL1,URL2,URL3
-  raft-chat restore ./monday --id 2 --cluster URL1,URL2,URL3 --epoch 1743240913
-  raft-chat restore ./monday --id 3 --cluster URL1,URL2,URL3 --epoch 1743240913
+  raft-chat restore ./monday --id 2 --cluster URL1,URL2,URL3 --epoch 12345
+  raft-chat restore ./monday --id 3 --cluster URL1,URL2,URL3 --epoch 12345
 
-SRC may be a backup, the directory of a node that is stopped, or a copy (cp -a, rsync, tar) of one that was running.
-Nodes of the old cluster are left alone, and refuse the new ones; clients see a new epoch. A restore that was broken
-off is no node: give the same command again.
+SRC may be a backup, the directory of a stopped node, or a copy (cp -a, rsync, tar) of a running one. Nodes of the old
+cluster are not changed, and refuse the new nodes. Clients see a new epoch. If a restore is interrupted, its directory
+is unusable: run the same command again.
 
 Exit codes: 0 done, 2 wrong usage, 3 cannot read or write, 4 the copy is corrupt: file and reason are named. With
---up-to-fault everything that can be read is restored, before and after a fault, and what is missing is told.
+--up-to-fault, everything readable before and after a fault is restored, and the losses are listed.
 """
 
 
-@click.command(epilog=EPILOG, short_help="Make a new cluster out of a copy.")
+@click.command(epilog=EPILOG, short_help="Create a new cluster from a copy.")
 @click.argument("source", metavar="SRC", type=GivenPath(exists=True, file_okay=False))
-@option("--id", "node_id", type=click.IntRange(1), default=1, help="The new node's number: its place in --cluster.")
+@option("--id", "node_id", type=Number(1), default=1, help="The new node's id: its place in --cluster.")
 @option(
     "--cluster", type=PeerUrls(), default="http://127.0.0.1:9021", help="Peer URLs of the new cluster, in order of id."
 )
-@option("--data-dir", type=GivenPath(file_okay=False), help="Made, or empty.  [default: ./raft-chat-<id>]")
-@click.option("--epoch", type=click.IntRange(2, 2**53), help="As the first restore of this cluster told.")
-@click.option("--up-to-fault", is_flag=True, help="Without the messages that cannot be read.")
-@click.option("--no-retention", is_flag=True, help="Without the retention policies of the copy.")
+@option(
+    "--data-dir",
+    type=GivenPath(file_okay=False),
+    help="The new data directory. It must be empty or not exist.  [default: ./raft-chat-<id>]",
+)
+@click.option("--epoch", type=Number(2, 2**53), help="The epoch that the first node's restore printed.")
+@click.option("--up-to-fault", is_flag=True, help="Skip the messages that cannot be read.")
+@click.option("--no-retention", is_flag=True, help="Drop the retention policies of the copy.")
 def restore(
     source: str,
     node_id: int,
@@ -59,7 +62,7 @@ def restore(
     up_to_fault: bool,
     no_retention: bool,
 ) -> None:
-    """Make the data directory of a node of a new cluster, with the messages, rooms and policies of a copy."""
+    """Create the data directory for one node of a new cluster, with the messages, rooms and policies of a copy."""
     work.begin("restore")
     if node_id > len(cluster):
         raise click.UsageError(f"--id {node_id} is outside --cluster, which names {len(cluster)}")
@@ -75,12 +78,14 @@ def restore(
     with work.explained(), work.progress(f"Restoring {source}") as on_progress:
         made = make_directory(source, target, new, on_progress, up_to_fault=up_to_fault)
     for fault in made.faults:
-        click.echo(f"not used: {fault}")
-    for loss in made.lost:
-        click.echo(work.red(f"lost: {loss}"))
+        work.say(f"not used: {fault}")
+    for loss in [*made.lost, *made.lost_files]:
+        work.say(f"lost: {loss}", is_bad=True)
+    if made.lost_files:
+        work.say(f"files missing: {len(made.lost_files)} ({COPY_AGAIN})")
     if made.lost:
-        click.echo(f"messages known to be missing: {made.missing}")
-    click.echo(
+        work.say(f"messages known to be missing: {made.missing}")
+    work.say(
         f"{target}: {made.messages} messages in {made.rooms} rooms, up to entry {made.last_index} "
         f"({made.ends_because}); cluster {made.identity.cluster_id}, epoch {made.identity.epoch}"
     )
@@ -91,6 +96,6 @@ def restore(
         for other in range(1, len(cluster) + 1):
             if other != node_id:
                 command = ["raft-chat", "restore", source, "--id", str(other), "--cluster", urls, *flags]
-                click.echo(f"node {other}: {shlex.join(command)} --epoch {made.identity.epoch}{place}")
+                work.say(f"node {other}: {shlex.join(command)} --epoch {made.identity.epoch}{place}")
     start = ["raft-chat", "--id", str(node_id), "--cluster", urls, "--data-dir", target]
-    click.echo(f"start it: {shlex.join(start)} --port PORT")
+    work.say(f"start it: {shlex.join(start)} --port PORT")

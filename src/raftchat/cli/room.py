@@ -1,49 +1,45 @@
-"""`raft-chat room …`: the rooms of a cluster, and who is in the private ones, asked of any of its nodes over REST.
-
-Knows the HTTP interface, as any client does; nothing of the node's inside.
-"""
+"""`raft-chat room …`: lists rooms and manages private rooms, over the REST API of any node."""
 
 from __future__ import annotations
 
-import json
 from collections.abc import Iterator
 from typing import Any
 from urllib.parse import quote, urlencode
 
 import click
 
-from raftchat.cli import api
-from raftchat.cli.help import example
-from raftchat.cli.user import send
+from raftchat.cli import api, lookalikes, work
+from raftchat.cli.api import example
+from raftchat.console import terminal
 from raftchat.units import format_size
 
 PAGE = 1000
+MEMBER_FIELDS = ("User", "Role", "Since")
 
 EPILOG = """
 \b
+Examples:
   raft-chat room list
-  raft-chat room list --url http://127.0.0.1:12380 --prefix team-
+  raft-chat room list --prefix team-
   raft-chat room list --json | jq -r '.[] | select(.Messages > 1000) | .Name'
 
-Exit codes: 0 done, 1 no node answered, or not with what was asked, 2 wrong usage.
+Exit codes: 0 done, 1 refused, or no node answered, 2 wrong usage.
 """
 
 
 @click.group(
-    short_help="List the rooms of a cluster, and who is in the private ones.",
     epilog=example(
         "raft-chat room list",
         "raft-chat room private board",
         "raft-chat room let-in board bob --owner",
         "raft-chat room members board",
         "raft-chat room take-out board bob",
-        "",
-        "All but `list` need the token of an owner, or of an administrator: RAFTCHAT_TOKEN_FILE names its file",
-        "(`raft-chat token login`), or RAFTCHAT_TOKEN holds it.",
-    ),
+    )
+    + "\n\nAll commands except `list` need an owner's or administrator's token: RAFTCHAT_TOKEN_FILE names its file "
+    "(`raft-chat token login`), or RAFTCHAT_TOKEN holds it.",
 )
 def room() -> None:
-    """What rooms there are, and whose."""
+    """List rooms, and manage private rooms and their members."""
 
 
 def path_of(name: str) -> str:
@@ -54,53 +50,68 @@ def path_of(name: str) -> str:
 @api.url_option
 @click.argument("name")
 def private(url: str, name: str) -> None:
-    """Make NAME a private room, whose owner you are."""
+    """Make NAME a private room, with you as its owner."""
     with api.explained():
-        send(url, path_of(name), "PUT", {"Private": True})
-    click.echo(f"{name} is private.")
+        lookalikes.refuse_lookalike(url, name)
+        api.send(url, path_of(name), "PUT", {"Private": True})
+    work.say(f"{name} is private.")
 
 
 @room.command("open", epilog=example("raft-chat room open board"))
 @api.url_option
 @click.argument("name")
 def open_room(url: str, name: str) -> None:
-    """Make NAME everybody's again, while it holds no message."""
+    """Make NAME public again. It must have no messages."""
     with api.explained():
-        send(url, path_of(name), "PUT", {"Private": False})
-    click.echo(f"{name} is everybody's.")
+        lookalikes.refuse_lookalike(url, name)
+        api.send(url, path_of(name), "PUT", {"Private": False})
+    work.say(f"{name} is everybody's.")
 
 
 @room.command(epilog=example("raft-chat room members board", "raft-chat room members board --json | jq -r '.[].User'"))
 @api.url_option
 @click.argument("name")
-@click.option("--json", "as_json", is_flag=True, help="The result as a JSON array.")
+@api.json_array_option
 def members(url: str, name: str, as_json: bool) -> None:
-    """List who is in the private room NAME."""
+    """List the members of the private room NAME."""
     with api.explained():
-        found = api.ask(url, f"{path_of(name)}/members")
+        found = _members(url, name)
     if as_json:
-        click.echo(json.dumps(found, ensure_ascii=False))
+        click.echo(terminal.as_json(found))
         return
-    click.echo(f"{'ROLE':<8} {'SINCE':<24}  NAME")
+    work.say(f"{'ROLE':<8} {'SINCE':<24}  NAME")
     for one in found:
-        click.echo(f"{one['Role']:<8} {one['Since']:<24}  {one['User']}")
+        work.say(f"{one['Role']:<8} {one['Since']:<24}  {one['User']}")
+
+
+def _members(url: str, name: str) -> list[dict[str, Any]]:
+    """The members of the room, or of its only lookalike: a guess is harmless for a read. Raises RequestFailed."""
+    try:
+        return api.each(url, api.ask(url, f"{path_of(name)}/members"), *MEMBER_FIELDS)
+    except api.RequestFailed as error:
+        others = lookalikes.rooms(url, name) if error.code == "room_not_found" else []
+        if len(others) != 1:
+            raise
+        found = api.each(url, api.ask(url, f"{path_of(others[0])}/members"), *MEMBER_FIELDS)
+        work.say(
+            f"There is no room {lookalikes.as_typed(name)}. These are in {lookalikes.as_typed(others[0])}:", err=True
+        )
+        return found
 
 
 @room.command("let-in", epilog=example("raft-chat room let-in board bob", "raft-chat room let-in board bob --owner"))
 @api.url_option
 @click.argument("name")
 @click.argument("user")
-@click.option("--owner", is_flag=True, help="As an owner; else as a member, also if it was an owner.")
+@click.option("--owner", is_flag=True, help="Make USER an owner. Without this flag, an owner becomes a plain member.")
 def let_in(url: str, name: str, user: str, owner: bool) -> None:
-    """Let USER into the private room NAME."""
-    with api.explained():
-        send(
-            url,
-            f"{path_of(name)}/members/{quote(user, safe='')}",
-            "PUT",
-            {"Role": "owner" if owner else "member"},
+    """Add USER to the private room NAME."""
+    with api.explained(), lookalikes.hints(url, room=name, user=user):
+        role = {"Role": "owner" if owner else "member"}
+        member = api.one(
+            url, api.send(url, f"{path_of(name)}/members/{quote(user, safe='')}", "PUT", role), *MEMBER_FIELDS
         )
-    click.echo(f"{user} is in {name}{' and owns it' if owner else ''}.")
+    work.say(f"{member['User']} is in {name}{' and owns it' if owner else ''}.")
 
 
 @room.command("take-out", epilog=example("raft-chat room take-out board bob"))
@@ -108,44 +119,51 @@ def let_in(url: str, name: str, user: str, owner: bool) -> None:
 @click.argument("name")
 @click.argument("user")
 def take_out(url: str, name: str, user: str) -> None:
-    """Take USER out of the private room NAME; oneself, to leave it."""
-    with api.explained():
-        send(url, f"{path_of(name)}/members/{quote(user, safe='')}", "DELETE")
-    click.echo(f"{user} is not in {name}.")
+    """Remove USER from the private room NAME. Name yourself to leave."""
+    with api.explained(), lookalikes.hints(url, room=name, user=user):
+        api.send(url, f"{path_of(name)}/members/{quote(user, safe='')}", "DELETE")
+    work.say(f"{user} is not in {name}.")
 
 
 @room.command("list", epilog=EPILOG)
 @api.url_option
-@click.option("--prefix", default="", help="Only rooms whose names begin like this.")
-@click.option("--json", "as_json", is_flag=True, help="The result as a JSON array.")
+@click.option("--prefix", default="", help="Only rooms whose names start with this text.")
+@api.json_array_option
 def list_rooms(url: str, prefix: str, as_json: bool) -> None:
-    """List all rooms in order of name, with how much is in them."""
+    """List all rooms by name, with message count and size."""
     with api.explained():
         pages = _pages(url, prefix)
         if as_json:
-            click.echo(json.dumps([room for page in pages for room in page], ensure_ascii=False))
+            rooms = [room for page in pages for room in page]
+            click.echo(terminal.as_json(rooms))
+            are_any = bool(rooms)
         else:
-            _show(pages)
+            are_any = _show(pages)
+        if not are_any and prefix and (others := lookalikes.rooms_beginning(url, prefix)):
+            work.say(
+                f"No room has this prefix. Did you mean {' or '.join(map(lookalikes.as_typed, others))}?", err=True
+            )
 
 
-def _show(pages: Iterator[list[dict[str, Any]]]) -> None:
+def _show(pages: Iterator[list[dict[str, Any]]]) -> bool:
+    """Print the table, and return whether it has any room."""
+    are_any = False
     for number, page in enumerate(pages):
         if number == 0:
-            click.echo(f"{'MESSAGES':>10}  {'BYTES':>10}  {'LAST POSTED':<24}  NAME")
+            work.say(f"{'MESSAGES':>10}  {'BYTES':>10}  {'LAST POSTED':<24}  NAME")
         for room in page:
-            name = "".join(letter if letter.isprintable() else "\N{REPLACEMENT CHARACTER}" for letter in room["Name"])
-            click.echo(
-                f"{room['Messages']:>10}  {format_size(room['Bytes']):>10}  {room['LastPostedAt'] or '':<24}  {name}"
-            )
+            size, posted = format_size(room["Bytes"]), room["LastPostedAt"] or ""
+            work.say(f"{room['Messages']:>10}  {size:>10}  {posted:<24}  {lookalikes.as_shown(room['Name'])}")
+        are_any = are_any or bool(page)
+    return are_any
 
 
 def _pages(url: str, prefix: str) -> Iterator[list[dict[str, Any]]]:
     query = {"details": "true", "limit": str(PAGE)} | ({"prefix": prefix} if prefix else {})
     more = True
     while more:
-        page, more = api.ask_page(url, f"/rooms?{urlencode(query)}")
-        if not isinstance(page, list) or not all(isinstance(room, dict) and "Name" in room for room in page):
-            raise api.Unanswered(f"what answers at {url} is not raft-chat")
+        answer, more = api.ask_page(url, f"/rooms?{urlencode(query)}")
+        page = api.each(url, answer, "Name", "Messages", "Bytes", "LastPostedAt")
         yield page
         if not page:
             return

@@ -1,65 +1,98 @@
-"""Secrets on their way in and out of a command: never on its line, where every user of the machine could read them.
+"""Reads passwords and writes tokens. Neither is ever an argument, which every user of the machine could read.
 
-A password comes from a prompt that does not show it, or from a file; a token goes to a file that its owner alone can
-read, or to stdout. Does not know what they are for.
+A password comes from a hidden prompt or a file. A token goes to stdout, or to a file that only its owner can read.
 """
 
 from __future__ import annotations
 
+import codecs
 import os
 import sys
 from collections.abc import Callable
-from typing import Any, TypeVar
+from typing import BinaryIO, TypeVar, cast
 
 import click
 
-from raftchat.cli.paths import GivenPath
+from raftchat import text_files
+from raftchat.cli import work
+from raftchat.cli.api import RequestFailed
+from raftchat.cli.param_types import GivenPath
+from raftchat.cli.settings import F
 
-F = TypeVar("F", bound=Callable[..., Any])
+T = TypeVar("T")
 
 _LINKS_MAX = 40
-"""One after the other, as Linux follows them: path_resolution(7)."""
+"""The longest chain of symbolic links that Linux follows: path_resolution(7)."""
 
 
 def password_option(name: str = "--password-file") -> Callable[[F], F]:
     return click.option(
         name,
         type=GivenPath(exists=True, dir_okay=False, allow_dash=True),
-        help="The password is the first line of this file, - for stdin; otherwise it is asked for.",
+        help="Read the password from the first line of this file (- for stdin) instead of prompting.",
     )
 
 
 def read_password(path: str | None, *, prompt: str = "Password", confirm: bool = False) -> str:
-    """Ends the program with a usage error if there is none."""
+    """Read the password from `path`, or prompt for it. Raises UsageError if there is none."""
     if path is None:
         if not sys.stdin.isatty():
-            raise click.UsageError("a password cannot be asked for, as there is no terminal: say --password-file")
+            raise click.UsageError("there is no terminal to prompt for a password: use --password-file")
         return str(click.prompt(prompt, hide_input=True, confirmation_prompt=confirm, err=True))
+    name = "standard input" if path == "-" else path
     try:
-        with click.open_file(path, encoding="utf-8") as file:
-            line = str(file.readline()).rstrip("\r\n")
-    except (OSError, UnicodeDecodeError) as error:
-        reason = getattr(error, "strerror", None) or "it is no text"
-        raise click.UsageError(f"the password's file {path} cannot be read: {reason}") from None
+        with click.open_file(path, "rb") as file:
+            line = text_files.read_line(cast("BinaryIO", file), name)
+    except OSError as error:
+        raise click.UsageError(f"the password's file {text_files.explain(path, error)}") from None
+    except text_files.Unreadable as error:
+        raise click.UsageError(f"the password's file {error}") from None
     if not line:
-        raise click.UsageError(f"the first line of {path} is empty: it should be the password")
+        raise click.UsageError(f"the first line of {name} is empty: it should be the password")
+    if confirm and line != line.strip():
+        work.say(f"Note: the password begins or ends with a space, as the first line of {name} does.", err=True)
     return line
 
 
-def out_option(function: F) -> F:
-    return click.option(
-        "--out",
-        type=GivenPath(dir_okay=False),
-        help="Write the token to this file, for RAFTCHAT_TOKEN_FILE; otherwise it goes to stdout.",
-    )(function)
+def try_password(path: str | None, password: str, ask: Callable[[str], T]) -> T:
+    """Call `ask(password)`. If the login fails, retry with the file's byte order mark in front. Raises RequestFailed.
+
+    Earlier versions took the mark as part of the password, and created accounts with it.
+    """
+    try:
+        return ask(password)
+    except RequestFailed as error:
+        if error.code != "login_failed" or path is None or not _has_bom(path):
+            raise
+    answer = ask(codecs.BOM_UTF8.decode() + password)
+    work.say(
+        f"Note: this account's password begins with an invisible character, the byte order mark of {path}, and cannot "
+        "be typed. Change it: raft-chat user password",
+        err=True,
+    )
+    return answer
+
+
+def _has_bom(path: str) -> bool:
+    if not os.path.isfile(path):
+        return False  # A pipe cannot be read twice.
+    with open(path, "rb") as file:
+        return file.read(len(codecs.BOM_UTF8)) == codecs.BOM_UTF8
+
+
+out_option = click.option(
+    "--out",
+    type=GivenPath(dir_okay=False),
+    help="Write the token to this file, for RAFTCHAT_TOKEN_FILE, instead of stdout.",
+)
 
 
 def check_out(path: str | None) -> None:
-    """Before a token is made that could not be put there."""
+    """Raise UsageError if `path` is not writable. Call this before creating the token."""
     if path is None:
         return
     target = path
-    if not _is_kept(path):
+    if not _is_special_file(path):
         target = os.path.dirname(os.path.realpath(path) if os.path.islink(path) else path) or "."
     if not os.access(target, os.W_OK):
         raise click.UsageError(f"nothing can be written to {target}")
@@ -69,13 +102,13 @@ def write_token(token: str, path: str | None) -> None:
     if path is None:
         click.echo(token)
         return
-    if _is_kept(path):
+    if _is_special_file(path):
         own = _descriptor(path)
-        # A descriptor as it is: opened anew, a file that it leads to would be emptied, or written from its beginning.
+        # Duplicate the descriptor: reopening would truncate its file, or write from the start.
         with open(path if own is None else os.dup(own), "w") as there:
             there.write(token + "\n")
         return
-    # As a new file, since one that is there may be open to others; where a link leads, not in the link's place.
+    # Create a new file, because others may be able to read an existing one. Replace a link's target, not the link.
     path = os.path.realpath(path)
     temporary = f"{path}.{os.getpid()}.tmp"
     with open(os.open(temporary, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "w") as file:
@@ -83,13 +116,13 @@ def write_token(token: str, path: str | None) -> None:
     os.replace(temporary, path)
 
 
-def _is_kept(path: str) -> bool:
-    """Whether it is a device, a pipe or a descriptor: to put a file in its place would take it from everybody."""
+def _is_special_file(path: str) -> bool:
+    """Whether `path` is a device, pipe or descriptor. Others use these too, so a file must not replace them."""
     return _descriptor(path) is not None or (os.path.exists(path) and not os.path.isfile(path))
 
 
 def _descriptor(path: str) -> int | None:
-    """Which of this process's own a path leads to, as /dev/stdout and /dev/fd/5 do."""
+    """The descriptor of this process that `path` resolves to, as /dev/stdout and /dev/fd/5 do."""
     own = os.path.realpath("/proc/self/fd")
     for _ in range(_LINKS_MAX):
         directory, name = os.path.split(path)

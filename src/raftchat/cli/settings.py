@@ -1,45 +1,77 @@
-"""Where a value comes from: flag, else environment, else TOML file, else default.
+"""Takes each option from its flag, else the environment, else the TOML file, else its default.
 
-Every option's environment variable is its name in capitals with `RAFTCHAT_` in front. The TOML file has the options'
-names as keys, at the top level. Does not know what an option means.
+An option's environment variable is `RAFTCHAT_` and its name in capitals. In the TOML file, the names are top-level
+keys.
 """
 
 from __future__ import annotations
 
+import difflib
 import logging
+import re
 import tomllib
 from collections.abc import Callable, Mapping
 from typing import Any, TypeVar
 
 import click
+from click.core import ParameterSource
 
-from raftchat.cli.paths import GivenPath
+from raftchat import text_files
+from raftchat.cli.param_types import GivenPath
 
 log = logging.getLogger(__name__)
 
 PREFIX = "RAFTCHAT_"
-OF_CLIENTS = {"RAFTCHAT_URL", "RAFTCHAT_TOKEN", "RAFTCHAT_TOKEN_FILE"}
-"""What the commands that talk to a node read: a node may find them in its environment."""
+ENVIRONMENT = {
+    "RAFTCHAT_URL": "The node that commands such as `raft-chat status` ask.",
+    "RAFTCHAT_TOKEN": "The token that those commands send.",
+    "RAFTCHAT_TOKEN_FILE": "The file of that token, if RAFTCHAT_TOKEN is not set.",
+    "NO_COLOR": "If it is set, terminals get no colours.",
+    "CREDENTIALS_DIRECTORY": "Where systemd gives a node its credentials. The cluster's key may be one of them.",
+    "NOTIFY_SOCKET": "The socket on which a node tells systemd that it is ready or stopping.",
+}
+"""Variables that belong to no option."""
 F = TypeVar("F", bound=Callable[..., Any])
+_PLACES = "raftchat.places"
+"""Key in a context's `meta`: option → its location in the TOML file."""
+
+
+class Setting(click.Option):
+    """An option whose errors say where the value comes from, if that is not the command line."""
+
+    def get_error_hint(self, ctx: click.Context | None) -> str:
+        hint = super().get_error_hint(ctx)
+        source = None if ctx is None else ctx.get_parameter_source(str(self.name))
+        if ctx is not None and source is ParameterSource.DEFAULT_MAP:
+            return str(ctx.meta[_PLACES][self.name])
+        return f"{hint} (from {self.envvar} in the environment)" if source is ParameterSource.ENVIRONMENT else hint
+
+    def type_cast_value(self, ctx: click.Context, value: Any) -> Any:
+        if self.is_flag and isinstance(value, int):
+            value = str(value)
+        try:
+            return super().type_cast_value(ctx, value)
+        except (TypeError, AttributeError):  # A value of TOML that no command line can give: a list, a table, a date.
+            raise click.BadParameter(f"{value!r} has the wrong type: write one number or text", ctx, self) from None
 
 
 def option(name: str, *names: str, **attributes: Any) -> Callable[[F], F]:
     """`click.option` with the environment variable that belongs to it, and its default shown."""
     variable = PREFIX + name.lstrip("-").replace("-", "_").upper()
     attributes.setdefault("show_default", attributes.get("default") is not None)
-    return click.option(name, *names, envvar=variable, show_envvar=False, **attributes)
+    return click.option(name, *names, cls=Setting, envvar=variable, show_envvar=False, **attributes)
 
 
 def config_option(function: F) -> F:
     """`--config FILE`, read before all others."""
     return click.option(
         "--config",
-        type=GivenPath(exists=True, dir_okay=False),
+        type=GivenPath(exists=True, dir_okay=False, allow_dash=True),
         envvar="RAFTCHAT_CONFIG",
         is_eager=True,
         expose_value=False,
         callback=_read,
-        help='TOML file with any of these options, as in  election-timeout = "2s".',
+        help='TOML file with any of these options, as in  election-timeout = "2s"; - for stdin.',
     )(function)
 
 
@@ -47,23 +79,31 @@ def _read(ctx: click.Context, param: click.Parameter, path: str | None) -> None:
     if path is None:
         return
     try:
-        with open(path, "rb") as file:
-            values = tomllib.load(file)
+        text = text_files.read(path)
+        values = tomllib.loads(text)
+    except text_files.Unreadable as error:
+        raise click.BadParameter(str(error), ctx, param) from None
     except tomllib.TOMLDecodeError as error:
-        raise click.BadParameter(f"{path} is not TOML: {error}", ctx, param) from None
+        raise click.BadParameter(f"{path} is not TOML: {error}{_hint(text, str(error))}", ctx, param) from None
     known = {
         _key(p): p.name
         for p in ctx.command.params
         if isinstance(p, click.Option) and p.name is not None and _key(p) not in ("config", "help")
     }
+    spelled = {letters(key): key for key in known}
     settings: dict[str, Any] = {}
-    for key, value in values.items():
-        name = known.get(key.replace("_", "-"))
-        if name is None:
-            names = ", ".join(sorted(known))
-            raise click.BadParameter(f"{path}: there is no option {key!r}; there are {names}", ctx, param)
-        settings[name] = value
+    places: dict[str, str] = {}
+    for written, value in values.items():
+        place = f"{written!r} in {path}, line {_line_of(written, text)}"
+        key = spelled.get(letters(written))
+        if key is None:
+            raise click.BadParameter(f"{path}: {_unknown(written, value, known)}", ctx, param)
+        name = known[key]
+        if name in settings and settings[name] != value:
+            raise click.BadParameter(f"{places[name]} is the same option as {place}: leave out one", ctx, param)
+        settings[name], places[name] = value, place
     ctx.default_map = settings
+    ctx.meta[_PLACES] = places
 
 
 def _key(parameter: click.Parameter) -> str:
@@ -71,9 +111,42 @@ def _key(parameter: click.Parameter) -> str:
     return parameter.opts[0].lstrip("-")
 
 
+def letters(key: str) -> str:
+    """Normalise an option's name, so that `data-dir`, `data_dir` and `DataDir` are equal."""
+    return re.sub("[-_ ]", "", key).lower()
+
+
+def _line_of(key: str, text: str) -> int:
+    """The line number of a top-level key."""
+    at = re.search(rf"""^[ \t]*["']?{re.escape(key)}["']?[ \t]*[=.]""", text, re.MULTILINE)
+    return text.count("\n", 0, at.start()) + 1 if at else 1
+
+
+def _unknown(key: str, value: Any, known: Mapping[str, str]) -> str:
+    if isinstance(value, dict):
+        return f"options belong at the top of the file, not in a table: take out the line [{key}]"
+    near = difflib.get_close_matches(key.lower(), known, 1)
+    meant = f" (did you mean {near[0]!r}?)" if near else ""
+    return f"there is no option {key!r}{meant}; there are {', '.join(sorted(known))}"
+
+
+def _hint(text: str, error: str) -> str:
+    """A hint for the most common TOML syntax errors, or an empty string."""
+    at = re.search(r"at line (\d+)", error)  # Else it is the last one.
+    line = text.split("\n")[int(at[1]) - 1] if at else text.strip().rpartition("\n")[2]
+    key, _, value = (part.strip() for part in line.partition("="))
+    if "\xa0" in line:
+        return ". The line has a no-break space: write a plain one"
+    if "overwrite" in error:
+        return f": {key} is there twice"
+    if not value or value[0] in "\"'[{":
+        return ""
+    return f'. Put text in straight quotes: {key} = "{value.strip("“”„‟«»‘’")}"'
+
+
 def warn_of_unknown(command: click.Command, environ: Mapping[str, str]) -> None:
-    """A misspelt variable would be without effect, and nobody would know."""
-    known = {str(p.envvar) for p in command.params if p.envvar} | OF_CLIENTS
+    """Warn of unknown `RAFTCHAT_` variables, so that a misspelt one is noticed."""
+    known = {str(p.envvar) for p in command.params if p.envvar} | ENVIRONMENT.keys()
     for name in sorted(environ):
         if name.startswith(PREFIX) and name not in known:
             log.warning("No option has the name of this environment variable: it is ignored", extra={"variable": name})

@@ -1,12 +1,11 @@
-"""`raft-chat status` and what `member list` shows: who leads, and how far everybody is.
+"""`raft-chat status`, and the table that `member list` also prints.
 
-Knows what `GET /raft` tells: of the others the leader knows most, and whoever is asked asks it.
+The data comes from `GET /raft`. A follower gets the members' progress from the leader.
 """
 
 from __future__ import annotations
 
 import contextlib
-import json
 import sys
 import time
 from typing import Any
@@ -14,40 +13,45 @@ from typing import Any
 import click
 
 from raftchat.cli import api, work
-from raftchat.node.exits import RUNTIME
+from raftchat.console import terminal
+from raftchat.console.exits import RUNTIME
 from raftchat.units import format_size
 
 WATCH_INTERVAL_S = 1.0
+STATUS_FIELDS = ("ID", "Leader", "Term", "Role", "CommitIndex", "Members")
 
 EPILOG = """
 \b
+Examples:
   raft-chat status
-  raft-chat status --url http://127.0.0.1:12380 --watch
+  raft-chat status --watch
+  raft-chat status --url http://127.0.0.1:12380
   raft-chat status --json | jq .Leader
 
-MATCH, LAG and LAST CONTACT are the leader's, whichever node is asked; of the leader
-itself, LAST CONTACT is when the node that is asked heard from it.
+MATCH, LAG and LAST CONTACT come from the leader, whichever node you ask. In the leader's row, LAST CONTACT is the time
+since the asked node heard from it.
 
 Exit codes: 0 done, 1 no node answered, or there is no leader, 2 wrong usage.
 """
 
 
-@click.command(epilog=EPILOG)
+@click.command(epilog=EPILOG, short_help="Show the leader and the progress of every member.")
 @api.url_option
-@click.option("--json", "as_json", is_flag=True, help="What the node tells, as JSON.")
-@click.option("--watch", is_flag=True, help="Again every second, until Ctrl-C.")
+@click.option("--json", "as_json", is_flag=True, help="Print the node's answer as JSON.")
+@click.option("--watch", is_flag=True, help="Refresh every second, until Ctrl-C.")
 def status(url: str, as_json: bool, watch: bool) -> None:
-    """Show who leads, and the role, lag and last contact of every member."""
-    with contextlib.suppress(KeyboardInterrupt):  # How a watch ends.
+    """Show the leader, and the role, lag and last contact of every member."""
+    with contextlib.suppress(KeyboardInterrupt):  # Ctrl-C ends --watch.
         while True:
             try:
-                told = api.ask(url, "/raft")
-                text = json.dumps(told, ensure_ascii=False) if as_json else table(told)
-                code = 0 if told["Leader"] else RUNTIME
-            except (api.Unanswered, KeyError, TypeError) as error:
-                words = error if isinstance(error, api.Unanswered) else f"what answers at {url} is not raft-chat"
+                info = api.one(url, api.ask(url, "/raft"), *STATUS_FIELDS)
+                text = terminal.as_json(info) if as_json else table(info)
+                code = 0 if info["Leader"] else RUNTIME
+            except api.RequestFailed as error:
                 text, code = "", RUNTIME
-                click.echo(work.red(f"Error: {words}"), err=True)
+                work.say(f"Error: {error}", err=True, is_bad=True)
+                if error.code in ("login_required", "token_invalid"):
+                    work.say(f"Without one: {_guest_status(url)}", err=True)
             if watch and not as_json and sys.stdout.isatty():
                 click.clear()
             if text:
@@ -57,30 +61,68 @@ def status(url: str, as_json: bool, watch: bool) -> None:
             time.sleep(WATCH_INTERVAL_S)
 
 
-def table(told: dict[str, Any]) -> str:
-    """Of what `GET /raft` answers."""
-    leader = f"node {told['Leader']} leads" if told["Leader"] else work.red("no leader is known")
-    store = told.get("Store", {})
-    size = format_size(told.get("Log", {}).get("Bytes", 0))
-    head = (
-        f"{leader}, term {told['Term']}, committed {told['CommitIndex']}; "
-        f"node {told['ID']} is {told['Role']}, log {size}, messages {format_size(store.get('LiveBytes', 0))}"
+def _guest_status(url: str) -> str:
+    """The status that needs no login, so that an operator in a hurry needs no token."""
+    try:
+        ready = api.one(url, api.ask(url, "/readyz", as_guest=True), "Leader", "Term", "CommitIndex")
+    except api.RequestFailed as error:
+        return str(error)
+    return (
+        f"the node is ready, and node {ready['Leader']} leads, term {ready['Term']}, committed {ready['CommitIndex']}"
     )
-    recovery = told.get("Recovery")
+
+
+def table(info: dict[str, Any]) -> str:
+    """Format the answer of `GET /raft`."""
+    info = terminal.all_as_text(info)
+    leader = f"node {info['Leader']} leads" if info["Leader"] else work.red("no leader is known")
+    store = info.get("Store", {})
+    size = format_size(info.get("Log", {}).get("Bytes", 0))
+    head = (
+        f"{leader}, term {info['Term']}, committed {info['CommitIndex']}; "
+        f"node {info['ID']} is {info['Role']}, log {size}, messages {format_size(store.get('LiveBytes', 0))}"
+    )
+    if "FeatureLevel" in info:
+        head += f", feature level {info['FeatureLevel']}"
+    if not info["Leader"]:
+        voters = [member for member in info["Members"] if member["Role"] == "voter"]
+        up = sum(bool(member.get("Connected")) for member in voters)
+        head += f"\nof {len(voters)} voters, {up} can be reached from here, and {len(voters) // 2 + 1} are needed"
+    recovery = info.get("Recovery")
     if recovery:
-        head += "\n" + work.red(f"node {told['ID']} is recovering ({recovery['Reason']}): {recovery['Waiting']}")
+        head += "\n" + work.red(f"node {info['ID']} is recovering ({recovery['Reason']}): {recovery['Waiting']}")
     lines = [head, f"{'ID':>4}  {'ROLE':<10}  {'MATCH':>12}  {'LAG':>8}  {'LAST CONTACT':>12}  {'LINK':<5}  URL"]
-    lines += [_line(member, told.get("LeaderContactMs")) for member in told["Members"]]
-    for member in told["Members"]:
+    lines += [_line(member, info.get("LeaderContactMs"), info["ID"]) for member in info["Members"]]
+    for member in info["Members"]:
         if held := member.get("RemovalHeldBack"):
             until = f" until {held['Until']}" if held["Until"] else ""
             lines.append(f"removal by age is held back{until}: {held['Reason']}")
-    if told["Leader"] and told.get("ProgressFrom", told["Leader"]) is None:
-        lines.append(f"(node {told['Leader']}, who knows how far the members are, could not be asked)")
+    files = info.get("Files", {})
+    if files.get("Count") or files.get("Missing"):
+        lines.append(
+            f"files: {files['Count']}, {format_size(files['Bytes'])}; missing on this node: {files['Missing']}"
+        )
+    if note := _feature_level_note(info):
+        lines.append(note)
+    if info["Leader"] and info.get("ProgressFrom", info["Leader"]) is None:
+        lines.append(f"(node {info['Leader']}, who knows how far the members are, could not be asked)")
     return "\n".join(lines)
 
 
-def _line(member: dict[str, Any], leader_contact_ms: int | None) -> str:
+def _feature_level_note(info: dict[str, Any]) -> str:
+    """Name the members that hold the feature level back, because they are outdated or unreachable."""
+    level = info.get("FeatureLevel", 0)
+    known = {member["ID"]: member.get("FeatureLevel") for member in info["Members"]}
+    if max((each or 0 for each in known.values()), default=0) <= level:
+        return ""
+    old = [str(node) for node, each in known.items() if each is not None and each <= level]
+    away = [str(node) for node, each in known.items() if each is None]
+    reasons = [f"node {', '.join(old)} runs an older version"] if old else []
+    reasons += [f"node {', '.join(away)} is away"] if away else []
+    return f"feature level {level}: {' and '.join(reasons) or 'it is about to rise'}"
+
+
+def _line(member: dict[str, Any], leader_contact_ms: int | None, asked: int) -> str:
     role = "leader" if member.get("Leader") else member["Role"]
     if member.get("Promoting"):
         role = "promoting"
@@ -98,6 +140,8 @@ def _line(member: dict[str, Any], leader_contact_ms: int | None) -> str:
     )
     if member.get("DiskFull"):
         line += "  " + work.red("(its disk is full)")
+    if contradiction := member.get("Contradicts"):
+        line += "  " + work.red(f"(contradicts node {asked}: {contradiction}; see its log)")
     if snapshot := member.get("Snapshot"):
         line += f"  (snapshot: {format_size(snapshot['SentBytes'])} of {format_size(snapshot['TotalBytes'])} sent)"
     return line + (f"  ({member['Waiting']})" if "Waiting" in member else "")

@@ -1,41 +1,36 @@
-"""`raft-chat verify D`: read everything in a data directory and say what is wrong.
-
-Shows what `storage.verify` found. Does not know what is looked at.
-"""
+"""`raft-chat verify DIRECTORY`: checks a data directory with `backup/verify.py`, and prints the findings."""
 
 from __future__ import annotations
 
-import logging
 from dataclasses import asdict
 
 import click
-import orjson
 
+from raftchat.backup.verify import Finding, Report
+from raftchat.backup.verify import verify as read_everything
 from raftchat.chat.state import ChatState, NewerState
 from raftchat.cli import work
-from raftchat.cli.paths import GivenPath
-from raftchat.node.exits import CANNOT_START, CORRUPT, DONE
+from raftchat.cli.param_types import GivenPath
+from raftchat.console import terminal
+from raftchat.console.exits import CANNOT_START, CORRUPT, DONE
 from raftchat.node.whole_log import first_message
-from raftchat.storage.verify import Finding, Report
-from raftchat.storage.verify import verify as read_everything
 from raftchat.units import format_size
-
-log = logging.getLogger(__name__)
 
 EPILOG = """
 \b
-  raft-chat verify ./raft-chat-1             a node's directory, stopped or running
-  raft-chat verify /mnt/backup/raft-chat     a backup, or a copy made with cp -a
+Examples:
+  raft-chat verify ./raft-chat-1           a node's directory, running or not
+  raft-chat verify /mnt/backup/raft-chat   a backup, or a copy made with cp -a
   raft-chat verify --json ./raft-chat-1
 
-Exit codes: 0 all is well, or a copy is whole up to where it ends; 4 something is corrupt or lost, 3 something could
-not be read, 2 wrong usage.
+Exit codes: 0 no fault (also for a copy that is intact but ends early), 2 wrong usage, 3 something could not be read, 4
+something is corrupt or lost.
 """
 
 
-@click.command(epilog=EPILOG, short_help="Read every byte of a data directory, and say what is wrong.")
+@click.command(epilog=EPILOG, short_help="Check every byte of a data directory.")
 @click.argument("directory", type=GivenPath(file_okay=False))
-@click.option("--json", "as_json", is_flag=True, help="The result as a JSON object.")
+@click.option("--json", "as_json", is_flag=True, help="Print the result as a JSON object.")
 def verify(directory: str, as_json: bool) -> None:
     """Read every byte of a data directory, and name file, offset and reason of each fault.
 
@@ -43,13 +38,13 @@ def verify(directory: str, as_json: bool) -> None:
     """
     work.begin("verify")
     with work.explained(), work.progress(f"Reading {directory}") as on_progress:
-        report = read_everything(directory, on_progress, _oldest_message)
+        report = read_everything(directory, on_progress, oldest_message)
     click.echo(_json(report) if as_json else _text(report))
     raise SystemExit(_code(report))
 
 
-def _oldest_message(state: bytes) -> int:
-    """0 also if the state is of a newer version: the node says so when it starts."""
+def oldest_message(state: bytes) -> int:
+    """The ID of the oldest message. 0 also for a state of a newer version, which the node reports when it starts."""
     try:
         return first_message(ChatState.decode(state))
     except (NewerState, ValueError):
@@ -79,14 +74,14 @@ def _json(report: Report) -> str:
         "Warnings": findings(report.warnings),
         "Notes": findings(report.notes),
     }
-    return orjson.dumps(document, option=orjson.OPT_INDENT_2).decode()
+    return terminal.as_json(document, indent=2)
 
 
 def _text(report: Report) -> str:
-    lines = [f"note: {note}" for note in report.notes]
-    lines += [f"{work.red('warning:')} {warning}" for warning in report.warnings]
-    lines += [f"{work.red('unreadable:')} {finding}" for finding in report.unreadable]
-    lines += [f"{work.red('corrupt:')} {finding}" for finding in report.corrupt]
+    lines = [f"note: {terminal.as_text(note)}" for note in report.notes]
+    lines += [f"{work.red('warning:')} {terminal.as_text(warning)}" for warning in report.warnings]
+    lines += [f"{work.red('unreadable:')} {terminal.as_text(finding)}" for finding in report.unreadable]
+    lines += [f"{work.red('corrupt:')} {terminal.as_text(finding)}" for finding in report.corrupt]
     faults = len(report.corrupt) + len(report.unreadable)
     if faults:
         verdict = work.red(f"{faults} fault{'s' * (faults > 1)}")
@@ -94,4 +89,4 @@ def _text(report: Report) -> str:
         verdict = work.red("whole up to there, and not all that there was") if report.warnings else "all is well"
     end = f"up to entry {report.last_index} of term {report.last_term}"
     read = f"{report.files} files, {format_size(report.bytes)}, {report.records} records, {end}"
-    return "\n".join([*lines, f"{report.directory}: {read}: {verdict}"])
+    return "\n".join([*lines, f"{terminal.as_text(report.directory)}: {read}: {verdict}"])

@@ -1,4 +1,4 @@
-"""`raft-chat version`: this program's version, and what it was built with where that matters for a report."""
+"""`raft-chat version`: prints the versions of raft-chat and Python, for bug reports."""
 
 from __future__ import annotations
 
@@ -7,10 +7,9 @@ import platform
 import click
 
 from raftchat import __version__
-from raftchat.cli.help import example
 
 
-@click.command(epilog=example("raft-chat version"))
+@click.command(epilog="\b\nExample:\n  raft-chat version")
 def version() -> None:
     """Show the version."""
     click.echo(f"raft-chat {__version__} ({platform.python_implementation()} {platform.python_version()})")

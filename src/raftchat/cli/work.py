@@ -1,6 +1,6 @@
-"""What commands that do a piece of work and end have in common: progress, and how they say that they could not.
+"""Output, progress and error reports of the subcommands that do one job and exit.
 
-On a terminal a bar with bytes and the time left; elsewhere log lines. Knows nothing of the work.
+Progress is a bar on a terminal, and log lines otherwise.
 """
 
 from __future__ import annotations
@@ -15,10 +15,12 @@ from typing import Any
 
 import click
 
-from raftchat import logs
 from raftchat._log import CorruptLog, LogError
-from raftchat.node.exits import CANNOT_START, CORRUPT, RUNTIME, NodeFailed
-from raftchat.storage.errors import CorruptFile, StorageError
+from raftchat.console import logs
+from raftchat.console.exits import CANNOT_START, CORRUPT, RUNTIME, NodeFailed
+from raftchat.console.terminal import as_text
+from raftchat.datadir import refusals
+from raftchat.datadir.errors import CorruptFile, StorageError
 from raftchat.units import format_size
 
 log = logging.getLogger(__name__)
@@ -34,7 +36,7 @@ def begin(command: str) -> None:
 
 @contextlib.contextmanager
 def explained() -> Iterator[None]:
-    """Errors as one line on stderr and an exit code."""
+    """Turn errors into one line on stderr and an exit code."""
     try:
         yield
     except NodeFailed as failure:
@@ -44,7 +46,7 @@ def explained() -> Iterator[None]:
     except (StorageError, LogError) as error:
         _end(CANNOT_START, str(error))
     except OSError as error:
-        _end(CANNOT_START, f"{error.filename}: {error.strerror}" if error.filename else str(error))
+        _end(CANNOT_START, refusals.explain(error))
     except KeyboardInterrupt:
         _end(RUNTIME, "Interrupted")
 
@@ -56,7 +58,7 @@ def _end(code: int, message: str) -> None:
 
 @contextlib.contextmanager
 def progress(what: str) -> Iterator[OnProgress]:
-    """`on_progress(bytes done, bytes in all)` for the work in this block."""
+    """`on_progress(bytes done, bytes total)` for the work in this block."""
     if sys.stderr.isatty():
         with _bar(what) as on_progress:
             yield on_progress
@@ -86,7 +88,7 @@ def _bar(what: str) -> Iterator[OnProgress]:
     def shown(done: int | None) -> str:
         return f"{format_size(done or 0)} of {format_size(total_bytes)}"
 
-    with click.progressbar(length=1, label=what, item_show_func=shown, file=sys.stderr) as bar:
+    with click.progressbar(length=1, label=as_text(what), item_show_func=shown, file=sys.stderr) as bar:
         pending: Any = bar
 
         def on_progress(done: int, total: int) -> None:
@@ -99,6 +101,12 @@ def _bar(what: str) -> Iterator[OnProgress]:
         yield on_progress
 
 
+def say(line: str, *, err: bool = False, is_bad: bool = False) -> None:
+    """Print one line. Control characters are escaped, because the text may come from others."""
+    text = as_text(line)
+    click.echo(red(text) if is_bad else text, err=err)
+
+
 def red(text: str) -> str:
-    """For what is wrong, where colours are seen and wanted (no-color.org)."""
+    """Colour `text` if stdout is a terminal and NO_COLOR is not set (no-color.org)."""
     return click.style(text, fg="red") if sys.stdout.isatty() and not os.environ.get("NO_COLOR") else text

@@ -1,4 +1,4 @@
-"""A client for programs: several nodes, posts that are never doubled, streams that never miss.
+"""The asyncio client for raft-chat: failover between nodes, no duplicate posts, no silent gaps in streams.
 
     async with Client(["http://127.0.0.1:12380", "http://127.0.0.1:22380"]) as chat:
         posted = await chat.post("general", "bot", "hello")
@@ -8,10 +8,10 @@
                     case Arrival(room, message):
                         print(room, message.user, message.text)
                     case Reset(reason=reason):
-                        print("some of the history is not to be had any more:", reason)
+                        print("some of the history is no longer available:", reason)
 
-A post is tried under one Idempotency-Key, on one node after the other, until a node says how it ended. A stream goes on
-after the last ID that it delivered, on whichever node it gets hold of. Between attempts it waits with full jitter.
+A post is retried with one Idempotency-Key, node after node, until one reports the outcome. A stream resumes after its
+last delivered ID, on any node. Retries back off with full jitter.
 
 Needs `pip install '.[client]'` in the repository. Imports nothing of the server.
 """
@@ -20,44 +20,68 @@ from __future__ import annotations
 
 from raftchat.client.client import Client
 from raftchat.client.errors import ClientError, Problem, Refused, Unknown, Unreachable
+from raftchat.client.hooks import Delivery, Hook, HookPolicy
+from raftchat.client.search import Found
 from raftchat.client.stream import Stream
+from raftchat.client.team import Invite
 from raftchat.client.timing import Backoff, Clock, LoopClock
 from raftchat.client.types import (
     Access,
+    AccountChanged,
     Arrival,
+    Changed,
     Deleted,
     Edited,
     Event,
+    File,
     Message,
+    MyRoom,
     Page,
     Posted,
+    Presence,
+    Reaction,
     Reset,
     Room,
     RoomMember,
     RoomPage,
+    TopicChanged,
+    Typing,
 )
 
 __all__ = [
     "Access",
+    "AccountChanged",
     "Arrival",
     "Backoff",
+    "Changed",
     "Client",
     "ClientError",
     "Clock",
     "Deleted",
+    "Delivery",
     "Edited",
     "Event",
+    "File",
+    "Found",
+    "Hook",
+    "HookPolicy",
+    "Invite",
     "LoopClock",
     "Message",
+    "MyRoom",
     "Page",
     "Posted",
+    "Presence",
     "Problem",
+    "Reaction",
     "Refused",
     "Reset",
     "Room",
     "RoomMember",
     "RoomPage",
     "Stream",
+    "TopicChanged",
+    "Typing",
     "Unknown",
     "Unreachable",
 ]

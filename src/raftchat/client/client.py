@@ -1,7 +1,4 @@
-"""Requests that are tried on one node after the other until one of them is answered for good.
-
-Knows REST: paths, problems, which failures are worth another attempt. Does not know WebSockets (`stream.py`).
-"""
+"""The REST client. It retries each request, node after node, until it gets a final answer."""
 
 from __future__ import annotations
 
@@ -20,31 +17,37 @@ try:
 except ModuleNotFoundError as error:
     raise ModuleNotFoundError(f"{error}: pip install '.[client]' in the repository", name=error.name) from None
 
+from raftchat.client.conversation import Conversation
 from raftchat.client.errors import Problem, Refused, Unknown, Unreachable
+from raftchat.client.files import Files
+from raftchat.client.hooks import Hooks
 from raftchat.client.nodes import Nodes
+from raftchat.client.search import SearchCalls
+from raftchat.client.social import Social
 from raftchat.client.stream import Stream
-from raftchat.client.timing import Backoff, Clock, LoopClock
-from raftchat.client.types import Message, Page, Posted, Room, RoomMember, RoomPage
+from raftchat.client.team import Team
+from raftchat.client.timing import Backoff, Clock, LoopClock, retry_after_s
+from raftchat.client.types import File, Message, MyRoom, Page, Posted, Room, RoomMember, RoomPage
 
 _CONNECT_TIMEOUT_S = 3.0
 _PAGE_LIMIT = 1000
 _KEY_MAX_CHARS = 255
 
-# 429 and 503 say it; 507 passes once there is space; the others are a proxy's, or a fault that another node lacks.
-_WORTH_ANOTHER = frozenset((408, 429, 500, 502, 503, 504, 507))
-# A connection that never was has carried nothing, nor has one that could not be given the request.
+# 429 and 503 ask for a retry, and 507 ends once there is space. The others come from a proxy or from one node's fault.
+_RETRYABLE = frozenset((408, 429, 500, 502, 503, 504, 507))
+# After these errors, no part of the request was sent.
 _NOT_SENT = (httpx2.ConnectError, httpx2.ConnectTimeout, httpx2.PoolTimeout, httpx2.LocalProtocolError)
 
 
-class Client:
-    """One per program and cluster; may be used by many tasks at once. An async context manager.
+class Client(SearchCalls):
+    """A client for one cluster, and an async context manager. Many tasks may share it.
 
-    `urls` are those of the nodes' HTTP interfaces, in order of preference. A request goes on for `patience_s` at most,
-    and leaves a node that says nothing for `timeout_s`; but what is read may come for longer, once it has begun to and
-    as long as it does not pause for `timeout_s`. `token`: of `POST /login`, or an API token, white space around it
-    aside; None: a guest. `ssl`: whose certificates are trusted at `https://`, requests and streams alike; None: the
-    authorities of the system, or of SSL_CERT_FILE. `clock`, `random` and `transport` (httpx2's) are there to be
-    replaced in tests. Raises ValueError for URLs, limits or a token that are none.
+    `urls` are the nodes' HTTP URLs, in order of preference. A request is retried for at most `patience_s`, and leaves a
+    node that is silent for `timeout_s`. Once the answer to a read has begun, only a pause of `timeout_s` ends it.
+
+    `token` is a login or API token, with outer white space ignored; None for a guest. `ssl` verifies `https://` nodes,
+    for requests and streams; None trusts the system's authorities, or SSL_CERT_FILE. `clock`, `random` and `transport`
+    (httpx2's) are for tests. Raises ValueError for invalid URLs, limits or token.
     """
 
     def __init__(
@@ -68,6 +71,11 @@ class Client:
         self._clock = clock or LoopClock()
         self._random = random or Random()
         self._new_key = new_key
+        self.hooks = Hooks(self._request, _room)
+        self.team = Team(self._request)
+        self.conversation = Conversation(self._request, _room)
+        self.files = Files(self._request)
+        self.social = Social(self._request, _room)
         self._headers = {} if token is None else {"Authorization": f"Bearer {_token(token)}"}
         if ssl is None:
             encrypted = any(url.startswith("https:") for url in self._nodes.urls)
@@ -75,8 +83,7 @@ class Client:
             ssl = create_default_context() if encrypted else SSLContext(PROTOCOL_TLS_CLIENT)
         self._ssl = ssl
         self._http = httpx2.AsyncClient(
-            headers=self._headers,
-            # It counts anew for each piece that comes or goes: `_attempt` has the limit of the whole.
+            # This timeout restarts with each chunk. `_attempt` limits the total time.
             timeout=httpx2.Timeout(timeout_s, connect=min(timeout_s, _CONNECT_TIMEOUT_S)),
             follow_redirects=False,
             trust_env=False,
@@ -94,19 +101,47 @@ class Client:
         """Close the connections. Streams close by themselves."""
         await self._http.aclose()
 
-    async def post(self, room: str, user: str | None, text: str, *, key: str | None = None) -> Posted:
-        """Post once, however many attempts it takes; `key` to go on with a post of before. `user` None: the token's.
+    async def login(self, user: str, password: str) -> None:
+        """Use this account until `logout`, also in new streams. Raises as `set_private` does."""
+        answer = await self._request("POST", "/login", json={"User": user, "Password": password})
+        self._headers["Authorization"] = f"Bearer {_token(answer.json()['Token'])}"
+        self._http.cookies.clear()  # The login cookie is for browsers.
 
-        Raises Refused, Unreachable (certainly not posted) or Unknown (may be posted; try again under its key); and
-        ValueError for a key that is not 1 to 255 visible characters of ASCII.
+    async def logout(self) -> None:
+        """End the login and invalidate its token. Raises as `set_private` does."""
+        await self._request("POST", "/logout")
+        self._headers.pop("Authorization", None)
+
+    async def post(
+        self,
+        room: str,
+        user: str | None,
+        text: str,
+        *,
+        key: str | None = None,
+        reply_to: int | None = None,
+        files: Sequence[File] = (),
+    ) -> Posted:
+        """Post once, however many attempts it takes. Pass `key` to retry an earlier post.
+
+        `user` None means the token's account. Raises Refused, Unreachable (certainly not posted) or Unknown (may be
+        posted; retry with its key). Raises ValueError unless the key has 1 to 255 visible ASCII characters.
         """
         key = self._new_key() if key is None else key
         if not _is_visible(key) or len(key) > _KEY_MAX_CHARS:
             raise ValueError(f"a key has 1 to {_KEY_MAX_CHARS} visible characters of ASCII")
-        body = json.dumps({"Message": text} | ({} if user is None else {"User": user})).encode()
+        given = {
+            "Message": text,
+            "User": user,
+            "ReplyTo": reply_to,
+            "Files": [file.to_json() for file in files] or None,
+        }
+        body = json.dumps({name: value for name, value in given.items() if value is not None}).encode()
         headers = {"Idempotency-Key": key, "Content-Type": "application/json"}
-        answer = (await self._request("POST", _room(room), content=body, headers=headers, key=key)).json()
-        return Posted(answer["ID"], datetime.fromisoformat(answer["PostedAt"]), key)
+        response = await self._request("POST", _room(room), content=body, headers=headers, key=key)
+        answer = response.json()
+        before = "idempotent-replayed" in response.headers
+        return Posted(answer["ID"], datetime.fromisoformat(answer["PostedAt"]), key, before)
 
     async def messages(
         self,
@@ -115,31 +150,41 @@ class Client:
         before: int | None = None,
         after: int | None = None,
         around: int | None = None,
+        thread: int | None = None,
         limit: int = 100,
         min_index: int | None = None,
         local: bool = False,
     ) -> Page:
-        """The newest messages, or those next to an ID; an unknown room has none. Raises Refused, Unreachable."""
-        given = {"before": before, "after": after, "around": around, "min_index": min_index}
-        response = await self._request("GET", _room(room), params={"limit": limit, **_fresh(given, local)})
+        """The newest messages, or those next to an ID; an unknown room has none. Raises Refused, Unreachable.
+
+        `thread`: only the thread that this message begins or is in.
+        """
+        given = {"before": before, "after": after, "around": around, "thread": thread, "min_index": min_index}
+        response = await self._request("GET", _room(room), params={"limit": limit, **_read_params(given, local)})
         link = response.headers.get("link", "")
         messages = tuple(Message.from_json(value) for value in response.json())
         return Page(messages, 'rel="prev"' in link, 'rel="next"' in link)
 
-    async def history(self, room: str, *, after: int = 0) -> AsyncIterator[Message]:
-        """Every message of a room with a higher ID, oldest first, page by page, until there are no more."""
+    async def history(self, room: str, *, after: int = 0, thread: int | None = None) -> AsyncIterator[Message]:
+        """Every message of a room or thread with a higher ID, oldest first, page by page, until there are no more."""
         while True:
-            page = await self.messages(room, after=after, limit=_PAGE_LIMIT)
+            page = await self.messages(room, after=after, thread=thread, limit=_PAGE_LIMIT)
             for message in page.messages:
                 yield message
             if not page.newer or not page.messages:
                 return
             after = page.messages[-1].id
 
+    async def message_at(self, room: str, time: datetime) -> int | None:
+        """The ID of the room's first message at or after a time, or else of its last one. None: it has none."""
+        response = await self._request("GET", f"{_room(room)}/at", params={"time": time.astimezone().isoformat()})
+        number: int | None = response.json()["ID"]
+        return number
+
     async def rooms(self, *, prefix: str = "", after: str = "", limit: int = 1000, local: bool = False) -> RoomPage:
         """One page of the list of rooms. Raises Refused, Unreachable."""
         given = {"prefix": prefix or None, "after": after or None}
-        params = {"details": "true", "limit": limit, **_fresh(given, local)}
+        params = {"details": "true", "limit": limit, **_read_params(given, local)}
         response = await self._request("GET", "/rooms", params=params)
         more = 'rel="next"' in response.headers.get("link", "")
         return RoomPage(tuple(Room.from_json(value) for value in response.json()), more)
@@ -155,16 +200,52 @@ class Client:
                 return
             after = page.rooms[-1].name
 
-    async def set_private(self, room: str, private: bool = True) -> None:
-        """Make a room private, to be its owner; or, while it holds no message, everybody's again.
+    async def my_rooms(self, *, prefix: str = "") -> AsyncIterator[MyRoom]:
+        """Every room as your account has it, in order of names. Raises Refused, Unreachable."""
+        params = {"prefix": prefix}
+        while True:
+            response = await self._request("GET", "/me/rooms", params=params)
+            for value in response.json():
+                yield MyRoom.from_json(value)
+            if "next" not in response.links:
+                return
+            params = dict(httpx2.URL(response.links["next"]["url"]).params)
 
-        This and what is about members may be repeated, so it is tried on one node after the other. Raises Refused,
-        Unreachable (certainly not done) or Unknown (may be done).
+    async def set_my_room(
+        self,
+        room: str,
+        *,
+        joined: bool | None = None,
+        starred: bool | None = None,
+        notify: str | None = None,
+        read_id: int | None = None,
+        back: bool = False,
+    ) -> MyRoom:
+        """Change what is given. A lower `read_id` counts only with `back`. Raises as `set_private` does."""
+        given = {"Joined": joined, "Starred": starred, "Notify": notify, "ReadID": read_id}
+        body = {name: value for name, value in given.items() if value is not None}
+        response = await self._request("PUT", f"/me{_room(room)}", json=body, params={"back": back})
+        return MyRoom.from_json(response.json())
+
+    async def people(self, contains: str = "", *, limit: int = 100) -> tuple[str, ...]:
+        """The names of accounts that contain this text. Raises Refused, Unreachable."""
+        response = await self._request("GET", "/me/people", params={"contains": contains, "limit": limit})
+        return tuple(value["User"] for value in response.json())
+
+    async def create_room(self, room: str) -> None:
+        """Create a public room that stays without messages. Raises as `set_private` does."""
+        await self._request("PUT", _room(room), json={"Create": True})
+
+    async def set_private(self, room: str, private: bool = True) -> None:
+        """Make a room private and become its owner, or make an empty room public again.
+
+        This and changes of members are idempotent, so they are retried. Raises Refused, Unreachable (certainly not
+        done) or Unknown (may be done).
         """
         await self._request("PUT", _room(room), json={"Private": private})
 
     async def members(self, room: str) -> tuple[RoomMember, ...]:
-        """Who is in a private room. Raises Refused, Unreachable."""
+        """The members of a private room. Raises Refused, Unreachable."""
         response = await self._request("GET", f"{_room(room)}/members")
         return tuple(RoomMember.from_json(value) for value in response.json())
 
@@ -174,7 +255,7 @@ class Client:
         await self._request("PUT", f"{_room(room)}/members/{_segment(user)}", json=role)
 
     async def take_out(self, room: str, user: str) -> None:
-        """An account is not in a private room any more; oneself: to leave it. Raises as `set_private` does."""
+        """Remove an account from a private room. Name yourself to leave. Raises as `set_private` does."""
         await self._request("DELETE", f"{_room(room)}/members/{_segment(user)}")
 
     async def status(self) -> Mapping[str, Any]:
@@ -182,9 +263,23 @@ class Client:
         answer: Mapping[str, Any] = (await self._request("GET", "/raft")).json()
         return answer
 
-    def stream(self, rooms: Sequence[str] = (), *, since: int | None = None, epoch: int | None = None) -> Stream:
-        """Messages as they come, of those rooms or of all; after `since`, to which `epoch` belongs, or from when the
-        stream is entered."""
+    def stream(
+        self,
+        rooms: Sequence[str] = (),
+        *,
+        since: int | None = None,
+        epoch: int | None = None,
+        me: bool = False,
+        heartbeat_s: int | None = None,
+        conversation: bool = False,
+        presence: bool = False,
+    ) -> Stream:
+        """Live events of `rooms`, or of all rooms. They start after ID `since` of `epoch`, or on entering.
+
+        `me` adds `MyRoom` and `AccountChanged`. With `heartbeat_s`, a node that is silent three times as long is left.
+        `conversation` adds `Changed` and `TopicChanged`.
+        `presence` adds `Typing` and `Presence`, and shows you as online.
+        """
         backoff = Backoff(self._random)
         return Stream(
             self._stream_nodes,
@@ -195,14 +290,35 @@ class Client:
             backoff=backoff,
             ssl=self._ssl,
             headers=self._headers,
+            me=me,
+            conversation=conversation,
+            presence=presence,
+            heartbeat_s=heartbeat_s,
         )
 
-    async def _request(self, method: str, path: str, *, key: str | None = None, **arguments: Any) -> httpx2.Response:
-        """The first answer that is not worth another attempt.
+    async def _request(
+        self,
+        method: str,
+        path: str,
+        *,
+        key: str | None = None,
+        idempotent: bool = True,
+        extra_s: float = 0.0,
+        **arguments: Any,
+    ) -> httpx2.Response:
+        """Retry until there is a final answer. `key` is a post's idempotency key. `extra_s`: time for a large body.
 
-        Raises Refused if it is none of 2xx, Unreachable if there was none; but Unknown if an earlier attempt may have
-        changed something, since a refusal only tells of its own. `key`: that of a post.
+        Raises Refused if the answer is not 2xx, and Unreachable if there is none. Raises Unknown instead if an attempt
+        may have changed something: a refusal says nothing about earlier attempts. Unless the request is `idempotent`,
+        such an attempt is the last.
         """
+        arguments["headers"] = {**self._headers, **arguments.get("headers", {})}
+        if extra_s:
+            # The node answers only when a majority has copied the body, which is much faster than sending it.
+            usual = self._http.timeout
+            arguments["timeout"] = httpx2.Timeout(
+                usual.write, connect=usual.connect, read=(usual.read or 0) + extra_s / 20
+            )
         end_s = self._clock.now_s() + self._patience_s
         backoff = Backoff(self._random)
         may_be_done = False
@@ -210,7 +326,7 @@ class Client:
             url = self._nodes.current
             least_s = 0.0
             try:
-                response = await self._attempt(end_s, method, url, path, **arguments)
+                response = await self._attempt(end_s + extra_s, method, url, path, **arguments)
             except _NoAnswer as error:
                 why = f"{url}: {error}"
                 may_be_done |= error.was_sent and method != "GET"
@@ -219,28 +335,28 @@ class Client:
                     return response
                 problem = _problem(response)
                 why = f"{url}: {problem}"
-                if response.status_code not in _WORTH_ANOTHER:
+                if response.status_code not in _RETRYABLE:
                     raise Unknown(key, why) if may_be_done else Refused(problem)
                 may_be_done |= method != "GET" and (problem.code == "outcome_unknown" or not problem.retryable)
                 if response.status_code == 429:
-                    least_s = _seconds(response.headers.get("retry-after"))
-                # That is about whoever posts: the node is well, and the next one may not be.
+                    least_s = retry_after_s(response.headers.get("retry-after"), response.headers.get("date"))
+                # A rate limit concerns the sender. This node is healthy, and the next one may not be.
                 if problem.code != "too_many_posts":
                     self._nodes.failed(url)
             delay_s = max(least_s, backoff.failed())
-            if self._clock.now_s() + delay_s >= end_s:
+            if self._clock.now_s() + delay_s >= end_s or (may_be_done and not idempotent):
                 raise Unknown(key, why) if may_be_done else Unreachable(why)
             await self._clock.sleep_s(delay_s)
 
     async def _attempt(self, end_s: float, method: str, url: str, path: str, **arguments: Any) -> httpx2.Response:
-        """`url`: the node's, which is left if it has failed. Raises _NoAnswer."""
+        """Send the request once to the node at `url`, and record whether the node failed. Raises _NoAnswer."""
         limit_s = end_s - self._clock.now_s()
         kind = _kind(method, path, arguments.get("params", {}))
         asked_s: float | None = None
         was_sent = is_answering = False
 
         async def trace(event: str, _: object) -> None:
-            # Before, it waits for one of the pool's connections, which tells nothing of the node.
+            # The time before the first event is spent waiting for the pool, and says nothing about the node.
             nonlocal asked_s, was_sent
             asked_s = self._clock.now_s() if asked_s is None else asked_s
             was_sent |= event.startswith(("http11.", "http2."))
@@ -258,14 +374,14 @@ class Client:
                 await response.aread()
                 return response
         except (asyncio.CancelledError, TimeoutError) as error:
-            # The caller's patience has ended, or the client's: that may have been too little for any node.
+            # The caller cancelled, or `patience_s` is over. The time may have been too short for any node.
             if asked_s is not None and not is_answering:
                 self._nodes.gave_up(url, kind, asked_s, self._clock.now_s())
             if isinstance(error, asyncio.CancelledError):
                 raise
             raise _NoAnswer(f"no answer within {limit_s:.3g} s", was_sent=was_sent) from None
         except httpx2.RequestError as error:
-            # With all connections in use, others would fare no better.
+            # An exhausted pool is not the node's fault.
             if not isinstance(error, httpx2.PoolTimeout):
                 self._nodes.failed(url)
             why = str(error) or type(error).__name__
@@ -280,7 +396,7 @@ class _NoAnswer(Exception):
 
 
 def _kind(method: str, path: str, params: Mapping[str, Any]) -> str:
-    """A node that is cut off from its leader answers some requests at once, and lets the others wait."""
+    """Classify a request. A node without a leader answers some kinds at once, and lets the others wait."""
     if method != "GET":
         return "change"
     return "local read" if path == "/raft" or params.get("consistency") == "local" else "read"
@@ -291,7 +407,7 @@ def _is_visible(text: str) -> bool:
 
 
 def _token(text: str) -> str:
-    """As it goes into a header. Raises ValueError, which does not tell it: errors are logged."""
+    """Strip and check a token. The ValueError does not quote it, because errors get logged."""
     token = text.strip()
     if not _is_visible(token):
         raise ValueError("the token is empty, or has characters in it that no token has")
@@ -301,8 +417,8 @@ def _token(text: str) -> str:
 def _segment(name: str) -> str:
     """A name as one part of a path. Raises ValueError."""
     if not name:
-        raise ValueError("rooms and users have a name")
-    # httpx2 resolves `.` and `..` as they are: the request would be about something else.
+        raise ValueError("the name of a room or user must not be empty")
+    # httpx2 would resolve `.` and `..`, and request another path.
     return quote(name, safe="") if name.strip(".") else name.replace(".", "%2E")
 
 
@@ -310,19 +426,15 @@ def _room(name: str) -> str:
     return f"/rooms/{_segment(name)}"
 
 
-def _fresh(given: Mapping[str, object], local: bool) -> dict[str, Any]:
+def _read_params(given: Mapping[str, object], local: bool) -> dict[str, Any]:
     params = {name: value for name, value in given.items() if value is not None}
     return params | ({"consistency": "local"} if local else {})
 
 
 def _problem(response: httpx2.Response) -> Problem:
-    """What is not a node's own, a proxy's for instance, has no code, and says nothing about what was done."""
+    """Parse an error answer. One from a proxy has no code, and does not tell whether the request took effect."""
     try:
         value = response.json()
         return Problem(response.status_code, value["code"], value["detail"], value["retryable"])
     except (ValueError, LookupError, TypeError):
         return Problem(response.status_code, detail=response.reason_phrase)
-
-
-def _seconds(retry_after: str | None) -> float:
-    return float(retry_after) if retry_after and retry_after.isdecimal() else 0.0

@@ -1,4 +1,4 @@
-"""How a request can end other than well. Knows RFC 9457 problems; does not know who asked for what."""
+"""The client's exceptions, and the RFC 9457 problem that a refusal carries."""
 
 from __future__ import annotations
 
@@ -11,8 +11,8 @@ class ClientError(Exception):
 
 @dataclass(frozen=True, slots=True)
 class Problem:
-    """What a node answered. `status` is HTTP's, or the code that a WebSocket was closed with. `code` is stable and for
-    programs, "" if the answer was not a node's own."""
+    """An error answer. `status` is the HTTP status or WebSocket close code. `code` is a stable name for programs, or ""
+    if the answer did not come from a node."""
 
     status: int
     code: str = ""
@@ -32,14 +32,14 @@ class Refused(ClientError):
 
 
 class Unreachable(ClientError):
-    """No node did it within the time that was given, and it certainly was not done."""
+    """No node carried out the request in time. It certainly had no effect."""
 
 
 class Unknown(ClientError):
-    """It may be done: no node told within the time that was given, or one refused what another may have done before.
+    """The request may have taken effect: no node reported the outcome in time, or a retry was refused.
 
-    The same post may be tried again under `key`, on any node, for as long as keys are kept: 24 h, and less only
-    where millions of posts came since. Without a `key` it was a change of a room, which may be made again as it is.
+    Retry a post with `key`, on any node. Keys are kept for 24 h, and less only if millions of posts followed. If `key`
+    is None, the request was not a post, and can simply be repeated.
     """
 
     def __init__(self, key: str | None, why: str) -> None:

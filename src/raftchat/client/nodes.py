@@ -1,4 +1,4 @@
-"""Which of several nodes is asked next. Knows their URLs; does not know what is asked of them."""
+"""Chooses the node for the next request, and detects nodes that hang."""
 
 from __future__ import annotations
 
@@ -8,20 +8,19 @@ from math import inf
 from urllib.parse import urlsplit
 
 _HANGS_AFTER_S = 1.0
-"""A node that let those who gave up wait for so long, and answered nobody meanwhile, is left: most answers begin in
-milliseconds."""
+"""A node counts as hung once abandoned requests have waited this long without any answer. Most take milliseconds."""
 
 
 @dataclass(slots=True)
 class _Silence:
-    """What those who gave up have waited since the current node last answered a request of the same kind."""
+    """How long abandoned requests have waited since the current node last answered a request of their kind."""
 
     answered_s: float = -inf
     counted_to_s: float = -inf
     waited_s: float = 0.0
 
     def gave_up(self, began_s: float, now_s: float) -> None:
-        """Time that several waited at once counts once."""
+        """Add one request's wait. Overlapping waits count once."""
         began_s = max(began_s, self.answered_s)
         alone_s = now_s - began_s
         self.waited_s = max(alone_s, self.waited_s + now_s - max(began_s, self.counted_to_s))
@@ -29,10 +28,10 @@ class _Silence:
 
 
 class Nodes:
-    """Stays with the one that works, and goes round when one does not."""
+    """Stays with a node while it works, then moves to the next one in round-robin order."""
 
     def __init__(self, urls: Sequence[str]) -> None:
-        # Its scheme in small letters, and without the line end of a file that it is read from.
+        # Lower-case the scheme, and drop the line end of a URL that was read from a file.
         self.urls = tuple(urlsplit(url).geturl().rstrip("/") for url in urls)
         if not self.urls:
             raise ValueError("a client needs the URL of at least one node")
@@ -48,21 +47,21 @@ class Nodes:
         return self.urls[self._current]
 
     def failed(self, url: str) -> None:
-        """The next one is current, unless somebody else has moved on from this one already."""
+        """Move to the next node, unless another task has already left `url`."""
         if url == self.current:
             self._current = (self._current + 1) % len(self.urls)
             self._silences.clear()
 
     def answered(self, url: str, kind: str, now_s: float) -> None:
-        """An answer has begun. `kind`: requests of one may hang while a node answers those of others."""
+        """Record that an answer has begun. Each `kind` is tracked separately, because only some kinds may hang."""
         if url == self.current:
             self._silences[kind] = _Silence(answered_s=now_s)
 
     def gave_up(self, url: str, kind: str, began_s: float, now_s: float) -> None:
-        """Somebody would not wait any longer for an answer to begin.
+        """Record that a caller stopped waiting before an answer began.
 
-        Who is less patient than the client would come back to a node that hangs for ever. But most give up for reasons
-        of their own, and all would leave a healthy node with them: it has failed only once it was silent for a second.
+        Without this, callers with short timeouts would return to a hung node for ever. But most cancellations are not
+        the node's fault, so it fails only after a second of silence in total.
         """
         if url == self.current:
             silence = self._silences.setdefault(kind, _Silence())
@@ -71,13 +70,12 @@ class Nodes:
                 self.failed(url)
 
     def copy(self) -> Nodes:
-        """One that begins at the same node, and goes its own way."""
+        """An independent copy that starts at the same node."""
         nodes = Nodes(self.urls)
         nodes._current = self._current
         return nodes
 
     @staticmethod
     def socket_url(url: str) -> str:
-        """That of its stream."""
         assert url.startswith("http")
         return f"ws{url.removeprefix('http')}/ws"

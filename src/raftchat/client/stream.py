@@ -1,6 +1,6 @@
-"""One unbroken sequence of messages over WebSockets that break. Knows frames, positions and epochs.
+"""A continuous stream of events over WebSockets that reconnect.
 
-Does not know REST. What a node repeats is dropped by ID; what it cannot give any more is a `Reset`, never left out.
+Repeated events are dropped by ID. History that is no longer available is reported as a `Reset`, never skipped silently.
 """
 
 from __future__ import annotations
@@ -18,19 +18,33 @@ from websockets.exceptions import ConnectionClosed, InvalidStatus, WebSocketExce
 from raftchat.client.errors import Problem, Refused, Unreachable
 from raftchat.client.nodes import Nodes
 from raftchat.client.timing import Backoff, Clock
-from raftchat.client.types import Access, Arrival, Deleted, Edited, Event, Message, Reset
+from raftchat.client.types import (
+    Access,
+    AccountChanged,
+    Arrival,
+    Changed,
+    Deleted,
+    Edited,
+    Event,
+    Message,
+    MyRoom,
+    Presence,
+    Reset,
+    TopicChanged,
+    Typing,
+)
 
 SILENCE_MAX_S = 60.0
-"""A node sends a heartbeat every 25 s: one that says nothing for longer is gone."""
+"""A node sends a heartbeat every 25 s. After this much silence, the connection counts as dead."""
 _OPEN_TIMEOUT_S = 5.0
 _CLOSE_TIMEOUT_S = 1.0
 _FRAME_MAX_BYTES = 1024 * 1024
-"""A message of 32 KiB whose every byte JSON writes as six, a room and a user fit in with room to spare."""
+"""Ample for room, user and a message of 32 KiB, even if JSON writes each byte as six."""
 _AHEAD_MAX = 16
-"""Frames that are read before anybody asks for them."""
+"""Frames that are read ahead of the consumer."""
 _REFUSED = (400, 401, 403, 404, 414, 422, 431)
 _POLICY_VIOLATION = 1008
-"""A token is missing, or worth nothing: every node would say so (docs/api.md)."""
+"""The close code for a missing or invalid token. Every node would send it."""
 
 _Frames = asyncio.Queue[dict[str, Any] | Exception]
 
@@ -38,14 +52,14 @@ _Frames = asyncio.Queue[dict[str, Any] | Exception]
 class Stream:
     """An async context manager, and an async iterator of `Event` that ends only when it is closed.
 
-    To enter it waits, as for an event, until a node has said where the stream begins: nothing that is posted from then
-    on is missed. There is no limit to that but the caller's own (`asyncio.timeout`).
+    Entering waits until a node has reported where the stream begins. No later post is missed. This wait has no time
+    limit, nor has the wait for an event: use `asyncio.timeout`. Cancelling the wait for an event keeps the connection.
 
-    Raises Refused where every node would refuse (a room of no possible name, a token that is missing or was revoked),
-    and Unreachable if no node has a certificate that is trusted. What else happens to a connection is not an error: it
-    goes on elsewhere. Whoever waits may be cancelled, and ask for the next event all the same: the connection stays. It
-    also goes on after such an error, and when it is entered again. `position` and `epoch` may be stored, and given to a
-    later stream. Whoever asks for events without entering it has to close it.
+    Raises Refused if every node would refuse (an invalid room name, a missing or revoked token), and Unreachable if no
+    node has a trusted certificate. After other failures, the stream reconnects to the next node.
+
+    A stream can continue after these errors, and can be entered again. Store `position` and `epoch` to resume in a
+    later stream. If you iterate without entering, call `close`.
     """
 
     def __init__(
@@ -59,34 +73,40 @@ class Stream:
         backoff: Backoff,
         ssl: SSLContext,
         headers: Mapping[str, str] | None = None,
+        me: bool = False,
+        heartbeat_s: int | None = None,
+        conversation: bool = False,
+        presence: bool = False,
     ) -> None:
-        """`nodes`: where the client's streams begin; from there on, each goes round by itself. `ssl`: for nodes at
-        `https://`."""
+        """`nodes` gives the first node to try; each stream then fails over by itself. `ssl` is for `https://`."""
         self.position = since
-        """Everything up to this ID was given to whoever asked, the last event included, or is not for this stream.
-        None: it was never entered."""
+        """All of this stream's events up to and including this ID were delivered. None: it was never entered."""
         self.epoch = epoch
         self.node: str | None = None
         """The node that it is connected to at the moment."""
+        self.online: set[str] = set()
+        """With `presence`: who is online, by the events so far. Each connection tells it anew."""
         self._nodes = nodes
         self._rooms = (rooms,) if isinstance(rooms, str) else tuple(rooms)
         self._clock = clock
         self._backoff = backoff
         self._headers = headers
         self._ssl = ssl
+        self._flags = {"me": me, "conversation": conversation, "presence": presence}
+        self._heartbeat_s = heartbeat_s
         self._frames = _Frames(_AHEAD_MAX)
         self._reader: asyncio.Task[None] | None = None
         self._is_awaited = False
         self._closed = False
 
     async def __aenter__(self) -> Stream:
-        # Whoever has asked for events before goes on after them, over another connection.
+        # A stream that was used before resumes at its position, on a new connection.
         await self.close()
         self._closed = False
         try:
             await self._next_frame()
         except BaseException:
-            # Nobody leaves what was not entered.
+            # `__aexit__` is not called if entering fails.
             await self.close()
             raise
         return self
@@ -105,7 +125,7 @@ class Stream:
         raise StopAsyncIteration
 
     async def _next_frame(self) -> dict[str, Any]:
-        """An empty one only wakes whoever waits: a node has been heard, or the stream is closed."""
+        """An empty frame only wakes the consumer: a node has answered, or the stream is closed."""
         if self._is_awaited:
             raise RuntimeError("another task waits for the next event already, and goes on doing so")
         frames = self._frames
@@ -122,7 +142,7 @@ class Stream:
         return frame
 
     async def close(self) -> None:
-        """End the connection, and the stream for whoever is waiting."""
+        """Close the connection, and end the iteration of a waiting consumer."""
         self._closed = True
         self._frames = _Frames(_AHEAD_MAX)
         reader, self._reader = self._reader, None
@@ -131,7 +151,7 @@ class Stream:
             await asyncio.wait([reader])
 
     async def _read(self, frames: _Frames) -> None:
-        """In a task of its own, so that the connection outlives whoever waits for a short time only."""
+        """Runs in its own task, so that the connection survives a cancelled consumer."""
         try:
             await self._run(frames)
         except Exception as error:
@@ -144,7 +164,7 @@ class Stream:
         nodes = self._nodes.copy()
         untrusted = set[str]()
         while True:
-            # It goes on after what was taken.
+            # The position to resume from is known only once all queued frames are consumed.
             await frames.join()
             url = nodes.current
             is_heard = False
@@ -162,8 +182,9 @@ class Stream:
                 ) as socket:
                     self.node = url
                     untrusted.discard(url)
+                    silence_max_s = SILENCE_MAX_S
                     while True:
-                        async with asyncio.timeout(SILENCE_MAX_S):
+                        async with asyncio.timeout(silence_max_s):
                             frame = json.loads(await socket.recv())
                         if not is_heard:
                             is_heard = True
@@ -171,6 +192,8 @@ class Stream:
                             self._nodes.answered(url, "stream", self._clock.now_s())
                             if "Hello" in frame:
                                 self._begin(frame["Hello"])
+                                # Older nodes ignore the request for more heartbeats, and do not confirm it.
+                                silence_max_s = 3 * frame["Hello"].get("Heartbeat", 0) or SILENCE_MAX_S
                             await frames.put({})
                         await frames.put(frame)
             except asyncio.CancelledError:
@@ -184,7 +207,7 @@ class Stream:
                 if error.rcvd is not None and error.rcvd.code == _POLICY_VIOLATION:
                     raise Refused(Problem(_POLICY_VIOLATION, error.rcvd.reason, "the stream was closed")) from None
             except SSLCertVerificationError as error:
-                # One that ran out is no reason to leave the others.
+                # One expired certificate is no reason to give up on the other nodes.
                 untrusted.add(url)
                 if len(untrusted) == len(set(nodes.urls)):
                     raise Unreachable(f"{url}: {error}") from error
@@ -205,10 +228,13 @@ class Stream:
                 query.append(("epoch", str(self.epoch)))
         else:
             query.append(("epoch", "0"))
+        query += [(name, "true") for name, wanted in self._flags.items() if wanted]
+        if self._heartbeat_s is not None:
+            query.append(("heartbeat", str(self._heartbeat_s)))
         return f"{Nodes.socket_url(url)}?{urlencode(query)}"
 
     def _take(self, frame: dict[str, Any]) -> Event | None:
-        """Frames of kinds that are not known are for clients to come."""
+        """Advance the position, and return the frame's event. Unknown kinds are ignored: they are for newer clients."""
         if "Post" in frame:
             message = Message.from_json(frame["Post"])
             if self.position is not None and message.id <= self.position:
@@ -217,10 +243,26 @@ class Stream:
             return Arrival(frame["RoomName"], message)
         if "Edited" in frame or "Deleted" in frame:
             return self._change(frame)
+        if "Changed" in frame:
+            # Several frames can share an index, so none is dropped as a repeat.
+            self.position = max(self.position or 0, frame["Index"])
+            return Changed(frame["RoomName"], Message.from_json(frame["Changed"]))
         if "Heartbeat" in frame:
-            # All that this socket was to be sent up to there has been.
+            # The node has sent everything for this socket up to that index.
             self.position = max(self.position or 0, frame["Heartbeat"])
             return None
+        if "Topic" in frame:
+            return TopicChanged(frame["RoomName"], frame["Topic"])
+        if "Typing" in frame:
+            return Typing(frame["Typing"]["RoomName"], frame["Typing"]["User"])
+        if "Presence" in frame:
+            presence = Presence(frame["Presence"]["User"], frame["Presence"]["Online"])
+            (self.online.add if presence.online else self.online.discard)(presence.user)
+            return presence
+        if "MyRoom" in frame:
+            return MyRoom.from_json(frame["MyRoom"])
+        if "Account" in frame:
+            return AccountChanged(frame["Account"]["User"], frame["Account"]["Role"])
         if "Role" in frame:
             return Access(frame["RoomName"], True, frame["Role"])
         if frame.get("Private") is False:
@@ -230,8 +272,9 @@ class Stream:
         return None
 
     def _begin(self, said: Mapping[str, Any]) -> None:
-        # Without an epoch, an ID of another life of the cluster would be taken for one of this. If the one that was
-        # given is over, a Reset follows, and says so: a connection that breaks before that has changed nothing.
+        self.online.clear()
+        # The epoch tells IDs from before a restore apart from current ones. An outdated epoch is kept until the Reset
+        # that follows, so a connection that breaks before the Reset changes nothing.
         if self.position is None or not self.epoch:
             self.epoch = said["Epoch"]
         self.position = said["Since"] if self.position is None else self.position
@@ -246,7 +289,7 @@ class Stream:
         return Edited(frame["RoomName"], Message.from_json(frame["Edited"]), index)
 
     def _reset(self, said: Mapping[str, Any]) -> Reset:
-        # What comes next counts from there: in another life of the cluster IDs may be lower than before.
+        # The position may go back: IDs in a new epoch can be lower.
         self.position = said.get("Since", self.position)
         self.epoch = said.get("Epoch", self.epoch)
         return Reset(said.get("Reason", ""), self.position or 0, self.epoch, said)

@@ -1,10 +1,15 @@
-"""When to try again. Knows neither what is tried nor what time it is: clock and randomness are passed in."""
+"""Retry delays: exponential backoff and the Retry-After header. Clock and randomness can be replaced in tests."""
 
 from __future__ import annotations
 
 import asyncio
+from datetime import UTC, datetime
+from email.utils import parsedate_to_datetime
 from random import Random
 from typing import Protocol
+
+RETRY_AFTER_MAX_S = 3600.0
+"""A longer Retry-After comes from a wrong clock or a fault."""
 
 
 class Clock(Protocol):
@@ -15,7 +20,7 @@ class Clock(Protocol):
 
 
 class LoopClock:
-    """That of the running event loop."""
+    """The clock of the running event loop."""
 
     def now_s(self) -> float:
         return asyncio.get_running_loop().time()
@@ -25,7 +30,7 @@ class LoopClock:
 
 
 class Backoff:
-    """Full jitter: after the n-th failure in a row, anything from 0 to min(max, min·2ⁿ⁻¹) is as likely.
+    """Full jitter: after the n-th failure in a row, the delay is uniform from 0 to min(max, min·2ⁿ⁻¹).
 
     So clients that lost a node at one moment come back spread over the whole interval
     (https://aws.amazon.com/blogs/architecture/exponential-backoff-and-jitter/).
@@ -47,3 +52,25 @@ class Backoff:
 
     def succeeded(self) -> None:
         self.failures = 0
+
+
+def retry_after_s(retry_after: str | None, date: str | None) -> float:
+    """The delay that a Retry-After header asks for, in seconds or as a date (RFC 9110, section 10.2.3). 0 if invalid.
+
+    `date` is the same answer's Date header, used because the clocks may differ.
+    """
+    said = (retry_after or "").strip()
+    if said.isascii() and said.isdecimal():
+        return min(float(said), RETRY_AFTER_MAX_S)
+    until = _time(said)
+    if until is None:
+        return 0.0
+    return min(max(0.0, (until - (_time(date or "") or datetime.now(UTC))).total_seconds()), RETRY_AFTER_MAX_S)
+
+
+def _time(http_date: str) -> datetime | None:
+    try:
+        time = parsedate_to_datetime(http_date)
+    except (ValueError, TypeError, IndexError, OverflowError):
+        return None
+    return time if time.tzinfo is not None else time.replace(tzinfo=UTC)

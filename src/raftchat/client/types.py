@@ -1,11 +1,44 @@
-"""What the interface answers, as values. Knows the JSON of docs/api.md; does not know how it arrived."""
+"""The values that the client returns: messages, rooms, pages and stream events."""
 
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import KW_ONLY, astuple, dataclass, field
 from datetime import datetime
 from typing import Any
+
+_FILE_MEMBERS = ("Hash", "Name", "Type", "Size", "Alt", "Width", "Height", "Preview", "PreviewSize")
+
+
+@dataclass(frozen=True, slots=True)
+class File:
+    """An uploaded file. Set the optional fields with `dataclasses.replace` before you post it."""
+
+    hash: str
+    """The SHA-256 of its bytes, in hexadecimal."""
+    name: str
+    media_type: str
+    size_bytes: int
+    alt: str | None = None
+    width: int | None = None
+    height: int | None = None
+    preview: str | None = None
+    """The hash of a smaller picture."""
+    preview_size_bytes: int | None = None
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> File:
+        members: list[Any] = [value.get(name) for name in _FILE_MEMBERS]
+        return cls(*members)
+
+    def to_json(self) -> dict[str, Any]:
+        return {name: value for name, value in zip(_FILE_MEMBERS, astuple(self), strict=True) if value is not None}
+
+
+@dataclass(frozen=True, slots=True)
+class Reaction:
+    emoji: str
+    users: tuple[str, ...]
 
 
 @dataclass(frozen=True, slots=True)
@@ -15,9 +48,23 @@ class Message:
     user: str
     text: str
     posted_at: datetime
-    """Aware, UTC, by the clock of the leader of that time; never goes back from one message to the next."""
+    """Timezone-aware UTC, from the leader's clock. It never goes back from one message to the next."""
     edited_at: datetime | None = None
     """When it was edited last; None: never."""
+    _: KW_ONLY
+    reply_to: int | None = None
+    thread: int | None = None
+    """Of a reply: the ID of its thread's first message."""
+    mentions: tuple[str, ...] = ()
+    """Names of accounts, `here`, `all`."""
+    files: tuple[File, ...] = ()
+    pinned: bool = False
+    replies: int = 0
+    """Of a thread's first message."""
+    last_reply_id: int | None = None
+    reactions: tuple[Reaction, ...] = ()
+    hook: Mapping[str, Any] | None = field(default=None, hash=False)
+    """If an incoming hook posted it: its `ID`, and perhaps `Icon` and `IconURL`."""
 
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> Message:
@@ -28,11 +75,32 @@ class Message:
             value["Message"],
             datetime.fromisoformat(posted),
             datetime.fromisoformat(edited) if edited else None,
+            reply_to=value.get("ReplyTo"),
+            thread=value.get("Thread"),
+            mentions=tuple(value.get("Mentions", ())),
+            files=tuple(map(File.from_json, value.get("Files", ()))),
+            hook=value.get("Hook"),
+            pinned=value.get("Pinned", False),
+            replies=value.get("Replies", 0),
+            last_reply_id=value.get("LastReplyID"),
+            reactions=tuple(Reaction(each["Emoji"], tuple(each["Users"])) for each in value.get("Reactions", ())),
         )
 
     def to_json(self) -> dict[str, Any]:
-        """As the interface has it."""
+        """The message in the API's JSON form."""
         value = {"ID": self.id, "PostedAt": _rfc3339(self.posted_at), "User": self.user, "Message": self.text}
+        optional = {
+            "ReplyTo": self.reply_to,
+            "Thread": self.thread,
+            "Mentions": list(self.mentions),
+            "Files": [file.to_json() for file in self.files],
+            "Hook": self.hook,
+            "Pinned": self.pinned,
+            "Replies": self.replies,
+            "LastReplyID": self.last_reply_id,
+            "Reactions": [{"Emoji": r.emoji, "Count": len(r.users), "Users": list(r.users)} for r in self.reactions],
+        }
+        value |= {name: member for name, member in optional.items() if member}
         return value if self.edited_at is None else {**value, "EditedAt": _rfc3339(self.edited_at)}
 
 
@@ -48,6 +116,8 @@ class Posted:
     posted_at: datetime
     key: str
     """The Idempotency-Key that it was posted under."""
+    before: bool = False
+    """An earlier request with this key had already posted the message."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -72,7 +142,10 @@ class Room:
     last_posted_at: datetime | None
     private: bool = False
     role: str | None = None
-    """One's own in a private room: `owner` or `member`."""
+    """Your role in a private room: `owner` or `member`."""
+    topic: str = ""
+    direct: tuple[str, ...] = ()
+    """The people of a direct room, you included."""
 
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> Room:
@@ -86,7 +159,29 @@ class Room:
             datetime.fromisoformat(at) if at else None,
             value.get("Private", False),
             value.get("Role"),
+            value.get("Topic", ""),
+            tuple(value.get("Direct") or ()),
         )
+
+
+@dataclass(frozen=True, slots=True)
+class MyRoom:
+    """A room as your account has it. As an event: the record has changed."""
+
+    room: Room
+    joined: bool
+    starred: bool
+    notify: str
+    """`all`, `mentions` or `nothing`."""
+    read_id: int
+    unread: int
+    """Messages of others above `read_id`, up to `room.last_id`. At most 1000."""
+    mentions: int
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> MyRoom:
+        members = "Joined", "Starred", "Notify", "ReadID", "Unread", "Mentions"
+        return cls(Room.from_json(value), *(value[member] for member in members))
 
 
 @dataclass(frozen=True, slots=True)
@@ -121,46 +216,87 @@ class Arrival:
 
 @dataclass(frozen=True, slots=True)
 class Edited:
-    """A message that came before, or that the stream began after, has another text now."""
+    """A message has a new text. The message may be older than the stream."""
 
     room: str
     message: Message
     index: int
-    """Where the edit lies in the log: IDs that come after it are higher."""
+    """The log index of the edit. Later messages have higher IDs."""
+
+
+@dataclass(frozen=True, slots=True)
+class Changed:
+    """A message's reactions, pin or replies have changed. The message may be older than the stream."""
+
+    room: str
+    message: Message
+    """As it is now."""
 
 
 @dataclass(frozen=True, slots=True)
 class Deleted:
-    """A message is gone. It need not have come before."""
+    """A message was deleted. The stream may never have delivered it."""
 
     room: str
     id: int
     index: int
-    """Where the deletion lies in the log."""
+    """The log index of the deletion."""
 
 
 @dataclass(frozen=True, slots=True)
 class Access:
-    """Who may see a room has changed, or one's own part in it."""
+    """A room's visibility has changed, or your role in it."""
 
     room: str
     private: bool
     role: str | None
-    """One's own in a private room: `owner` or `member`; None: a private room is not, or no longer, for this stream."""
+    """Your role in a private room: `owner` or `member`. None in a private room: this stream has no access."""
+
+
+@dataclass(frozen=True, slots=True)
+class AccountChanged:
+    """Your account got another role while the stream was connected."""
+
+    user: str
+    role: str
+    """`admin` or `member`."""
+
+
+@dataclass(frozen=True, slots=True)
+class TopicChanged:
+    room: str
+    text: str
+    """Empty: the topic was removed."""
+
+
+@dataclass(frozen=True, slots=True)
+class Typing:
+    """It is repeated every few seconds while the user types. No event tells the end."""
+
+    room: str
+    user: str
+
+
+@dataclass(frozen=True, slots=True)
+class Presence:
+    user: str
+    online: bool
 
 
 @dataclass(frozen=True, slots=True)
 class Reset:
-    """The stream cannot go on after the last ID without a gap: what is known of the history may be out of date."""
+    """The stream cannot resume without a gap. History that you have stored may be out of date."""
 
     reason: str
-    """As the server says it, `trimmed` or `epoch` for instance."""
+    """The server's reason, such as `trimmed` or `epoch`."""
     since: int
-    """Where the stream goes on: what comes has higher IDs."""
+    """The stream resumes after this ID."""
     epoch: int | None
-    """The life of the cluster that the IDs to come belong to."""
+    """The cluster epoch of the IDs that follow. A restore starts a new epoch."""
     details: Mapping[str, Any]
-    """All that the server said."""
+    """The server's complete `Reset` object."""
 
 
-Event = Arrival | Edited | Deleted | Access | Reset
+Event = (
+    Arrival | Edited | Changed | Deleted | Access | Reset | MyRoom | AccountChanged | TopicChanged | Typing | Presence
+)

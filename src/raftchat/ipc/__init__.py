@@ -1,4 +1,4 @@
-"""Between the processes of one node: how they are started, and the frames on the sockets between them.
+"""Inter-process communication within one node: how children are started, and the messages on their sockets.
 
-Knows nothing of HTTP, Raft's rules or what the processes do.
+Does not know HTTP, Raft's rules or what the processes do with the messages.
 """

@@ -1,4 +1,4 @@
-"""Puts a protocol on an inherited Unix socket. Knows the event loop, not what is said."""
+"""Attaches an asyncio protocol to an inherited Unix socket."""
 
 from __future__ import annotations
 
@@ -10,11 +10,11 @@ import uvloop
 
 
 async def adopt(protocol_factory: Callable[[], asyncio.Protocol], sock: socket.socket) -> None:
-    """Serve a connected socket, whose descriptor is the transport's from now on. Raises OSError.
+    """Serve a connected socket. The transport takes ownership of its descriptor. Raises OSError.
 
-    uvloop ties the socket object to its transport only after the connection was made. If the other end is gone by then,
-    the transport has closed the descriptor, and the object would close it again when it is collected: by that time it
-    may be the number of another connection. So the object lets go of it.
+    uvloop ties the socket object to its transport only after connecting. If the other end is gone by then, the
+    transport has closed the descriptor. The object would close it again when collected, and by then the number may
+    belong to another connection. So the object is detached.
     """
     loop = asyncio.get_running_loop()
     await loop.create_unix_connection(protocol_factory, sock=sock)

@@ -1,16 +1,12 @@
-"""How the supervisor starts a child, and what the child does first.
+"""Starts a child process of the supervisor and passes it its configuration.
 
-The first line of a child's stdin is a JSON object, `ChildConfig`. Nothing else is ever written there: the end of stdin
-means that the supervisor is gone, and then the child ends too, as it does by PR_SET_PDEATHSIG on Linux. So no orphan
-outlives a supervisor, however that ended.
+The first line of a child's stdin is a `ChildConfig` in JSON. Nothing else is written there. End of file means that the
+supervisor is gone, and the child then kills itself. On Linux, `spawn.py` also sets PR_SET_PDEATHSIG before the child's
+imports begin. So no child outlives the supervisor.
 
-`start_child` runs it by way of `spawn.py`, which asks for that signal before the child's own imports begin.
-
-A child is in a process group of its own: Ctrl-C in a terminal reaches the supervisor alone, which ends the others in
-the right order. SIGTERM asks a child to finish and exit 0; so does GONE_FOR_GOOD a worker whose node does not come
+Each child has its own process group. Ctrl-C in a terminal therefore reaches only the supervisor, which stops the others
+in the right order. SIGTERM asks a worker to finish and exit 0. GONE_FOR_GOOD does the same when the node will not come
 back.
-
-Does not know what the children are for, or who restarts them.
 """
 
 from __future__ import annotations
@@ -26,26 +22,29 @@ from typing import Any
 
 import orjson
 
-from raftchat import logs
 from raftchat.config import Config
+from raftchat.console import logs
 from raftchat.ipc import spawn
 
 GONE_FOR_GOOD = signal.SIGUSR1
+COUNTED_BYTES = 4096
+"""Size of each worker's slot in the shared counter memory."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ChildConfig:
-    """What a child is told. Descriptors in `fds` are inherited and open."""
+    """The configuration of a child process. Descriptors in `fds` are inherited and open."""
 
     role: str
     """`raft` or `worker`."""
     number: int
-    """Which of the workers, from 1. Stays the same when it is restarted. 0: the Raft process."""
+    """The worker's number, from 1, unchanged by a restart. 0: the Raft process."""
     node_id: int
     data_dir: str
     parent_pid: int
     fds: dict[str, Any]
-    """worker: `{"http": [listening sockets], "ipc": fd}`; raft: `{"peer": [listening sockets], "control": fd}`.
+    """worker: `{"http": [listening sockets], "ipc": fd, "counted": memory that all workers map}`; raft: `{"peer":
+    [listening sockets], "control": fd}`.
 
     Both have `lock`, which is never used: while it is open, the data directory is locked.
     """
@@ -54,14 +53,14 @@ class ChildConfig:
     log_level: str
     config: Config
     settings: dict[str, Any] = field(default_factory=dict)
-    """What only this role needs."""
+    """Settings specific to the role."""
 
     def to_json(self) -> bytes:
         return orjson.dumps(dataclasses.asdict(self))
 
     @classmethod
     def from_json(cls, line: bytes) -> ChildConfig:
-        """Raises ValueError or TypeError if the line is of another version of this program."""
+        """Raises ValueError or TypeError if another version of this program wrote the line."""
         values = orjson.loads(line)
         values["config"] = Config(**values["config"])
         return cls(**values)
@@ -74,7 +73,7 @@ async def start_child(module: str, child: ChildConfig) -> asyncio.subprocess.Pro
         descriptors.extend(value if isinstance(value, list) else [value])
     process = await asyncio.create_subprocess_exec(
         sys.executable,
-        "-Pm",  # Without P, what lies in the working directory is imported before anything of ours.
+        "-Pm",  # -P: never import modules from the working directory.
         "raftchat.ipc.spawn",
         module,
         str(child.parent_pid),
@@ -88,8 +87,10 @@ async def start_child(module: str, child: ChildConfig) -> asyncio.subprocess.Pro
 
 
 def read_child_config() -> ChildConfig:
-    """Called first by a child: its configuration; from now on it dies with its parent and its log lines say whose
-    they are. Exits 2 if there is none."""
+    """Read the configuration from stdin, or exit 2 if there is none. A child calls this first.
+
+    Afterwards the child dies with its parent, and its log lines carry the node id.
+    """
     line = bytearray()
     while not line.endswith(b"\n"):
         chunk = os.read(0, 65536)
@@ -99,14 +100,9 @@ def read_child_config() -> ChildConfig:
         line += chunk
     child = ChildConfig.from_json(bytes(line))
     logs.belong_to(child.node_id)
-    die_with_parent(child.parent_pid)
-    return child
-
-
-def die_with_parent(parent_pid: int) -> None:
-    """End this process with SIGKILL when its parent ends, or now if it already has."""
-    spawn.die_with_parent(parent_pid)
+    spawn.die_with_parent(child.parent_pid)
     threading.Thread(target=_die_at_end_of_stdin, name="stdin", daemon=True).start()
+    return child
 
 
 def _die_at_end_of_stdin() -> None:

@@ -2,40 +2,45 @@
 
     u32 size of what follows | u8 type | body        (little-endian)
 
-Everything that arrived in one turn of the sender's loop leaves in one write. Knows nothing of sockets, HTTP or Raft's
-rules; `FrameReader` splits a byte stream, the functions below make and read bodies.
+A sender writes all frames of one event loop iteration in one call. This module does no I/O: `FrameReader` splits a byte
+stream, and the functions encode and decode bodies.
 
 | type | from | body |
 |---|---|---|
 | PROPOSE   | worker | u64 batch, then unstamped records (docs/log-format.md) |
+| PROPOSE_KEYED | worker | as PROPOSE, of records with idempotency keys (keyed_proposals.py) |
 | READ      | worker | u64 context: one linearizable read, for all requests that wait |
 | STATUS    | worker | u64 context |
 | VIEW      | worker | u64 context: as STATUS, and a follower asks the leader how far the members are |
 | COUNTERS  | worker | JSON object of numbers since start, for /metrics |
-| BAD_INDEX | worker | u64 sequence: the index of this segment is rotten and is to be made again |
-| CHANGE    | worker | u64 context, JSON (changes.py): what is to be done with the members |
-| BEGIN     | worker | nothing: it is up, and is to be told what it begins with |
+| BAD_INDEX | worker | u64 sequence: the index of this segment is corrupt and must be rebuilt |
+| CHANGE    | worker | u64 context, JSON (membership_requests.py): a membership change |
+| BEGIN     | worker | nothing: the worker has started and asks for its initial state |
 | SERVING   | worker | nothing: it has applied what was committed and accepts connections |
-| ATTEMPT   | worker | u64 context, u8 near, 16 bytes name, 16 bytes address (digests): somebody gives a password |
-| RIGHT     | worker | as ATTEMPT; the context does not matter: it was the right one |
+| ATTEMPT   | worker | u64 context, u8 near, 16 bytes name, 16 bytes address (digests): a password attempt |
+| RIGHT     | worker | as ATTEMPT; the context is ignored: the password was right |
+| SIGNAL    | both   | u8 ordered, then bytes for all workers of the cluster (peers/signal_relay.py) |
+| FILES     | worker | u64 context, JSON (file_requests.py): store, read or check a file |
 | HELLO     | raft   | JSON: log directory, node id, epoch, path of the snapshot to begin from (null: none) |
 | SEGMENT   | raft   | u64 sequence, u64 base index, u64 revision |
 | INDEXED   | raft   | u64 sequence: the index of this sealed segment can be used |
-| DROPPED   | raft   | u64 index: what ends before this entry is not kept any more |
+| DROPPED   | raft   | u64 index: segments that end before this entry are gone |
 | COMMIT    | raft   | u64 commit index |
 | LEADER    | raft   | u64 node id (0: none), u64 term, u8 ready, u8 behind |
 | ACCEPTED  | raft   | u64 batch, u64 first index, u64 term, u64 time_ms: appended, **not yet committed** |
 | REFUSED   | raft   | u64 batch, u8 reason |
 | READ_AT   | raft   | u64 context, u64 index (0: failed) |
 | STATUS_IS | raft   | u64 context, JSON |
-| CHANGED   | raft   | u64 context, JSON (changes.py): how a CHANGE ended, whenever that is |
-| ATTEMPTED | raft   | u64 context, u32 milliseconds to wait before trying again; 0: it may be tried now, and counts |
+| CHANGED   | raft   | u64 context, JSON (membership_requests.py): the result of a CHANGE |
+| FILES_ARE | raft   | u64 context, u8 result, bytes (file_requests.py) |
+| ATTEMPTED | raft   | u64 context, u32 milliseconds to wait before trying again; 0: allowed and counted |
 
-Every PROPOSE is answered by exactly one ACCEPTED or REFUSED, and an ACCEPTED comes before the COMMIT that covers it.
-Upon BEGIN the Raft process sends HELLO, each SEGMENT in order of sequence, INDEXED for those that have an
-index, COMMIT and LEADER, and from then on what changes; a SEGMENT comes before the first COMMIT that needs it. One with
-a revision above 0 is compacted: it takes the place of all those with a sequence up to its own and a base index from its
-own on, and its INDEXED follows.
+Every PROPOSE gets exactly one ACCEPTED or REFUSED. An ACCEPTED comes before the COMMIT that covers it.
+
+After BEGIN the Raft process sends HELLO, each SEGMENT in sequence order, INDEXED for those with an index, COMMIT and
+LEADER. From then on it sends changes. A SEGMENT comes before the first COMMIT that needs it. A segment with a revision
+above 0 is compacted. It replaces all segments whose sequence is at most its own and whose base index is at least its
+own. Its INDEXED follows.
 """
 
 from __future__ import annotations
@@ -47,16 +52,19 @@ from typing import Any, NamedTuple, cast
 
 import orjson
 
-from raftchat.ipc import changes
-from raftchat.ipc.changes import Change, Ended
+from raftchat.ipc import membership_requests
+from raftchat.ipc.membership_requests import Change, Ended
 
 Buffer = bytes | bytearray | memoryview
 
 WHO_SIZE_BYTES = 16
-"""Digest of a name or an address in ATTEMPT, RIGHT and what nodes tell each other of them."""
+"""Size of the digest of a name or an address in ATTEMPT, RIGHT and the matching peer messages."""
+
+SIGNAL_LEVEL = 2
+"""The feature level that signals need."""
 
 TIME_LIMIT_MS = 253_402_300_800_000
-"""The year 10000, in milliseconds since 1970: no post is stamped so, and none could be written as RFC 3339."""
+"""The year 10000 in milliseconds since 1970. Timestamps stay below it, because RFC 3339 cannot express it."""
 
 
 class FrameType(IntEnum):
@@ -71,6 +79,7 @@ class FrameType(IntEnum):
     ATTEMPT = 9
     RIGHT = 10
     BEGIN = 11
+    PROPOSE_KEYED = 12
     HELLO = 16
     SEGMENT = 17
     COMMIT = 18
@@ -83,37 +92,41 @@ class FrameType(IntEnum):
     DROPPED = 25
     CHANGED = 26
     ATTEMPTED = 27
+    SIGNAL = 40
+    FILES = 44
+    FILES_ARE = 45
 
 
 class Refusal(IntEnum):
-    """Why a batch of proposals was not accepted. With all but LOST, none of it happened or will happen."""
+    """Why a batch of proposals was refused. Except with LOST, the batch was not appended and never will be."""
 
     NO_LEADER = 1
-    """Nobody to propose to now; may be sent again."""
+    """No leader is reachable now. The batch may be sent again."""
     OVERLOADED = 2
-    """Too much is waiting for the quorum (or for the way to the leader); may be sent again, later."""
+    """Too much data waits for the quorum or for the connection to the leader. The batch may be sent again later."""
     DISK_FULL = 3
-    """The disk of this node is full, or those of a majority; may be sent again once there is room."""
+    """The disk of this node is full, or those of a majority. The batch may be sent again once there is space."""
     LOST = 4
     """It was on its way to the leader when the connection broke: the outcome is unknown."""
     BAD = 5
-    """Not unstamped records within the limits; sending it again will not help."""
+    """The records are malformed or exceed the limits. Sending them again will not help."""
     SHUTTING_DOWN = 6
-    """This node is about to end; may be sent to another."""
+    """The batch may be sent to another node."""
     KEY_REUSED = 7
     """Its idempotency key was used for another message."""
     ONE_BY_ONE = 8
-    """The idempotency keys of some of the batch are known: send each record as a batch of its own."""
+    """Some idempotency keys in the batch are already known: send each record as its own batch."""
 
 
 class BadFrame(ValueError):
-    """Bytes that are no frame of this protocol; the connection cannot be used any more."""
+    """The bytes are not a valid frame. The connection cannot be used any more."""
 
 
 class Hello(NamedTuple):
     log_directory: str
     node_id: int
     epoch: int
+    cluster_id: str
     snapshot: str | None = None
     """Path of the snapshot to begin from; None: replay begins at the first entry."""
 
@@ -123,16 +136,16 @@ class Leader(NamedTuple):
     """0: none known."""
     term: int
     ready: bool
-    """A leader is known, this node has caught up with what was committed when it last heard so, and can go on."""
+    """A leader is known, and this node has reached the commit index that it last asked for and can keep up."""
     behind: bool = False
-    """It lacks what is committed, and will for a while: whoever waits for that had better ask another node."""
+    """This node lacks committed entries and will not get them soon. Clients should ask another node."""
 
 
 class Accepted(NamedTuple):
     batch: int
     first_index: int
     term: int
-    """0: a batch of one record that was posted before under its key, at that index; it is committed."""
+    """0: the batch's only record repeats an idempotency key, and is already committed at `first_index`."""
     time_ms: int
 
 
@@ -166,7 +179,7 @@ class FrameSplitter:
         self._need_bytes = SIZE.size
 
     def feed(self, chunk: Buffer) -> list[memoryview]:
-        """The frames that are whole now, without their sizes. Raises BadFrame for an empty or oversized one.
+        """Return the frames that are now complete, without sizes. Raises BadFrame for an empty or oversized one.
 
         The views keep the chunk alive: do not feed a buffer that will be written to again.
         """
@@ -199,7 +212,7 @@ class FrameSplitter:
 
 
 class FrameReader:
-    """Turns what arrives on an IPC socket into (type, body). Whether a type is known is the caller's question."""
+    """Splits the bytes from an IPC socket into (type, body). The caller checks whether the type is known."""
 
     __slots__ = ("_splitter",)
 
@@ -207,7 +220,7 @@ class FrameReader:
         self._splitter = FrameSplitter(max_bytes)
 
     def feed(self, chunk: bytes) -> list[tuple[int, memoryview]]:
-        """Frames that are whole now: type, body. Raises BadFrame."""
+        """Return the frames that are now complete. Raises BadFrame."""
         return [(frame[0], frame[1:]) for frame in self._splitter.feed(chunk)]
 
 
@@ -245,6 +258,7 @@ def encode_hello(hello: Hello) -> bytes:
             "ID": hello.node_id,
             "Epoch": hello.epoch,
             "Snapshot": hello.snapshot,
+            "ClusterID": hello.cluster_id,
         }
     )
     return _HEAD.pack(1 + len(body), FrameType.HELLO) + body
@@ -292,17 +306,17 @@ def encode_status_is(context: int, status: bytes) -> bytes:
 
 
 def encode_change(context: int, change: Change) -> bytes:
-    body = changes.encode_change(change)
+    body = membership_requests.encode_change(change)
     return _HEAD_U64.pack(1 + _U64.size + len(body), FrameType.CHANGE, context) + body
 
 
 def encode_changed(context: int, ended: Ended) -> bytes:
-    body = changes.encode_ended(ended)
+    body = membership_requests.encode_ended(ended)
     return _HEAD_U64.pack(1 + _U64.size + len(body), FrameType.CHANGED, context) + body
 
 
 def encode_attempt(context: int, account: bytes, address: bytes, *, near: bool, right: bool = False) -> bytes:
-    """`account`, `address`: WHO_SIZE_BYTES each. `near`: the address is of the node's own machine."""
+    """`account`, `address`: WHO_SIZE_BYTES each. `near`: the address belongs to the node's own machine."""
     body = _ATTEMPT.pack(context, near, account, address)
     return _HEAD.pack(1 + len(body), FrameType.RIGHT if right else FrameType.ATTEMPT) + body
 
@@ -312,7 +326,11 @@ def encode_attempted(context: int, wait_ms: int) -> bytes:
     return _HEAD.pack(1 + len(body), FrameType.ATTEMPTED) + body
 
 
-# Readers of bodies. All raise BadFrame when the body is not what its type says.
+def encode_signal(payload: bytes, *, ordered: bool = False) -> bytes:
+    return _HEAD.pack(2 + len(payload), FrameType.SIGNAL) + bytes([ordered]) + payload
+
+
+# Decoders. All raise BadFrame if the body does not match its type.
 
 
 def _unpack(layout: Struct, body: memoryview) -> tuple[Any, ...]:
@@ -325,9 +343,9 @@ def _object(body: memoryview) -> dict[str, Any]:
     try:
         value = orjson.loads(body)
     except orjson.JSONDecodeError as error:
-        raise BadFrame(f"body is no JSON: {error}") from None
+        raise BadFrame(f"body is not JSON: {error}") from None
     if not isinstance(value, dict):
-        raise BadFrame("body is no JSON object")
+        raise BadFrame("body is not a JSON object")
     return value
 
 
@@ -338,15 +356,22 @@ def decode_propose(body: memoryview) -> tuple[int, memoryview]:
     return _U64.unpack_from(body)[0], body[_U64.size :]
 
 
+def decode_signal(body: memoryview) -> tuple[bool, bytes]:
+    """Ordered, payload."""
+    if not body or body[0] > 1:
+        raise BadFrame("SIGNAL without its flag")
+    return body[0] == 1, bytes(body[1:])
+
+
 def decode_u64(body: memoryview) -> int:
-    """The body that is one number: of READ, STATUS, COMMIT, INDEXED, BAD_INDEX and DROPPED."""
-    return cast(int, _unpack(_U64, body)[0])
+    """Decode the body of READ, STATUS, VIEW, COMMIT, INDEXED, BAD_INDEX or DROPPED."""
+    return cast("int", _unpack(_U64, body)[0])
 
 
 def decode_counters(body: memoryview) -> dict[str, int | float]:
     counters = _object(body)
     if not all(isinstance(value, int | float) for value in counters.values()):
-        raise BadFrame("COUNTERS that are no numbers")
+        raise BadFrame("COUNTERS must be numbers")
     return counters
 
 
@@ -358,6 +383,7 @@ def decode_hello(body: memoryview) -> Hello:
             str(value["LogDirectory"]),
             int(value["ID"]),
             int(value["Epoch"]),
+            str(value["ClusterID"]),
             None if snapshot is None else str(snapshot),
         )
     except (KeyError, ValueError, TypeError) as error:
@@ -403,19 +429,19 @@ def decode_status_is(body: memoryview) -> tuple[int, memoryview]:
 
 
 def decode_change(body: memoryview) -> tuple[int, Change]:
-    """Context, what is to be done."""
+    """Context, requested change."""
     context, tail = decode_status_is(body)
     try:
-        return context, changes.decode_change(tail)
+        return context, membership_requests.decode_change(tail)
     except ValueError as error:
         raise BadFrame(f"CHANGE: {error}") from None
 
 
 def decode_changed(body: memoryview) -> tuple[int, Ended]:
-    """Context, how it ended."""
+    """Context, result."""
     context, tail = decode_status_is(body)
     try:
-        return context, changes.decode_ended(tail)
+        return context, membership_requests.decode_ended(tail)
     except ValueError as error:
         raise BadFrame(f"CHANGED: {error}") from None
 
@@ -427,5 +453,5 @@ def decode_attempt(body: memoryview) -> tuple[int, bytes, bytes, bool]:
 
 
 def decode_attempted(body: memoryview) -> tuple[int, int]:
-    """Context, milliseconds to wait; 0: it may be tried."""
+    """Context, milliseconds to wait; 0: the attempt is allowed."""
     return cast("tuple[int, int]", _unpack(_ATTEMPTED, body))

@@ -1,6 +1,7 @@
-"""A child's first steps: `python -m raftchat.ipc.spawn MODULE PARENT_PID` makes sure of its end, then becomes MODULE.
+"""The launcher of child processes: `python -m raftchat.ipc.spawn MODULE PARENT_PID`.
 
-Imports next to nothing: a supervisor that is killed while its children are still importing must not leave them behind.
+It makes the child die with its parent, removes environment variables meant for other programs, and runs MODULE. It
+imports very little, so a supervisor that is killed while its children are still importing leaves no orphans.
 """
 
 from __future__ import annotations
@@ -12,6 +13,9 @@ import signal
 import sys
 
 _PR_SET_PDEATHSIG = 1
+_LIBRARY_PREFIXES = ("PROMETHEUS_", "UV_", "WEBSOCKETS_")
+"""Upper-case prefixes of environment variables that libraries read, some at import. Only its own options configure a
+node."""
 
 
 def die_with_parent(parent_pid: int) -> None:
@@ -26,6 +30,8 @@ def die_with_parent(parent_pid: int) -> None:
 def main() -> None:
     _, module, parent_pid = sys.argv
     die_with_parent(int(parent_pid))
+    for name in [name for name in os.environ if name.upper().startswith(_LIBRARY_PREFIXES)]:
+        del os.environ[name]
     sys.argv = [module]
     runpy.run_module(module, run_name="__main__", alter_sys=True)
 

@@ -1,19 +1,19 @@
-"""The only place that owns clock, disk and network.
+"""The Raft process: connects the Raft core to the clock, the disk, the peers and this node's workers.
 
-    supervisor   binds sockets once, starts the rest, ends it in order
-    raft_process entry of the process that owns the log: wires what follows
-    driver       one turn: everything that arrived in, one `ready()` out; no I/O of its own
-    disk         one write in flight, in a thread
-    peers        connections to the other members      (handshake, connection, codec)
-    workers      connections to this node's workers    (ipc/frames.py)
-    proposing    batches of records: appended, forwarded, or held until there is a leader     (forward, waiting)
-    reading      linearizable reads, in rounds; whether this node has caught up
-    reach        whether there is a leader to be asked now
-    full_disk    nothing can be appended, and the rest goes on
-    forward      proposals on their way to the leader
-    waiting      what is asked while there is no leader
-    status       what `GET /raft` tells
-    watch        what is logged about leadership and members
+Does not know HTTP, nor what an entry means, apart from membership and idempotency keys.
 
-Knows nothing of HTTP beyond the peers' handshake, nor what an entry means, membership excepted.
+    raft_process        entry point; builds and wires everything below
+    opening             opens, checks and repairs the data directory
+    driver              one turn: all input goes into the core, one `ready()` comes out; no I/O
+    proposing, forward  appends batches, or forwards them to the leader
+    reading             linearizable reads
+    disk, full_disk     flushes; behaviour when the disk is full
+    workers             connections to this node's workers
+    catch_up            catch-up by snapshot, on the follower and on the leader
+    recovery            a member that may have lost data
+    step_down           voluntary leadership transfers
+    membership/         adding and removing members
+    maintenance_thread  runs `maintenance/` beside the event loop
+    status, views       `GET /raft`
+    watch               log lines about leadership and members
 """

@@ -1,8 +1,8 @@
-"""Makes the log and the hard state durable: one write in flight, in a thread, so that turns go on meanwhile.
+"""Flushes the log and the hard state in background threads, one write at a time, so that turns continue.
 
-What is written most often, the log alone, is left to a thread that never takes the GIL (`_log_sync`): handing it over
-and back costs more than the rest of a sync. A failed write is final: what is on disk is unknown then, and a second try
-may lie (docs/log-format.md, assumption 5). Does not know when something must be written.
+Most writes flush only the log. They run in a thread that never takes the GIL (`_log.SyncThread`), because passing the
+GIL back and forth costs more than the rest of a sync. A failed write is fatal: the state of the disk is unknown, and a
+retry may falsely succeed (docs/log-format.md, assumption 5).
 """
 
 from __future__ import annotations
@@ -10,38 +10,11 @@ from __future__ import annotations
 import threading
 from collections.abc import Callable
 from queue import SimpleQueue
-from typing import Any, Protocol
 
-from raftchat.node.pace import Flushes
+from raftchat._log import Log, SyncPoint, SyncThread
+from raftchat.datadir.hard_state import HardStateFile
+from raftchat.maintenance.pace import Flushes
 from raftchat.raft import HardState, Persisted
-from raftchat.storage.hard_state import HardStateFile
-
-
-class SyncPoint(Protocol):
-    @property
-    def last_index(self) -> int: ...
-    @property
-    def generation(self) -> int: ...
-    def wait(self) -> None: ...
-
-
-class Syncs(Protocol):
-    """Where points are flushed without the GIL (`_log_sync.SyncThread`)."""
-
-    def run(self) -> None: ...
-    def start(self, point: Any) -> None: ...
-    def end(self) -> Any: ...
-    def stop(self) -> None: ...
-    def fileno(self) -> int: ...
-
-
-class SyncedLog(Protocol):
-    """The part of the log that is made durable (`_log.Log`)."""
-
-    def begin_sync(self) -> Any:
-        """A `SyncPoint`, to be given back to this log's `end_sync`."""
-
-    def end_sync(self, point: Any) -> None: ...
 
 
 class Disk:
@@ -49,12 +22,12 @@ class Disk:
 
     def __init__(
         self,
-        log: SyncedLog,
+        log: Log,
         hard_state_file: HardStateFile,
         call_soon: Callable[..., object],
         on_persisted: Callable[[Persisted], None],
         on_failed: Callable[[Exception], None],
-        syncs: Syncs,
+        syncs: SyncThread,
         add_reader: Callable[[int, Callable[[], None]], object],
         flushes: Flushes | None = None,
     ) -> None:
@@ -70,7 +43,7 @@ class Disk:
         self._on_persisted = on_persisted
         self._on_failed = on_failed
         self._written: HardState | None = None
-        self._work: SimpleQueue[tuple[HardState | None, SyncPoint] | None] = SimpleQueue()
+        self._work: SimpleQueue[tuple[HardState, SyncPoint] | None] = SimpleQueue()
         self._syncs = syncs
         self._closed = False
         self._threads = [
@@ -104,11 +77,10 @@ class Disk:
         while (work := self._work.get()) is not None:
             hard_state, point = work
             try:
-                if hard_state is not None:
-                    self._file.write(hard_state.term, hard_state.vote, hard_state.commit)
+                self._file.write(hard_state.term, hard_state.vote, hard_state.commit)
                 point.wait()
             except Exception as error:
-                # Whatever it was: a node whose disk stands still without a word would lead on and commit nothing.
+                # Report every error: a leader whose disk thread died silently would never commit again.
                 self._call_soon(self._on_failed, error)
                 return
             self._call_soon(self._done, hard_state, point)

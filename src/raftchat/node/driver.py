@@ -1,12 +1,11 @@
-"""One turn of a node: everything that arrived goes into the core, and what follows from it goes out, once.
+"""Drives the Raft core in turns: all pending input goes in, then all resulting output goes out.
 
-    driver.receive(…), propose(…), read(…), persisted(…), broken(…)      as things arrive; nothing happens yet, but for
-                                                                         what needs no turn (raft/at_once.py)
-    driver.turn(now_ms, wall_ms, boot_ms)                                now it does
-    driver.deadline_ms                                                   when the next turn is due if nothing arrives
+    driver.receive(…), propose(…), read(…), persisted(…), broken(…)   queue input, unless raft/at_once.py handles it
+    driver.turn(now_ms, wall_ms, boot_ms)                             processes the queued input
+    driver.deadline_ms                                                when the next turn is due without input
 
-What is slow or uncertain is behind `Disk`, `Network`, `Snapshots` and `Clients`; the clocks are arguments. So the
-simulator can run it as production does. Knows no sockets, threads or files, and not what an entry means.
+All I/O is behind the interfaces of `driver_ports.py`, and the clocks are arguments. So the simulator runs the same code
+as production.
 """
 
 from __future__ import annotations
@@ -15,11 +14,21 @@ from collections.abc import Callable
 from math import inf
 
 from raftchat.config import Config
-from raftchat.ipc.changes import Change
 from raftchat.ipc.frames import Leader
-from raftchat.node import lives
-from raftchat.node.changes import Asker, Changes
-from raftchat.node.codec import (
+from raftchat.ipc.membership_requests import Change
+from raftchat.node.driver_ports import Clients, Disk, IncarnationStore, Network, NodeLog, Snapshots
+from raftchat.node.forward import Forwards
+from raftchat.node.full_disk import FullDisk
+from raftchat.node.key_table import KeyTable
+from raftchat.node.leader_contact import LeaderContact
+from raftchat.node.log_clock import LogClock
+from raftchat.node.membership.requests import Asker, Changes
+from raftchat.node.notices import Notices
+from raftchat.node.proposing import Proposing
+from raftchat.node.reading import Reading
+from raftchat.node.step_down import StepDownPolicy, StepDownReason
+from raftchat.node.waiting import Client
+from raftchat.peers.codec import (
     FOR_CLIENTS,
     Buffer,
     ChangeAnswer,
@@ -30,17 +39,6 @@ from raftchat.node.codec import (
     ForwardRefused,
     WireMessage,
 )
-from raftchat.node.driver_ports import Clients, Disk, Network, NodeLog, Snapshots
-from raftchat.node.forward import Forwards
-from raftchat.node.full_disk import FullDisk
-from raftchat.node.key_table import KeyTable
-from raftchat.node.log_clock import LogClock
-from raftchat.node.notices import Notices
-from raftchat.node.proposing import Proposing
-from raftchat.node.reach import Reach
-from raftchat.node.reading import Reading
-from raftchat.node.relief import Relief, Why
-from raftchat.node.waiting import Client
 from raftchat.raft import Persisted, Raft, Ready, Role
 from raftchat.raft.at_once import AT_ONCE
 from raftchat.raft.messages import AppendReply, Done, InstallSnapshot, Message
@@ -60,11 +58,12 @@ class Driver:
         check_unstamped: Callable[[Buffer, int], int],
         request: int = 0,
         keys: KeyTable | None = None,
-        own_lives: lives.Lives = lives.UNBROKEN,
+        incarnations: IncarnationStore | None = None,
+        own_url: str = "",
     ) -> None:
-        """`check_unstamped(records, record_size_max_bytes)` raises ValueError; `_log.check_unstamped`. `request`: as
-        `Forwards` takes it. Without `keys`, idempotency keys mean nothing. `own_lives`: asked while recovering."""
-        self._lives = own_lives
+        """`check_unstamped`: see `_log.check_unstamped`; raises ValueError. `request`: see `Forwards`. Without `keys`,
+        idempotency keys are ignored. `incarnations`: required if the member may recover. `own_url`: see `Changes`."""
+        self._incarnations = incarnations
         self._node_id = node_id
         self._raft = raft
         self._log = node_log
@@ -77,19 +76,19 @@ class Driver:
         self._notices = Notices(config, network)
         self._log_clock = LogClock(config)
         self._forwards = Forwards(config, network, request)
-        self._changes = Changes(config, node_id, raft, node_log, network, request)
-        self._reach = Reach(config, node_id, raft, network)
-        self._full_disk = FullDisk(config, node_log, self._reach)
-        self._relief = Relief(config, raft, self._reach)
-        self._reading = Reading(config, raft, self._reach)
+        self._changes = Changes(config, node_id, raft, node_log, network, request, own_url)
+        self._leader_contact = LeaderContact(config, node_id, raft, network)
+        self._full_disk = FullDisk(config, node_log, self._leader_contact)
+        self._step_down = StepDownPolicy(config, raft, self._leader_contact)
+        self._reading = Reading(config, raft, self._leader_contact)
         self._proposing = Proposing(
             config,
             node_id,
             raft,
             node_log,
-            self._reach,
+            self._leader_contact,
             self._full_disk,
-            self._relief,
+            self._step_down,
             self._forwards,
             keys,
             check_unstamped,
@@ -99,34 +98,34 @@ class Driver:
         self._broken: list[int] = []
         self._now_ms = 0.0
         self.log_time_ms = 0
-        """What is appended in this turn is stamped with it."""
+        """The timestamp of entries appended in this turn."""
         self._leader = Leader(0, 0, False)
         self._commit_index = 0
         self._memberships = raft.memberships
         self._active_sequence = node_log.active_sequence
         self.turns = 0
         self.at_once = 0
-        """What needed no turn."""
+        """Number of inputs handled without a turn."""
         self.syncs = 0
 
-    # What arrives
+    # Input
 
     def receive(self, sender: int, message: WireMessage, now_ms: float | None = None) -> bool:
-        """A peer sent this. False: it is not worth a turn of its own; the next one will do, or it needs none.
+        """Take a peer's message. Return whether it needs a turn now.
 
-        `now_ms`: as for `turn`; None: all is left to that.
+        With `now_ms` (the clock of `turn`), the message may be handled at once. Without, it is always queued.
         """
         if now_ms is not None and isinstance(message, AT_ONCE):
             done = self._raft.at_once(now_ms, message)
             if done is not None:
-                self._give_out(done, now_ms)
+                self._emit_at_once(done, now_ms)
                 return self._raft.has_ready
         self._messages.append((sender, message))
         return type(message) is not AppendReply or not self._raft.may_wait(message)
 
-    def propose(self, client: Client, batch: int, records: Buffer) -> None:
-        """Answered by `accepted` or `refused` of that client, once."""
-        self._proposing.propose(client, batch, records)
+    def propose(self, client: Client, batch: int, records: Buffer, others: bytes = b"") -> None:
+        """Answered by `accepted` or `refused` of that client, once. `others`: as for `KeyTable.in_known_form`."""
+        self._proposing.propose(client, batch, records, others)
 
     def read(self, client: Client, context: int, now_ms: float | None = None) -> bool:
         """Answered by `read_at` of that client, once. False: it needs no turn. `now_ms`: as for `receive`."""
@@ -134,24 +133,24 @@ class Driver:
         if done is None or now_ms is None:
             self._reading.read(client, context)
             return True
-        self._give_out(done, now_ms)
+        self._emit_at_once(done, now_ms)
         return self._raft.has_ready
 
     def change(self, client: Asker, context: int, change: Change) -> None:
-        """Change the members, or who leads. Answered by `changed` of that client, once."""
+        """Change the members or the leader. `client.changed` is called once with the result."""
         self._changes.ask(client, context, change)
 
     def persisted(self, persisted: Persisted, now_ms: float | None = None) -> bool:
-        """The disk has done what it was asked for. False, `now_ms`: as for `receive`."""
+        """Take a completed disk write. Result and `now_ms`: as for `receive`."""
         done = None if now_ms is None or self._persisted else self._raft.at_once(now_ms, persisted)
         if done is not None and now_ms is not None:
-            self._give_out(done, now_ms)
+            self._emit_at_once(done, now_ms)
             return False
         self._persisted.append(persisted)
         return not self._raft.may_wait(persisted)
 
     def broken(self, peer: int) -> None:
-        """The connection to or from this peer is gone, and with it what was under way."""
+        """A connection to or from this peer broke. Messages in flight may be lost."""
         self._broken.append(peer)
 
     # One turn
@@ -159,18 +158,18 @@ class Driver:
     def turn(self, now_ms: float, wall_ms: int, boot_ms: float | None = None) -> None:
         """`now_ms`: monotonic; `wall_ms`: since 1970; `boot_ms`: as `LogClock` takes it, None: the same as `now_ms`."""
         self.turns += 1
-        self._now_ms = self._reach.now_ms = now_ms
+        self._now_ms = self._leader_contact.now_ms = now_ms
         raft = self._raft
         leads = raft.leader == self._node_id
         self.log_time_ms = self._log_clock.read(wall_ms, now_ms if boot_ms is None else boot_ms, leads=leads)
         try:
             raft.tick(now_ms)
         except OSError as error:
-            self._full_disk.put_up_with(error)
+            self._full_disk.raise_unless_disk_full(error)
         if self._persisted:
             durable, self._persisted = self._persisted, []
             for persisted in durable:
-                # A vote that is durable may be the one that wins, and then there must be room for the no-op.
+                # A durable vote may win the election, and appending the no-op may hit a full disk.
                 self._step_core(persisted)
         if self._broken:
             broken, self._broken = self._broken, []
@@ -186,21 +185,21 @@ class Driver:
                     self._step(sender, message)
                 else:
                     self._step_core(message)
-        self._reach.look()
+        self._leader_contact.look()
         if raft.leader == self._node_id:
-            self._look_whether_to_lead()
+            self._step_down_if_unfit()
         self._proposing.ask(self.log_time_ms)
         self._reading.ask()
         self._changes.stopping = self.stopping
         self._changes.turn(now_ms, self.log_time_ms)
         self._reading.ask_for_itself()
         if raft.recovering:
-            lives.recover(raft, self._lives)
+            self._recover()
         self._emit(raft.ready())
 
     @property
     def deadline_ms(self) -> float:
-        """On the clock of `turn`; inf if only an arrival makes a difference."""
+        """When the next turn is due, on the clock of `turn`; inf if only input requires one."""
         return min(
             self._raft.deadline_ms,
             self._forwards.deadline_ms,
@@ -212,46 +211,46 @@ class Driver:
 
     @property
     def stopping(self) -> bool:
-        """The node ends: nothing more is appended, and nothing is tried again. To be set."""
-        return self._reach.stopping
+        """Set at shutdown: nothing more is appended or retried."""
+        return self._leader_contact.stopping
 
     @stopping.setter
     def stopping(self, stopping: bool) -> None:
-        self._reach.stopping = stopping
+        self._leader_contact.stopping = stopping
 
     @property
     def clock_leapt(self) -> bool:
-        """The wall clock is not believed."""
+        """Whether the wall clock jumped and is not trusted."""
         return self._log_clock.leapt_ms != 0
 
     @property
     def disk_is(self) -> tuple[bool, bool]:
-        """Whether it is full, and whether that kept out what came last."""
+        """Whether the disk is full, and whether the last append failed because of that."""
         return self._full_disk.is_full, self._full_disk.is_stuck
 
     def posts_wait(self, wait: bool) -> None:
-        """For room that is to be won, or no more. To be followed by a turn."""
+        """Suspend or resume posts while disk space is reclaimed. A turn must follow."""
         self._full_disk.posts_wait(wait)
 
     @property
     def batches(self) -> int:
-        """Appended by this node as the leader."""
+        """Number of batches that this node appended as the leader."""
         return self._proposing.batches
 
     @property
     def keys_forgotten_early(self) -> int:
-        """Idempotency keys, since this process started."""
+        """Number of idempotency keys evicted early since this process started."""
         return self._keys.forgotten_early if self._keys is not None else 0
 
     @property
     def caught_up(self) -> bool:
-        """A leader is known, and this node has what was committed when it was last asked."""
+        """A leader is known, and this node has reached the commit index that it last asked for."""
         return self._leader.ready
 
     def _step(self, sender: int, message: ForClients) -> None:
         match message:
             case Forward(request, records):
-                # If this cannot be sent, the follower says LOST in time: here it cannot be known what becomes of it.
+                # If the answer cannot be sent, the follower times out and reports LOST.
                 self._network.send(sender, self._proposing.forwarded(request, records, self.log_time_ms))
                 self._notices.asked(sender, self._now_ms)
             case ForwardAccepted():
@@ -267,19 +266,33 @@ class Driver:
         try:
             self._raft.step(message)
         except OSError as error:
-            self._full_disk.put_up_with(error)
+            self._full_disk.raise_unless_disk_full(error)
 
-    def _look_whether_to_lead(self) -> None:
+    def _recover(self) -> None:
+        """Advance recovery after all input of the turn. Each step is made durable before the core learns of it.
+
+        `raft/recovery.py` has the rule. A member of a new cluster has nothing to lose and no leader to confirm it. It
+        counts as soon as all other members report that they have no history either.
+        """
+        raft, store = self._raft, self._incarnations
+        assert store is not None, "a recovering member needs an IncarnationStore"
+        if raft.rolled_back:
+            if incarnation := store.begin_anew():
+                raft.begin_life(incarnation)
+        elif (raft.recovered or (raft.is_new and store.is_new_cluster())) and store.end_recovery():
+            raft.end_recovery()
+
+    def _step_down_if_unfit(self) -> None:
         if self._full_disk.is_full:
-            self._relief.ask(Why.DISK_FULL)
+            self._step_down.ask(StepDownReason.DISK_FULL)
         if self._log_clock.leapt_ms:
-            self._relief.ask(Why.CLOCK)
+            self._step_down.ask(StepDownReason.CLOCK)
 
-    def relieve(self, why: Why) -> bool:
-        """Another node had better lead, if this one does. Whether leadership is being handed over."""
-        return self._raft.leader == self._node_id and self._relief.ask(why)
+    def step_down(self, why: StepDownReason) -> bool:
+        """If this node leads, try to transfer leadership. Return whether a transfer is in progress."""
+        return self._raft.leader == self._node_id and self._step_down.ask(why)
 
-    # What follows
+    # Output
 
     def _emit(self, ready: Ready) -> None:
         self._full_disk.look()
@@ -289,7 +302,7 @@ class Driver:
         self._changes.committed()
         if self._raft.memberships != self._memberships:
             self._memberships = self._raft.memberships
-            # Whoever goes is still to get what was said to it.
+            # A removed member must still get the messages queued for it.
             self._network.flush()
             self._network.refresh()
         self._network.flush()
@@ -308,8 +321,8 @@ class Driver:
         self._forwards.leader_is(ready.leader, self._now_ms)
         self._clients.flush()
 
-    def _give_out(self, done: Done, now_ms: float) -> None:
-        """What follows from something that needed no turn."""
+    def _emit_at_once(self, done: Done, now_ms: float) -> None:
+        """Send the output of an input that needed no turn."""
         self.at_once += 1
         if done.messages:
             self._notices.send(done.messages, now_ms, leads=self._raft.leader == self._node_id)
@@ -321,7 +334,7 @@ class Driver:
 
     def _publish(self, ready: Ready) -> None:
         if self._log.active_sequence != self._active_sequence:
-            # Before the commit index that needs them.
+            # Workers must learn of new segments before the commit index that needs them.
             self._active_sequence = self._log.active_sequence
             self._clients.segments_changed()
         if (ready.leader, ready.term) != self._leader[:2]:

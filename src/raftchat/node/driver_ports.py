@@ -1,6 +1,6 @@
-"""What the driver asks of what lies around it: log, disk, the other members, snapshots, workers.
+"""The driver's interfaces to log, disk, peers, snapshots, workers and recovery state.
 
-Production and the simulator each bring their own. Knows no sockets, threads or files.
+Production and the simulator each implement them.
 """
 
 from __future__ import annotations
@@ -8,14 +8,17 @@ from __future__ import annotations
 from typing import Protocol
 
 from raftchat.ipc.frames import Leader
-from raftchat.node.changes import ChangedLog
-from raftchat.node.codec import WireMessage
+from raftchat.peers.codec import AnyMessage
 from raftchat.raft import HardState
-from raftchat.raft.messages import InstallSnapshot
+from raftchat.raft.messages import InstallSnapshot, Log
 
 
-class NodeLog(ChangedLog, Protocol):
-    """What the driver needs of the log beyond what the core and `Changes` do."""
+class NodeLog(Log, Protocol):
+    """What the driver needs from the log in addition to what the core needs."""
+
+    @property
+    def failed(self) -> bool:
+        """A write failed. It may have reached the disk in part, and no more writes are possible."""
 
     @property
     def last_time_ms(self) -> int: ...
@@ -36,9 +39,9 @@ class Disk(Protocol):
 
 
 class Network(Protocol):
-    """The other members. Sending never blocks and promises nothing."""
+    """The connections to the other members. Sending never blocks, and delivery is not guaranteed."""
 
-    def send(self, to: int, message: WireMessage) -> bool:
+    def send(self, to: int, message: AnyMessage) -> bool:
         """False: it was not sent and will not be."""
 
     def connected(self, peer: int) -> bool: ...
@@ -48,16 +51,29 @@ class Network(Protocol):
 
 
 class Snapshots(Protocol):
-    """Where state comes from that the leader's log no longer holds."""
+    """Downloads snapshots from the leader."""
 
     def want(self, snapshot: InstallSnapshot | None) -> None:
-        """Have it fetched. Told again with every word of the leader, and None once it is not needed any more."""
+        """Fetch this snapshot. Called for each offer of the leader, and with None once it is no longer needed."""
 
 
 class Clients(Protocol):
-    """All workers: what they are told unasked."""
+    """Notifications to all workers."""
 
     def segments_changed(self) -> None: ...
     def commit(self, index: int) -> None: ...
     def leader(self, leader: Leader) -> None: ...
     def flush(self) -> None: ...
+
+
+class IncarnationStore(Protocol):
+    """Stores this member's incarnation and whether it is recovering (`recovery.py`)."""
+
+    def is_new_cluster(self) -> bool:
+        """Whether every other member has reported, since this one started, that it has no history."""
+
+    def end_recovery(self) -> bool:
+        """Durably record the end of recovery. False: that is not possible now."""
+
+    def begin_anew(self) -> int:
+        """Durably start a new, recovering incarnation after a disk rollback, and return it. 0: not possible now."""

@@ -1,4 +1,4 @@
-"""What an exception means to the whole node: the exit code, and what people are told."""
+"""Ends the Raft process, and maps exceptions to the node's exit code and error message."""
 
 from __future__ import annotations
 
@@ -11,31 +11,32 @@ from typing import NoReturn
 
 from raftchat._log import CorruptLog
 from raftchat.chat.state import UnknownKind
-from raftchat.node import control, mappings
-from raftchat.node.exits import CANNOT_START, CORRUPT, DONE, RUNTIME, NodeFailed
+from raftchat.console.exits import CANNOT_START, CORRUPT, DONE, RUNTIME, NodeFailed
+from raftchat.datadir import mapping_limit
+from raftchat.ipc import control
 
 log = logging.getLogger(__name__)
 
 
 def ending_of(error: BaseException, what: str) -> NodeFailed:
-    """`what` failed."""
+    """`what` names the activity that failed."""
     match error:
         case NodeFailed():
             return error
         case UnknownKind():
             return NodeFailed(CANNOT_START, str(error))
         case CorruptLog():
-            # File and offset say it all. Who went on would serve, or lead with, what is not what was written.
+            # The message has file and offset. Continuing would serve or replicate corrupt data.
             return NodeFailed(CORRUPT, str(error))
         case MemoryError() | OSError(errno=errno.ENOMEM):
-            # It is the same after a restart.
-            return NodeFailed(CANNOT_START, f"{what} failed: {mappings.explained(error)}")
+            # A restart would not help.
+            return NodeFailed(CANNOT_START, f"{what} failed: {mapping_limit.explained(error)}")
         case _:
             return NodeFailed(RUNTIME, f"{what} failed: {type(error).__name__}: {error}")
 
 
 def end(channel: socket.socket, error: BaseException, what: str) -> NoReturn:
-    """End this process at once, as `control.fail` does. A fault of this program is told with where it is."""
+    """Exit at once through `control.fail`. An unexpected exception is logged with its traceback."""
     ending = ending_of(error, what)
     if ending.code == RUNTIME and ending is not error:
         log.critical("Unexpected failure", exc_info=error)
@@ -44,7 +45,6 @@ def end(channel: socket.socket, error: BaseException, what: str) -> NoReturn:
 
 
 def leave() -> NoReturn:
-    """End this process in order, now that all is written. The loop is not closed: that would wait for each name that is
-    being looked up, and name servers may be silent for long."""
+    """Exit 0, after everything is written. Closing the loop is skipped: it would wait for slow DNS lookups."""
     sys.stderr.flush()
     os._exit(DONE)

@@ -1,9 +1,8 @@
-"""A follower's proposals on their way to the leader: who asked, and what is known of each.
+"""Tracks the proposals that a follower has forwarded to the leader.
 
-A request that was handed to a connection is answered by the leader or, when the connection breaks, its target has not
-been the leader for an election timeout, or no answer came for as long as a client waits, by LOST: nobody here can know
-whether it was appended. For the answer takes another connection, which may be down just when the leader wants to send
-it. Does not know how connections are made or what the records are.
+A request ends with the leader's answer, or with LOST if this node cannot know whether it was appended. That happens
+when the connection breaks, when the target has not been the leader for an election timeout, or after the request
+timeout. The last case is needed because the answer uses another connection, which may be down when the leader sends it.
 """
 
 from __future__ import annotations
@@ -13,7 +12,8 @@ from typing import Protocol
 
 from raftchat.config import Config
 from raftchat.ipc.frames import Accepted, Refusal
-from raftchat.node.codec import Buffer, Forward, ForwardAccepted, WireMessage
+from raftchat.node.driver_ports import Network
+from raftchat.peers.codec import Buffer, Forward, ForwardAccepted
 
 
 class Asker(Protocol):
@@ -23,49 +23,47 @@ class Asker(Protocol):
     def refused(self, batch: int, reason: Refusal) -> None: ...
 
 
-class Road(Protocol):
-    """The way to the other members."""
-
-    def send(self, to: int, message: WireMessage) -> bool: ...
-    def connected(self, peer: int) -> bool: ...
-
-
 class Forwards:
-    def __init__(self, config: Config, road: Road, request: int = 0) -> None:
-        """Requests are numbered from behind `request`: another one in each life of the node, or a late answer to a
-        request of its life before would be taken for one of this life, and a client be told another message's ID."""
+    def __init__(self, config: Config, transport: Network, request: int = 0) -> None:
+        """Request numbers start after `request`, which must differ at each start of the node. Otherwise a late answer
+        from before a restart could match a new request, and a client would get another message's ID."""
         self._election_timeout_ms = config.election_timeout_ms
         self._answer_timeout_ms = config.request_timeout_ms
-        self._road = road
+        self._transport = transport
         self._request = request
-        self._pending: dict[int, tuple[Asker, int, int, float]] = {}
-        """Request → who asked, its batch number, the node it was sent to, until when its answer is waited for; oldest
-        first."""
+        self._pending: dict[int, tuple[Asker, int, int, float, int]] = {}
+        """Request → (asker, batch number, target node, deadline, local commit index when sent); oldest first."""
         self._given_up_ms: dict[int, float] = {}
-        """Node that is not the leader any more → when its answers are not waited for any longer."""
+        """Former leader → the deadline for its answers."""
         self._leader = 0
 
-    def send(self, asker: Asker, batch: int, records: Buffer, leader: int, now_ms: float) -> None:
-        """Hand a batch to the leader; refused at once if there is no way to it."""
+    def send(
+        self, asker: Asker, batch: int, records: Buffer, leader: int, now_ms: float, commit_index: int = 0
+    ) -> None:
+        """Forward a batch, or refuse it at once if it cannot be sent. `commit_index` is this node's."""
         self._request += 1
-        if self._road.send(leader, Forward(self._request, records)):
-            self._pending[self._request] = (asker, batch, leader, now_ms + self._answer_timeout_ms)
+        if self._transport.send(leader, Forward(self._request, records)):
+            self._pending[self._request] = (asker, batch, leader, now_ms + self._answer_timeout_ms, commit_index)
         else:
-            asker.refused(batch, Refusal.OVERLOADED if self._road.connected(leader) else Refusal.NO_LEADER)
+            asker.refused(batch, Refusal.OVERLOADED if self._transport.connected(leader) else Refusal.NO_LEADER)
 
     def accepted(self, answer: ForwardAccepted) -> None:
         if pending := self._pending.pop(answer.request, None):
-            asker, batch, _, _ = pending
-            asker.accepted(Accepted(batch, answer.first_index, answer.term, answer.time_ms))
+            asker, batch, _, _, commit_index = pending
+            if answer.term and answer.first_index <= commit_index:
+                # This node has committed another entry at that index (`raft.Contradiction`): the outcome is unknown.
+                asker.refused(batch, Refusal.LOST)
+            else:
+                asker.accepted(Accepted(batch, answer.first_index, answer.term, answer.time_ms))
 
     def refused(self, request: int, reason: Refusal) -> None:
         if pending := self._pending.pop(request, None):
-            asker, batch, _, _ = pending
+            asker, batch, *_ = pending
             asker.refused(batch, reason)
 
     def broken(self, peer: int) -> None:
         """The connection to or from this peer is gone: requests or their answers may have been on it."""
-        for request, (_, _, to, _) in list(self._pending.items()):
+        for request, (_, _, to, *_) in list(self._pending.items()):
             if to == peer:
                 self.refused(request, Refusal.LOST)
 
@@ -77,7 +75,7 @@ class Forwards:
             self.refused(next(iter(self._pending)), Refusal.LOST)
         if leader != self._leader:
             self._leader = leader
-            for peer in {to for _, _, to, _ in self._pending.values()}:
+            for peer in {to for _, _, to, *_ in self._pending.values()}:
                 self._given_up_ms.setdefault(peer, now_ms + self._election_timeout_ms)
             self._given_up_ms.pop(leader, None)
         if self._given_up_ms:
@@ -88,7 +86,7 @@ class Forwards:
 
     @property
     def deadline_ms(self) -> float:
-        """When `leader_is` has something to give up; inf if nothing."""
+        """When `leader_is` must next expire a request; inf if none is pending."""
         return min([self._oldest_ms, *self._given_up_ms.values()]) if self._pending or self._given_up_ms else inf
 
     @property
@@ -97,5 +95,5 @@ class Forwards:
 
     @property
     def waiting(self) -> int:
-        """Batches that were forwarded and are not answered."""
+        """Number of forwarded batches without an answer."""
         return len(self._pending)

@@ -1,7 +1,7 @@
-"""The idempotency keys of this node's log, followed to its end, and what a leader does with a batch that has some.
+"""Tracks the idempotency keys in this node's log, so that a leader recognises repeated posts.
 
-Between the driver's loop (`follow`, `look`) and the keys themselves (`chat.keys`). Follows what is in the log,
-committed or not: a leader's own log is what it must not append to twice. Does not know who asks.
+Uncommitted entries are included: a leader must not append the same post to its own log twice. `chat/keys.py` stores the
+keys.
 """
 
 from __future__ import annotations
@@ -11,15 +11,20 @@ from collections.abc import Callable
 from typing import Protocol
 
 from raftchat import _log
+from raftchat.chat.conversation.commands import KIND_PIN, KIND_REACTION
 from raftchat.chat.keys import KEY_SIZE_BYTES, META_SIZE_BYTES, Keys
+from raftchat.chat.my_rooms import KIND_CREATE_ROOM, KIND_MARKS
+from raftchat.chat.social.direct import KIND_DIRECT
+from raftchat.chat.social.topics import KIND_TOPIC
 from raftchat.config import Config
 from raftchat.ipc.frames import Accepted, Refusal
-from raftchat.node.codec import Buffer
-from raftchat.node.store_ports import Start
+from raftchat.maintenance.ports import Start
+from raftchat.peers.codec import Buffer
 from raftchat.raft.messages import Batch
 
 log = logging.getLogger(__name__)
 
+_KIND_OFFSET = 20
 _SLICE_MAX_BYTES = 4 << 20
 _TOLD_INTERVAL_MS = 3_600_000
 
@@ -47,8 +52,7 @@ class KeyTable:
         keyed: Keyed,
         commit_index: Callable[[], int],
     ) -> None:
-        """`keys`: of all entries up to `index`, which are committed; the log holds those behind it. `keyed`: as
-        `_log.keyed`."""
+        """`keys` covers the committed entries up to `index`; the log holds the later ones. `keyed`: `_log.keyed`."""
         self._keys = keys
         self._index = index
         self._log = log
@@ -56,10 +60,10 @@ class KeyTable:
         self._commit_index = commit_index
         self._generation = log.generation
         self._fixed_index = index
-        """Committed when the log was last followed: whatever is cut later is behind it."""
+        """The commit index at the last `follow`. Later truncations cannot remove entries up to it."""
         self._forgotten_early = 0
         self._told_ms = -_TOLD_INTERVAL_MS
-        """Log time."""
+        """When the last warning was logged, in log time."""
 
     def __len__(self) -> int:
         return len(self._keys)
@@ -69,11 +73,11 @@ class KeyTable:
         return self._keys.forgotten_early
 
     def follow(self) -> None:
-        """Learn what was appended or cut since. Costs one look at each new record, in C."""
+        """Catch up with appends and truncations. Scans each new record once, in C."""
         followed = self._log
         if followed.generation != self._generation:
             self._generation = followed.generation
-            # Where it was cut is not known here. What is committed now may have come in since.
+            # The truncation point is unknown, and the current commit index may already be past it.
             self._index = min(self._index, self._fixed_index)
             self._keys.cut(self._index)
         last_index = followed.last_index
@@ -93,16 +97,16 @@ class KeyTable:
         if now_ms - self._told_ms >= _TOLD_INTERVAL_MS:
             self._told_ms = now_ms
             log.warning(
-                "So many posts have idempotency keys that the oldest are forgotten before their time: who sends such a "
-                "post again posts it twice",
+                "So many posts have idempotency keys that the oldest are forgotten early: retrying such a "
+                "post creates a duplicate",
                 extra={"keys": len(self._keys), "forgotten_early": self._forgotten_early},
             )
 
     def look(self, records: Buffer) -> Accepted | Refusal | None:
-        """None: none of these records has a key that is in the log: the leader may append them all.
+        """Check a batch for known keys. None: there are none, and the leader may append it.
 
-        Otherwise how a batch of one record ends, batch number 0: accepted at the entry that has its key, term 0 if that
-        is committed; or KEY_REUSED. A larger batch is to come again, record by record.
+        A single record with a known key gets KEY_REUSED, or `Accepted` at the earlier entry (batch 0; term 0 if that
+        entry is committed). A larger batch gets ONE_BY_ONE.
         """
         count, found = self._keyed(records, META_SIZE_BYTES)
         if not found:
@@ -121,19 +125,43 @@ class KeyTable:
         committed = one.post_id <= self._commit_index()
         return Accepted(0, one.post_id, 0 if committed else self._log.term_at(one.post_id), one.time_ms)
 
+    def in_known_form(self, records: Buffer, others: bytes) -> Buffer:
+        """Rewrite each key that was used before in its alternative form to that form.
+
+        A leader of any version then recognises it. `others`: the concatenated digests of the alternative forms, one per
+        record. A very recent post through another node may not be in this log yet.
+        """
+        self.follow()
+        metas = [meta for _, _, meta in self._keyed(records, META_SIZE_BYTES)[1]]
+        here = {meta[:KEY_SIZE_BYTES] for meta in metas}
+        forms = [others[at : at + KEY_SIZE_BYTES] for at in range(0, len(others), KEY_SIZE_BYTES)]
+        if here.isdisjoint(forms) and not self._keys.knows_any(others):
+            return records
+        now_ms = self._log.last_time_ms
+        for meta, other in zip(metas, forms, strict=True):
+            as_other = other + meta[KEY_SIZE_BYTES:]
+            if other in here or (self._keys.find(as_other, now_ms) and not self._keys.find(meta, now_ms)):
+                here.discard(meta[:KEY_SIZE_BYTES])
+                records = bytes(records).replace(meta, as_other)
+        return records
+
     def holds_posts(self, records: Buffer) -> bool:
-        """Or edits or deletes of them."""
+        """Whether the batch contains posts, edits, deletes or marks, or creates a room: a full disk refuses these."""
+        if records[_KIND_OFFSET] in (KIND_MARKS, KIND_CREATE_ROOM, KIND_DIRECT, KIND_TOPIC):  # Alone in their batch.
+            return True
+        if records[_KIND_OFFSET] in (KIND_REACTION, KIND_PIN):  # These share batches only with posts and changes.
+            return True
         return any(self._keyed(records, size_bytes)[1] for size_bytes in (0, META_SIZE_BYTES))
 
     def encode(self, last_index: int) -> list[memoryview]:
-        """The keys of the entries up to there, which are committed, for a snapshot: nothing is copied here."""
+        """Encode the keys up to the committed entry `last_index` for a snapshot, without copying."""
         self.follow()
         return self._keys.encode(last_index)
 
 
 def follow_keys(config: Config, start: Start, log: FollowedLog, commit_index: Callable[[], int]) -> KeyTable:
-    """From what opening the directory found, and all that the log holds behind it."""
+    """Build the table from the snapshot's keys and the entries after it."""
     table = KeyTable(config, start.keys or Keys(config), start.state.applied_index, log, _log.keyed, commit_index)
-    # Now: the first turn must not take as long as it takes to read what came since the snapshot.
+    # Read those entries now, so that they do not delay the first turn.
     table.follow()
     return table

@@ -1,11 +1,12 @@
-"""What time a leader stamps entries with, when its wall clock may be wrong: log time never goes back, so a leap ahead
-would end all logins, and let idempotency keys be forgotten, for good.
+"""The clock that stamps entries. It protects log time from jumps of the wall clock.
 
-The wall clock is believed as it is when the process starts. If it goes apart from the machine's own counting by more
-than `clock_leap_max_ms`, time is counted on without that leap, in which case another node had better lead. A leap that
-has lasted `clock_settle_ms` while this one led all the same was no mistake: perhaps the machine had been suspended.
+Log time never goes back, so a jump ahead would permanently expire all sessions and idempotency keys.
 
-A function of the clocks' readings, which are passed in, but for what it says in the log. Does not know entries.
+The wall clock is trusted at process start. If it then differs from the boot clock by more than `clock_leap_max_ms`,
+time continues without the jump, and another node should lead. If this node still leads for `clock_settle_ms` with the
+jump, the jump is accepted: the machine may have been suspended.
+
+Clock readings are passed in. The only side effect is logging.
 """
 
 from __future__ import annotations
@@ -17,21 +18,21 @@ from raftchat.config import Config
 log = logging.getLogger(__name__)
 
 _DRIFT_PER_MS = 0.001
-"""By how much two clocks of a machine may part without a leap (`chat/retention_clock.py`)."""
+"""The drift between two clocks of one machine that does not count as a jump (`chat/retention_clock.py`)."""
 _COMPARED_FROM_MS = 3_600_000
-"""The clocks are compared from a point that is no older, so that what they may part by stays small."""
+"""Maximum age of the reference point, which keeps the allowed drift small."""
 
 
 class LogClock:
-    """One per process. `boot_ms` is a clock that nobody sets and that does not stand still during suspend."""
+    """One per process. `boot_ms` is a monotonic clock that keeps running during suspend."""
 
     def __init__(self, config: Config) -> None:
         self._leap_max_ms = config.clock_leap_max_ms
         self._settle_ms = config.clock_settle_ms
         self._from: tuple[int, float] | None = None
-        """Both clocks at a time when the wall clock was believed; None: it was not read yet."""
+        """The reference point: both clocks when the wall clock was trusted. None before the first reading."""
         self.leapt_ms = 0
-        """By how much the wall clock leapt; 0: it is believed."""
+        """Size of the wall clock's jump; 0: the clock is trusted."""
         self._led_from_ms: float | None = None
         """Since when this node has led with that leap; None: it does not lead."""
 
@@ -53,7 +54,7 @@ class LogClock:
             return wall_ms
         if abs(apart_ms - self.leapt_ms) > allowed_ms:
             log.error(
-                "The wall clock leapt: posts are stamped as if it had not. Set it right, or it is believed once this "
+                "The wall clock leapt: posts are stamped as if it had not. Correct it, or it is trusted once this "
                 "node has led with it for a while",
                 extra={"by_ms": apart_ms, "believed_after_ms": self._settle_ms},
             )
@@ -63,7 +64,7 @@ class LogClock:
         elif self._led_from_ms is None:
             self._led_from_ms = boot_ms
         if self._led_from_ms is not None and boot_ms - self._led_from_ms >= self._settle_ms:
-            log.warning("The wall clock is believed again: it has not been set back", extra={"by_ms": self.leapt_ms})
+            log.warning("The wall clock is trusted again: it has not been set back", extra={"by_ms": self.leapt_ms})
             self.leapt_ms, self._from = 0, (wall_ms, boot_ms)
             return wall_ms
         return min(wall_ms, expected_ms)

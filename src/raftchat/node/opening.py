@@ -1,7 +1,7 @@
-"""Opens a node's data directory: reads hard state, snapshot and log, checking and repairing.
+"""Opens a data directory: loads, checks and repairs hard state, snapshot and log.
 
-Translates what the log says into exit codes and remedies. Nothing per old message is read: state begins with a
-snapshot, and what came after it is replayed by whoever needs it. Does not know peers, processes or time.
+Errors of the log become exit codes with remedies. Old messages are not read: state starts from a snapshot, and each of
+its users replays the later entries.
 """
 
 from __future__ import annotations
@@ -15,38 +15,38 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from raftchat import _log
-from raftchat.chat.kept import kept
 from raftchat.chat.keys import Keys
+from raftchat.chat.snapshot_references import kept
 from raftchat.chat.state import ChatState, NewerState
 from raftchat.config import MIB, Config
-from raftchat.node.changes import DISK_FULL
-from raftchat.node.directory import explained, hard_state_path, log_directory, snapshots_directory
-from raftchat.node.exits import CANNOT_START, CORRUPT, NodeFailed
-from raftchat.node.store_ports import Start, Taken
+from raftchat.console.exits import CANNOT_START, CORRUPT, NodeFailed
+from raftchat.datadir import ballast, format_version, identity, incoming
+from raftchat.datadir import incarnation as life
+from raftchat.datadir import snapshot as snapshots
+from raftchat.datadir.errors import DISK_FULL, CorruptFile, ForeignFile, StorageError
+from raftchat.datadir.hard_state import HardStateFile, OsFile
+from raftchat.datadir.identity import Identity
+from raftchat.datadir.incarnation import Incarnation
+from raftchat.datadir.ownership import explained, hard_state_path, log_directory, snapshots_directory
+from raftchat.datadir.reconcile import drop_cut_off, reconcile
+from raftchat.datadir.segment_files import INDEX_MAX
+from raftchat.maintenance.ports import Start, Taken
 from raftchat.node.whole_log import first_message, require_oldest
 from raftchat.raft import HardState, Membership
-from raftchat.storage import ballast, flipped, identity, incoming, life
-from raftchat.storage import snapshot as snapshots
-from raftchat.storage.errors import CorruptFile, ForeignFile, StorageError
-from raftchat.storage.hard_state import HardStateFile, OsFile
-from raftchat.storage.identity import Identity
-from raftchat.storage.life import Life
-from raftchat.storage.reconcile import drop_cut_off, reconcile
-from raftchat.storage.segment_files import INDEX_MAX
 
 log = logging.getLogger(__name__)
 
 
 @contextlib.contextmanager
 def _log_explained() -> Iterator[None]:
-    """Errors of the log as NodeFailed."""
+    """Convert errors of the log to NodeFailed."""
     try:
         yield
     except _log.CorruptLog as error:
         raise NodeFailed(CORRUPT, str(error)) from error
     except _log.NewerFormat as error:
-        if flipped.is_flipped(error.path):
-            raise NodeFailed(CORRUPT, f"{error.path}, byte 0: {flipped.REASON}") from error
+        if format_version.has_corrupt_version(error.path):
+            raise NodeFailed(CORRUPT, f"{error.path}, byte 0: {format_version.REASON}") from error
         raise NodeFailed(CANNOT_START, str(error)) from error
     except _log.LogError as error:
         raise NodeFailed(CANNOT_START, str(error)) from error
@@ -59,13 +59,13 @@ class OpenDirectory:
     hard_state_file: HardStateFile
     hard_state: HardState
     history: list[tuple[int, Membership]]
-    """As `Raft` wants it: the memberships with the index of the entry that brought each."""
-    life: Life
+    """The memberships, each with the index of its entry."""
+    life: Incarnation
     start: Start
-    """What the keeper of the store begins with."""
+    """The initial state of the maintenance thread."""
 
     def summary(self) -> dict[str, object]:
-        """For the log."""
+        """Fields for the start-up log line."""
         recovery = self.log.recovery
         return {
             "members": dict(self.history[-1][1].members),
@@ -77,7 +77,7 @@ class OpenDirectory:
 
     @property
     def taken(self) -> Taken | None:
-        """The snapshot that this is opened with."""
+        """The snapshot that was loaded."""
         return self.start.snapshots[-1] if self.start.snapshots else None
 
 
@@ -90,42 +90,44 @@ def open_directory(config: Config, data_dir: str) -> OpenDirectory:
         if not isinstance(cause, OSError) or cause.errno not in DISK_FULL:
             raise
         if incoming.drop_stale(data_dir, INDEX_MAX):
-            log.warning("The disk is full: what had come of a snapshot is removed, to make room to start")
+            log.warning("The disk is full: removed a partly received snapshot to make room to start")
             return open_directory(config, data_dir)
         if not ballast.make_room(data_dir):
             size = f"{config.segment_size_bytes / MIB:g} MiB"
             remedy = f"the log grows by segments of {size}: make room for one, or set --segment-size"
             raise NodeFailed(error.code, f"{error}; {remedy}") from cause
-        log.warning("The disk is full: its ballast makes room to start")
+        log.warning("The disk is full: released the ballast to make room to start")
         return _open(config, data_dir)
 
 
 def _open(config: Config, data_dir: str) -> OpenDirectory:
-    with explained(), _log_explained():
+    with explained(data_dir), _log_explained():
         mine = identity.load(data_dir)
         assert mine is not None, "prepared by the supervisor"
         with contextlib.suppress(FileNotFoundError):
-            os.unlink(os.path.join(data_dir, identity.RESTORING))  # A restore that was killed when all was done.
+            os.unlink(os.path.join(data_dir, identity.RESTORING))  # Left by a restore killed at its very end.
         own = life.resume(data_dir)
+        if own.recovering == life.MAKES_ROOM:
+            incoming.remove_replaced(data_dir)
+            own = life.begin(data_dir, life.MADE_ROOM)
         installed = incoming.install(data_dir)
         if installed is not None:
-            log.info("Put the snapshot in place that was received", extra={"index": installed})
-        start, bad = _begin(config, data_dir, mine)
-        taken = start.snapshots[-1] if start.snapshots else None
+            log.info("Installed the received snapshot", extra={"index": installed})
+        start, bad = _load_snapshot(config, data_dir, mine)
         file = HardStateFile(OsFile(hard_state_path(data_dir)))
         if file.mended:
-            log.warning("One copy of term and vote was unreadable: mended", extra={"path": hard_state_path(data_dir)})
+            log.warning("One copy of term and vote was unreadable: repaired", extra={"path": hard_state_path(data_dir)})
         if own.recovering:
             drop_cut_off(log_directory(data_dir), first_message(start.state) or start.state.applied_index + 1)
-        # What a copy lacks of what was committed where it comes from, others have; if there are others.
+        # A copy may lack committed entries. If there are other voters, they supply them.
         catches_up = own.recovering and Membership.decode(start.membership).voters.keys() != {mine.member_id}
         if catches_up and (useless := reconcile(log_directory(data_dir), snapshots_directory(data_dir))):
             log.warning(
-                "Files of this copy are of different moments; what does not fit comes from the others: %s",
+                "Files were copied at different times; the other members will replace those that do not match: %s",
                 ", ".join(useless),
             )
-            start, bad = _begin(config, data_dir, mine)
-            taken = start.snapshots[-1] if start.snapshots else None
+            start, bad = _load_snapshot(config, data_dir, mine)
+        taken = start.snapshots[-1] if start.snapshots else None
         opened = _log.Log(
             log_directory(data_dir),
             new_segment_id=lambda: secrets.randbits(64) | 1,
@@ -142,8 +144,8 @@ def _open(config: Config, data_dir: str) -> OpenDirectory:
                 },
             )
         start.log_time_ms = opened.last_time_ms
-        _require_joined(data_dir, opened, taken)
-        # What others sent may be of an older snapshot than what they had dropped segments by; its log follows.
+        _require_contiguous(data_dir, opened, taken)
+        # A received snapshot may be older than the one by which the sender dropped segments. The log follows.
         if taken and installed is None:
             require_oldest(log_directory(data_dir), opened, start.state, taken.path)
         for path in bad:
@@ -161,13 +163,15 @@ def _open(config: Config, data_dir: str) -> OpenDirectory:
         if own.recovering and alone:
             mine, own = _go_on_alone(data_dir, mine, own)
         if incoming.drop_stale(data_dir, hard.commit):
-            log.info("Removed what had come of a snapshot that is not needed any more")
+            log.info("Removed a partly received snapshot that is not needed any more")
         return OpenDirectory(mine, opened, file, hard, history, own, start)
 
 
-def _go_on_alone(data_dir: str, mine: Identity, own: Life) -> tuple[Identity, Life]:
-    """The only voter has nobody to ask, and nobody counts on what it may have forgotten but its clients: they are told
-    by another epoch that IDs from before may mean nothing here."""
+def _go_on_alone(data_dir: str, mine: Identity, own: Incarnation) -> tuple[Identity, Incarnation]:
+    """End the recovery of the only voter, which has no member to recover from.
+
+    Only clients depend on what it may have lost. A new epoch tells them that earlier IDs may be invalid.
+    """
     mine = identity.of_a_copy(mine, max(mine.epoch + 1, int(time.time())))
     identity.store(data_dir, mine)
     log.warning(
@@ -178,8 +182,8 @@ def _go_on_alone(data_dir: str, mine: Identity, own: Life) -> tuple[Identity, Li
     return mine, life.end_recovery(data_dir, own)
 
 
-def _begin(config: Config, data_dir: str, mine: Identity) -> tuple[Start, list[str]]:
-    """Where state begins: the newest snapshot that is whole; and newer ones that are not."""
+def _load_snapshot(config: Config, data_dir: str, mine: Identity) -> tuple[Start, list[str]]:
+    """Load the newest intact snapshot. Also return the paths of newer, damaged ones."""
     bad: list[str] = []
     paths = snapshots.paths(snapshots_directory(data_dir))
     for number, path in enumerate(paths):
@@ -191,12 +195,12 @@ def _begin(config: Config, data_dir: str, mine: Identity) -> tuple[Start, list[s
         except NewerState as error:
             raise StorageError(f"{path}: {error}") from error
         except (CorruptFile, ForeignFile, ValueError) as error:
-            log.warning("A snapshot cannot be used, an older one must do: %s", error, extra={"path": path})
+            log.warning("A snapshot cannot be used, trying an older one: %s", error, extra={"path": path})
             bad.append(path)
             continue
         if snapshot.cluster_id != mine.cluster_id or snapshot.epoch > mine.epoch:
             raise StorageError(
-                f"{path} is of the cluster {snapshot.cluster_id}, epoch {snapshot.epoch}, and this directory of "
+                f"{path} is from the cluster {snapshot.cluster_id}, epoch {snapshot.epoch}, and this directory from "
                 f"{mine.cluster_id}, epoch {mine.epoch}; put back what was there, or use another --data-dir"
             )
         newest = Taken(snapshot.index, snapshot.term, snapshot.time_ms, snapshot.membership, path, kept(state))
@@ -204,7 +208,7 @@ def _begin(config: Config, data_dir: str, mine: Identity) -> tuple[Start, list[s
         known = [*(Taken(_index_of(path), 0, 0, b"", path) for path in older), newest]
         return Start(state, snapshot.membership, known, surplus, keys), bad
     if bad:
-        log.warning("No snapshot can be used: all of the log must do")
+        log.warning("No snapshot can be used: replaying the whole log")
     return Start(ChatState(), Membership(mine.members).encode()), bad
 
 
@@ -212,8 +216,8 @@ def _index_of(path: str) -> int:
     return int(os.path.basename(path).partition("-")[0])
 
 
-def _require_joined(data_dir: str, opened: _log.Log, taken: Taken | None) -> None:
-    """The log must go on where the state ends."""
+def _require_contiguous(data_dir: str, opened: _log.Log, taken: Taken | None) -> None:
+    """Raise NodeFailed unless the log continues where the snapshot ends."""
     index = taken.index if taken else 0
     remedy = (
         f"put the files of {snapshots_directory(data_dir)} back from a backup of this node, restore a backup with "
@@ -235,8 +239,8 @@ def _require_joined(data_dir: str, opened: _log.Log, taken: Taken | None) -> Non
 
 
 def _remove_orphans(directory: str) -> None:
-    """Indexes of segments that are gone."""
+    """Delete index files whose segment is gone."""
     names = set(os.listdir(directory))
     for name in names:
-        if name.endswith(".idx") and f"{name.removesuffix('.idx')}.log" not in names:
+        if name.endswith(".idx") and name.removesuffix(_log.TERMS_SUFFIX).removesuffix(".idx") + ".log" not in names:
             os.unlink(os.path.join(directory, name))

@@ -1,8 +1,8 @@
-"""The process that owns the log: `python -m raftchat.node.raft_process`, started by the supervisor.
+"""The entry point of the Raft process, which the supervisor starts and which owns the log.
 
-Wires directory, core, driver, disk, peers and workers to one uvloop, and turns the driver when something arrived or is
-due. What it tells the supervisor is in `control.py`. SIGTERM and SIGHUP are the supervisor's business: a service
-manager may send them to all processes at once, and this one must outlive the workers' last requests.
+Wires directory, core, driver, disk, peers and workers to one uvloop. `ipc/control.py` lists the messages to the
+supervisor. SIGTERM and SIGHUP are ignored: a service manager may send them to all processes at once, and this process
+must outlive the workers' last requests.
 """
 
 from __future__ import annotations
@@ -14,47 +14,53 @@ import signal
 import socket
 import sys
 import time
-from collections.abc import Callable
+from collections.abc import Mapping
 from random import Random
 from typing import Any, cast
 
 import orjson
 import uvloop
 
-from raftchat import __version__, _log, logs
+from raftchat import __version__, _log
+from raftchat.chat.feature_level import KNOWN
+from raftchat.console import logs
+from raftchat.console.exits import CORRUPT, RUNTIME, NodeFailed
+from raftchat.datadir.identity import Identity
+from raftchat.datadir.ownership import join_instead, log_directory, snapshots_directory
+from raftchat.ipc import control
 from raftchat.ipc.child import ChildConfig, read_child_config
 from raftchat.ipc.frames import Hello
-from raftchat.node import change_rules, control
-from raftchat.node.attempts import AttemptDesk
-from raftchat.node.belonging import Belonging
-from raftchat.node.catch_up import CatchUp
-from raftchat.node.codec import AnyMessage, Attempt, AttemptAnswer
-from raftchat.node.directory import log_directory, snapshots_directory
+from raftchat.maintenance.pace import Flushes, transfer_pace
+from raftchat.maintenance.slow_disk import SlowDisk
+from raftchat.node.catch_up import CatchUp, FailedTransfers, MemberDiskSpace, SnapshotFetcher
 from raftchat.node.disk import Disk
 from raftchat.node.driver import Driver
 from raftchat.node.driver_ports import NodeLog
 from raftchat.node.endings import end, leave
-from raftchat.node.exits import CORRUPT, RUNTIME, NodeFailed
-from raftchat.node.key_table import follow_keys
+from raftchat.node.files.members import Members
+from raftchat.node.files.service import FileService
+from raftchat.node.key_table import KeyTable, follow_keys
+from raftchat.node.login_attempts import LoginLimiter
+from raftchat.node.maintenance_thread import LogOwnerProxy, MaintenanceThread, boot_ms
+from raftchat.node.membership import rules
+from raftchat.node.membership.cluster_list import ClusterList
+from raftchat.node.membership.existing_cluster import ExistingCluster
+from raftchat.node.membership.removal import RemovalDetector
 from raftchat.node.opening import OpenDirectory, open_directory
-from raftchat.node.pace import Flushes, transfer_pace
-from raftchat.node.peer_security import PeerFiles
-from raftchat.node.peers import Peers
 from raftchat.node.recovery import Recovery
-from raftchat.node.relief import Why
-from raftchat.node.snapshot_files import SnapshotFiles
-from raftchat.node.snapshot_receiver import SnapshotReceiver
 from raftchat.node.status import status_of
-from raftchat.node.store_keeper import LoopOwner, StoreKeeper, boot_ms
-from raftchat.node.transfer import Manifest
+from raftchat.node.step_down import HandOver, StepDownReason
 from raftchat.node.turns import Turns
-from raftchat.node.vain_transfers import VainTransfers
 from raftchat.node.views import Views
 from raftchat.node.watch import Watch
 from raftchat.node.workers import Workers
-from raftchat.raft import Raft, Role
-from raftchat.raft.messages import InstallSnapshot
-from raftchat.storage.incoming import Incoming
+from raftchat.peers.cluster_info import fetch
+from raftchat.peers.codec import AnyMessage, Attempt, AttemptAnswer, Signal
+from raftchat.peers.security import PeerFiles
+from raftchat.peers.signal_relay import SignalRelay
+from raftchat.peers.snapshot_files import SnapshotFiles
+from raftchat.peers.transport import Peers
+from raftchat.raft import FollowerStatus, Raft
 
 log = logging.getLogger("raftchat.node.raft_process")  # __name__ is "__main__"
 
@@ -62,7 +68,7 @@ SWITCH_INTERVAL_S = 0.0005
 
 
 class RaftProcess:
-    """One run of it, from an open directory to exit 0. Everything else ends in `fail`."""
+    """One run of the process, from opening the directory to exit 0. Failures end in `control.fail`."""
 
     def __init__(self, child: ChildConfig, channel: socket.socket) -> None:
         self._child = child
@@ -71,38 +77,19 @@ class RaftProcess:
         self._loop = asyncio.get_running_loop()
         self._turns = Turns(self._loop, now_ms, self._turn, self._deadline_ms)
         self._ready_told = False
-        self._handing_over = False
         self._stopped = asyncio.Event()
         self._tasks: set[asyncio.Task[None]] = set()
         opened = open_directory(self._config, child.data_dir)
+        self._given = ClusterList(child.settings.get("cluster", ()), child.node_id, child.data_dir)
+        opened.identity = self._given.settle(opened.identity, opened.history[-1][1])
         self._opened: OpenDirectory = opened
-        # The protocols of core and driver are met by two logs, each with batches of its own: mypy cannot see that.
-        node_log = cast(NodeLog, opened.log)
+        # Two logs implement the protocols of core and driver, each with its own batch type. mypy cannot express that.
+        node_log = cast("NodeLog", opened.log)
         random = Random()
         members = opened.identity.members
         self._recovery = Recovery(child.data_dir, opened.life, members, child.node_id, self._turns.wake)
-        # A sole voter has nobody to listen for: its election time-out is over when it starts.
-        alone = opened.history[-1][1].voters.keys() == {child.node_id}
-        listens_since_ms = now_ms() - (2 * self._config.election_timeout_ms if alone else 0)
-        try:
-            self._raft = Raft(
-                self._config,
-                child.node_id,
-                node_log,
-                opened.hard_state,
-                opened.history,
-                random,
-                noop=_log.pack(_log.KIND_NOOP, b"", b""),
-                pack_membership=lambda membership: _log.pack(_log.KIND_MEMBERSHIP, b"", membership),
-                now_ms=listens_since_ms,
-                incarnation=self._recovery.incarnation,
-                recovering=self._recovery.recovering,
-            )
-        except ValueError as error:
-            raise NodeFailed(CORRUPT, f"{child.data_dir}: {error}") from error
-        self._flushes = Flushes()
-        self._peer_files = PeerFiles(**child.settings.get("peers", {}))
-        self._security = self._peer_files.load()
+        self._raft = self._new_core(node_log, random)
+        self._flushes = Flushes(on_ended=SlowDisk(child.data_dir).flushed)
         self._disk = Disk(
             opened.log,
             opened.hard_state_file,
@@ -117,23 +104,60 @@ class RaftProcess:
             self._config,
             self._hello,
             opened.log.segments,
-            lambda sequence: sequence in self._store_owner.indexed_segments,
+            lambda sequence: sequence in self._log_owner.indexed_segments,
             lambda: orjson.dumps(self._status()),
             lambda tell: self._views.ask(tell),
             self._turns.wake,
             lambda number: self.tell({"Type": "serving", "Number": number}),
-            lambda sequence: self._store.distrust(sequence),
+            lambda sequence: self._maintenance.distrust(sequence),
             now_ms,
         )
-        self._belonging = Belonging(
+        snapshot_files = SnapshotFiles(
+            log_directory(child.data_dir), snapshots_directory(child.data_dir), opened.log.segments
+        )
+        self._wire_peers(snapshot_files, random)
+        keys = follow_keys(self._config, opened.start, node_log, lambda: self._raft.commit_index)
+        self._wire_driver(node_log, keys, random)
+        self._wire_maintenance(snapshot_files, keys)
+        self._wire_files()
+        self._hand_over = HandOver(
+            self._config, self._raft, self._loop.call_later, lambda: self.tell({"Type": "handed-over"})
+        )
+        self._watch = Watch(self._config, child.node_id, now_ms())
+
+    def _new_core(self, node_log: NodeLog, random: Random) -> Raft:
+        child, opened = self._child, self._opened
+        # A sole voter need not wait for a leader: it starts with an expired election timeout.
+        alone = opened.history[-1][1].voters.keys() == {child.node_id}
+        listens_since_ms = now_ms() - (2 * self._config.election_timeout_ms if alone else 0)
+        try:
+            return Raft(
+                self._config,
+                child.node_id,
+                node_log,
+                opened.hard_state,
+                opened.history,
+                random,
+                noop=_log.pack(_log.KIND_NOOP, b"", b""),
+                pack_membership=lambda membership: _log.pack(_log.KIND_MEMBERSHIP, b"", membership),
+                now_ms=listens_since_ms,
+                incarnation=self._recovery.incarnation,
+                recovering=self._recovery.recovering,
+            )
+        except ValueError as error:
+            raise NodeFailed(CORRUPT, f"{child.data_dir}: {error}") from error
+
+    def _wire_peers(self, snapshot_files: SnapshotFiles, random: Random) -> None:
+        child, opened = self._child, self._opened
+        self._peer_files = PeerFiles(**child.settings.get("peers", {}))
+        self._security = self._peer_files.load()
+        removal = RemovalDetector(
             opened.identity,
             child.data_dir,
             str(child.settings.get("url", "")),
             lambda: self._raft.committed_membership,
             lambda index: self.tell({"Type": "removed", "Index": index}),
-        )
-        snapshot_files = SnapshotFiles(
-            log_directory(child.data_dir), snapshots_directory(child.data_dir), opened.log.segments
+            lambda: self._raft.is_new,
         )
         self._peers = Peers(
             self._config,
@@ -146,24 +170,38 @@ class RaftProcess:
             self._broken,
             snapshot_files,
             self._snapshot_asked,
-            self._belonging.members_at,
-            self._belonging.describe,
-            self._belonging.told,
+            removal.members_at,
+            removal.describe,
+            removal.told,
             opened.identity.own_url,
             lambda: transfer_pace(self._config, self._flushes),
             opened.identity.epoch,
             lambda: self._raft.is_new,
-            self._recovery.heard,
+            self._heard,
             self._security,
         )
         self._views = Views(
             self._config, child.node_id, self._status, lambda: self._raft.leader, self._peers, self._loop.call_later
         )
-        self._attempts = AttemptDesk(
+        self._signals = SignalRelay(self._raft, self._peers, self._workers.signal)
+        self._workers.on_signal = self._signals.from_worker
+        self._attempts = LoginLimiter(
             self._config, child.node_id, self._raft, self._peers, self._loop.call_later, now_ms
         )
-        self._catch_up = CatchUp(self._fetch, self._raft.needs_snapshot, self._begin_anew)
-        keys = follow_keys(self._config, opened.start, node_log, lambda: self._raft.commit_index)
+
+    def _wire_driver(self, node_log: NodeLog, keys: KeyTable, random: Random) -> None:
+        child, opened = self._child, self._opened
+        fetcher = SnapshotFetcher(
+            self._config,
+            opened,
+            child.data_dir,
+            self._raft,
+            self._security,
+            self._peers.url,
+            self._restart,
+            self._tell_arrived if child.settings.get("draws") else None,
+        )
+        self._catch_up = CatchUp(fetcher.start, self._raft.needs_snapshot, fetcher.install)
         self._driver = Driver(
             self._config,
             child.node_id,
@@ -177,11 +215,16 @@ class RaftProcess:
             random.getrandbits(62),
             keys,
             self._recovery,
+            opened.identity.own_url,
         )
         self._workers.requests, self._workers.attempts = self._driver, self._attempts
-        # A worker that connects before the first turn begins with what was committed in an earlier life.
+        # A worker that connects before the first turn starts from the stored commit index.
         self._workers.commit(self._raft.commit_index)
-        self._store_owner = LoopOwner(
+
+    def _wire_maintenance(self, snapshot_files: SnapshotFiles, keys: KeyTable) -> None:
+        child, opened = self._child, self._opened
+        self._member_disk_space = MemberDiskSpace(self._config, lambda: self._maintenance.committed())
+        self._log_owner = LogOwnerProxy(
             self._config,
             self._loop,
             opened.log,
@@ -191,31 +234,41 @@ class RaftProcess:
             self._turns.wake,
             opened.taken,
             keys,
+            lacking=lambda: self._member_disk_space.lacking,
+            level=self._level,
         )
-        self._store = StoreKeeper(
+        self._maintenance = MaintenanceThread(
             self._config,
             opened.identity,
             opened.start,
             log_directory(child.data_dir),
             snapshots_directory(child.data_dir),
-            self._store_owner,
-            self._store_failed,
+            self._log_owner,
+            self._maintenance_failed,
             self._flushes,
         )
-        self._vain_transfers = VainTransfers(
+        self._failed_transfers = FailedTransfers(
             self._config,
             snapshot_files,
             lambda: transfer_pace(self._config, self._flushes),
-            self._store_owner.stopping,
+            self._log_owner.stopping,
             self._send_entries,
-            lambda: self._driver.relieve(Why.FILES),
+            lambda: self._driver.step_down(StepDownReason.FILES),
         )
-        self._kept_index = 0
-        self._kept_disk = self._driver.disk_is
-        self._watch = Watch(self._config, child.node_id, now_ms())
+        self._notified_index = 0
+        self._notified_disk = self._driver.disk_is
+
+    def _wire_files(self) -> None:
+        members = Members(self._config, self._opened.identity, self._raft, self._peers, self._security)
+        files = FileService(self._config, self._child.data_dir, self._raft, self._driver, members, self._turns.wake)
+        self._files = files.local
+        self._files.wake = self._maintenance.committed
+        self._maintenance.keep_files = self._files.round
+        self._peers.file_server = files.server
+        self._workers.on_files = files.ask
 
     async def run(self) -> None:
-        """Until the supervisor says stop."""
+        """Run until the supervisor sends `stop`."""
         self._loop.set_exception_handler(self._on_exception)
         told = {"version": __version__, "data_dir": self._child.data_dir, "term": self._raft.term}
         log.info("Started", extra={**told, **self._opened.summary()})
@@ -223,44 +276,61 @@ class RaftProcess:
         self._loop.add_reader(self._channel.fileno(), self._on_control)
         self.tell({"Type": "opened"})
         await self._peers.start([socket.socket(fileno=fd) for fd in self._child.fds["peer"]])
-        # What lives as long as the process need not be looked at by every collection.
+        # Exclude long-lived objects from future garbage collections.
         gc.collect()
         gc.freeze()
         gc.set_threshold(self._config.gc_threshold_objects)
         self._turns.wake()
-        self._store.start()
+        self._maintenance.start()
+        existing = ExistingCluster(self._opened.identity, lambda url: fetch(url, self._child.node_id, self._security))
+        self._spawn(existing.find(lambda: self._raft.is_new and self._recovery.may_be_new, self._restart))
         await self._stopped.wait()
-
-    def _turn(self, now: float) -> None:
-        self._driver.turn(now, time.time_ns() // 1_000_000, boot_ms())
-        self._after_turn(now)
 
     def _deadline_ms(self) -> float:
         return min(self._driver.deadline_ms, self._watch.deadline_ms)
 
-    def _after_turn(self, now: float) -> None:
+    def _turn(self, now: float) -> None:
+        self._driver.turn(now, time.time_ns() // 1_000_000, boot_ms())
         raft = self._raft
-        self._watch.look(now, raft.role, raft.term, raft.leader, lambda: raft.status().followers)
+        self._watch.look(now, raft.role, raft.term, raft.leader, self._followers, raft.contradictions)
         self._recovery.look(raft.status, self._peers.connected)
         # On a full disk there may be something to do although nothing is committed.
-        if raft.commit_index != self._kept_index or self._driver.disk_is != self._kept_disk:
-            self._kept_index, self._kept_disk = raft.commit_index, self._driver.disk_is
-            self._store.committed()
+        if raft.commit_index != self._notified_index or self._driver.disk_is != self._notified_disk:
+            self._notified_index, self._notified_disk = raft.commit_index, self._driver.disk_is
+            self._maintenance.committed()
         if not self._ready_told and self._driver.caught_up:
             self._ready_told = True
             self.tell({"Type": "ready"})
-        if self._handing_over and self._raft.role is not Role.LEADER:
-            self._handed_over()
+            self._given.compare(raft.membership)
+        self._hand_over.look()
 
-    # What arrives
+    def _followers(self) -> Mapping[int, FollowerStatus]:
+        status = self._raft.status()
+        self._member_disk_space.look(status, now_ms())
+        return status.followers
+
+    # Input
 
     def _received(self, sender: int, message: AnyMessage) -> None:
         if isinstance(message, (Attempt, AttemptAnswer)):
             self._attempts.take(sender, message)
             return
+        if isinstance(message, Signal):
+            self._signals.from_peer(message)
+            return
         driven = self._views.take(sender, message)
         if driven is not None and self._driver.receive(sender, driven, now_ms()):
             self._turns.wake()
+
+    def _heard(self, peer: int, is_new: bool) -> None:
+        """Called after a handshake with a peer."""
+        self._recovery.heard(peer, is_new)
+        self._maintenance.committed()  # The peer may have been upgraded to a higher feature level.
+
+    def _level(self) -> int:
+        """The highest feature level that all members understand, learners included; 0 if one is unreachable."""
+        others = self._raft.possible_members.keys() - {self._child.node_id}
+        return min([KNOWN, *(self._peers.level(peer) for peer in others)])
 
     def _broken(self, peer: int) -> None:
         self._driver.broken(peer)
@@ -271,9 +341,10 @@ class RaftProcess:
             self._turns.wake()
 
     def _hello(self) -> Hello:
-        taken = self._store_owner.taken
+        taken = self._log_owner.taken
         directory, identity = log_directory(self._child.data_dir), self._opened.identity
-        return Hello(directory, identity.member_id, identity.epoch, taken.path if taken else None)
+        path = taken.path if taken else None
+        return Hello(directory, identity.member_id, identity.epoch, identity.cluster_id, path)
 
     def _status(self) -> dict[str, Any]:
         return status_of(
@@ -283,12 +354,12 @@ class RaftProcess:
             self._driver,
             self._workers,
             self._peers,
-            self._store.counters,
+            self._maintenance.counters,
             self._catch_up.status,
             self._recovery,
             now_ms(),
             self._config.election_timeout_ms,
-        )
+        ) | {"Files": self._files.status()}
 
     # The supervisor
 
@@ -304,7 +375,7 @@ class RaftProcess:
         except BlockingIOError:
             return
         if received is None:
-            # Its end comes through stdin as well; nothing is left to be told.
+            # The supervisor is gone. End of file on stdin will end this process.
             self._loop.remove_reader(self._channel.fileno())
             return
         message, descriptors = received
@@ -313,9 +384,10 @@ class RaftProcess:
                 (fd,) = descriptors
                 self._spawn(self._workers.connect(message["Number"], socket.socket(fileno=fd)))
             case "reload":
-                self._peer_files.try_reload(self._security)
+                self._peer_files.reload(self._security)
             case "hand-over":
-                self._hand_over()
+                if self._hand_over.begin(now_ms()):
+                    self._turns.wake()
             case "stop":
                 self._spawn(self._stop())
 
@@ -329,68 +401,35 @@ class RaftProcess:
         if not task.cancelled() and (error := task.exception()) is not None:
             self._on_exception(self._loop, {"message": "a task failed", "exception": error})
 
-    def _hand_over(self) -> None:
-        """Give leadership to the voter that is furthest, if there is one that answers (3.10)."""
-        status = self._raft.status()
-        heir = change_rules.heir(status, now_ms(), self._config.election_timeout_ms)
-        self._handing_over = True
-        if status.role is not Role.LEADER or not heir:
-            self._handed_over()
-            return
-        log.info("Handing leadership over", extra={"to": heir})
-        self._raft.transfer_leadership(heir)
-        self._loop.call_later(self._config.election_timeout_ms / 1000, self._handed_over)
-        self._turns.wake()
-
-    def _handed_over(self) -> None:
-        if self._handing_over:
-            self._handing_over = False
-            self.tell({"Type": "handed-over"})
-
-    def _fetch(self, wanted: InstallSnapshot, on_gathered: Callable[[Manifest], None]) -> SnapshotReceiver | None:
-        url = self._peers.url(wanted.sender)
-        if url is None:
-            return None  # A leader that this node does not know of yet; its entries will say.
-        receiver = SnapshotReceiver(
-            self._config,
-            self._opened.identity.cluster_id,
-            self._child.node_id,
-            self._child.data_dir,
-            wanted.sender,
-            url,
-            wanted.last_index,
-            lambda manifest: self._loop.call_soon_threadsafe(on_gathered, manifest),
-            self._security,
-            self._tell_arrived if self._child.settings.get("draws") else None,
-        )
-        receiver.start()
-        return receiver
-
     def _tell_arrived(self, here_bytes: int, total_bytes: int, left_s: int | None) -> None:
         self.tell({"Type": "receiving", "Here": here_bytes, "Total": total_bytes, "Left": left_s})
 
-    def _snapshot_asked(self, peer: int) -> None:
-        if (work := self._vain_transfers.asked(peer)) is not None:
+    def _snapshot_asked(self, peer: int, fits: bool) -> bool:
+        """A peer asks for the snapshot. Return whether a majority holds its entry without that peer."""
+        waits = not fits and self._member_disk_space.asked(peer, now_ms())
+        if not waits and (work := self._failed_transfers.asked(peer)) is not None:
             self._spawn(work)
+        taken, timeout_ms = self._log_owner.taken, self._config.election_timeout_ms
+        return taken is not None and rules.can_spare(self._raft.status(), peer, taken.index, now_ms(), timeout_ms)
 
     def _send_entries(self, peer: int) -> None:
         self._raft.snapshot_failed(peer)
         self._turns.wake()
 
-    def _begin_anew(self, index: int) -> None:
-        """A snapshot is there. From here to the end nothing is appended, so what was decided about it stays right."""
-        if not Incoming(self._child.data_dir).complete(index):
-            return  # The keeper has just cleared it away, as the disk is full. The leader repeats its offer.
+    def _restart(self, joins: Identity | None = None) -> None:
+        """Exit without appending anything more. The supervisor restarts all processes."""
         self._driver.stopping = True
         self._disk.close()
+        if joins is not None:
+            join_instead(self._child.data_dir, joins)
         self.tell({"Type": "restart"})
         leave()
 
     async def _stop(self) -> None:
-        """Refuse what is new, let the disk finish, write down how far was committed, hang up."""
+        """Refuse new requests, finish the disk write, store the commit index and close the connections."""
         self._driver.stopping = True
         self._catch_up.close()
-        await self._store.close()
+        await self._maintenance.close()
         self._turns.turn()
         self._disk.close()
         last = self._raft.hard_state
@@ -405,12 +444,12 @@ class RaftProcess:
             self._channel,
             RUNTIME,
             f"writing to {self._child.data_dir} failed: {error}. "
-            "What had not been acknowledged may be lost; nothing that was. Check the disk, then start again.",
+            "Only unacknowledged posts may be lost. Check the disk, then start again.",
         )
 
-    def _store_failed(self, error: Exception) -> None:
-        """What is committed can no more be applied, here or in a worker."""
-        end(self._channel, error, "keeping the store")
+    def _maintenance_failed(self, error: Exception) -> None:
+        """Exit, because committed entries can no longer be applied, here or in a worker."""
+        end(self._channel, error, "log maintenance")
 
     def _on_exception(self, loop: asyncio.AbstractEventLoop, context: dict[str, Any]) -> None:
         """An exception in a callback: the state of the node is unknown, so it must not go on."""
@@ -418,7 +457,7 @@ class RaftProcess:
         if error is None or isinstance(error, asyncio.CancelledError):
             log.error("Event loop: %s", context["message"])
             return
-        end(self._channel, self._store.explained(error), "the Raft process")
+        end(self._channel, self._maintenance.explained(error), "the Raft process")
 
 
 def now_ms() -> float:
@@ -429,7 +468,7 @@ def main() -> None:
     child = read_child_config()
     signal.signal(signal.SIGTERM, signal.SIG_IGN)
     signal.signal(signal.SIGHUP, signal.SIG_IGN)
-    # The keeper's thread must not have the loop wait for the interpreter as long as is usual.
+    # Shorten the time for which the maintenance thread can keep the GIL from the event loop.
     sys.setswitchinterval(SWITCH_INTERVAL_S)
     logs.setup("raft", log_format=child.log_format, level=child.log_level)
     channel = socket.socket(fileno=child.fds["control"])

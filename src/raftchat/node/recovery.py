@@ -1,85 +1,92 @@
-"""The life of this member that its directory holds: what peers say to it, when it is whole again, what it waits for.
+"""The recovery state of a member that may have lost data: stores it, and explains what the member waits for.
 
-`Driver` asks it while the member is recovering (`lives.py`); the rule is the core's (`raft/recovery.py`). Knows neither
-connections nor messages.
+`Recovery` is the driver's `IncarnationStore`. `raft/recovery.py` has the rule for when recovery ends.
 """
 
 from __future__ import annotations
 
 import logging
+import time
 from collections.abc import Callable, Collection
 from typing import Any
 
+from raftchat.datadir import incarnation as life
+from raftchat.datadir.incarnation import Incarnation
 from raftchat.raft import Status
 from raftchat.raft.quorum import majority
-from raftchat.storage import life
-from raftchat.storage.life import Life
 
 log = logging.getLogger(__name__)
+
+ELECTION_S = 1.5
+"""Advice is logged only after this long without a leader."""
 
 
 class Recovery:
     def __init__(
         self,
         data_dir: str,
-        own: Life,
+        own: Incarnation,
         first_members: Collection[int],
         node_id: int,
         wake: Callable[[], None],
+        clock_s: Callable[[], float] = time.monotonic,
     ) -> None:
-        """`first_members`: of the cluster as it began, this node among them if it is one. `wake()`: have a turn."""
+        """`first_members`: the cluster's initial members, which may include this node. `wake()` schedules a turn."""
         self._data_dir = data_dir
-        self._life = own
+        self._incarnation = own
         self._others = sorted(set(first_members) - {node_id})
         self._node_id = node_id
         self._wake = wake
         self._new: dict[int, bool] = {}
-        """Of those that were heard since this one started: whether they have taken part in nothing yet."""
+        """Peer heard since this process started → whether it has no history."""
+        self._clock_s = clock_s
+        self._leader_s = clock_s()
+        """When a leader was last known, or else when this process started."""
         self._said = ""
         self._failed = ""
 
     @property
     def recovering(self) -> bool:
-        return self._life.recovering != life.WHOLE
+        return self._incarnation.recovering != life.WHOLE
 
     @property
     def incarnation(self) -> int:
-        return self._life.incarnation
+        return self._incarnation.incarnation
 
     def heard(self, peer: int, is_new: bool) -> None:
-        """In a handshake with that peer, either way."""
+        """Record what a peer said in a handshake, incoming or outgoing."""
         self._new[peer] = is_new
         if self.recovering:
             self._wake()
 
     @property
-    def _may_be_new(self) -> bool:
-        """Nobody was heard yet who has taken part in anything."""
-        return self._life.recovering == life.NEW and all(self._new.values())
+    def may_be_new(self) -> bool:
+        """Whether this node and all peers heard so far have no history."""
+        return self._incarnation.recovering == life.NEW and all(self._new.values())
 
     def is_new_cluster(self) -> bool:
-        return self._life.recovering == life.NEW and all(self._new.get(other) for other in self._others)
+        return self._incarnation.recovering == life.NEW and all(self._new.get(other) for other in self._others)
 
     def end_recovery(self) -> bool:
         try:
-            self._life = life.end_recovery(self._data_dir, self._life)
+            self._incarnation = life.end_recovery(self._data_dir, self._incarnation)
         except OSError as error:
-            self._say_failed("Recovered, but that cannot be written down", error)
+            self._say_failed("Recovered, but cannot record that on disk", error)
             return False
-        log.info("This node votes and counts", extra={"incarnation": f"{self._life.incarnation:016x}"})
+        log.info("This node votes and counts", extra={"incarnation": f"{self._incarnation.incarnation:016x}"})
         return True
 
     def begin_anew(self) -> int:
         try:
-            self._life = life.begin(self._data_dir, life.ROLLED_BACK)
+            self._incarnation = life.begin(self._data_dir, life.ROLLED_BACK)
         except OSError as error:
-            self._say_failed("This node has to recover, but that cannot be written down", error)
+            self._say_failed("This node has to recover, but cannot record that on disk", error)
             return 0
         log.error(
             "This node lacks entries that it had stored and acknowledged: its disk was put back to an earlier state, "
             "or loses what was flushed. It recovers from the others"
         )
-        return self._life.incarnation
+        return self._incarnation.incarnation
 
     def _say_failed(self, what: str, error: OSError) -> None:
         if str(error) != self._failed:
@@ -87,27 +94,35 @@ class Recovery:
             log.error(what, extra={"error": str(error)})
 
     def look(self, status: Callable[[], Status], connected: Callable[[int], bool]) -> None:
-        """Say it once, and again when it waits for something else."""
-        if self.recovering and (waiting := self.waiting(status(), connected)) != self._said:
+        """Log what this member waits for, whenever that changes."""
+        if not self.recovering:
+            return
+        now = status()
+        if now.leader:
+            self._leader_s = self._clock_s()
+        lasts = self._clock_s() - self._leader_s > ELECTION_S
+        if (waiting := self.waiting(now, connected, lasts=lasts)) != self._said:
             self._said = waiting
-            if self._may_be_new:
+            if self.may_be_new:
                 log.info("This node is new: %s", waiting)
+            elif self._incarnation.recovering == life.JOINED:
+                log.info("This node joins its cluster: %s", waiting)
             else:
-                log.warning("This node is recovering (%s): %s", self._life.recovering, waiting)
+                log.warning("This node is recovering (%s): %s", self._incarnation.recovering, waiting)
 
     def told(self, status: Status, connected: Callable[[int], bool]) -> dict[str, Any] | None:
         """For `GET /raft`; None: not recovering."""
         if not self.recovering:
             return None
-        return {"Reason": self._life.recovering, "Waiting": self.waiting(status, connected)}
+        return {"Reason": self._incarnation.recovering, "Waiting": self.waiting(status, connected)}
 
-    def waiting(self, status: Status, connected: Callable[[int], bool]) -> str:
-        """For what, in words."""
+    def waiting(self, status: Status, connected: Callable[[int], bool], *, lasts: bool = True) -> str:
+        """Describe what this member waits for. `lasts`: there has been no leader for longer than an election takes."""
         if status.barrier_index:
             return f"it gets the entries up to {status.barrier_index} from node {status.leader}"
         if status.leader:
-            return f"a majority must confirm node {status.leader} without it, which is seen by a new entry"
-        if self._may_be_new:
+            return f"a majority must confirm node {status.leader} without it, by committing a new entry"
+        if self.may_be_new:
             missing = [other for other in self._others if other not in self._new]
             if not missing:
                 return "the cluster begins"
@@ -117,12 +132,26 @@ class Recovery:
             return "it has to hear from a member who belongs to the cluster"
         others = [voter for voter in voters if voter != status.node_id]
         silent = [voter for voter in others if not connected(voter)]
-        need = f"{majority(len(voters))} of the {len(others)} other voters must be up and whole to lead it"
+        need = f"{majority(len(voters))} of the {len(others)} other voters must be up and not recovering"
         if silent:
             return f"{need}, and {_nodes(silent)} cannot be reached"
+        if not lasts:
+            return f"{need}, and they choose a leader now"
+        empty = [voter for voter in others if self._new.get(voter)]
+        if empty and len(others) - len(empty) < majority(len(voters)):
+            return (
+                f"{need}, and {_nodes(empty)} started empty as well. To keep what the others hold, make a new "
+                "cluster of the best directory with `raft-chat restore`; to begin anew, start all nodes with an empty "
+                "--data-dir"
+            )
+        trust = (
+            "If their nodes wrote nothing since they were copied, or only a new kernel or mount makes them look like "
+            f"copies, stop the nodes, run `raft-chat trust {self._data_dir}` for each, and start them. Else "
+        )
         return (
-            f"{need}, and they choose a leader now. Only if there is none for minutes, as too many were emptied or put "
-            "back from copies, restore the cluster from the best copy with `raft-chat restore`"
+            f"{need}, and they choose a leader now. Only if there is none for minutes, too many directories were "
+            f"emptied or are copies. {trust if self._incarnation.recovering in life.LOOKS_COPIED else 'Then '}"
+            "restore the cluster from the best copy with `raft-chat restore`"
         )
 
 

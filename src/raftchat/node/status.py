@@ -1,61 +1,50 @@
-"""What `GET /raft` tells: this node's view, and of the others what it knows (all of it only on the leader).
+"""Builds the answer to `GET /raft`: the state of this node and, on the leader, the progress of each member.
 
-Reads what others keep in memory, for it is asked in between turns: no file is looked at. Changes nothing.
+It runs between turns, so it only reads memory and never touches a file.
+
+`Lag`: in entries.
+`LastContactMs`, `LeaderContactMs`: milliseconds ago; null if never, and the latter also on the leader.
+`ProgressFrom`: the node that reported the members' progress (`views.py`), or null.
+`CatchUp`: the snapshot being fetched, or null. `Snapshot`: progress of one that the leader sends.
+`Recovery`: why this member does not count and what it waits for, or null.
+`DiskFull`: for other members, known only to the leader. `RemovalHeldBack`: only on the leader.
+`Contradicts`: a member's claim that conflicts with this node's state.
+`FeatureLevel`: the cluster's level; for a member, the highest it understands, or null if it is unreachable.
 """
 
 from __future__ import annotations
 
 from datetime import UTC, datetime
 from math import inf
-from typing import Any, Protocol
+from typing import Any
 
-from raftchat.node import change_rules
+from raftchat import _log
+from raftchat.chat.feature_level import KNOWN
+from raftchat.datadir.identity import Identity
+from raftchat.maintenance.ports import Counters
 from raftchat.node.driver import Driver
+from raftchat.node.membership import rules
 from raftchat.node.recovery import Recovery
-from raftchat.node.store_ports import Counters
 from raftchat.node.workers import Workers
+from raftchat.peers.transport import Peers
 from raftchat.raft import Raft, Role, Status
 from raftchat.raft.status import FollowerStatus
-from raftchat.storage.identity import Identity
-
-
-class Log(Protocol):
-    @property
-    def first_index(self) -> int: ...
-    @property
-    def size_bytes(self) -> int: ...
-    def segments(self) -> list[Any]: ...
-
-
-class Traffic(Protocol):
-    """`Peers`."""
-
-    sent_bytes: int
-    dropped_frames: int
-
-    def connected(self, peer: int) -> bool: ...
-    def sending(self, peer: int) -> tuple[int, int] | None: ...
 
 
 def status_of(
     identity: Identity,
     raft: Raft,
-    log: Log,
+    log: _log.Log,
     driver: Driver,
     workers: Workers,
-    traffic: Traffic,
+    peers: Peers,
     store: Counters,
     catch_up: dict[str, Any] | None,
     recovery: Recovery,
     now_ms: float,
     timeout_ms: float,
 ) -> dict[str, Any]:
-    """For JSON, in PascalCase. `Lag` in entries; `LastContactMs`: milliseconds ago, null if never. `LeaderContactMs`:
-    the same of the leader, null on the leader. `ProgressFrom`: who told how far the members are, null: nobody
-    (`views.py`). `CatchUp`: the snapshot that is being fetched, or null. `Recovery`: why this member does not count and
-    what it waits for, or null. `DiskFull`: of this node; of the others the leader knows it, and of whom it
-    sends a `Snapshot`, how much of it is there. `RemovalHeldBack`: of the leader. `timeout_ms`: the election
-    timeout, by which learners are judged."""
+    """The status as a JSON object. `timeout_ms`: the election timeout, by which learners are judged."""
     status = raft.status()
     disk_full = driver.disk_is[0]
     return {
@@ -72,29 +61,32 @@ def status_of(
         "Epoch": identity.epoch,
         "LeaderContactMs": _ago_ms(status.heard_ms, now_ms),
         "ProgressFrom": status.node_id if status.role == Role.LEADER else None,
+        "FeatureLevel": store.level,
         "DiskFull": disk_full,
         "Members": [
-            _member(status, node, url, traffic, now_ms, timeout_ms)
+            _member(status, node, url, peers, now_ms, timeout_ms)
+            | ({"Contradicts": raft.contradictions[node]} if node in raft.contradictions else {})
             | ({"DiskFull": disk_full, **_held_back(status, store)} if node == status.node_id else {})
-            for node, url in _members(status)
+            for node, url in sorted(status.membership.members.items())
         ],
         "Log": {"Segments": len(log.segments()), "Bytes": log.size_bytes},
         "Store": {
             "SnapshotIndex": store.snapshot_index,
             "AppliedIndex": store.applied_index,
             "Lag": max(0, status.commit_index - store.applied_index),
+            "SearchLag": store.search_lag,
             "LiveBytes": store.live_bytes,
             "RetiredBytes": store.retired_bytes,
         },
         "CatchUp": catch_up,
         "Incarnation": f"{status.incarnation:016x}",
-        "Recovery": recovery.told(status, traffic.connected),
+        "Recovery": recovery.told(status, peers.connected),
         "Counters": {
             "turns": driver.turns,
             "batches": driver.batches,
             "syncs": driver.syncs,
-            "peer_bytes_sent": traffic.sent_bytes,
-            "peer_frames_dropped": traffic.dropped_frames,
+            "peer_bytes_sent": peers.sent_bytes,
+            "peer_frames_dropped": peers.dropped_frames,
             "workers_open": len(workers),
             "snapshots": store.snapshots,
             "segment_indexes": store.indexes,
@@ -108,18 +100,15 @@ def status_of(
     }
 
 
-def _members(status: Status) -> list[tuple[int, str]]:
-    return sorted(status.membership.members.items())
-
-
-def _member(status: Status, node: int, url: str, traffic: Traffic, now_ms: float, timeout_ms: float) -> dict[str, Any]:
+def _member(status: Status, node: int, url: str, peers: Peers, now_ms: float, timeout_ms: float) -> dict[str, Any]:
     member: dict[str, Any] = {
         "ID": node,
         "URL": url,
         "Role": "learner" if node in status.membership.learners else "voter",
         "Promoting": node in status.membership.promoting,
         "Leader": node == status.leader,
-        "Connected": node == status.node_id or traffic.connected(node),
+        "Connected": node == status.node_id or peers.connected(node),
+        "FeatureLevel": KNOWN if node == status.node_id else peers.level(node) or None,
     }
     if status.role == Role.LEADER:
         follower = status.followers.get(node)
@@ -127,7 +116,7 @@ def _member(status: Status, node: int, url: str, traffic: Traffic, now_ms: float
             member |= {"MatchIndex": status.durable_index, "Lag": status.last_index - status.durable_index}
         else:
             member |= _follower(status, follower, now_ms, timeout_ms)
-            if (sending := traffic.sending(node)) is not None:
+            if (sending := peers.sending(node)) is not None:
                 member["Snapshot"] = {"SentBytes": sending[0], "TotalBytes": sending[1]}
     return member
 
@@ -157,9 +146,9 @@ def _follower(status: Status, follower: FollowerStatus, now_ms: float, timeout_m
         "DiskFull": follower.full,
     }
     if follower.recovering:
-        told["Waiting"] = change_rules.why_recovering(status, follower)
+        told["Waiting"] = rules.why_recovering(status, follower)
     if follower.learner:
         told |= {"CaughtUp": follower.caught_up, "Rounds": follower.rounds}
         if not follower.caught_up and not follower.recovering:
-            told["Waiting"] = change_rules.why_not_caught_up(follower, timeout_ms)
+            told["Waiting"] = rules.why_not_caught_up(follower, timeout_ms)
     return told

@@ -1,7 +1,4 @@
-"""When the driver is turned: once for all that arrived together, and when something is due.
-
-Does not know what a turn does.
-"""
+"""Schedules the driver's turns: one for all input that arrived together, and one at each deadline."""
 
 from __future__ import annotations
 
@@ -28,27 +25,27 @@ class Turns:
         self._timer_due_ms = math.inf
 
     def wake(self) -> None:
-        """Something arrived: turn once everything that arrived with it has been read."""
+        """Schedule a turn for when all input of this loop iteration has been read."""
         if not self._scheduled:
             self._scheduled = True
             self._loop.call_soon(self.turn)
 
     def turn(self) -> None:
-        """Now, not only soon."""
+        """Run a turn immediately."""
         self._scheduled = False
         now_ms = self._now_ms()
         self._on_turn(now_ms)
         self._arm(now_ms)
 
     def _arm(self, now_ms: float) -> None:
-        """Have the timer go off at the deadline or before; too early is harmless, and cheaper than a new timer."""
+        """Make the timer fire no later than the deadline. Firing early is harmless, and cheaper than a new timer."""
         deadline_ms = self._deadline_ms()
         if deadline_ms >= self._timer_due_ms:
             return
         if self._timer is not None:
             self._timer.cancel()
         self._timer_due_ms = deadline_ms
-        # Rounded up: the loop counts in whole milliseconds, and a timer that is early by less turns in vain.
+        # Round up: the loop counts whole milliseconds, and a slightly early timer is a wasted wake-up.
         self._timer = self._loop.call_later(math.ceil(max(0.0, deadline_ms - now_ms)) / 1000, self._on_timer)
 
     def _on_timer(self) -> None:

@@ -1,18 +1,19 @@
-"""What a follower cannot know of the other members, asked of the leader when somebody asks the follower (`GET /raft`).
+"""Adds the members' progress to a follower's answer to `GET /raft`, by asking the leader.
 
-All who ask at about the same time share one question, and nobody waits for long: without an answer they are told what
-this node knows by itself. Knows neither HTTP nor Raft's rules.
+Concurrent requests share one question. If the leader does not answer soon, they get only this node's own status.
 """
 
 from __future__ import annotations
 
+from asyncio import TimerHandle
 from collections.abc import Callable
-from typing import Any, Protocol
+from typing import Any
 
 import orjson
 
 from raftchat.config import Config
-from raftchat.node.codec import AnyMessage, ViewAnswer, ViewRequest, WireMessage
+from raftchat.node.driver_ports import Network
+from raftchat.peers.codec import ViewAnswer, ViewRequest, WireMessage
 
 PROGRESS = frozenset(
     (
@@ -20,19 +21,8 @@ PROGRESS = frozenset(
         *("CaughtUp", "Rounds", "RemovalHeldBack", "Snapshot"),
     )
 )
-"""What the leader alone knows of a member."""
+"""The fields of a member that only the leader knows."""
 Tell = Callable[[bytes], None]
-
-
-class Road(Protocol):
-    """The way to the other members."""
-
-    def send(self, to: int, message: AnyMessage) -> bool: ...
-    def flush(self) -> None: ...
-
-
-class Timer(Protocol):
-    def cancel(self) -> None: ...
 
 
 class Views:
@@ -42,33 +32,32 @@ class Views:
         node_id: int,
         own: Callable[[], dict[str, Any]],
         leader: Callable[[], int],
-        road: Road,
-        call_later: Callable[[float, Callable[[], None]], Timer],
+        transport: Network,
+        call_later: Callable[[float, Callable[[], None]], TimerHandle],
     ) -> None:
-        """`own()`: what this node tells by itself (`status.py`). `leader()`: as far as known, 0: nobody.
-        `call_later(seconds, function)`."""
+        """`own()`: this node's status (`status.py`). `leader()`: 0 if unknown. `call_later(seconds, function)`."""
         self._timeout_s = config.view_timeout_ms / 1000
         self._node_id = node_id
         self._own = own
         self._leader = leader
-        self._road = road
+        self._transport = transport
         self._call_later = call_later
         self._request = 0
         self._asked = 0
-        """Node that the question under way was put to; 0: there is none."""
+        """The node whose answer is pending; 0: none."""
         self._waiting: list[Tell] = []
-        self._timer: Timer | None = None
+        self._timer: TimerHandle | None = None
 
     def ask(self, tell: Tell) -> None:
-        """Have `tell` called once, with a JSON object: what this node knows, and the leader of how far members are."""
+        """Call `tell` once with the status as JSON, including the members' progress if the leader reports it."""
         if self._asked:
             self._waiting.append(tell)
             return
         leader = self._leader()
         if leader not in (0, self._node_id):
             self._request += 1
-            if self._road.send(leader, ViewRequest(self._request)):
-                self._road.flush()
+            if self._transport.send(leader, ViewRequest(self._request)):
+                self._transport.flush()
                 self._asked = leader
                 self._waiting.append(tell)
                 self._timer = self._call_later(self._timeout_s, self._late)
@@ -76,7 +65,7 @@ class Views:
         tell(orjson.dumps(self._own()))
 
     def take(self, sender: int, message: WireMessage | ViewRequest | ViewAnswer) -> WireMessage | None:
-        """What a peer sent, if it is for somebody else."""
+        """Handle a view message. Return any other message to the caller."""
         match message:
             case ViewRequest(request):
                 self._came(sender, request)
@@ -87,11 +76,11 @@ class Views:
         return None
 
     def _came(self, sender: int, request: int) -> None:
-        """A follower asks. Who does not lead knows nothing that it does not."""
+        """Answer a follower. The answer is empty if this node does not lead."""
         members = self._own()["Members"] if self._leader() == self._node_id else []
         told = {str(member["ID"]): {key: member[key] for key in PROGRESS & member.keys()} for member in members}
-        self._road.send(sender, ViewAnswer(request, told))
-        self._road.flush()
+        self._transport.send(sender, ViewAnswer(request, told))
+        self._transport.flush()
 
     def _answered(self, sender: int, answer: ViewAnswer) -> None:
         if self._asked != sender or answer.request != self._request:

@@ -1,8 +1,7 @@
-"""What clients ask for while there is nobody to ask: held until a leader can be reached, for a bounded time and size.
+"""The queue of proposals and reads that wait for a leader: in arrival order, limited in time and size.
 
-Only what was certainly not proposed waits: it arrived when no leader was known, the connection to a new one was still
-being made, or the leader said that it does not lead. What may have reached a leader's log is never here again. Keeps
-the order of arrival. Does not know who leads, nor what records are; clocks are arguments.
+A proposal waits only if it certainly was not appended: no leader was known or connected, or the receiver answered that
+it does not lead. A proposal that may have reached a leader's log is never queued again.
 """
 
 from __future__ import annotations
@@ -14,14 +13,14 @@ from math import inf
 from typing import Generic, Protocol, TypeVar
 
 from raftchat.ipc.frames import Accepted, Refusal
-from raftchat.node.codec import Buffer
+from raftchat.peers.codec import Buffer
 
 READ_SIZE_BYTES = 64
-"""What a read that waits is taken for."""
+"""The size charged for a waiting read."""
 
 
 class Client(Protocol):
-    """A worker that asked for something; its answers."""
+    """Receives the answers to a worker's requests."""
 
     def accepted(self, accepted: Accepted) -> None: ...
     def refused(self, batch: int, reason: Refusal) -> None: ...
@@ -33,19 +32,18 @@ class Asked:
     number: int
     """Grows with each arrival."""
     deadline_ms: float = field(compare=False)
-    """Until when it may wait."""
     client: Client = field(compare=False)
     size_bytes: int = field(compare=False)
 
 
 @dataclass(slots=True, order=True)
 class Proposal(Asked):
-    """Records of one batch. Stands for its client while the leader is being asked: a NO_LEADER lets it wait again."""
+    """One batch. While forwarded, it acts as a proxy for its client, so that NO_LEADER can queue it again."""
 
     batch: int = field(compare=False)
     records: Buffer = field(compare=False)
     again: Callable[[Proposal], bool] = field(compare=False)
-    """Have it wait once more; False: it may not."""
+    """Queues the proposal again; False: it may not wait any more."""
 
     def accepted(self, accepted: Accepted) -> None:
         self.client.accepted(accepted)
@@ -56,7 +54,7 @@ class Proposal(Asked):
 
 
 @dataclass(slots=True, order=True)
-class Question(Asked):
+class PendingRead(Asked):
     """A linearizable read."""
 
     context: int = field(compare=False)
@@ -66,16 +64,16 @@ T = TypeVar("T", bound=Asked)
 
 
 class Waiting(Generic[T]):
-    """In order of arrival, and so of their deadlines."""
+    """A queue in arrival order, which is also deadline order."""
 
     def __init__(self, limit_bytes: int) -> None:
         self._limit_bytes = limit_bytes
         self._size_bytes = 0
         self.items: list[T] = []
-        """To be looked at only."""
+        """Read-only for callers."""
 
     def put(self, item: T) -> bool:
-        """At its place in the order of arrival. False: there is no room."""
+        """Insert in arrival order. False: the queue is full."""
         if self._size_bytes + item.size_bytes > self._limit_bytes:
             return False
         self._size_bytes += item.size_bytes
@@ -83,18 +81,18 @@ class Waiting(Generic[T]):
         return True
 
     def drain(self, go: Callable[[T], bool]) -> None:
-        """Let them go in order until one cannot: `go` says whether it could."""
+        """Pass items to `go` in order until it returns False. That item stays queued."""
         while self.items:
             item = self.items[0]
             self._drop(1)
             if not go(item):
-                # The room that it had is still there.
+                # The item was just removed, so it still fits.
                 self._size_bytes += item.size_bytes
                 insort(self.items, item)
                 return
 
     def expired(self, now_ms: float) -> Iterator[T]:
-        """Those that may wait no longer, in order; they are gone from here. inf: all."""
+        """Remove and return the items whose deadline has passed, in order. With inf: all items."""
         count = 0
         while count < len(self.items) and self.items[count].deadline_ms <= now_ms:
             count += 1
@@ -108,5 +106,5 @@ class Waiting(Generic[T]):
 
     @property
     def deadline_ms(self) -> float:
-        """When the first of them has waited long enough; inf if none waits."""
+        """The earliest deadline; inf if the queue is empty."""
         return self.items[0].deadline_ms if self.items else inf

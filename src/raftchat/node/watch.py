@@ -1,11 +1,12 @@
-"""What an operator wants to read in the log about leadership and members: each change once, and what lasts too long, at
-first and then seldom, so that the log's last hour always tells.
+"""Logs changes of leadership and problems of members.
+
+Each change is logged once. A lasting problem is repeated at intervals, so the last hour of the log always shows it.
 
     INFO     became leader, stepped down, another leader, standing for election, a member or a leader is back
     WARNING  no leader for two election timeouts; a member that the leader has not heard from for three
-    ERROR    a member lacks what it had acknowledged
+    ERROR    a member lacks what it had acknowledged, or contradicts this node
 
-Looks at the core after each turn and writes lines; changes nothing. Does not know messages, peers or the disk.
+It inspects the core after each turn and changes nothing.
 """
 
 from __future__ import annotations
@@ -22,7 +23,8 @@ log = logging.getLogger(__name__)
 LEADERLESS_TIMEOUTS = 2
 SILENT_TIMEOUTS = 3
 STILL_INTERVAL_MS = 600_000
-"""What still lasts is told again so often."""
+"""Interval at which a lasting problem is logged again."""
+NONE: Mapping[int, str] = {}
 _STANDING = (Role.PRECANDIDATE, Role.CANDIDATE)
 
 
@@ -32,18 +34,22 @@ class Watch:
         self._node_id = node_id
         self._role = Role.FOLLOWER
         self._leader = 0
+        self._stood = False
+        """This node has stood for election since it last knew a leader. Further attempts are not logged."""
         self._leaderless_since_ms = now_ms
         self._leaderless_due_ms = now_ms + LEADERLESS_TIMEOUTS * self._election_timeout_ms
         """When to say that there is no leader; inf: there is one."""
         self._leaderless_told = False
         self._listens_since_ms = now_ms
-        """A member cannot have been silent for longer: this node did not lead, or stood still itself."""
+        """Silence counts only from this time. Before it, this node did not lead or was stalled itself."""
         self._looked_ms = now_ms
         self._members_due_ms = now_ms
         self._silent: dict[int, float] = {}
-        """Member → when to say again that it is."""
+        """Silent member → when to log it again."""
         self._forgot: dict[int, int] = {}
-        """Member → the last entry of those it had acknowledged and lacked, as it was told."""
+        """Member → the highest acknowledged entry that was logged as lost."""
+        self._contradicted: dict[int, float] = {}
+        """Node → when to say again that it contradicts this one."""
 
     @property
     def deadline_ms(self) -> float:
@@ -51,9 +57,26 @@ class Watch:
         return self._leaderless_due_ms
 
     def look(
-        self, now_ms: float, role: Role, term: int, leader: int, followers: Callable[[], Mapping[int, FollowerStatus]]
+        self,
+        now_ms: float,
+        role: Role,
+        term: int,
+        leader: int,
+        followers: Callable[[], Mapping[int, FollowerStatus]],
+        contradictions: Mapping[int, str] = NONE,
     ) -> None:
-        """`followers()` is asked once an election timeout, and only of a leader."""
+        """`followers()` is called once per election timeout, and only on a leader. `contradictions`: from the core."""
+        for node, what in contradictions.items():
+            if now_ms >= self._contradicted.get(node, 0):
+                self._contradicted[node] = now_ms + STILL_INTERVAL_MS
+                log.error(
+                    "Node %d contradicts this node: %s. The files of one of the two are not those that it wrote, as "
+                    "after a copy was laid over them. It is the one that lags in `raft-chat status`, asked of a node "
+                    "that has a leader: stop that one, and start it with an empty --data-dir; it gets everything from "
+                    "the others",
+                    node,
+                    what,
+                )
         if role is not self._role or leader != self._leader:
             self._changed(now_ms, role, term, leader)
         if now_ms >= self._leaderless_due_ms:
@@ -79,7 +102,8 @@ class Watch:
         if role is Role.LEADER and self._role is not Role.LEADER:
             log.info("Became leader", extra=extra)
             self._listens_since_ms = now_ms
-        elif role in _STANDING and self._role not in _STANDING:
+        elif role in _STANDING and not self._stood:
+            self._stood = True
             log.info("Standing for election", extra={**extra, "former_leader": self._leader})
         elif leader not in (0, self._leader, self._node_id):
             log.info("Leader is %d", leader, extra={**extra, "leader": leader})
@@ -87,6 +111,7 @@ class Watch:
             self._leaderless_since_ms = now_ms
             self._leaderless_due_ms = now_ms + LEADERLESS_TIMEOUTS * self._election_timeout_ms
         elif leader:
+            self._stood = False
             if self._leaderless_told:
                 log.info("There is a leader again", extra={"term": term, "leader": leader})
             self._leaderless_due_ms, self._leaderless_told = inf, False
@@ -117,7 +142,7 @@ class Watch:
 
 
 def time_text(ms: float) -> str:
-    """A time that passed, for people."""
+    """Format a duration for log lines."""
     hours, minutes = divmod(int(ms / 60_000), 60)
     if not hours and minutes < 2:
         return f"{ms / 1000:.1f} s"

@@ -1,6 +1,6 @@
-"""Refuses to open a log that has lost its oldest segments, since what is left of it would be served and passed on.
+"""Refuses to open a log that has lost its oldest segments. Otherwise the node would serve and replicate the rest.
 
-Costs a look at each room. Does not read the log, unless something is missing.
+The check visits each room once. It reads the log only if something is missing.
 """
 
 from __future__ import annotations
@@ -9,8 +9,8 @@ from raftchat import _log
 from raftchat.chat.apply import advance
 from raftchat.chat.errors import UnknownKind
 from raftchat.chat.state import ChatState
-from raftchat.node.exits import CORRUPT, NodeFailed
-from raftchat.storage import oldest, snapshot
+from raftchat.console.exits import CORRUPT, NodeFailed
+from raftchat.datadir import oldest, snapshot
 
 
 def first_message(state: ChatState) -> int:
@@ -19,7 +19,7 @@ def first_message(state: ChatState) -> int:
 
 
 def require_oldest(log_directory: str, opened: _log.Log, state: ChatState, snapshot_path: str) -> None:
-    """Raises NodeFailed if messages are gone that nobody removed. `state`: that of the snapshot."""
+    """Raise NodeFailed if live messages are missing. `state`: the snapshot's."""
     base_index = opened.segments()[0].base_index
     first_id = first_message(state)
     if not 0 < first_id < base_index or _was_removed_since(log_directory, opened, state, base_index):
@@ -29,8 +29,10 @@ def require_oldest(log_directory: str, opened: _log.Log, state: ChatState, snaps
 
 
 def _was_removed_since(log_directory: str, opened: _log.Log, state: ChatState, base_index: int) -> bool:
-    """Whether the log itself tells that those messages went. So it is where newer snapshots cannot be read, or came
-    too late for a copy: segments are dropped by what those show."""
+    """Whether entries after the snapshot removed the missing messages.
+
+    That happens if segments were dropped because of a newer snapshot, which is unreadable or missing from a copy.
+    """
     later = ChatState.decode(state.encode())
     reader = _log.LogReader(log_directory)
     try:
@@ -39,7 +41,7 @@ def _was_removed_since(log_directory: str, opened: _log.Log, state: ChatState, b
         if later.applied_index < opened.last_index:
             advance(later, reader, later.applied_index + 1, opened.last_index)
     except (_log.LogError, UnknownKind):
-        return True  # Whoever applies these entries next says what is wrong with them.
+        return True  # The error is reported when these entries are applied.
     finally:
         reader.close()
     return not 0 < first_message(later) < base_index

@@ -1,7 +1,4 @@
-"""The Raft process's end of the IPC sockets: frames of `ipc/frames.py` in, calls of the driver out, and back.
-
-Knows how many workers there are and what each was told. Does not know Raft's rules or HTTP.
-"""
+"""The Raft process's connections to its workers: translates between `ipc/frames.py` and calls of the driver."""
 
 from __future__ import annotations
 
@@ -12,48 +9,31 @@ from collections import Counter
 from collections.abc import Callable, Sequence
 from functools import partial
 from math import inf
-from typing import Protocol, cast
+from typing import Any, cast
 
+from raftchat._log import Segment
 from raftchat.chat.attempts import Who
 from raftchat.config import Config
-from raftchat.ipc import frames
+from raftchat.ipc import file_requests, frames
 from raftchat.ipc.adopt import adopt
-from raftchat.ipc.changes import Change, Ended
+from raftchat.ipc.file_requests import Holding
 from raftchat.ipc.frames import Accepted, BadFrame, FrameReader, FrameType, Hello, Leader, Refusal
-from raftchat.node.codec import Buffer
+from raftchat.ipc.keyed_proposals import decode_propose_keyed
+from raftchat.ipc.membership_requests import Ended
+from raftchat.node.driver import Driver
+from raftchat.node.login_attempts import LoginLimiter
+from raftchat.node.read_marks import ReadMarks
+from raftchat.node.waiting import Client
+from raftchat.peers.codec import Buffer
 
 log = logging.getLogger(__name__)
 
 GAUGE_SUFFIXES = ("_open", "_pending")
-"""Counters that end so tell what is now, and are worth nothing once their worker is gone."""
-
-
-class Segment(Protocol):
-    @property
-    def sequence(self) -> int: ...
-    @property
-    def base_index(self) -> int: ...
-    @property
-    def revision(self) -> int: ...
-
-
-class Requests(Protocol):
-    """What workers ask for; the driver."""
-
-    def propose(self, client: Worker, batch: int, records: Buffer) -> None: ...
-    def read(self, client: Worker, context: int, now_ms: float | None = None) -> bool: ...
-    def change(self, client: Worker, context: int, change: Change) -> None: ...
-
-
-class Attempted(Protocol):
-    """Who says whether a password may be tried (`attempts.py`)."""
-
-    def ask(self, who: Who, tell: Callable[[int], None]) -> None: ...
-    def right(self, who: Who) -> None: ...
+"""Counters with these suffixes are gauges. They are dropped when their worker ends."""
 
 
 class Workers:
-    """All workers that are connected. `on_input` is called when something arrived that a turn should look at."""
+    """All connected workers. `on_input` is called when their input needs a turn."""
 
     def __init__(
         self,
@@ -68,11 +48,10 @@ class Workers:
         on_bad_index: Callable[[int], None],
         now_ms: Callable[[], float],
     ) -> None:
-        """`hello()`: what a worker that connects now is told. `segments()`: all of the log, in order.
-        `indexed(sequence)`: whether the index of that segment can be used. `status()`: what this node tells of itself.
-        `view(tell)`: have `tell` called with that and what the leader knows of the members.
-        `on_serving(worker number)`. `on_bad_index(sequence)`: have the index of that segment made again.
-        `now_ms()`: the clock of the driver's turns."""
+        """`hello()`: the greeting for a new worker. `segments()`: all segments, in order.
+        `indexed(sequence)`: whether that segment's index is usable. `on_bad_index(sequence)` rebuilds it.
+        `status()`: this node's status. `view(tell)`: see `Views.ask`.
+        `on_serving(worker number)`. `now_ms()`: the clock of the driver's turns."""
         self.config = config
         self.hello = hello
         self.status = status
@@ -81,29 +60,36 @@ class Workers:
         self.on_serving = on_serving
         self.on_bad_index = on_bad_index
         self.now_ms = now_ms
-        self.requests: Requests | None = None
-        self.attempts: Attempted | None = None
+        self.requests: Driver | None = None
+        self.attempts: LoginLimiter | None = None
         """Both are set once, before the first worker connects."""
+        self.on_signal: Callable[[bool, bytes], None] = lambda ordered, payload: None
+        self.on_files: Callable[[dict[str, Any], Callable[[Holding, bytes], None]], None] = lambda request, tell: tell(
+            Holding.FAILED, b""
+        )
+        self.read_marks = ReadMarks(
+            config, self.propose, lambda s, then: asyncio.get_running_loop().call_later(s, then)
+        )
         self._segments = segments
         self._indexed = indexed
         self._workers: list[Worker] = []
         self._commit_index = 0
         self._leader = Leader(0, 0, False)
         self._ended: Counter[str] = Counter()
-        """Counters of workers that are gone: sums must not go back."""
+        """Counters of workers that have ended, so that sums never decrease."""
 
     async def connect(self, number: int, sock: socket.socket) -> None:
         """Serve a worker over its connected Unix socket."""
         await adopt(lambda: Worker(self, number), sock)
 
-    # Clients, as the driver sees them all
+    # The driver's `Clients`
 
     def segments_changed(self) -> None:
         for worker in self._workers:
             worker.announce(self._segments())
 
     def indexed(self, sequence: int) -> None:
-        """The index of a segment that they know can be used from now on."""
+        """Announce that a segment's index is usable."""
         for worker in self._workers:
             worker.put(frames.encode_indexed(sequence))
 
@@ -118,9 +104,13 @@ class Workers:
             worker.leader(leader)
 
     def flush(self) -> None:
-        """Write what this turn had for the workers, in one call for each."""
+        """Write this turn's output, in one call per worker."""
         for worker in self._workers:
             worker.flush()
+
+    def signal(self, payload: bytes) -> None:
+        for worker in self._workers:
+            worker.signal(payload)
 
     def counters(self) -> dict[str, int | float]:
         """Sums over all workers since the node was started."""
@@ -135,8 +125,13 @@ class Workers:
 
     # Called by Worker
 
+    def propose(self, client: Client, batch: int, records: Buffer) -> None:
+        assert self.requests is not None
+        self.requests.propose(client, batch, records)
+        self.on_input()
+
     def begin(self, worker: Worker) -> None:
-        """It is up. Told any sooner, it might find its snapshot gone: a process can take long to start."""
+        """Send the initial state. This waits for BEGIN, because the snapshot could be deleted during a slow start."""
         if worker in self._workers:
             raise BadFrame("a second BEGIN")
         segments = self._segments()
@@ -171,26 +166,26 @@ class Worker(asyncio.Protocol):
         self._announced: set[tuple[int, int]] = set()
         """(sequence, revision)."""
         self._first_index = 0
-        """Where what was announced begins."""
+        """Base index of the oldest announced segment."""
         self._commit_index: int | None = None
-        """To be told; the newest is enough."""
+        """The newest commit index that was not sent yet."""
         self._leader: Leader | None = None
         self._paused = False
         self._loop = asyncio.get_running_loop()
         self._interval_s = workers.config.commit_notice_interval_ms / 1000
         self._active_s = workers.config.worker_active_ms / 1000
         self._asked_s = -inf
-        """When it last asked for something that ends with a commit index."""
+        """When the worker last sent a proposal or a read."""
         self._told_s = -inf
-        """When it was last told one."""
+        """When it was last sent a commit index."""
         self._urgent = False
-        """In `_out` is something that does not wait."""
+        """`_out` holds a frame that must not be delayed."""
         self._later: asyncio.TimerHandle | None = None
 
     # asyncio.Protocol
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
-        self._transport = cast(asyncio.Transport, transport)
+        self._transport = cast("asyncio.Transport", transport)
 
     def data_received(self, data: bytes) -> None:
         requests, attempts = self._workers.requests, self._workers.attempts
@@ -201,7 +196,11 @@ class Worker(asyncio.Protocol):
                 if kind == FrameType.PROPOSE:
                     batch, records = frames.decode_propose(body)
                     self._asked_s = self._loop.time()
-                    requests.propose(self, batch, records)
+                    if not self._workers.read_marks.take(self, batch, records):
+                        self._workers.propose(self, batch, records)
+                elif kind == FrameType.PROPOSE_KEYED:
+                    self._asked_s = self._loop.time()
+                    requests.propose(self, *decode_propose_keyed(body))
                     self._workers.on_input()
                 elif kind == FrameType.READ:
                     self._asked_s = self._loop.time()
@@ -221,6 +220,11 @@ class Worker(asyncio.Protocol):
                     attempts.ask(Who(account, address, near), partial(self._attempted, context))
                 elif kind == FrameType.RIGHT:
                     attempts.right(Who(*frames.decode_attempt(body)[1:]))
+                elif kind == FrameType.SIGNAL:
+                    self._workers.on_signal(*frames.decode_signal(body))
+                elif kind == FrameType.FILES:
+                    context, request = file_requests.decode_request(body)
+                    self._workers.on_files(request, partial(self._files_are, context))
                 elif kind == FrameType.BAD_INDEX:
                     self._workers.on_bad_index(frames.decode_u64(body))
                 elif kind == FrameType.BEGIN:
@@ -236,6 +240,10 @@ class Worker(asyncio.Protocol):
 
     def _told(self, context: int, status: bytes) -> None:
         self.put(frames.encode_status_is(context, status))
+        self.flush()
+
+    def _files_are(self, context: int, holding: Holding, data: bytes) -> None:
+        self.put(file_requests.encode_answer(context, holding, data))
         self.flush()
 
     def _attempted(self, context: int, wait_ms: int) -> None:
@@ -278,7 +286,7 @@ class Worker(asyncio.Protocol):
         self._leader = leader
 
     def announce(self, segments: Sequence[Segment]) -> None:
-        """Those that it was not told of yet, and where they begin if the oldest are gone. `segments`: not empty."""
+        """Announce new segments, and the new first index if old ones were dropped. `segments` must not be empty."""
         announced, self._announced = self._announced, set()
         for segment in segments:
             name = (segment.sequence, segment.revision)
@@ -290,12 +298,18 @@ class Worker(asyncio.Protocol):
                 self.put(frames.encode_dropped(segments[0].base_index))
             self._first_index = segments[0].base_index
 
+    def signal(self, payload: bytes) -> None:
+        """A stalled worker misses it."""
+        if not self._paused:
+            self.put(frames.encode_signal(payload))
+            self.flush()
+
     def put(self, frame: bytes) -> None:
         self._urgent = True
         self._out.append(frame)
 
     def flush(self) -> None:
-        """Write what is due, and with it what may wait. A worker that stands still hears only the last commit index."""
+        """Write all pending frames if any is due. A stalled worker gets only the latest commit index."""
         now_s = self._loop.time()
         if not self._is_due(now_s):
             if self._later is None and (self._out or self._commit_index is not None):
@@ -311,7 +325,7 @@ class Worker(asyncio.Protocol):
                 self._out.append(frames.encode_commit(self._commit_index))
                 self._commit_index = None
             if self._leader is not None:
-                # Behind the commit index: "ready" promises that this one covers what was committed.
+                # After the commit index: "ready" promises that the worker's commit index is current.
                 self._out.append(frames.encode_leader(self._leader))
                 self._leader = None
         if self._out:
@@ -320,10 +334,9 @@ class Worker(asyncio.Protocol):
                 self._transport.write(b"".join(out))
 
     def _is_due(self, now_s: float) -> bool:
-        """Each write wakes the worker, which costs both more than what it tells.
+        """Whether to write now. Each write wakes the worker, which is expensive for both processes.
 
-        That a batch was accepted means nothing to the worker before it is committed; and a worker that only follows
-        need not hear of every batch.
+        ACCEPTED is useless to the worker before the commit. A worker without requests need not learn of every batch.
         """
         if self._urgent or self._leader is not None:
             return True

@@ -1,4 +1,4 @@
-"""Raft, as a function of messages and time. This is the caller's whole loop:
+"""The Raft consensus algorithm, as a function of messages and time. The caller's whole loop is:
 
     raft = Raft(config, node_id, log, hard_state, history, random, noop=…, pack_membership=…, now_ms=…)
     while True:
@@ -13,12 +13,11 @@
             persist(ready.persist)                         #   hard state and log, then step(Persisted(...))
         publish(ready.commit_index, ready.reads)
 
-Rounds of linearizable reads, which are many and change nothing, need none of that between two turns: `at_once`.
+Linearizable reads are frequent and change nothing, so `at_once` serves them between two turns of this loop.
 
-The core has no clock, no I/O, no asyncio and no randomness of its own; these are passed in. It writes to the log, which
-is a store into mapped memory, but never waits for it: what must become durable leaves in `Ready.persist`, and that it
-did comes back as a message. Every reply that depends on durability is held until then, so there is no acknowledgement
-before fsync, by construction.
+The core has no clock, I/O, asyncio or randomness of its own. It writes to the memory-mapped log but never waits for the
+disk: `Ready.persist` asks for a flush, and the message `Persisted` reports it. Replies that depend on durability are
+held until then, so nothing is acknowledged before fsync.
 
 It does not know what an entry means (membership excepted), where members live, or that there are processes.
 

@@ -1,9 +1,8 @@
-"""What belongs to a round of reads (6.4), or is a follower's word that all it has is durable, and changes nothing else:
-done as it arrives, without a turn.
+"""Fast path that handles read rounds (6.4) and a follower's completed flush on arrival, without a turn.
 
-A round is a handful of messages between nodes that may have nothing else to do, and a turn costs the same whatever it
-finds. Each function says whether it did all that there was to do; if not, it changed nothing, and the turn is to come.
-So a message that is stepped here may overtake some that wait for their turn; to Raft, those were delayed.
+A read round is a few messages between nodes that may be idle otherwise, and a turn has a fixed cost. Each function
+returns whether it handled its input completely. If not, it changed nothing and a turn must follow. A message handled
+here may overtake messages that wait for a turn. To Raft, those were merely delayed.
 """
 
 from __future__ import annotations
@@ -40,15 +39,15 @@ def step(s: State, m: PeerMessage | Persisted) -> bool:
         return lead is not None and read_index.answer_voter(s, lead, m)
     if isinstance(m, AppendEntries):
         return lead is None and _heartbeat(s, m)
-    # Not before what it asks to be applied is known to be committed: workers are to hear of that first.
-    if isinstance(m, ReadIndexReply) and 0 < m.index <= s.commit_index:
+    # Only if the read index is known to be committed: workers must learn the commit index first.
+    if isinstance(m, ReadIndexReply) and 0 < m.index <= s.commit_index and not read_index.is_below_committed(s, m):
         read_index.receive_reply(s, m)
         return True
     return False
 
 
 def ask(s: State, context: int) -> bool:
-    """`read_index.ask`, and what follows from it."""
+    """Like `read_index.ask`, but also forward the read or begin its round."""
     lead = s.lead
     if lead is None:
         if s.role is not Role.FOLLOWER or not s.leader:
@@ -60,7 +59,7 @@ def ask(s: State, context: int) -> bool:
         return False
     if lead.transfer_to or lead.leaving:
         return False
-    asked = _enough(s, lead)
+    asked = _read_quorum(s, lead)
     if asked is None:
         return False
     lead.new_reads.append((s.id, context))
@@ -70,11 +69,11 @@ def ask(s: State, context: int) -> bool:
     return True
 
 
-def _enough(s: State, lead: Leadership) -> list[int] | None:
-    """As many voters as make a majority with this one, of those who need nothing but a heartbeat; None: too few.
+def _read_quorum(s: State, lead: Leadership) -> list[int] | None:
+    """Choose idle voters that make a majority with this node. None: there are too few.
 
-    Each costs a wake-up there and another here. Those who answered the last round, or if all did, first, are asked
-    again; should one of them have gone silent, the next heartbeat to all confirms the round as well.
+    Each one costs a wake-up there and another here. Voters that answered the last round are preferred, the fastest
+    first. If one has gone silent, the next heartbeat to all confirms the round.
     """
     voters, progress = s.membership.voters, lead.progress
     needed = majority(len(voters)) - (s.id in voters)
@@ -87,7 +86,7 @@ def _enough(s: State, lead: Leadership) -> list[int] | None:
 
 
 def _heartbeat(s: State, m: AppendEntries) -> bool:
-    """Of the leader that is followed already, which has the same log as far as it says, and asks for a round only."""
+    """Answer a heartbeat of the current leader whose only news is its round."""
     f = s.following
     if (
         m.batch is not None
@@ -110,7 +109,7 @@ def _heartbeat(s: State, m: AppendEntries) -> bool:
 
 
 def _is_durable(s: State, m: Persisted) -> bool:
-    """A follower's log, to its end: the leader is told, and there is nothing more to write."""
+    """Acknowledge a follower's flush if it covers the whole log and nothing is left to write."""
     if (
         s.role is not Role.FOLLOWER
         or s.recovering

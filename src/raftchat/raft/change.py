@@ -1,4 +1,4 @@
-"""Membership changes by the leader, one server at a time (4.1). Which step is single is told in `membership.py`."""
+"""Membership changes by the leader, one server at a time (4.1). `membership.py` defines a single step."""
 
 from __future__ import annotations
 
@@ -10,8 +10,8 @@ from raftchat.raft.state import Leadership, State
 
 def propose(s: State, lead: Leadership, membership: Membership, time_ms: int) -> int:
     """The configuration is in force as soon as it is in the log: the others get it with their next entries."""
-    # Two leaders that each change one server before they know what the other left behind may end up with majorities
-    # that do not meet (the 2015 correction of 4.1), hence the entry of the own term.
+    # An entry of the current term must be committed first. Otherwise two leaders could each change one server and end
+    # up with disjoint majorities (the 2015 correction of 4.1).
     if s.commit_index < lead.term_start_index:
         raise ChangeRefused("no entry of this leader's term is committed yet", retryable=True)
     if s.history[-1][0] > s.commit_index:

@@ -5,7 +5,7 @@ Dispatches and collects; the rules are in the modules named after them. The pack
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from math import inf
 from random import Random
 
@@ -44,6 +44,9 @@ from raftchat.raft.progress import Flow
 from raftchat.raft.state import Leadership, State
 from raftchat.raft.status import Status
 
+CONTRADICTED_TIMEOUTS = 10
+"""How many election timeouts a peer's contradiction is remembered."""
+
 
 class Raft:
     """One node's part in the consensus. Not thread-safe; never blocks."""
@@ -65,16 +68,17 @@ class Raft:
     ) -> None:
         """A follower that knows of no leader yet.
 
-        `hard_state` is what is durable. `history`: (index, membership), ascending: first the one before the log begins
-        (bootstrap at index 0, an empty `Membership()` when joining, or the snapshot's), then every membership entry of
-        the log. `noop` is an unstamped no-op record; `pack_membership` makes an unstamped membership record of
-        `Membership.encode()`. `now_ms`: monotonic, any origin. `incarnation`: this life of the member, a number that no
-        other life of it had; `recovering`: it began with less than what the one before had promised, and nobody but
-        `end_recovery` has ended that (`recovery.py`). Raises ValueError if these contradict each other
-        (for one: the log ends below the hard state's commit index, so it has lost entries).
+        `hard_state` is what is durable. `history` is (index, membership), ascending. It starts with the membership
+        before the log (bootstrap at index 0, an empty `Membership()` when joining, or the snapshot's), followed by
+        every membership entry of the log. `noop` is an unstamped no-op record. `pack_membership` makes an unstamped
+        record of `Membership.encode()`. `now_ms` is monotonic, of any origin. `incarnation` differs from all earlier
+        ones of this member. `recovering`: it may have lost data, and `end_recovery` was not called since
+        (`recovery.py`).
+
+        Raises ValueError if the arguments disagree, for example if the log ends below the hard state's commit index.
         """
         self._s = State(
-            config, node_id, log, hard_state, history, random, noop, pack_membership, now_ms, incarnation, recovering
+            config, node_id, log, hard_state, [*history], random, noop, pack_membership, now_ms, incarnation, recovering
         )
         self._dirty = True
         self._next_turn_ms = now_ms
@@ -98,7 +102,7 @@ class Raft:
             self._dirty = True
         if durability.update_commit_hint(s):
             self._dirty = True
-        # Last, as there may be no room for it.
+        # Last, because a promotion appends an entry and the disk may be full.
         if s.lead is not None and s.lead.promotion_due:
             s.lead.promotion_due = False
             if promotion.proceed(s, s.lead):
@@ -119,13 +123,14 @@ class Raft:
                 lead.heartbeat_at_ms = s.now_ms + s.config.heartbeat_interval_ms
                 lead.promotion_due = bool(s.membership.learners)
             else:
-                transfer.bequeath(s, lead)
+                transfer.transfer_on_step_down(s, lead)
                 roles.become_follower(s, s.term, leader=0)
 
     def step(self, message: Message) -> None:
         """A message from a peer, or `Persisted` or `SnapshotInstalled` from the own disk.
 
-        Raises OSError from the log (then nothing was appended); AssertionError when a safety property is violated.
+        Raises OSError from the log (then nothing was appended), and AssertionError if this node's state is
+        inconsistent. A peer's message never causes the latter: see `contradictions`.
         """
         s = self._s
         self._dirty = True
@@ -137,10 +142,10 @@ class Raft:
             dispatch.receive(s, message)
 
     def at_once(self, now_ms: float, message: PeerMessage | Persisted | None, context: int = 0) -> Done | None:
-        """Step a message, or if there is none ask as `read_index` does, and what follows from it, without a `ready()`.
+        """Do `step(message)`, or `read_index(context)` without a message, and return the results without a `ready()`.
 
-        None: that takes a turn, and nothing has changed. It takes none only for what is in `at_once.py`, between
-        two turns that are no further apart than a heartbeat interval.
+        None: the input needs a turn, and nothing has changed. Only the cases of `at_once.py` need none, and only within
+        a heartbeat interval of the last turn.
         """
         s = self._s
         if self._dirty or not s.now_ms <= now_ms < self._next_turn_ms:
@@ -156,8 +161,8 @@ class Raft:
         return Done(messages, reads)
 
     def may_wait(self, message: AppendReply | Persisted) -> bool:
-        """Whether nothing follows from it now: it may as well be stepped with whatever comes next, a heartbeat at the
-        latest. Most often so for who answers after a majority has."""
+        """Whether the message has no immediate effect and can wait for the next turn, a heartbeat at the latest. This
+        is typical of a reply that arrives after a majority has answered."""
         s = self._s
         if s.lead is None or not s.lead.progress:
             return False
@@ -216,9 +221,9 @@ class Raft:
     def snapshot_available(
         self, last_index: int, last_term: int, last_time_ms: int, membership: bytes, better_below: int = 0
     ) -> None:
-        """The caller has the state up to `last_index` to give to followers that need what the log no longer holds.
+        """Announce a snapshot up to `last_index`, for followers that need entries which the log no longer holds.
 
-        Also to those that need entries from below `better_below` to catch up, although the log has them.
+        Followers that need entries below `better_below` to catch up also get it, although the log has those.
         """
         s = self._s
         assert last_index <= s.commit_index, "a snapshot holds committed entries only"
@@ -227,12 +232,12 @@ class Raft:
         s.snapshot_better_below = better_below
 
     def needs_snapshot(self, last_index: int, last_term: int) -> bool:
-        """Whether this state would still bring something: one was asked for, and the log has not got so far."""
+        """Whether this snapshot is still useful: one was requested, and the log does not have its last entry."""
         s = self._s
         return s.snapshot_wanted is not None and not snapshot.holds(s, last_index, last_term)
 
     def snapshot_failed(self, node: int) -> None:
-        """A follower tries in vain to get the snapshot: it is sent entries, if the log holds what it needs."""
+        """A follower keeps failing to fetch the snapshot: send it entries instead, if the log has them."""
         s = self._s
         p = s.lead.progress.get(node) if s.lead is not None else None
         if p is not None:
@@ -242,21 +247,20 @@ class Raft:
                 self._dirty = True
 
     def end_recovery(self) -> None:
-        """This member counts from now on. The caller has made durable that it does.
+        """Let this member vote and count from now on. The caller has persisted that.
 
-        Only once `recovered`; or if it `is_new`, and the caller knows that no life of it was there before.
+        Allowed once `recovered`; or if it `is_new` and the caller knows that it had no earlier incarnation.
         """
         recovery.end(self._s)
         self._dirty = True
 
     def begin_life(self, incarnation: int) -> None:
-        """This member is `rolled_back`, so it recovers, as that life. The caller has made durable that it does."""
+        """After `rolled_back`, start to recover with a new incarnation. The caller has persisted that."""
         recovery.begin(self._s, incarnation)
         self._dirty = True
 
     def disk_is(self, *, full: bool) -> None:
-        """Whether the own disk has no room for more than a few entries. Who is full lets others go first in elections,
-        and says so to its leader."""
+        """Set whether the disk is nearly full. A full node lets others campaign first, and tells its leader."""
         self._s.full = full
 
     # Outputs
@@ -285,13 +289,13 @@ class Raft:
         if lead.transfer_to:
             transfer.proceed(s, lead)
         if lead.leaving:
-            # 4.2.2: only now, when the others have been told the commit index that says so.
-            transfer.bequeath(s, lead)
+            # 4.2.2: step down only now, after the others were sent the commit index of the removal.
+            transfer.transfer_on_step_down(s, lead)
             roles.become_follower(s, s.term, leader=0)
 
     @property
     def has_ready(self) -> bool:
-        """Whether an input came in since the last `ready()` that it may have something to say about."""
+        """Whether an input since the last `ready()` may have produced output."""
         return self._dirty
 
     @property
@@ -316,35 +320,44 @@ class Raft:
 
     @property
     def recovering(self) -> bool:
-        """It neither votes nor counts."""
+        """Whether this member is recovering: it neither votes nor counts in a majority."""
         return self._s.recovering
 
     @property
     def recovered(self) -> bool:
-        """It is recovering, and need not any more: `end_recovery` may be called, as long as nothing else came in."""
+        """Whether recovery is complete: `end_recovery` may be called, before any further input."""
         return recovery.may_end(self._s)
 
     @property
     def has_room(self) -> bool:
-        """Of a leader: a majority of the voters, this one included, can store more, as far as the others have said."""
+        """Whether this node leads and a majority of the voters has disk space, counting this node as having it."""
         s = self._s
         return s.lead is not None and replication.has_room(s, s.lead)
 
     @property
     def hands_over(self) -> bool:
-        """Leadership is being handed to somebody: nothing can be proposed."""
+        """Whether a leadership transfer is in progress. Proposals are refused meanwhile."""
         lead = self._s.lead
         return lead is not None and lead.transfer_to != 0
 
     @property
     def rolled_back(self) -> bool:
-        """Its disk was put back to an earlier state, and this life knew nothing of it: `begin_life` is to be called."""
+        """Whether this member's disk was found to be rolled back. The caller must then call `begin_life`."""
         return self._s.rolled_back
 
     @property
     def is_new(self) -> bool:
-        """It has taken part in nothing yet: there is no term and no entry."""
+        """Whether this member has no term and no entry yet."""
         return recovery.is_new(self._s)
+
+    @property
+    def contradictions(self) -> Mapping[int, str]:
+        """Node → its recent claim that contradicts this node's state. The claim was ignored."""
+        s = self._s
+        if not s.contradictions:
+            return {}  # Fast path: called in every turn.
+        since_ms = s.now_ms - CONTRADICTED_TIMEOUTS * s.config.election_timeout_ms
+        return {node: what for node, (what, said_ms) in s.contradictions.items() if said_ms >= since_ms}
 
     @property
     def role(self) -> Role:
@@ -371,13 +384,13 @@ class Raft:
 
     @property
     def memberships(self) -> tuple[Membership, ...]:
-        """The last configuration that is known to be committed, and those behind it, which may yet be rolled back."""
+        """The last configuration known to be committed, and later ones, which may yet be rolled back."""
         history = self._s.history
         return (history[0][1],) if len(history) == 1 else tuple([membership for _, membership in history])
 
     @property
     def possible_members(self) -> dict[int, str]:
-        """Of all `memberships`: node id → URL."""
+        """Node id → URL of the members of all `memberships`."""
         members: dict[int, str] = {}
         for membership in self.memberships:
             members |= membership.members
@@ -394,7 +407,7 @@ class Raft:
 
     @property
     def is_ready(self) -> bool:
-        """Leader that stays: an entry of the own term is committed, so reads and membership changes are served."""
+        """Whether this node serves reads and membership changes: it leads, has committed in its term and stays."""
         s, lead = self._s, self._s.lead
         return lead is not None and s.commit_index >= lead.term_start_index and not lead.leaving
 
@@ -405,5 +418,4 @@ class Raft:
         return HardState(s.term, s.vote, s.commit_hint)
 
     def status(self) -> Status:
-        """A copy of everything worth showing."""
         return status.of(self._s, self.role)

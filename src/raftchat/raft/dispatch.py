@@ -1,11 +1,13 @@
-"""A message from a peer: terms first (figure 3.1, "Rules for Servers"), then the rule that is named after it.
+"""Routes a peer's message: checks its term (figure 3.1, "Rules for Servers"), then calls the rule for its type.
 
-Knows which module receives what, and none of the rules themselves.
+A message that contradicts this node's state is recorded and ignored. Either node may be the one with altered files, and
+the cluster needs both to keep running as far as they can.
 """
 
 from __future__ import annotations
 
 from raftchat.raft import append, election, read_index, recovery, replication, roles, snapshot, transfer
+from raftchat.raft.errors import Contradiction
 from raftchat.raft.messages import (
     AppendEntries,
     AppendReply,
@@ -21,16 +23,30 @@ from raftchat.raft.messages import (
 )
 from raftchat.raft.state import State
 
+TERM_LEAP_MAX = 1 << 32
+"""Largest accepted jump in terms. An election adds only one, and a peer must not be able to exhaust the range."""
+
 
 def receive(s: State, m: PeerMessage) -> None:
-    if _meet_terms(s, m):
-        _dispatch(s, m)
+    before = roles.timers(s)
+    try:
+        if _meet_terms(s, m):
+            _dispatch(s, m)
+    except Contradiction as contradiction:
+        s.contradictions[m.sender] = str(contradiction), s.now_ms
+        if s.lead is None and isinstance(m, AppendEntries | InstallSnapshot | ReadIndexReply):
+            roles.reject_leader(s, m.sender, before)
+    else:
+        if s.contradictions and isinstance(m, AppendEntries | AppendReply) and m.sender != s.following.rejected_leader:
+            s.contradictions.pop(m.sender, None)
 
 
 def _meet_terms(s: State, m: PeerMessage) -> bool:
-    """Adopt a later term, refuse an earlier one. False if that was all."""
+    """Adopt a later term, refuse an earlier one. False if the message needs no further handling."""
     if m.term == s.term:
         return True
+    if m.term > s.term + TERM_LEAP_MAX:
+        raise Contradiction(f"its term {m.term} is too far ahead of this node's term {s.term}")
     # A PreVote's term is that of an election that has not begun, so neither it nor its grant changes ours; and a
     # refusal may come from a voter that is behind (9.6).
     if (isinstance(m, RequestVote) and m.pre) or (isinstance(m, VoteReply) and m.pre and m.granted):

@@ -1,6 +1,7 @@
-"""What the disk says, and what had to wait for it (3.8). With `State.hold`, the only way out for a promise.
+"""Handles completed flushes and releases the replies that waited for them (3.8).
 
-Knows nothing of disks: "durable up to" arrives as a message and may be late or about entries that are gone.
+Votes and acknowledgements leave only through here and `State.hold`. Does not know disks: `Persisted` is a message, and
+may be late or refer to truncated entries.
 """
 
 from __future__ import annotations
@@ -16,7 +17,7 @@ def receive_persisted(s: State, m: Persisted) -> None:
     if m.hard_state is not None:
         assert m.hard_state.term >= s.durable_hard.term, "the hard state never goes back"
         s.durable_hard = m.hard_state
-    # After a cut the same index may mean another entry, and a sync begun before it vouches for the old one only.
+    # After a truncation an index may mean another entry. A flush begun before it covers only the old one.
     if m.generation == s.log.generation and m.last_index > s.durable_index:
         assert m.last_index <= s.log.last_index
         s.durable_index = m.last_index
@@ -30,7 +31,7 @@ def receive_persisted(s: State, m: Persisted) -> None:
 
 
 def may_wait(s: State, lead: Leadership, m: Persisted) -> bool:
-    """A leader's disk is not what its commit index waits for, and there is nothing more to write."""
+    """Whether the leader's flush does not advance the commit index and leaves nothing to write."""
     return (
         s.hard_is_durable
         and m.generation == s.log.generation
@@ -52,8 +53,8 @@ def to_persist(s: State) -> Persist | None:
 def acknowledge(s: State) -> None:
     """A follower's success reply, at most one a turn, since `match_index` covers all before it (10.2.1).
 
-    Nothing new to say, nothing sent: an AppendEntries that only told the commit index needs no answer. The first one
-    that fits is answered when all of it is durable, as the leader will send on from what the answer says.
+    Nothing is sent without news: an AppendEntries that only moved the commit index needs no answer. The first matching
+    one is answered when all of it is durable, because the leader continues from the answer's index.
     """
     f = s.following
     if not f.fits or not s.leader or not s.hard_is_durable:
@@ -63,26 +64,16 @@ def acknowledge(s: State) -> None:
     if is_progress or f.round > f.acked_round:
         f.acked_round = f.round
         f.acked_index = match_index
-        s.send(s.leader, _reply(s, match_index))
-
-
-def _reply(s: State, match_index: int) -> AppendReply:
-    return AppendReply(
-        s.id,
-        s.term,
-        True,
-        match_index,
-        s.following.round,
-        incarnation=s.incarnation,
-        recovering=s.recovering,
-        full=s.full,
-    )
+        reply = AppendReply(
+            s.id, s.term, True, match_index, f.round, incarnation=s.incarnation, recovering=s.recovering, full=s.full
+        )
+        s.send(s.leader, reply)
 
 
 def commit_hint_due_ms(s: State) -> float:
-    """When the commit index goes to the hard state on its own: once nothing was appended for a while; inf: never."""
+    """When to write the commit index to the hard state: once nothing was appended for a while. inf: never."""
     if s.hint >= s.commit_index and s.hint >= s.durable_hard.commit:
-        return inf  # Every turn asks: an idle node is to have its answer at once.
+        return inf  # Fast path for an idle node: called in every turn.
     return s.appended_ms + s.config.commit_hint_idle_ms if s.hint < s.commit_hint else inf
 
 

@@ -9,16 +9,16 @@ from raftchat.raft.state import State
 
 
 def time_out(s: State) -> None:
-    """Heard nothing for an election timeout (3.4)."""
+    """The election timeout has passed without a message from a leader (3.4)."""
     if s.may_campaign:
-        _ask_whether_to_campaign(s)
+        _begin_pre_vote(s)
     else:
-        # Who may not campaign waits to be told. But the leader it knew is not one to send reads to.
+        # This node may not campaign. It only forgets the silent leader, so that reads no longer go there.
         roles.become_follower(s, s.term, leader=0)
         roles.restart_election_timer(s)
 
 
-def _ask_whether_to_campaign(s: State) -> None:
+def _begin_pre_vote(s: State) -> None:
     """9.6: the term goes up only once a majority has said that it would vote for us."""
     roles.become_precandidate(s)
     s.votes[s.id] = True
@@ -47,7 +47,7 @@ def own_vote_is_durable(s: State) -> None:
 
 
 def is_disturbance(s: State, m: RequestVote) -> bool:
-    """4.2.3: who hears from a leader neither grants a vote nor takes over the term of one that asks for it.
+    """4.2.3: a node that hears from a leader neither grants a vote nor adopts the candidate's term.
 
     So a removed or cut-off server cannot depose a leader that works. If its term is really ahead, the leader learns
     that from the refusal of its AppendEntries.
@@ -71,19 +71,18 @@ def receive_request_vote(s: State, m: RequestVote) -> None:
 
 
 def _receive_pre_vote(s: State, m: RequestVote) -> None:
-    """9.6: a grant promises nothing and changes nothing. The term in a refusal is how one that is behind catches up."""
+    """9.6: a grant promises and changes nothing. A refusal carries our term, so that a stale sender catches up."""
     free = not s.recovering and (m.term > s.term or (m.term == s.term and s.vote in (0, m.sender)))
-    granted = free and not s.hears_leader and s.is_up_to_date(m.last_term, m.last_index) and not _goes_first(s, m)
+    granted = free and not s.hears_leader and s.is_up_to_date(m.last_term, m.last_index) and not _wins_tie(s, m)
     s.send(m.sender, VoteReply(s.id, m.term if granted else s.term, granted, pre=True))
 
 
-def _goes_first(s: State, m: RequestVote) -> bool:
-    """Whether this node asked at the same time as `m`'s sender, with as good a log, and is the one of the two to win.
+def _wins_tie(s: State, m: RequestVote) -> bool:
+    """Whether this node wins the tie with a simultaneous pre-candidate that has an equal log.
 
-    If both were granted what they ask, both would campaign, each vote for itself, and all wait for another time-out
-    (3.4). A rank settles that: the lower id. It holds only while the own question is under way to that very node,
-    no longer than between heartbeats, so that one who asks in vain is in nobody's way (9.3 on ranks: they must not
-    cost availability).
+    If both were granted their PreVote, they would split the vote and all would wait for another timeout (3.4). So the
+    lower id wins. That holds only while our own request to that node is unanswered, and for one heartbeat interval at
+    most. A node that cannot win therefore blocks nobody (9.3: ranks must not cost availability).
     """
     return (
         s.role is Role.PRECANDIDATE

@@ -1,4 +1,4 @@
-"""Why the core refuses what its caller asks for. Nothing was appended when one of these is raised."""
+"""Exceptions of the core: refused requests, which append nothing, and rejected claims of peers."""
 
 from __future__ import annotations
 
@@ -25,3 +25,10 @@ class ChangeRefused(Refused):
     def __init__(self, reason: str, *, retryable: bool) -> None:
         super().__init__(reason)
         self.retryable = retryable
+
+
+class Contradiction(Exception):
+    """A peer's claim contradicts this node's state, so the files of one of the two were altered.
+
+    The rules raise it and `dispatch.py` catches it. The caller of `step` never sees it.
+    """

@@ -1,4 +1,4 @@
-"""Who takes part: voters and learners with their addresses, and which single-step changes are allowed (chapter 4).
+"""Cluster membership: voters and learners with their URLs, and the allowed single-step changes (chapter 4).
 
 Knows neither how far anybody's log is (`progress.py`) nor what an address means: URLs are opaque strings.
 """
@@ -18,9 +18,9 @@ class Membership:
     voters: Mapping[int, str] = field(default_factory=dict)
     """Node id → URL. A majority of these elects and commits."""
     learners: Mapping[int, str] = field(default_factory=dict)
-    """Node id → URL. They get every entry and count for nothing (4.2.1)."""
+    """Node id → URL. Learners get every entry but count in no majority (4.2.1)."""
     promoting: Set[int] = frozenset()
-    """Learners that are to become voters by themselves once they have caught up (`promotion.py`)."""
+    """Learners that the leader promotes automatically once they have caught up (`promotion.py`)."""
 
     def __post_init__(self) -> None:
         if any(node < 1 for node in self.members):
@@ -30,7 +30,7 @@ class Membership:
             raise ValueError(f"node {min(both)} cannot be voter and learner")
         others = self.promoting - self.learners.keys()
         if others:
-            raise ValueError(f"node {min(others)} is to be promoted and is no learner")
+            raise ValueError(f"node {min(others)} is to be promoted and is not a learner")
 
     @property
     def members(self) -> dict[int, str]:
@@ -68,7 +68,7 @@ class Membership:
         return Membership(voters, _without(self.learners, node), self.promoting - {node})
 
     def demote(self, node: int) -> Membership:
-        """A voter becomes a learner, and one that was to become a voter stays one.
+        """Make a voter a learner, or cancel a learner's pending promotion.
 
         Raises ValueError if it is neither, or the last voter.
         """
@@ -123,5 +123,5 @@ def _ascending(nodes: object) -> frozenset[int]:
     if not isinstance(nodes, list) or not nodes or not all(type(node) is int for node in nodes):
         raise ValueError("Promoting is a list of node ids, and left out if there is none")
     if nodes != sorted(set(nodes)):
-        raise ValueError("Promoting ascends")
+        raise ValueError("Promoting must be ascending")
     return frozenset(nodes)

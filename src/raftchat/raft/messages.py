@@ -1,7 +1,6 @@
-"""What Raft nodes say to each other, what the disk says back, and what `ready()` asks for.
+"""The core's message types: between nodes, from the disk, and the output of `ready()`.
 
-Messages carry no addresses but node ids and no bytes but whole batches of the log. How they look on the wire is
-`node/codec.py`'s business.
+Messages name nodes by id and carry entries as whole batches. `peers/codec.py` has their wire format.
 """
 
 from __future__ import annotations
@@ -12,7 +11,7 @@ from typing import NamedTuple, Protocol
 
 
 class Role(StrEnum):
-    """What a node is to the others. A learner is a follower that is no voter; it never campaigns."""
+    """A learner is a follower without a vote; it never campaigns."""
 
     FOLLOWER = "follower"
     PRECANDIDATE = "precandidate"
@@ -60,7 +59,7 @@ class Log(Protocol):
 
 @dataclass(frozen=True, slots=True)
 class HardState:
-    """What a node must not forget (figure 3.1, persistent state), and a hint of how far was committed."""
+    """The persistent state of figure 3.1, and a hint of the commit index."""
 
     term: int = 0
     vote: int = 0
@@ -118,16 +117,16 @@ class AppendReply:
     """Refusal: highest index at or below `conflict_index` whose term is at most the refused prev_term."""
     hint_term: int = 0
     incarnation: int = 0
-    """Which life of the sender this is from (`recovery.py`)."""
+    """The sender's incarnation (`recovery.py`)."""
     recovering: bool = False
-    """It counts in no majority yet."""
+    """The sender counts in no majority yet."""
     full: bool = False
-    """Its disk has no room for more than a few entries."""
+    """The sender's disk has space for only a few more entries."""
 
 
 @dataclass(frozen=True, slots=True)
 class Recovered:
-    """To a member that recovers: the entry that was appended when its incarnation was heard of is committed."""
+    """Tells a recovering member that the barrier of its incarnation, at `index`, is committed."""
 
     sender: int
     term: int
@@ -137,7 +136,7 @@ class Recovered:
 
 @dataclass(frozen=True, slots=True)
 class RolledBack:
-    """To a member whose log ends before `index`, which the same life of it had acknowledged in this term."""
+    """Tells a member that its log ends before `index`, which the same incarnation acknowledged in this term."""
 
     sender: int
     term: int
@@ -168,13 +167,13 @@ class TimeoutNow:
 
 @dataclass(frozen=True, slots=True)
 class ReadIndexRequest:
-    """A follower's linearizable reads, as one (6.4)."""
+    """One request for all waiting linearizable reads of a follower (6.4)."""
 
     sender: int
     term: int
     context: int
     recovering: bool = False
-    """That it follows in this term counts for nothing (`recovery.py`)."""
+    """The sender is recovering, so its request does not confirm the leadership (`recovery.py`)."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -202,7 +201,7 @@ PeerMessage = (
 
 @dataclass(frozen=True, slots=True)
 class Persist:
-    """To be made durable: the hard state if not None, then or before it the log up to its end."""
+    """Asks the caller to flush the hard state (if not None) and the log up to its end, in either order."""
 
     hard_state: HardState | None
     last_index: int
@@ -211,7 +210,7 @@ class Persist:
 
 @dataclass(frozen=True, slots=True)
 class Persisted:
-    """Has been made durable. `hard_state` is the last one written so far (None: none since start)."""
+    """Reports a completed flush. `hard_state` is the last one written so far (None: none since start)."""
 
     hard_state: HardState | None
     last_index: int
@@ -229,8 +228,7 @@ class SnapshotInstalled:
     membership: bytes
 
 
-LocalMessage = Persisted | SnapshotInstalled
-Message = PeerMessage | LocalMessage
+Message = PeerMessage | Persisted | SnapshotInstalled
 
 
 @dataclass(frozen=True, slots=True)
@@ -242,14 +240,14 @@ class Read:
 
 
 class Done(NamedTuple):
-    """What follows from an input that needed no turn."""
+    """The output of `Raft.at_once`."""
 
     messages: list[tuple[int, PeerMessage]]
     reads: list[Read]
 
 
 class Ready(NamedTuple):
-    """Everything that follows from what was put in since the last one."""
+    """The output of all inputs since the last `ready()`."""
 
     messages: list[tuple[int, PeerMessage]]
     """(to, message), to be sent now. Followers at the same place get the *same object*, so it need be encoded once."""

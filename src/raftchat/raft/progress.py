@@ -1,8 +1,4 @@
-"""What the leader knows about one other member: how far it is, and what is under way to it.
-
-    probe      where the logs meet is not known: one AppendEntries at a time, until one fits
-    replicate  it is: send ahead, as much as the window allows
-    snapshot   the log no longer holds what comes next: nothing is sent until the state has been installed
+"""The leader's replication state for one member: how far its log matches, and what is in flight.
 
 Knows neither the log nor messages; `replication.py` decides what to send.
 """
@@ -10,105 +6,83 @@ Knows neither the log nor messages; `replication.py` decides what to send.
 from __future__ import annotations
 
 from collections import deque
+from dataclasses import dataclass, field
 from enum import StrEnum
 from math import inf
 
 
 class Flow(StrEnum):
     PROBE = "probe"
+    """The last matching entry is unknown: send one AppendEntries at a time, until one matches."""
     REPLICATE = "replicate"
+    """The logs match: send ahead, as much as the window allows."""
     SNAPSHOT = "snapshot"
+    """The member needs a snapshot: send no entries until it is installed."""
 
 
+@dataclass(slots=True, eq=False)
 class CatchingUp:
-    """Rounds of replication (4.2.1): each is over once the learner holds all that there was when it began."""
+    """A learner's rounds of replication (4.2.1). A round ends when the learner has reached `target_index`."""
 
-    __slots__ = ("began_ms", "last_round_ms", "rounds", "target_index")
-
-    def __init__(self, target_index: int, now_ms: float) -> None:
-        self.rounds = 0
-        """Those that are over."""
-        self.last_round_ms = inf
-        """How long the last of them took."""
-        self.began_ms = now_ms
-        """When the present one began."""
-        self.target_index = target_index
-        """The leader's last index then."""
+    target_index: int
+    """The leader's last index when the current round began."""
+    began_ms: float
+    rounds: int = 0
+    """Completed rounds."""
+    last_round_ms: float = inf
+    """How long the last of them took."""
 
 
+@dataclass(slots=True, eq=False)
 class Progress:
     """matchIndex and nextIndex of figure 3.1, and flow control (10.2.1)."""
 
-    __slots__ = (
-        "barrier_index",
-        "catching_up",
-        "commit_sent",
-        "contact_ms",
-        "flow",
-        "forgetful",
-        "forgot_index",
-        "full",
-        "incarnation",
-        "inflight",
-        "inflight_bytes",
-        "match_index",
-        "next_index",
-        "probe_sent",
-        "recovering",
-        "round",
-        "since_ms",
-        "snapshot_index",
-        "takes_snapshot",
-        "target_index",
-    )
+    next_index: int
+    """To be sent next; in flight between `match_index` and here."""
+    since_ms: float
+    """Silence before this time does not count: the member was not asked, or this node was paused."""
+    flow: Flow = Flow.PROBE
+    match_index: int = 0
+    """The member's log is durable and equal to ours up to here."""
+    probe_sent: bool = False
+    inflight: deque[tuple[int, int]] = field(default_factory=deque)
+    """(last index, bytes) of each AppendEntries that was sent and not acknowledged."""
+    inflight_bytes: int = 0
+    round: int = 0
+    """Latest heartbeat round it answered (6.4)."""
+    contact_ms: float = -inf
+    """When it last answered."""
+    commit_sent: int = 0
+    """Commit index last sent."""
+    snapshot_index: int = 0
+    """Last index of the first snapshot that it was offered."""
+    catching_up: CatchingUp | None = None
+    """None: it is a voter, or was not observed yet."""
+    takes_snapshot: bool = True
+    """False after it has failed to fetch a snapshot."""
+    target_index: int = 0
+    """The leader's last index when pipelining began. Below that, the member is still catching up."""
 
-    def __init__(self, next_index: int, now_ms: float) -> None:
-        self.flow = Flow.PROBE
-        self.match_index = 0
-        """Durable there and equal to our log up to here."""
-        self.next_index = next_index
-        """To be sent next; in flight between `match_index` and here."""
-        self.probe_sent = False
-        self.inflight: deque[tuple[int, int]] = deque()
-        """(last index, bytes) of each AppendEntries that was sent and not acknowledged."""
-        self.inflight_bytes = 0
-        self.round = 0
-        """Latest heartbeat round it answered (6.4)."""
-        self.contact_ms = -inf
-        """When it last answered."""
-        self.since_ms = now_ms
-        """Its silence before this says nothing: it was not asked, or we were not running."""
-        self.commit_sent = 0
-        """Commit index last told."""
-        self.snapshot_index = 0
-        """How far the snapshot reached that it was offered first."""
-        self.catching_up: CatchingUp | None = None
-        """How a learner comes along; None: a voter, or not looked at yet."""
-        self.takes_snapshot = True
-        """Nothing is known that keeps it from getting one."""
-        self.target_index = 0
-        """The leader's last index when it was first sent ahead; until it holds that, it is catching up."""
-
-        self.full = False
-        """Its disk is, as it said last."""
-        self.incarnation = 0
-        """Which of its lives it last answered in; 0: not heard of yet."""
-        self.recovering = False
-        """What it answers counts for nothing, until it says in the same life that it is done."""
-        self.barrier_index = 0
-        """The entry that must be committed before that (`recovery.py`)."""
-        self.forgetful = False
-        """It lacks what it acknowledged, and has not begun another life yet: until it has, the same holds."""
-        self.forgot_index = 0
-        """The last entry that it acknowledged and lacked; 0: that never was."""
+    full: bool = False
+    """Its disk is full, according to its last reply."""
+    incarnation: int = 0
+    """From its last reply; 0: there was none yet."""
+    recovering: bool = False
+    """Its replies count in no majority until the same incarnation reports that it has recovered."""
+    barrier_index: int = 0
+    """The entry that must be committed before that (`recovery.py`)."""
+    forgetful: bool = False
+    """It has lost acknowledged entries and has no new incarnation yet. It counts in no majority meanwhile."""
+    forgot_index: int = 0
+    """The last entry that it acknowledged and then lost; 0: none."""
 
     @property
     def counts(self) -> bool:
         """Whether what this member holds and answers may be part of a majority. Nothing else decides that."""
         return not (self.recovering or self.forgetful)
 
-    def begin_anew(self, next_index: int) -> None:
-        """It begins another life: nothing that was known of its log holds any more."""
+    def reset(self, next_index: int) -> None:
+        """Forget what was known of the member's log, because it has a new incarnation."""
         self.match_index = 0
         self.round = 0
         self.target_index = 0
@@ -119,7 +93,7 @@ class Progress:
         self.probe(next_index)
 
     def probe(self, next_index: int) -> None:
-        """Look for the place where the logs meet, from here downwards."""
+        """Search for the last matching entry, from `next_index` downwards."""
         assert next_index > self.match_index, "what is matched need not be looked for"
         self.flow = Flow.PROBE
         self.next_index = next_index
@@ -127,14 +101,14 @@ class Progress:
         self._forget_inflight()
 
     def replicate(self, last_index: int) -> None:
-        """The logs meet at `match_index`: send ahead from there. The leader's ends at `last_index` now."""
+        """Start pipelining after `match_index`. `last_index` is the end of the leader's log."""
         self.flow = Flow.REPLICATE
         self.target_index = last_index
         self.next_index = self.match_index + 1
         self._forget_inflight()
 
     def snapshot(self, last_index: int) -> None:
-        """It is to have the state up to there before it gets entries again."""
+        """Send no entries until the member has installed a snapshot up to `last_index`."""
         self.flow = Flow.SNAPSHOT
         self.snapshot_index = last_index
         self.probe_sent = False
@@ -148,7 +122,7 @@ class Progress:
         self.next_index = last_index + 1
 
     def acknowledged(self, match_index: int) -> bool:
-        """It holds everything up to here. False if that was known (late, repeated or reordered replies)."""
+        """Record an acknowledgement. False if it is no news (late, repeated or reordered)."""
         if match_index <= self.match_index:
             return False
         self.match_index = match_index

@@ -1,9 +1,8 @@
-"""When a learner is fit to vote (4.2.1): it is watched in rounds, and promoted by the leader if it is meant to be.
+"""Promotes learners to voters once they have caught up (4.2.1).
 
-A round is over once the learner holds all that the leader's log held when the round began. If a round takes less than
-an election timeout, the learner is about that far behind, so as a voter it would not hold up commitment for longer.
-The dissertation gives up after ten rounds; here rounds go on, so that one that was slow for a while needs no hand laid
-on it, and what it says meanwhile can be shown. Knows nothing of what is sent; `replication.py` tells `match_index`.
+A round ends when the learner has all entries that the leader had when the round began. If a round takes less than an
+election timeout, the learner would not delay commits for longer than that as a voter. The dissertation gives up after
+ten rounds. Here rounds continue and show in the status, so a temporarily slow learner needs no operator.
 """
 
 from __future__ import annotations
@@ -15,7 +14,7 @@ from raftchat.raft.state import Leadership, State
 
 
 def observe(s: State, node: int, p: Progress) -> None:
-    """Called with each reply and each heartbeat: rounds begin and end."""
+    """Begin and end a learner's rounds. Called with each reply and each heartbeat."""
     if node not in s.membership.learners:
         p.catching_up = None
         return
@@ -30,7 +29,7 @@ def observe(s: State, node: int, p: Progress) -> None:
 
 
 def is_caught_up(s: State, p: Progress) -> bool:
-    """The last round was short enough, the present one is not too long yet, it still answers and does not recover."""
+    """Whether the last and the current round are short enough, and the learner answers and is not recovering."""
     round_, timeout_ms = p.catching_up, s.config.election_timeout_ms
     return (
         round_ is not None
@@ -42,7 +41,7 @@ def is_caught_up(s: State, p: Progress) -> bool:
 
 
 def proceed(s: State, lead: Leadership) -> bool:
-    """Once a heartbeat: promote one that is meant to be and fit; the next follows when that is committed.
+    """Promote at most one `promoting` learner that has caught up. Called once per heartbeat.
 
     True if a membership was appended. Raises OSError from the log; then nothing was appended.
     """
@@ -54,6 +53,6 @@ def proceed(s: State, lead: Leadership) -> bool:
             try:
                 change.propose(s, lead, s.membership.promote(node), 0)
             except ChangeRefused:
-                return False  # Another change or a transfer is under way: at the next heartbeat.
+                return False  # Another change or a transfer is in progress: retry at the next heartbeat.
             return True
     return False

@@ -16,7 +16,7 @@ class Tally(Enum):
 
 
 def majority(voters: int) -> int:
-    """How many of so many voters decide. Any two such sets share a node."""
+    """The size of a quorum. Any two sets of this size share a node."""
     return voters // 2 + 1
 
 

@@ -1,13 +1,13 @@
 """Linearizable reads without a log entry (6.4): the commit index, once a majority has confirmed that we still lead.
 
-One round of heartbeats serves all reads that wait for it, of this node and of the others. While one is under way, the
-next gathers; one that gets no answer holds that up for no longer than a heartbeat interval. No clock is trusted: a
-leader that was paused or cut off gets no majority for a round begun after the read.
+One round of heartbeats serves all waiting reads, local and forwarded. Reads that arrive during a round wait for the
+next one. An unanswered round delays that by at most a heartbeat interval. No clock is trusted: a leader that was paused
+or cut off gets no majority for a round begun after the read.
 
-A voter that asks for its reads has said with that what an answer to a heartbeat would say: it still was in this term
-after the reads came. Where leader and one voter are a majority, its reads need no round (`answer_voter`). For if
-somebody was elected in a later term before the request was sent, a majority had gone there by then, and one of these
-two with it: the voter would ask in that term, and the leader, having gone there, lead no more.
+A voter's request proves as much as a heartbeat reply: the voter was still in this term after its reads arrived. So if
+the leader and one voter are a majority, these reads need no round (`answer_voter`). Proof: if a later leader was
+elected before the request was sent, a majority had entered its term, including one of these two. Then the voter would
+have asked in that term, or the leader would have stepped down.
 
 Knows neither what is read nor who waits.
 """
@@ -16,6 +16,7 @@ from __future__ import annotations
 
 from math import inf
 
+from raftchat.raft.errors import Contradiction
 from raftchat.raft.messages import Read, ReadIndexReply, ReadIndexRequest, Role
 from raftchat.raft.quorum import majority, reached_by_majority
 from raftchat.raft.state import Leadership, State
@@ -31,7 +32,7 @@ def ask(s: State, context: int) -> None:
 
 
 def begin_round(s: State, lead: Leadership) -> None:
-    """6.4, step 1: until an entry of the own term is committed, the leader may not know all that is: reads wait."""
+    """6.4, step 1: reads wait until an entry of this term is committed. Until then the commit index may be stale."""
     under_way = lead.rounds and s.now_ms < lead.round_ms + s.config.heartbeat_interval_ms
     if lead.new_reads and not under_way and s.commit_index >= lead.term_start_index:
         lead.round += 1
@@ -56,7 +57,7 @@ def confirm(s: State, lead: Leadership) -> None:
 
 
 def fail_waiting(s: State, lead: Leadership) -> None:
-    """Leadership is lost: nobody is left hanging."""
+    """Fail all waiting reads, because leadership is lost."""
     for _, _, reads in lead.rounds:
         _answer(s, reads, 0)
     lead.rounds.clear()
@@ -72,7 +73,7 @@ def receive_request(s: State, m: ReadIndexRequest) -> None:
 
 
 def answer_voter(s: State, lead: Leadership, m: ReadIndexRequest) -> bool:
-    """Answer reads for which the word of who asks, and the own, are enough. False: they need a round."""
+    """Answer at once if the sender and the leader are a majority. False: the reads need a round."""
     voters = s.membership.voters
     p = lead.progress.get(m.sender)
     if p is None or m.recovering or not p.counts or m.sender not in voters:
@@ -84,40 +85,50 @@ def answer_voter(s: State, lead: Leadership, m: ReadIndexRequest) -> bool:
 
 
 def forward(s: State) -> None:
-    """All reads of this turn, as one request."""
+    """Send all reads of this turn to the leader as one request."""
     if s.forward_contexts:
         request = s.forward_next
         s.forward_next += 1
-        s.forwarded[request] = (s.now_ms + s.config.election_timeout_ms, s.forward_contexts)
+        s.forwarded[request] = (s.now_ms + s.config.election_timeout_ms, s.forward_contexts, s.commit_index)
         s.forward_contexts = []
         s.send(s.leader, ReadIndexRequest(s.id, s.term, request, s.recovering))
 
 
 def receive_reply(s: State, m: ReadIndexReply) -> None:
-    """A second reply, or one to a request given up, finds nothing."""
+    """Duplicate and late replies are ignored. Raises Contradiction; then the reads have failed."""
+    contradicts = is_below_committed(s, m)
     if m.context in s.forwarded:
-        _, contexts = s.forwarded.pop(m.context)
-        s.reads.extend([Read(context, m.index) for context in contexts])
+        _, contexts, committed = s.forwarded.pop(m.context)
+        s.reads.extend([Read(context, 0 if contradicts else m.index) for context in contexts])
+        if contradicts:
+            raise Contradiction(f"it says that {m.index} is the last entry committed, and here {committed} is")
+
+
+def is_below_committed(s: State, m: ReadIndexReply) -> bool:
+    """Whether the read index is below this node's commit index at the time of the request. That is a contradiction: a
+    leader has all committed entries (3.6.3), and answers only once it knows them to be committed (6.4)."""
+    asked = s.forwarded.get(m.context)
+    return asked is not None and 0 < m.index < asked[2]
 
 
 def deadline_ms(s: State) -> float:
-    """When the oldest forwarded request is given up: they stand in order of their deadlines."""
+    """When the oldest forwarded request expires. The requests are ordered by deadline."""
     return next(iter(s.forwarded.values()))[0] if s.forwarded else inf
 
 
 def expire(s: State) -> bool:
-    """Request or reply were lost. Whether anything was given up."""
+    """Fail forwarded reads that got no reply in time. True if there were any."""
     expired = False
     while s.now_ms >= deadline_ms(s):
-        _, contexts = s.forwarded.pop(next(iter(s.forwarded)))
+        _, contexts, _ = s.forwarded.pop(next(iter(s.forwarded)))
         s.reads.extend([Read(context, 0) for context in contexts])
         expired = True
     return expired
 
 
 def fail_forwarded(s: State) -> None:
-    """The leader they went to is not ours any more."""
-    for _, contexts in s.forwarded.values():
+    """Fail all forwarded reads, because this node no longer follows that leader."""
+    for _, contexts, _ in s.forwarded.values():
         s.reads.extend([Read(context, 0) for context in contexts])
     s.forwarded.clear()
     s.reads.extend([Read(context, 0) for context in s.forward_contexts])

@@ -1,31 +1,33 @@
-"""The leader's side of AppendEntries (3.5) and what is committed by it (3.6.2).
+"""The leader's side of AppendEntries (3.5), and the commit rule (3.6.2).
 
-What is due is decided once a turn, in `replicate`: all that was proposed meanwhile leaves together. Knows nothing of
-elections; what the disk has done arrives as `State.durable_index`.
+`replicate` runs once per turn, so all proposals of a turn leave together. Does not know elections or the disk, whose
+progress arrives as `State.durable_index`.
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterable
+from dataclasses import replace
 from math import inf
 
 from raftchat.raft import promotion, read_index, recovery
 from raftchat.raft.append import commit, highest_up_to_term
-from raftchat.raft.messages import AppendEntries, AppendReply, InstallSnapshot
+from raftchat.raft.errors import Contradiction
+from raftchat.raft.messages import AppendEntries, AppendReply
 from raftchat.raft.progress import Flow, Progress
 from raftchat.raft.quorum import majority, reached_by_majority
 from raftchat.raft.state import Leadership, State
 
 # AppendEntries of this turn by (next index, bytes allowed; 0: none): followers at one place get one object.
-Made = dict[tuple[int, int], AppendEntries]
+MessageCache = dict[tuple[int, int], AppendEntries]
 
 
 def replicate(s: State, lead: Leadership) -> None:
     """Send everybody what is due: entries, else the commit index if it moved, else a heartbeat if it is time."""
-    made: Made = {}
+    made: MessageCache = {}
     beat, lead.beat = lead.beat, False
     for node, p in lead.progress.items():
-        if s.snapshot is not None and p.flow is not Flow.SNAPSHOT and _needs_state(s, p):
+        if s.snapshot is not None and p.flow is not Flow.SNAPSHOT and _needs_snapshot(s, p):
             p.snapshot(s.snapshot.last_index)
         if p.flow is Flow.REPLICATE:
             if not _send_entries(s, lead, node, p, made) and (beat or p.commit_sent < s.commit_index):
@@ -35,14 +37,14 @@ def replicate(s: State, lead: Leadership) -> None:
         elif beat or not p.probe_sent:
             _send_snapshot(s, lead, node, p)
         if beat and p.recovering:
-            recovery.tell(s, node, p)
+            recovery.send_recovered(s, node, p)
 
 
-def _needs_state(s: State, p: Progress) -> bool:
-    """The log no longer holds what comes next there; or so much is missing that the files are there sooner.
+def _needs_snapshot(s: State, p: Progress) -> bool:
+    """Whether the log no longer has the member's next entry, or so much is missing that a snapshot is faster.
 
-    The latter also if the snapshot came to be after it was begun with entries, but not of one that had caught up once:
-    it is slow, or busy, and to install files would end its clients' connections.
+    The second case also applies if the snapshot was made after catching up began. It does not apply to a member that
+    had caught up once: that one is slow or busy, and installing a snapshot would disconnect its clients.
     """
     if p.next_index < s.log.first_index:
         return True
@@ -51,8 +53,8 @@ def _needs_state(s: State, p: Progress) -> bool:
     return p.match_index + 1 < s.snapshot_better_below and p.match_index < p.target_index and p.takes_snapshot
 
 
-def _send_entries(s: State, lead: Leadership, node: int, p: Progress, made: Made) -> bool:
-    """10.2.1: do not wait for the answer before sending the next, within the window."""
+def _send_entries(s: State, lead: Leadership, node: int, p: Progress, made: MessageCache) -> bool:
+    """Pipelining (10.2.1): send batches without waiting for replies, as far as the window allows."""
     config, last_index = s.config, s.log.last_index
     sent = False
     while p.next_index <= last_index and len(p.inflight) < config.inflight_max_messages:
@@ -66,10 +68,10 @@ def _send_entries(s: State, lead: Leadership, node: int, p: Progress, made: Made
     return sent
 
 
-def _probe(s: State, lead: Leadership, node: int, p: Progress, beat: bool, made: Made) -> None:
-    """The first one carries entries, as most often it fits; repetitions do not, as most often nobody is there."""
+def _probe(s: State, lead: Leadership, node: int, p: Progress, beat: bool, made: MessageCache) -> None:
+    """The first probe carries entries, as it usually matches. Repeats do not, as the member is usually down."""
     if p.next_index < s.log.first_index:
-        # Nothing that could be given to it: no more than a sign of life.
+        # Neither the entries nor a snapshot are available: send heartbeats only.
         if beat:
             _send(s, lead, node, p, s.log.first_index, 0, made)
     elif not p.probe_sent:
@@ -80,7 +82,7 @@ def _probe(s: State, lead: Leadership, node: int, p: Progress, beat: bool, made:
 
 
 def _send(
-    s: State, lead: Leadership, node: int, p: Progress, next_index: int, max_bytes: int, made: Made
+    s: State, lead: Leadership, node: int, p: Progress, next_index: int, max_bytes: int, made: MessageCache
 ) -> AppendEntries:
     message = made.get((next_index, max_bytes))
     if message is None:
@@ -100,18 +102,7 @@ def _send_snapshot(s: State, lead: Leadership, node: int, p: Progress) -> None:
     assert snapshot is not None
     assert snapshot.last_index >= s.log.first_index - 1, "the log goes on where the snapshot ends"
     p.probe_sent = True
-    s.send(
-        node,
-        InstallSnapshot(
-            s.id,
-            s.term,
-            snapshot.last_index,
-            snapshot.last_term,
-            snapshot.last_time_ms,
-            snapshot.membership,
-            lead.round,
-        ),
-    )
+    s.send(node, replace(snapshot, term=s.term, round=lead.round))
 
 
 def receive_append_reply(s: State, lead: Leadership, m: AppendReply) -> None:
@@ -120,15 +111,18 @@ def receive_append_reply(s: State, lead: Leadership, m: AppendReply) -> None:
     if p is None:
         return  # Not a member any more.
     if not m.success and not m.conflict_index:
-        return  # It refused an earlier leadership, ours too perhaps: neither of its life nor of a round of this one.
-    counts_now = recovery.heard(s, p, m)
+        return  # It refuses an earlier term's message, maybe ours, and has no incarnation or round.
+    if m.success and m.match_index > s.log.last_index:
+        raise Contradiction(
+            f"it says that it holds entry {m.match_index} of this log, which ends at {s.log.last_index}"
+        )
+    counts_now = recovery.note_incarnation(s, p, m)
     p.contact_ms = s.now_ms
     p.full = m.full
     if m.success:
-        assert m.match_index <= s.log.last_index, "nobody can hold more of our log than we do"
         _accepted(s, lead, p, m.match_index)
     else:
-        recovery.look_for_loss(s, p, m)
+        recovery.detect_rollback(s, p, m)
         _refused(s, p, m)
     promotion.observe(s, m.sender, p)
     if counts_now:
@@ -139,12 +133,12 @@ def receive_append_reply(s: State, lead: Leadership, m: AppendReply) -> None:
 
 
 def may_wait(s: State, lead: Leadership, m: AppendReply) -> bool:
-    """It confirms what is committed already, to a leader that has nothing more to send there, answer or pass on."""
+    """Whether the reply is no news and no read waits for it."""
     return not lead.rounds and tells_nothing_new(s, lead, m)
 
 
 def tells_nothing_new(s: State, lead: Leadership, m: AppendReply) -> bool:
-    """But which round of heartbeats it answers; and nothing more is to be sent there."""
+    """Whether the reply's only news is its round, and nothing is left to send to the member."""
     p = lead.progress.get(m.sender)
     return (
         p is not None
@@ -161,13 +155,13 @@ def tells_nothing_new(s: State, lead: Leadership, m: AppendReply) -> bool:
 
 
 def is_idle(s: State, p: Progress) -> bool:
-    """All of the log was sent there."""
+    """Whether the whole log was sent to the member."""
     return p.flow is Flow.REPLICATE and p.next_index > s.log.last_index
 
 
 def beat(s: State, lead: Leadership, nodes: Iterable[int]) -> None:
-    """A heartbeat to each of these, which are idle."""
-    made: Made = {}
+    """Send a heartbeat to each of these idle members."""
+    made: MessageCache = {}
     for node in nodes:
         p = lead.progress[node]
         _send(s, lead, node, p, p.next_index, 0, made)
@@ -186,7 +180,7 @@ def _accepted(s: State, lead: Leadership, p: Progress, match_index: int) -> None
 
 
 def _refused(s: State, p: Progress, m: AppendReply) -> None:
-    """3.5: go back and try again, whole runs of terms at a time, as terms never go back in either log."""
+    """3.5: probe further back. Whole terms are skipped, since terms never decrease in either log."""
     stale = m.conflict_index <= p.match_index or (p.flow is Flow.PROBE and m.conflict_index != p.next_index - 1)
     if stale or p.flow is Flow.SNAPSHOT:
         return
@@ -198,7 +192,7 @@ def _refused(s: State, p: Progress, m: AppendReply) -> None:
 
 
 def advance_commit(s: State, lead: Leadership) -> None:
-    """3.6.2: only entries of the own term are committed by counting; those before them are with them."""
+    """3.6.2: only entries of the current term are committed by counting. Earlier entries are committed with them."""
     index = durable_on_majority(s, lead, s.durable_index)
     if index <= s.commit_index or index < lead.term_start_index:
         return
@@ -211,7 +205,7 @@ def advance_commit(s: State, lead: Leadership) -> None:
 
 
 def durable_on_majority(s: State, lead: Leadership, own_index: int) -> int:
-    """Up to where a majority of the voters holds our log, if our own disk does up to `own_index`."""
+    """The highest index that is durable on a majority, if the leader's log is durable up to `own_index`."""
     progress = lead.progress
     return reached_by_majority(
         [own_index if v == s.id else progress[v].match_index if progress[v].counts else 0 for v in s.membership.voters]
@@ -219,7 +213,7 @@ def durable_on_majority(s: State, lead: Leadership, own_index: int) -> int:
 
 
 def has_room(s: State, lead: Leadership) -> bool:
-    """Whether a majority of the voters, this one included, can store more, as far as the others have said."""
+    """Whether a majority of the voters has disk space, by their last replies. The leader counts as having it."""
     voters, progress = s.membership.voters, lead.progress
     full = sum([v != s.id and progress[v].full for v in voters])
     return len(voters) - full >= majority(len(voters))

@@ -11,19 +11,20 @@ Knows when a change is legal and what it resets; why it happens is the callers' 
 from __future__ import annotations
 
 from raftchat.raft import read_index
+from raftchat.raft.errors import Contradiction
 from raftchat.raft.messages import Role
 from raftchat.raft.progress import Progress
 from raftchat.raft.state import Following, Leadership, State
 
 
 def become_follower(s: State, term: int, leader: int) -> None:
-    """Of `leader` (0: unknown) in `term`, which is this one or a later one (3.3)."""
+    """Follow `leader` (0: unknown) in `term`, which is the current term or a later one (3.3)."""
     assert term >= s.term, "terms never go back"
     assert leader != s.id
     if term > s.term:
         _enter_term(s, term)
-    # 3.4: only the leader's word and a granted vote put an election off, not somebody's higher term. Who was something
-    # else starts waiting now.
+    # 3.4: only a leader's message and a granted vote postpone an election; a higher term does not. A node that was not
+    # a follower starts its timer now.
     if s.role is not Role.FOLLOWER or leader:
         restart_election_timer(s)
     if s.role is not Role.FOLLOWER:
@@ -35,6 +36,33 @@ def become_follower(s: State, term: int, leader: int) -> None:
     if s.leader != leader:
         s.leader = leader
         read_index.fail_forwarded(s)
+
+
+def follow(s: State, term: int, leader: int) -> None:
+    """Accept a peer as the leader. Raises Contradiction if the term has another leader, or this one was rejected."""
+    if term == s.term:
+        if s.leader not in (0, leader):
+            # Election safety: at most one leader in a term (3.4). Somebody has forgotten a vote.
+            raise Contradiction(f"it says that it leads term {term}, which node {s.leader} leads")
+        if leader == s.following.rejected_leader:
+            raise Contradiction(s.contradictions[leader][0])
+    become_follower(s, term, leader)
+
+
+def reject_leader(s: State, leader: int, before: tuple[float, float]) -> None:
+    """Stop following a leader that contradicts this node, for the rest of the term. `before` is `timers` from before
+    its message, which must not postpone an election."""
+    if s.leader == leader:
+        s.heard_ms, s.election_deadline_ms = before
+        s.leader = 0
+        s.snapshot_wanted = None
+        s.following.rejected_leader = leader
+        s.following.fits = False
+        read_index.fail_forwarded(s)
+
+
+def timers(s: State) -> tuple[float, float]:
+    return s.heard_ms, s.election_deadline_ms
 
 
 def become_precandidate(s: State) -> None:
@@ -112,7 +140,7 @@ def _enter_term(s: State, term: int) -> None:
 
 
 def _leave(s: State) -> None:
-    """What ends with any role."""
+    """Clear the state of the current role."""
     s.votes.clear()
     s.transfer = False
     if s.lead is not None:

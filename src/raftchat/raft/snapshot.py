@@ -1,27 +1,28 @@
-"""A follower's side of InstallSnapshot (chapter 5): when state is needed, and what installing it does to the log.
+"""A follower's side of InstallSnapshot (chapter 5): when a snapshot is needed, and how it changes the log.
 
-Knows nothing of the state itself: `Ready.snapshot` asks the caller to fetch it, `SnapshotInstalled` says it has.
+Does not know its content: `Ready.snapshot` asks the caller to fetch it, and `SnapshotInstalled` reports success.
 """
 
 from __future__ import annotations
 
 from raftchat.raft import roles
-from raftchat.raft.append import commit
+from raftchat.raft.append import commit, require_committed
 from raftchat.raft.membership import Membership
-from raftchat.raft.messages import InstallSnapshot, Role, SnapshotInstalled
+from raftchat.raft.messages import InstallSnapshot, SnapshotInstalled
 from raftchat.raft.state import Following, State
 
 
 def receive_install_snapshot(s: State, m: InstallSnapshot) -> None:
     assert m.term == s.term
-    assert s.role is not Role.LEADER, "election safety: at most one leader in a term (3.4)"
-    roles.become_follower(s, m.term, m.sender)
+    roles.follow(s, m.term, m.sender)
+    if s.log.first_index - 1 <= m.last_index <= s.commit_index:
+        require_committed(s, m.last_index, m.last_term)
     f = s.following
     f.fits = True
     if m.round > f.round:
         f.round = m.round
     if holds(s, m.last_index, m.last_term):
-        # Figure 5.3, step 6: what the log holds behind it is kept, and all before it is committed.
+        # Figure 5.3, step 6: later entries are kept, and all up to the snapshot's last one are committed.
         f.verified_index = max(f.verified_index, m.last_index)
         commit(s, m.last_index)
     else:
@@ -29,7 +30,7 @@ def receive_install_snapshot(s: State, m: InstallSnapshot) -> None:
 
 
 def receive_snapshot_installed(s: State, m: SnapshotInstalled) -> None:
-    """Figure 5.3, steps 6 to 8: the log is kept only if it goes on from there; no conflicting suffix survives."""
+    """Figure 5.3, steps 6 to 8: the log is kept only if it has the snapshot's last entry."""
     if m.last_index > s.commit_index:
         if holds(s, m.last_index, m.last_term):
             commit(s, m.last_index)

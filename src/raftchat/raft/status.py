@@ -1,4 +1,4 @@
-"""What a node tells about itself: a copy, for `GET /raft`, logs and tests. Knows nothing of how it came about."""
+"""A read-only copy of a node's Raft state, for `GET /raft`, logs and tests."""
 
 from __future__ import annotations
 
@@ -26,11 +26,11 @@ class FollowerStatus:
     """When it last answered, on the clock of `tick`; -inf: not since this leader was elected."""
     learner: bool
     promoting: bool
-    """It is to become a voter by itself."""
+    """The leader will promote it automatically."""
     caught_up: bool
-    """Of a learner: it comes along well enough to vote (4.2.1). A voter: true."""
+    """A learner keeps up well enough to vote (4.2.1). Always true for a voter."""
     rounds: int
-    """Of a learner: rounds of replication that are over."""
+    """A learner's completed rounds of replication."""
     last_round_ms: float
     """How long the last of them took; inf: there was none."""
     round_ms: float
@@ -42,7 +42,7 @@ class FollowerStatus:
     full: bool = False
     """Its disk has no room for more than a few entries."""
     forgot_index: int = 0
-    """The last entry that it had acknowledged to this leader and then lacked; 0: that never was."""
+    """The last entry that it acknowledged to this leader and then lost; 0: none."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -58,7 +58,7 @@ class Status:
     """Of this node's own log."""
     membership: Membership
     membership_index: int
-    """Entry that brought it; not committed yet if above `commit_index`. 0: bootstrap."""
+    """Index of the membership's entry; not committed yet if above `commit_index`. 0: bootstrap."""
     transfer_to: int
     """Leadership is being handed to this node; 0: it is not."""
     uncommitted_bytes: int
@@ -67,11 +67,10 @@ class Status:
     heard_ms: float = -inf
     """When the leader was last heard from, on the clock of `tick`; -inf: there is none, or it is this node."""
     incarnation: int = 0
-    """Which life of this member it is."""
     recovering: bool = False
     """It neither votes nor counts."""
     barrier_index: int = 0
-    """While recovering: the entry with which that ends; 0: no leader has named one yet."""
+    """The entry that ends this node's recovery; 0: not recovering, or no leader has named one yet."""
     full: bool = False
     """This node's disk has no room for more than a few entries."""
 

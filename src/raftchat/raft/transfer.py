@@ -18,30 +18,30 @@ def begin(s: State, lead: Leadership, to: int) -> None:
 
 
 def proceed(s: State, lead: Leadership) -> None:
-    """3.10, steps 2 and 3: once its log matches, TimeoutNow."""
+    """3.10, steps 2 and 3: send TimeoutNow once the target's log matches."""
     if not lead.transfer_sent and lead.progress[lead.transfer_to].match_index == s.log.last_index:
         lead.transfer_sent = True
         s.send(lead.transfer_to, TimeoutNow(s.id, s.term))
 
 
 def expire(s: State, lead: Leadership) -> None:
-    """3.10: not done within about an election timeout: resume as if nothing had been."""
+    """3.10: abort a transfer that takes longer than an election timeout."""
     if lead.transfer_to and s.now_ms >= lead.transfer_deadline_ms:
         lead.transfer_to = 0
 
 
-def bequeath(s: State, lead: Leadership) -> None:
-    """A leader that steps down names the other voter that is furthest, to save the others a time-out. One whose disk is
-    full comes last, and of equals it is the one that answered last: another may be gone.
+def transfer_on_step_down(s: State, lead: Leadership) -> None:
+    """Ask the most advanced other voter to campaign, which saves the cluster an election timeout.
 
-    One that is no member any more (4.2.2), or one that no longer hears a majority (6.2): where only the way back is
-    broken, it is still heard itself, and keeps the others from electing anybody until now.
+    Recovering voters and those with a full disk come last. Among equals the latest to answer wins, as others may be
+    down. Called when the leader was removed (4.2.2) or no longer hears a majority (6.2). If only the replies were lost,
+    its heartbeats have kept the others from electing a leader until now.
     """
     progress = lead.progress
-    heirs = [voter for voter in s.membership.voters if voter != s.id]
-    if heirs:
-        heir = max(heirs, key=lambda voter: _fitness(progress[voter]))
-        s.send(heir, TimeoutNow(s.id, s.term))
+    successors = [voter for voter in s.membership.voters if voter != s.id]
+    if successors:
+        successor = max(successors, key=lambda voter: _fitness(progress[voter]))
+        s.send(successor, TimeoutNow(s.id, s.term))
 
 
 def _fitness(p: Progress) -> tuple[bool, bool, int, float]:

@@ -11,9 +11,12 @@ from array import array
 from collections.abc import Sequence
 
 from raftchat.chat.access_commands import KIND_ACCESS, parse
+from raftchat.chat.apply import apply_command
 from raftchat.chat.commands import KIND_DELETE, KIND_EDIT, KIND_MEMBERSHIP, KIND_NOOP, KIND_POST, KIND_REMOVE_ROOM
+from raftchat.chat.message import members_in
+from raftchat.chat.my_rooms import KIND_CREATE_ROOM
 from raftchat.chat.state import ChatState
-from raftchat.log_reference import Entry, KeyRun, pack
+from tests.reference_log.log import Entry, KeyRun, pack
 
 from ..node import SimNode
 from ..simulation import Simulation
@@ -58,12 +61,48 @@ class ChatStates(Checker):
             assert entry is not None
             rest = self._digests[-1].rest
             if entry.kind in (KIND_POST, KIND_NOOP, KIND_MEMBERSHIP):
+                rooms = len(model)
                 model.apply(entry.index, entry.index, [run_of(entry)])
+                is_rich = entry.kind == KIND_POST and not entry.value.startswith(b'"User"')
+                if is_rich:
+                    model.apply_rich_post(entry, members_in(entry.value))
+                if is_rich or len(model) > rooms:
+                    rest = rest_after(model, entry.kind, rest)
             else:
-                model.apply_command(entry)
+                records = model.my_rooms._count
+                apply_command(model, entry)
+                self._check_records(entry, records)
+                self._check_social()
                 self._count(entry)
                 rest = rest_after(model, entry.kind, rest)
             self._digests.append(digest(model, rest))
+
+    def _check_records(self, entry: Entry, before: int) -> None:
+        """No record outlives its account or the right to see its room, and none hides messages yet to come."""
+        model, mine = self._model, self._model.my_rooms
+        for account, records in mine.records.items():
+            for key, record in records.items():
+                sees = key not in model.access.rooms or model.access.role(key, account) is not None
+                if not (sees and account in model.accounts.by_id and record.read_id < record.changed_at):
+                    self.fail(f"after entry {entry.index}, account {account} has {record} of {key!r}")
+                if record.changed_at == entry.index:
+                    self._reached["mark changed a record"] += 1
+        self.require(mine.created.keys().isdisjoint(model.access.rooms), "a room is both public and private")
+        if mine._count < before:
+            self._reached["records dropped"] += 1
+        if entry.kind == KIND_CREATE_ROOM and entry.key in mine.created:
+            self._reached["room created"] += 1
+
+    def _check_social(self) -> None:
+        """A direct room holds exactly its people, unless it was removed. No topic outlives its room."""
+        model = self._model
+        for key, people in model.directs.people.items():
+            members = model.access.rooms[key].members.keys()
+            self.require(not members or members == model.accounts.by_id.keys() & people, f"{key!r} has other people")
+            self._reached["direct room checked"] += 1
+        for key in model.topics.changed_after(0):
+            self.require(model.is_listed(key) and not model.access.is_vacant(key), f"the topic of {key!r} remains")
+            self._reached["topic checked"] += 1
 
     def _count(self, entry: Entry) -> None:
         """How rare what it does is, is for the coverage to say."""

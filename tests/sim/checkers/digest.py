@@ -12,12 +12,17 @@ from typing import Any, NamedTuple
 from raftchat.chat.access_commands import KIND_ACCESS
 from raftchat.chat.account_commands import KIND_ACCOUNT
 from raftchat.chat.accounts import Account, Session
-from raftchat.chat.commands import KIND_DELETE, KIND_EDIT, KIND_REMOVE_ROOM, KIND_RETENTION, KIND_TRIM
+from raftchat.chat.commands import KIND_DELETE, KIND_EDIT, KIND_POST, KIND_REMOVE_ROOM, KIND_RETENTION, KIND_TRIM
+from raftchat.chat.conversation._rows import Rows
+from raftchat.chat.conversation.commands import KIND_PIN, KIND_REACTION
+from raftchat.chat.feature_level import KIND_LEVEL
+from raftchat.chat.long_json import dumps
+from raftchat.chat.my_rooms import KIND_CREATE_ROOM, KIND_MARKS
 from raftchat.chat.state import ChatState
 
 Rest = tuple[object, ...]
 
-_OWN = frozenset({"revision", "_refusals", "_ends", "on_change", "_order"})
+_OWN = frozenset({"revision", "_refusals", "_expiries", "on_change", "_order"})
 """What accounts, access and changes keep for the process that they are in: it does not follow from the entries alone,
 or says again, with what has gone, what the sessions, or the changes, say."""
 
@@ -27,7 +32,7 @@ _LISTS = (deque, array, list)
 
 
 class Digest(NamedTuple):
-    """One for each attribute of a state; `rest` for those that only commands change."""
+    """One for each attribute of a state; `rest` for those that only commands and new rooms change."""
 
     applied: tuple[int, int]
     totals: tuple[int, int]
@@ -35,18 +40,38 @@ class Digest(NamedTuple):
     rooms: frozenset[tuple[object, ...]]
     order: tuple[tuple[bytes, ...], frozenset[bytes]]
     rest: Rest
-    """Policies, accounts, changes of messages, access."""
+    """Policies, accounts, changes of messages, access, removed rooms."""
 
 
-REST = "policies", "accounts", "changes", "access"
+REST = (
+    "policies",
+    "accounts",
+    "changes",
+    "access",
+    "removed_rooms",
+    "level",
+    "my_rooms",
+    "team",
+    "conversation",
+    "directs",
+    "topics",
+    "files",
+    "hooks",
+)
 _CHANGED_BY = {
-    KIND_TRIM: {"changes"},
-    KIND_REMOVE_ROOM: {"policies", "changes", "access"},
+    KIND_TRIM: {"conversation", "changes"},
+    KIND_REMOVE_ROOM: {"hooks", "conversation", "policies", "changes", "access", "removed_rooms", "my_rooms", "topics"},
     KIND_RETENTION: {"policies"},
     KIND_ACCOUNT: {*REST},
     KIND_EDIT: {"changes"},
-    KIND_DELETE: {"changes"},
+    KIND_DELETE: {"conversation", "changes"},
     KIND_ACCESS: {*REST},
+    KIND_LEVEL: {"level", "team"},
+    KIND_REACTION: {"conversation"},
+    KIND_PIN: {"conversation"},
+    KIND_POST: {"conversation", "my_rooms"},
+    KIND_MARKS: {"my_rooms"},
+    KIND_CREATE_ROOM: {"my_rooms"},
 }
 
 
@@ -80,6 +105,10 @@ def rest_since(state: ChatState, before: Rest, now: Rest) -> Rest:
 
 def _part(state: ChatState, name: str) -> object:
     part = getattr(state, name)
+    if name == "level":
+        return part
+    if name == "files":  # Its hash table depends on the order of changes.
+        return (dumps(part.to_json()), part.references.files, part.references.size_bytes) if part else None
     if name == "policies":
         return part.cluster, part.cluster_was_set, dict(part.rooms)
     # Mostly there is nothing.
@@ -101,6 +130,8 @@ def plain(value: Any) -> Any:
         return {key: plain(each) for key, each in value.items() if each != 0}
     if isinstance(value, _LISTS):
         return list(value)
+    if isinstance(value, Rows):
+        return b"".join(value.pieces())
     if isinstance(value, Session):
         return {name: getattr(value, name) for name in Session.__slots__ if name != "account"} | {
             "account": value.account.id

@@ -1,4 +1,5 @@
-"""At the end every node tells one history, as clients were told it: ok exactly once, at its index, and failed never.
+"""At the end every node tells one history, as clients were told it: ok exactly once, at its index, and failed never. A
+message that went with its room may be there once more behind the removal.
 
 Reads each node's log back as a reader would, entry by entry: the one check that does not trust digests. What a log no
 longer holds was compared when it was committed; what is left of it is looked at by `chat_state`.
@@ -7,11 +8,16 @@ longer holds was compared when it was committed; what is left of it is looked at
 from __future__ import annotations
 
 import re
+from functools import cached_property
 
-from raftchat.log_reference import KIND_POST, Entry
+from raftchat.chat.apply import apply_command
+from raftchat.chat.commands import KIND_REMOVE_ROOM
+from raftchat.chat.state import COMMANDS, ChatState
+from tests.reference_log.log import KIND_POST, Entry
 
 from ..node import SimNode
 from . import Checker
+from .chat_state import run_of
 
 _NUMBER = re.compile(rb'"Message":"(\d+) ')
 
@@ -26,8 +32,27 @@ class Histories(Checker):
         earlier = self.simulation.committed.entries[1 : log.first_index]
         return [*(entry for entry in earlier if entry), *log.entries(log.first_index, node.desk.applied_index)]
 
+    def _room_went(self, key: bytes, after: int, before: int) -> bool:
+        """Whether a person ended the room between two entries."""
+        return any(after < index < before for index in self._removals.get(key, ()))
+
+    @cached_property
+    def _removals(self) -> dict[bytes, list[int]]:
+        """Room → the entries that removed it: by name, or with the last member of a private room. Not retention's."""
+        state, removals = ChatState(), dict[bytes, list[int]]()
+        for entry in filter(None, self.simulation.committed.entries[1:]):
+            if entry.kind not in COMMANDS:
+                state.apply(entry.index, entry.index, [run_of(entry)])
+                continue
+            rooms = set(state.rooms)
+            apply_command(state, entry)
+            if not (entry.kind == KIND_REMOVE_ROOM and entry.value):
+                for key in rooms - state.rooms.keys():
+                    removals.setdefault(key, []).append(entry.index)
+        return removals
+
     def _check(self, node: SimNode, history: list[Entry]) -> None:
-        posts, place = self.simulation.clients.posts, dict[int, int]()
+        posts, places = self.simulation.clients.posts, dict[int, list[int]]()
         time_ms = 0
         for entry in history:
             if entry.time_ms < time_ms:
@@ -39,20 +64,18 @@ class Histories(Checker):
             number = int(match[1]) if match is not None else 0
             if not 1 <= number <= len(posts):
                 self.fail(f"node {node.id} holds what nobody posted: {entry}")
-            if number in place:
+            if number in places and not self._room_went(entry.key, places[number][-1], entry.index):
                 self.fail(f"node {node.id} holds post {number} twice, at {entry.index}")
-            place[number] = entry.index
+            places.setdefault(number, []).append(entry.index)
         clients = self.simulation.clients
         # Of a message that was posted again under its key, it is enough that one try did not fail.
         done = {post.number for post in (*clients.posts, *clients.repeats) if post.outcome != "failed"}
         for post in (*posts, *clients.repeats):
-            index = place.get(post.number)
+            found = places.get(post.number, [])
             if post.outcome == "ok":
                 self.require(
-                    index == post.index,
-                    f"post {post.number} was acknowledged at {post.index}; node {node.id} has it at {index}",
+                    post.index in found,
+                    f"post {post.number} was acknowledged at {post.index}; node {node.id} has it at {found}",
                 )
             elif post.number not in done:
-                self.require(
-                    index is None, f"post {post.number} was said to have failed; node {node.id} has it at {index}"
-                )
+                self.require(not found, f"post {post.number} was said to have failed; node {node.id} has it at {found}")

@@ -2,25 +2,28 @@
 
 What is to be shown follows from the one history, without what a state keeps of changes. It is read as a worker reads,
 from the log and its indexes as compaction and snapshots have left them. Where a node's compaction has nothing left to
-do, the text that it owes nobody any more is in none of its files (docs/api.md, "Edit and delete messages").
+do, the text that it owes nobody any more is in none of its files (docs/guide.md, "Edit and delete messages").
 """
 
 from __future__ import annotations
 
 import re
+from collections import Counter
 from collections.abc import Iterator
-from typing import NamedTuple
+from functools import partial
+from typing import NamedTuple, TypeGuard
 
 import orjson
 
 from raftchat.chat.commands import KIND_DELETE, KIND_EDIT, KIND_POST, parse_change
+from raftchat.chat.conversation.served import served
 from raftchat.chat.pages import Undeleted, select
 from raftchat.chat.room import Room
 from raftchat.chat.state import ChatState
-from raftchat.log_header import COMPACTED_HEADER_BYTES, SEGMENT_HEADER_BYTES, VERSION
-from raftchat.log_records import HEADER_LAYOUT, RECORD_HEADER_BYTES, Header
-from raftchat.log_reference import Entry
-from raftchat.worker import changed
+from raftchat.server.services import edited_frames
+from tests.reference_log.header import COMPACTED_HEADER_BYTES, SEGMENT_HEADER_BYTES, VERSION
+from tests.reference_log.log import Entry
+from tests.reference_log.records import HEADER_LAYOUT, RECORD_HEADER_BYTES, Header
 
 from ..node import SimNode
 from ..simulation import Simulation
@@ -107,7 +110,7 @@ class Messages(Checker):
         last_index = state.applied_index
         living = list(self._living(state, key, room))
         ids = select(Undeleted(reader, state.changes), room, key, last_index, "newest", 0, len(living) + 1).ids
-        page = orjson.loads(changed.page(state.changes, reader, ids))
+        page = orjson.loads(served(state, reader, key, ids))
         found = {message["ID"]: message["Message"].partition(" ")[0].encode() for message in page}
         shown = {entry.index: self._shown(entry, last_index) for entry in living}
         expected = {index: text for index, text in shown.items() if text is not None}
@@ -131,7 +134,7 @@ class Messages(Checker):
         state, reader = node.keeper.state, node.keeper.reader
         said: dict[int, bytes] = {}
         first_index = node.keeper.view().segments[0].base_index
-        frames = changed.ChangedFrames(state.changes, reader).frames(
+        frames = edited_frames.ChangedFrames(state.changes, reader, partial(served, state, reader)).frames(
             first_index, state.applied_index, None, lambda key: room.floor if (room := state.room(key)) else None
         )
         for _, payload in frames:
@@ -169,6 +172,9 @@ class Messages(Checker):
                 shown = self._shown(entry, index)
                 texts = [_text_of(entry), *(c.text for c in self._changes[message_id] if c.at <= index)]
                 gone.update(text for text in texts if text is not None and text != shown)
+        # What was posted anew had the same text before, in a room that is gone: nobody has to look for that.
+        posted = Counter(_text_of(entry) for entry in self.simulation.committed.entries if _is_post(entry))
+        gone = {text for text in gone if posted[text] < 2}
         self._reached["old text gone"] += len(gone)
         disk = node.storage.disk
         live = {segment.path: segment.last_index for segment in node.storage.log.segments()}
@@ -182,6 +188,10 @@ class Messages(Checker):
                 self.require(
                     not left, f"node {node.id} has texts {sorted(left)} in {name}, which nobody shows any more"
                 )
+
+
+def _is_post(entry: Entry | None) -> TypeGuard[Entry]:
+    return entry is not None and entry.kind == KIND_POST
 
 
 def _text_of(entry: Entry) -> bytes:

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from random import Random
 
-from raftchat.ipc.changes import Action, Change
+from raftchat.ipc.membership_requests import Action, Change
 
 from ..scheduler import SECOND
 from ..simulation import Simulation

@@ -26,7 +26,7 @@ _ALL = (
                 "        s.role = Role.FOLLOWER\n        s.vote = 0\n",
             ),
             # A hard state of its own accord refuses a second vote: here it is found without that.
-            Edit("raftchat.storage.hard_state:HardStateFile.write", "assert term > self.term or", "assert True or"),
+            Edit("raftchat.datadir.hard_state:HardStateFile.write", "assert term > self.term or", "assert True or"),
         ),
     ),
     Mutant(
@@ -100,7 +100,7 @@ _ALL = (
             ),
             Edit(
                 _RAFT + "append:_store",
-                'assert conflict > s.following.verified_index, "a leader never changes its own log (3.5)"',
+                'raise Contradiction(f"it sends another entry {conflict} than before in the same term")',
                 "s.following.verified_index = min(s.following.verified_index, conflict - 1)",
             ),
         ),
@@ -177,15 +177,19 @@ _ALL = (
     ),
     Mutant(
         "sealed-segment-not-synced",  # docs/log-format.md, "The directory"
-        (Edit("raftchat.log_directory:Directory.continue_after", "self.active.file.sync()", "pass"),),
+        (Edit("tests.reference_log.directory:Directory.continue_after", "self.active.file.sync()", "pass"),),
     ),
     Mutant(
         "roll-without-directory-sync",  # docs/log-format.md, "The directory"
-        (Edit("raftchat.log_directory:Directory.continue_after", "self._disk.sync_directory(self.path)", "pass"),),
+        (
+            Edit(
+                "tests.reference_log.directory:Directory.continue_after", "self._disk.sync_directory(self.path)", "pass"
+            ),
+        ),
     ),
     Mutant(
         "recovered-tail-not-synced",  # docs/log-format.md, "Opening"
-        (Edit("raftchat.log_reference:Log._open", "active.file.sync()", "pass"),),
+        (Edit("tests.reference_log.log:Log._open", "active.file.sync()", "pass"),),
     ),
     Mutant(
         "learners-counted",  # 4.2.1
@@ -195,7 +199,7 @@ _ALL = (
         "change-before-own-term-commit",  # 4.1, the correction of 2015
         (
             Edit(_RAFT + "change:propose", "if s.commit_index < lead.term_start_index:", "if False:"),
-            Edit("raftchat.node.changes:Changes._lead", "if not raft.is_ready or ", "if "),
+            Edit("raftchat.node.membership.requests:Changes._lead", "if not raft.is_ready or ", "if "),
         ),
     ),
     Mutant(
@@ -214,14 +218,14 @@ _ALL = (
     ),
     Mutant(
         "sessions-missing-from-snapshot",  # Dissertation 6.3: idempotency keys, which are in the place of sessions.
-        (Edit("raftchat.node.upkeep:Upkeep._take", "self._keys(index)", "()"),),
+        (Edit("raftchat.maintenance.maintenance:Maintenance._take", "self._keys(index)", "()"),),
     ),
     Mutant(
-        "recovering-member-counted",  # docs/recovery.md
+        "recovering-member-counted",  # raft/recovery.py
         (Edit(_RAFT + "progress:Progress.counts", "return not (self.recovering or self.forgetful)", "return True"),),
     ),
     Mutant(
-        "recovering-member-votes",  # docs/recovery.md
+        "recovering-member-votes",  # raft/recovery.py
         (
             Edit(_RAFT + "election:receive_request_vote", "not s.recovering and ", ""),
             Edit(_RAFT + "election:_receive_pre_vote", "not s.recovering and ", ""),
@@ -240,7 +244,7 @@ _ALL = (
 )
 
 _STATE = "raftchat.chat.state:ChatState."
-_REWRITE = "raftchat.node.reclaim:Reclaim._rewrite"
+_REWRITE = "raftchat.maintenance.reclaim:Reclaim._rewrite"
 
 _CHANGES = (
     Mutant(
@@ -248,8 +252,24 @@ _CHANGES = (
         (Edit(_STATE + "encode", "if self.access:", "if False:"),),
     ),
     Mutant(
+        "feature-level-missing-from-snapshot",
+        (Edit(_STATE + "encode", "if self.level > feature_level.FIRST:", "if False:"),),
+    ),
+    Mutant(
+        "my-rooms-missing-from-snapshot",
+        (Edit(_STATE + "encode", "if self.my_rooms:", "if False:"),),
+    ),
+    Mutant(
         "changes-missing-from-snapshot",
         (Edit(_STATE + "encode", "if self.changes:", "if False:"),),
+    ),
+    Mutant(
+        "removed-rooms-missing-from-snapshot",
+        (Edit(_STATE + "encode", "if self.removed_rooms:", "if False:"),),
+    ),
+    Mutant(
+        "message-gone-with-its-room-acknowledged",
+        (Edit("raftchat.chat.removed_rooms:RemovedRooms.had", "return any(", "return False and any("),),
     ),
     Mutant(
         "deleted-text-kept-by-compaction",
@@ -269,7 +289,7 @@ _CHANGES = (
     ),
     Mutant(
         "nobody-looks-for-old-text",
-        (Edit("raftchat.node.scrub:Scrub.look", "self._due.add(name)", "pass"),),
+        (Edit("raftchat.maintenance.scrub:Scrub.look", "self._due.add(name)", "pass"),),
     ),
 )
 """Of messages that are changed and rooms that are private."""

@@ -1,0 +1,33 @@
+# docker build --file Containerfile --tag raft-chat .
+# docker run --publish 12380:12380 --volume raft-chat:/var/lib/raft-chat raft-chat --auth required
+# Podman takes the same arguments. deploy/ has compose files for one node and for three.
+
+FROM docker.io/library/debian:12-slim AS base
+RUN apt-get update \
+    && apt-get install --yes --no-install-recommends python3-venv ca-certificates \
+    && rm -rf /var/lib/apt/lists/*
+RUN python3 -m venv /opt/raft-chat
+
+FROM base AS build
+RUN apt-get update && apt-get install --yes --no-install-recommends gcc libc6-dev python3-dev
+COPY . /sources
+RUN /opt/raft-chat/bin/pip wheel --wheel-dir /wheels /sources
+
+FROM base
+COPY --from=build /wheels /wheels
+RUN /opt/raft-chat/bin/pip install --no-index --no-cache-dir /wheels/*.whl
+# New volumes take their owner from these directories. The fixed id keeps them usable with later images.
+RUN useradd --uid 12380 --user-group --home-dir /var/lib/raft-chat --shell /usr/sbin/nologin raft-chat \
+    && install --directory --owner raft-chat --group raft-chat --mode 700 /var/lib/raft-chat /etc/raft-chat
+ENV PATH=/opt/raft-chat/bin:/usr/bin:/bin \
+    RAFTCHAT_DATA_DIR=/var/lib/raft-chat \
+    RAFTCHAT_HOST=0.0.0.0 \
+    RAFTCHAT_PORT=12380 \
+    RAFTCHAT_LOG_FORMAT=text
+USER 12380:12380
+VOLUME /var/lib/raft-chat
+EXPOSE 12380
+# Not /readyz: restarting a node that waits for a majority does not help. With --tls-cert, replace this check.
+HEALTHCHECK CMD no_proxy='*' python3 -c "import urllib.request as r; r.urlopen('http://127.0.0.1:$RAFTCHAT_PORT/livez')"
+ENTRYPOINT ["raft-chat"]
+CMD ["serve"]

@@ -1,0 +1,137 @@
+"""Writes down when a process of a node does one of the steps of a post. Python imports this by itself at its start.
+
+The program under trace is not changed: its methods are wrapped as soon as their module is there. Each line is the
+monotonic time in ns, the step, and two numbers that say which entries, or which batch, it is about.
+"""
+
+from __future__ import annotations
+
+import functools
+import importlib.machinery
+import os
+import time
+from collections.abc import Callable
+from typing import Any
+
+_OUTPUT = open(os.path.join(os.environ["RAFTCHAT_TRACE"], str(os.getpid())), "a", buffering=1 << 16)  # noqa: SIM115
+_FLUSH_EVERY = 64
+_lines = 0
+
+
+def _note(step: str, first: int, last: int) -> None:
+    global _lines
+    _OUTPUT.write(f"{time.monotonic_ns()} {step} {first} {last}\n")
+    _lines += 1
+    if not _lines % _FLUSH_EVERY:
+        _OUTPUT.flush()  # The process ends without telling anybody.
+
+
+def _before(owner: Any, name: str, step: str, numbers: Callable[..., tuple[int, int] | None]) -> None:
+    original = getattr(owner, name)
+
+    @functools.wraps(original)
+    def traced(self: Any, *arguments: Any, **keywords: Any) -> Any:
+        if (found := numbers(self, *arguments)) is not None:
+            _note(step, *found)
+        return original(self, *arguments, **keywords)
+
+    setattr(owner, name, traced)
+
+
+def _after(owner: Any, name: str, step: str, numbers: Callable[..., tuple[int, int] | None]) -> None:
+    original = getattr(owner, name)
+
+    @functools.wraps(original)
+    def traced(self: Any, *arguments: Any, **keywords: Any) -> Any:
+        result = original(self, *arguments, **keywords)
+        if (found := numbers(self, result)) is not None:
+            _note(step, *found)
+        return result
+
+    setattr(owner, name, traced)
+
+
+def _entries(message: Any) -> tuple[int, int] | None:
+    batch = getattr(message, "batch", None)
+    return None if batch is None else (batch.first_index, batch.last_index)
+
+
+def _match(message: Any) -> tuple[int, int] | None:
+    return (0, message.match_index) if getattr(message, "success", False) else None
+
+
+def _received(driver: Any, sender: int, message: Any, *_: Any) -> None:
+    if (found := _entries(message)) is not None:
+        _note("follower-receives", *found)
+    elif (match := _match(message)) is not None:
+        _note("leader-receives", *match)
+
+
+def _trace_link(module: Any) -> None:
+    link = module.RaftLink
+    _before(link, "_propose", "worker-sends", lambda self, records, *_: (self._batch + 1, len(records)))
+
+    def accepted(self: Any, body: memoryview) -> tuple[int, int]:
+        found = module.frames.decode_accepted(body)
+        return found.batch, found.first_index
+
+    _before(link, "_on_accepted", "worker-is-told-where", accepted)
+
+
+def _trace_replica(module: Any) -> None:
+    _before(module.Replica, "commit", "worker-is-told", lambda self, index: (0, index))
+    _after(module.Replica, "_apply_and_tell", "worker-answered", lambda self, _: (0, self.applied_index))
+
+
+def _trace_driver(module: Any) -> None:
+    _before(module.Driver, "propose", "raft-receives", lambda self, client, batch, *_: (batch, 0))
+    original = module.Driver.receive
+
+    def receive(self: Any, *arguments: Any) -> Any:
+        _received(self, *arguments)
+        return original(self, *arguments)
+
+    module.Driver.receive = receive
+
+
+def _trace_core(module: Any) -> None:
+    _after(module.Raft, "propose", "appended", lambda self, result: result)
+
+
+def _trace_transport(module: Any) -> None:
+    def sent(self: Any, to: int, message: Any) -> None:
+        if (found := _entries(message)) is not None:
+            _note("sent", *found)
+        elif (match := _match(message)) is not None:
+            _note("follower-answers", *match)
+
+    _before(module.Peers, "send", "", sent)
+
+
+def _trace_disk(module: Any) -> None:
+    _before(module.Disk, "_done", "flushed", lambda self, hard_state, point: (0, point.last_index))
+
+
+def _trace_workers(module: Any) -> None:
+    _before(module.Workers, "commit", "committed", lambda self, index: (0, index))
+
+
+_MODULES = {
+    "raftchat.server.services.link": _trace_link,
+    "raftchat.server.services.replica": _trace_replica,
+    "raftchat.node.driver": _trace_driver,
+    "raftchat.raft.core": _trace_core,
+    "raftchat.peers.transport": _trace_transport,
+    "raftchat.node.disk": _trace_disk,
+    "raftchat.node.workers": _trace_workers,
+}
+_execute = importlib.machinery.SourceFileLoader.exec_module
+
+
+def _exec_module(self: Any, module: Any) -> None:
+    _execute(self, module)
+    if module.__name__ in _MODULES:
+        _MODULES[module.__name__](module)
+
+
+importlib.machinery.SourceFileLoader.exec_module = _exec_module  # type: ignore[method-assign]

@@ -1,0 +1,23 @@
+# One node, on port 12380. Its log shows the setup link.
+#
+#   docker compose --file deploy/compose.yaml up --build
+name: raft-chat
+
+services:
+  node:
+    build:
+      context: ..
+      dockerfile: Containerfile
+    environment:
+      RAFTCHAT_AUTH: required
+      # The address that people use, for setup and invite links:
+      # RAFTCHAT_PUBLIC_URLS: https://chat.example.org
+    ports: ["12380:12380"]
+    volumes: ["data:/var/lib/raft-chat"]
+    read_only: true
+    cap_drop: [ALL]
+    restart: unless-stopped
+    stop_grace_period: 30s
+
+volumes:
+  data:

@@ -1,0 +1,289 @@
+"""Backs up the directory of a running node: hard-links the immutable files and copies the few others.
+
+The backup holds everything that was committed before it began, and needs disk space only for the active segment. On
+another file system every file is copied, which may take longer than the node keeps replaced files.
+
+The order matters (`backup/copies.py`). The hard state comes first, as its commit hint must not be ahead of the log. The
+identity comes last, so that an interrupted backup is not mistaken for a complete one.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import errno
+import os
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass
+from io import FileIO
+
+from raftchat._log import CorruptLog
+from raftchat.backup.path_overlap import require_apart
+from raftchat.datadir import (
+    file_store,
+    hard_state,
+    identity,
+    incarnation,
+    incoming,
+    lock,
+    segment_files,
+    segment_records,
+)
+from raftchat.datadir.errors import CorruptFile, StorageError
+from raftchat.datadir.files import make_directory_durably, sync_directory, write_durably
+from raftchat.datadir.segment_files import SegmentFile
+from raftchat.datadir.segment_records import Records
+
+OnProgress = Callable[[int, int], None]
+
+LINK_REFUSED = (errno.EXDEV, errno.EPERM, errno.EMLINK, errno.EOPNOTSUPP)
+CHUNK_BYTES = 4 * 1024 * 1024
+ATTEMPTS = 10
+"""Between listing and linking, the node may unlink a file or create a segment. The backup then lists again. It fails
+after this many attempts in a row without progress."""
+LOST_AND_FOUND = "lost+found"
+"""Exists in the root of a new file system, which still counts as empty."""
+SNAPSHOTS = 2
+"""How many of the newest snapshots are copied. A node needs no more."""
+
+Stamp = tuple[int, int, int]
+"""Inode, size in bytes and mtime: distinguishes files that had the same name."""
+
+
+@dataclass(slots=True)
+class Backup:
+    """The result of a backup."""
+
+    linked: int = 0
+    """Files that share their blocks with the original."""
+    copied: int = 0
+    copied_bytes: int = 0
+    last_index: int = 0
+    """The backup has all entries up to here that retention has not removed."""
+
+
+def backup(source: str, destination: str, on_progress: OnProgress = lambda done, total: None) -> Backup:
+    """Durable on return. Raises StorageError, CorruptFile, LogError, OSError; then `destination` holds no identity.
+
+    `on_progress(bytes done, bytes in all)`.
+    """
+    mine = identity.load(source)
+    if mine is None:
+        raise StorageError(f"{source} is not the data directory of a node: it has no identity file")
+    if incoming.is_complete(source):
+        raise StorageError(
+            f"in {source} a snapshot is being put in place; start the node, and try again when it is ready"
+        )
+    if destination:
+        require_apart(source, destination)
+    require_empty(destination)
+    copy, stalled = _Copy(source, destination, on_progress), 0
+    while True:
+        before = copy.files_done
+        try:
+            return copy.make(identity.encode(mine))
+        except (FileNotFoundError, CorruptLog):
+            stalled = stalled + 1 if copy.files_done == before else 0
+            if stalled == ATTEMPTS:
+                raise
+
+
+def require_empty(directory: str) -> None:
+    """Raises StorageError unless it is empty, a new disk or not there; OSError."""
+    if not directory:
+        raise StorageError('"" names no directory')
+    if os.path.lexists(directory) and (not os.path.isdir(directory) or set(os.listdir(directory)) - {LOST_AND_FOUND}):
+        is_nodes = os.path.exists(os.path.join(directory, "identity"))
+        held = "holds a node's data: keep it, and" if is_nodes else "is not empty;"
+        raise StorageError(f"{directory} {held} choose a new directory")
+
+
+def _id(there: os.stat_result) -> tuple[int, int]:
+    return there.st_dev, there.st_ino
+
+
+class _Copy:
+    def __init__(self, source: str, destination: str, on_progress: OnProgress) -> None:
+        self._source = source
+        self._destination = destination
+        self._on_progress = on_progress
+        self._done = self._total = 0
+        self.files_done = 0
+        """The number of immutable files linked or copied so far."""
+        self._finished: dict[str, Stamp] = {}
+        """The finished files, each with the stamp of its source."""
+        self._linked: set[str] = set()
+        self._claimed = False
+        self._made: dict[str, tuple[int, int]] = {}
+        """Path → device and inode of each file created in `log` and `snapshots`. Only these may be removed."""
+
+    def make(self, identity_bytes: bytes) -> Backup:
+        """After a failure, another call resumes the backup."""
+        self._claim()
+        hint, copied_bytes = self._hard_state()
+        snapshots, live = self._listed()
+        active = f"log/{live[-1].name}" if live and not live[-1].revision else None
+        segments = [f"log/{file.name}" for file in live]
+        indexes = {f"{name.removesuffix('.log')}.idx" for name in segments}.intersection(self._list("log", ".idx"))
+        stamps = {name: self._stamp(name) for name in [*snapshots, *segments, *sorted(indexes)] if name != active}
+        self._keep_only(stamps)
+        self._total = sum(size_bytes for _, size_bytes, _ in stamps.values())
+        self._done = sum(size_bytes for _, size_bytes, _ in self._finished.values())
+        for name, stamp in stamps.items():
+            if name not in self._finished:
+                self._link(name)
+                self._finished[name] = stamp
+                self.files_done += 1
+        made = Backup(len(self._linked), copied=1, last_index=live[-1].last_index if live else 0)
+        for name in self._finished.keys() - self._linked:
+            made.copied += 1
+            copied_bytes += self._finished[name][1]
+        if active is not None:
+            active_bytes, made.last_index = self._active(active, hint)
+            made.copied += 1
+            copied_bytes += active_bytes
+        made.copied_bytes = copied_bytes
+        self._uploads(made)
+        for below in ("log", "snapshots"):
+            sync_directory(os.path.join(self._destination, below))
+        self._life()
+        lock.mark_whole(self._destination)
+        write_durably(os.path.join(self._destination, identity.FILE_NAME), identity_bytes)
+        self._on_progress(self._total, self._total)
+        return made
+
+    def _uploads(self, made: Backup) -> None:
+        """After the log, so that the backup has the files of its last post, too."""
+        sizes = {}
+        for digest in file_store.FileStore(self._source).hashes():
+            with contextlib.suppress(FileNotFoundError):
+                sizes[f"{file_store.DIRECTORY}/{digest}"] = self._stamp(f"{file_store.DIRECTORY}/{digest}")[1]
+        if not sizes:
+            return
+        self._total += sum(sizes.values())
+        store = file_store.FileStore(self._destination)
+        store.create()
+        for name, size_bytes in sizes.items():
+            with contextlib.suppress(FileNotFoundError):  # Nothing has shown it for `--delete-grace`.
+                self._link(name)
+                if name in self._linked:
+                    made.linked += 1
+                else:
+                    made.copied += 1
+                    made.copied_bytes += size_bytes
+        store.sync()
+
+    def _claim(self) -> None:
+        """Create the subdirectories. If one exists, another process is writing to the destination."""
+        if self._claimed:
+            return
+        make_directory_durably(self._destination)
+        for below in ("log", "snapshots"):
+            try:
+                os.mkdir(os.path.join(self._destination, below), 0o700)
+            except FileExistsError:
+                raise StorageError(f"another process is writing to {self._destination}; choose a new one") from None
+        sync_directory(self._destination)
+        self._claimed = True
+
+    def _listed(self) -> tuple[list[str], list[SegmentFile]]:
+        """The newest snapshots and the live segments. Both lists must be from the same moment, because compaction drops
+        records that the older of the two newest snapshots covers."""
+        while True:
+            snapshots = self._list("snapshots", ".snapshot")[-SNAPSHOTS:]
+            paths = segment_files.paths(os.path.join(self._source, "log"))
+            live, _ = segment_files.chain([segment_files.read_header(path) for path in paths])
+            if self._list("snapshots", ".snapshot")[-SNAPSHOTS:] == snapshots:
+                return snapshots, live
+
+    def _list(self, below: str, ending: str) -> list[str]:
+        directory = os.path.join(self._source, below)
+        names = sorted(os.listdir(directory)) if os.path.isdir(directory) else []
+        return [f"{below}/{name}" for name in names if name.endswith(ending)]
+
+    def _stamp(self, name: str) -> Stamp:
+        there = os.stat(os.path.join(self._source, name))
+        return there.st_ino, there.st_size, there.st_mtime_ns
+
+    def _keep_only(self, stamps: dict[str, Stamp]) -> None:
+        """Remove the files of earlier attempts that are unfinished or no longer needed."""
+        self._finished = {name: stamp for name, stamp in self._finished.items() if stamps.get(name) == stamp}
+        self._linked &= self._finished.keys()
+        staying = {os.path.join(self._destination, name) for name in self._finished}
+        for path in self._made.keys() - staying:
+            with contextlib.suppress(FileNotFoundError):
+                if _id(os.lstat(path)) == self._made[path]:
+                    os.unlink(path)
+            del self._made[path]
+
+    def _life(self) -> None:
+        """Copy `life` unchanged: its markers then show that the backup is a copy."""
+        with (
+            contextlib.suppress(FileNotFoundError),
+            open(os.path.join(self._source, incarnation.FILE_NAME), "rb") as file,
+        ):
+            write_durably(os.path.join(self._destination, incarnation.FILE_NAME), file.read())
+
+    def _hard_state(self) -> tuple[int, int]:
+        """Copy the hard state. Returns its commit hint, up to which the log is durable, and its size in bytes."""
+        path = os.path.join(self._source, hard_state.FILE_NAME)
+        for _ in range(ATTEMPTS):  # The node may just be writing one slot.
+            with open(path, "rb") as file:
+                data = file.read(hard_state.FILE_SIZE_BYTES)
+            slots = hard_state.slots(data, path)
+            if None not in slots:
+                break
+        if slots == [None, None]:
+            raise CorruptFile(path, "neither copy of term and vote can be read")
+        write_durably(os.path.join(self._destination, hard_state.FILE_NAME), data)
+        return max(slot for slot in slots if slot is not None)[3], len(data)
+
+    def _link(self, name: str) -> None:
+        source, destination = os.path.join(self._source, name), os.path.join(self._destination, name)
+        try:
+            os.link(source, destination)
+        except OSError as error:
+            if error.errno not in LINK_REFUSED:
+                raise
+            self._copy(source, destination)
+        else:
+            self._linked.add(name)
+            there = os.lstat(destination)
+            self._made[destination] = _id(there)
+            self._report_progress(there.st_size)
+
+    def _copy(self, source: str, destination: str) -> None:
+        with open(source, "rb", buffering=0) as original, self._new(destination) as copy:
+            while data := original.read(CHUNK_BYTES):
+                view = memoryview(data)
+                while view:
+                    view = view[copy.write(view) :]
+                self._report_progress(len(data))
+
+    @contextlib.contextmanager
+    def _new(self, path: str) -> Iterator[FileIO]:
+        """Create a file. Its content, but not its name, is durable after the block."""
+        with open(path, "xb", buffering=0) as file:
+            self._made[path] = _id(os.fstat(file.fileno()))
+            os.fchmod(file.fileno(), 0o600)
+            yield file
+            os.fsync(file.fileno())
+
+    def _active(self, name: str, durable_hint: int) -> tuple[int, int]:
+        """Copy the active segment's complete records: one that is being written would look torn. The rest of the file
+        is a hole. Returns the number of bytes copied and the last index."""
+        source, destination = os.path.join(self._source, name), os.path.join(self._destination, name)
+        with Records(segment_files.read_header(source)) as records:
+            fault, _ = segment_records.check_tail(records, durable_hint)
+            if fault is not None:
+                raise CorruptLog(source, fault.offset, f"entry {fault.index}: {fault.reason}")
+            with self._new(destination) as copy:
+                for data in records.contents():
+                    view = memoryview(data)
+                    while view:
+                        view = view[copy.write(view) :]
+                copy.truncate(records.file.size_bytes)
+            return records.place.offset, records.place.index - 1
+
+    def _report_progress(self, count: int) -> None:
+        self._done += count
+        self._on_progress(self._done, self._total)

@@ -1,0 +1,160 @@
+"""Corrects a chat state when some of its messages are missing from the log.
+
+A room that lost all its messages stays, empty. A message whose edit is unreadable is shown as deleted, because its old
+text must not return. Removed messages must not return either. Retention commands apply only if the room is as the
+leader saw it. So if posts after the snapshot are missing, the room is first adjusted to match the command.
+"""
+
+from __future__ import annotations
+
+import mmap
+from collections.abc import Collection, Iterator, Sequence
+from dataclasses import dataclass
+from itertools import groupby, takewhile
+from operator import attrgetter
+from typing import Any
+
+import orjson
+
+from raftchat._log import Segment
+from raftchat.backup.mend import Gap, records
+from raftchat.chat import access_commands
+from raftchat.chat.access_commands import KIND_ACCESS, RoomAct
+from raftchat.chat.apply import Source, advance, apply_command
+from raftchat.chat.commands import (
+    KIND_EDIT,
+    KIND_POST,
+    KIND_REMOVE_ROOM,
+    KIND_TRIM,
+    RoomTrim,
+    parse_remove,
+    parse_trims,
+)
+from raftchat.chat.entries import Entry
+from raftchat.chat.message_edits import Changes
+from raftchat.chat.room import Room
+from raftchat.chat.state import COMMANDS, ChatState
+from raftchat.datadir.segment_files import read_header
+
+_CONDITIONAL = frozenset(row.kind for row in COMMANDS.values() if row.posts_matter)
+
+
+def replay(state: ChatState, source: Source, last_index: int, gaps: Sequence[Gap]) -> None:
+    """Apply the entries up to `last_index`, although some posts are missing. The state's counts are then wrong and need
+    `recounted`. Raises as `advance` does."""
+    first_index = state.applied_index + 1
+    runs = source.scan(first_index, last_index)
+    for index in sorted(index for run in runs if run.kind in _CONDITIONAL for index in run.indexes):
+        if state.applied_index < index - 1:
+            advance(state, source, state.applied_index + 1, index - 1)
+        (entry,) = source.entries(index, index)
+        if entry.kind == KIND_ACCESS and _opens_what_may_hold_messages(state, entry, gaps):
+            state.apply(index, index, [])  # Skipped: later private messages would otherwise become public.
+            continue
+        _match_leader_view(state, entry, gaps)
+        apply_command(state, entry)
+    if state.applied_index < last_index:
+        advance(state, source, state.applied_index + 1, last_index)
+
+
+def _opens_what_may_hold_messages(state: ChatState, entry: Entry, gaps: Sequence[Gap]) -> bool:
+    act, _ = access_commands.parse(entry.key, entry.value)
+    room, name = state.room(entry.key), repr(entry.key.decode())
+    if act is not RoomAct.OPEN or state.access.is_vacant(entry.key) or (room is not None and room.count):
+        return False
+    since = room.floor if room is not None else 0
+    return any(since <= gap.last_index and gap.first_index < entry.index and gap.room in ("", name) for gap in gaps)
+
+
+def _match_leader_view(state: ChatState, entry: Entry, gaps: Sequence[Gap]) -> None:
+    """Adjust rooms to what the leader saw when it decided on this retention command."""
+    if entry.kind == KIND_TRIM:
+        trims = sorted(parse_trims(entry.key, entry.value), key=attrgetter("key"))
+        for key, of_room in groupby(trims, key=attrgetter("key")):
+            if (room := state.room(key)) is not None:
+                _match_trims(room, list(of_room))
+    elif entry.kind == KIND_REMOVE_ROOM and (room := state.room(entry.key)) is not None:
+        room.last_id = max(room.last_id, parse_remove(entry.key, entry.value) or 0)
+        # Posts removed with the room are not missing. An untrimmed room's floor is just its first surviving post.
+        since, name = room.floor if room.trimmed_time_ms else 0, repr(room.name)
+        room.count += sum(since <= gap.first_index < entry.index and gap.room == name for gap in gaps)
+
+
+def _match_trims(room: Room, trims: Sequence[RoomTrim]) -> None:
+    """Adjust the room to its state before `trims`, which are consecutive."""
+    first, last = trims[0], trims[-1]
+    if not room.trimmed_time_ms and first.from_floor < room.floor < first.floor:
+        room.floor = first.from_floor  # The first message of the room is missing.
+    if room.floor != first.from_floor:
+        return
+    room.last_id = max(room.last_id, *(trim.first_id for trim in trims))
+    messages, size = sum(trim.messages for trim in trims), sum(trim.bytes for trim in trims)
+    if not last.first_id and room.last_id < last.floor:
+        room.count, room.bytes = messages, size
+    else:
+        room.count, room.bytes = max(room.count, messages + 1), max(room.bytes, size + 1)
+
+
+@dataclass(slots=True)
+class _RoomTotals:
+    """Totals of the messages found for one room."""
+
+    first_id: int
+    count: int = 0
+    bytes: int = 0
+
+
+def recounted(state: ChatState, segments: Sequence[Segment]) -> ChatState:
+    """A state with only the messages in `segments`, which are in order. Invalidates `state`. Raises OSError."""
+    found: dict[bytes, _RoomTotals] = {}
+    changed, texts = set(), set()
+    rooms, changes = state.rooms, state.changes
+    conversation = state.conversation
+    lost = {number: key for key, room in conversation.rooms.items() for number in conversation.rows.messages(room)}
+    lost |= state.files.references.messages()
+    for segment in segments:
+        for index, kind, key, size in _records(segment):
+            if kind == KIND_EDIT:
+                if index in changes.entries:
+                    texts.add(index)
+            elif kind == KIND_POST and (room := rooms.get(key)) is not None and index >= room.floor:
+                there = found.get(key)
+                if there is None:
+                    there = found[key] = _RoomTotals(index)
+                lost.pop(index, None)
+                there.count += 1
+                there.bytes += size
+                if index in changes.of:
+                    changed.add(index)
+    document = orjson.loads(state.encode().partition(b"\n")[0])
+    for key, room in rooms.items():
+        there = found.get(key)
+        if there is not None:
+            room.first_id, room.count, room.bytes = there.first_id, there.count, there.bytes
+        elif room.count:
+            room.first_id = room.count = room.bytes = 0
+            room.floor = room.last_id + 1
+            room.trimmed_time_ms = state.applied_time_ms
+    if "Changes" in document:
+        left = list(_changes(document["Changes"], changed, texts))
+        state.changes = Changes.from_json(left, rooms, state.applied_index)
+    lost |= {number: change.key for number, change in state.changes.of.items() if change.deleted}
+    for number in sorted(lost, reverse=True):
+        conversation.forget_message(lost[number], number, state.applied_index)
+        state.files.references.forget_message(lost[number], number)
+    return ChatState.decode(state.encode())
+
+
+def _changes(rooms: list[Any], changed: Collection[int], texts: Collection[int]) -> Iterator[Any]:
+    """The changes of the surviving messages, in the format of `Changes.to_json`."""
+    for name, messages, entries in rooms:
+        left = [(number, entry, gone or entry not in texts) for number, entry, gone in messages if number in changed]
+        if left:
+            yield name, left, [made for made in entries if made[1] in changed]
+
+
+def _records(segment: Segment) -> Iterator[tuple[int, int, bytes, int]]:
+    """Index, kind, key and size in bytes of each record up to the segment's last index."""
+    start = read_header(segment.path).start.offset
+    with open(segment.path, "rb") as file, mmap.mmap(file.fileno(), 0, access=mmap.ACCESS_READ) as data:
+        yield from takewhile(lambda record: record[0] <= segment.last_index, records(data, start))

@@ -1,0 +1,209 @@
+"""Restores a copy of a data directory (`backup/copies.py`) as a member of a new cluster.
+
+Live records are checked and copied into compacted segments. The final state becomes a snapshot with the new membership.
+A segment with one no-op entry and a second snapshot follow, because every node keeps two. The active segment is empty.
+Only the chat's data remains: no old membership, no vote, and no entry that an old member could ask for.
+
+This module chooses the recovery candidate; `restored_files.py` writes the files.
+"""
+
+from __future__ import annotations
+
+import os
+import shutil
+from dataclasses import dataclass, field, replace
+
+from raftchat import _log
+from raftchat.backup import salvage
+from raftchat.backup.backup import LOST_AND_FOUND, OnProgress, require_empty
+from raftchat.backup.copies import CLEAN_END, NO_CANDIDATE, Copy, Loss, RecoveryCandidate
+from raftchat.backup.restored_files import CandidateRejected, DirectoryWriter
+from raftchat.backup.restored_files import NewCluster as NewCluster
+from raftchat.backup.salvage import View
+from raftchat.backup.uploaded_files import restore_files
+from raftchat.chat.state import ChatState
+from raftchat.datadir import identity, lock
+from raftchat.datadir.errors import CorruptFile, StorageError
+from raftchat.datadir.files import make_directory_durably, write_durably
+
+_ADVICE = "acknowledged messages are lost there: restore another copy, or all that can be read with --up-to-fault"
+_VIEW = "salvage"
+"""A temporary subdirectory of the new directory."""
+
+
+@dataclass(frozen=True, slots=True)
+class Restored:
+    """The result of a restore."""
+
+    identity: identity.Identity
+    last_index: int
+    messages: int
+    rooms: int
+    ends_because: str
+    """Why nothing after the last entry was taken."""
+    faults: list[str]
+    """Files of the copy that could not be used."""
+    lost: list[str]
+    """Evidence that the directory held more than could be read."""
+    missing: int = 0
+    """The number of messages before the last entry that are known to be lost."""
+    lost_files: list[str] = field(default_factory=list)
+    """Uploaded files that are missing or damaged in the copy."""
+
+
+def restore(
+    source: str,
+    data_dir: str,
+    cluster: NewCluster,
+    on_progress: OnProgress = lambda done, total: None,
+    *,
+    up_to_fault: bool = False,
+) -> Restored:
+    """Durable on return. Raises StorageError, CorruptFile, LogError, OSError; then `data_dir` has no identity, and the
+    call may be repeated.
+
+    `on_progress(bytes done, bytes in all)`. `up_to_fault`: accept the loss of entries that were provably durable.
+    """
+    old, unknown = salvage.identity_of(source, incomplete=up_to_fault)
+    inside, outside = sorted((os.path.realpath(source) + os.sep, os.path.realpath(data_dir) + os.sep), key=len)
+    if outside.startswith(inside):
+        raise StorageError(
+            f"{data_dir} and {source} lie within each other; choose another --data-dir, or move the copy away first"
+        )
+    epoch = cluster.choose_epoch(old.epoch)
+    if epoch <= old.epoch:
+        raise StorageError(f"the epoch must be greater than that of the copy, {old.epoch}")
+    _require_free(data_dir)
+    make_directory_durably(data_dir)
+    held = lock.DirectoryLock(data_dir)
+    try:
+        marker = os.path.join(data_dir, identity.RESTORING)
+        write_durably(marker, b"A restore is under way here, or was broken off: give the command again.\n")
+        attempts = _Attempts(source, data_dir, cluster, old, epoch, on_progress)
+        try:
+            restored = attempts.whole(unknown, up_to_fault=up_to_fault) or attempts.salvaged()
+        finally:
+            shutil.rmtree(os.path.join(data_dir, _VIEW), ignore_errors=True)
+        restored.lost_files.extend(
+            restore_files(source, data_dir, attempts.state, on_progress, up_to_fault=up_to_fault)
+        )
+        identity.store(data_dir, restored.identity)
+        os.unlink(marker)
+        return restored
+    finally:
+        held.close()
+
+
+def _require_free(data_dir: str) -> None:
+    """Raises StorageError unless the directory is empty or left by an interrupted restore."""
+    if os.path.isdir(data_dir):
+        names = set(os.listdir(data_dir)) - {LOST_AND_FOUND}
+        if names <= {lock.FILE_NAME, identity.RESTORING + ".tmp"} or (
+            identity.RESTORING in names and identity.FILE_NAME not in names
+        ):
+            return
+    require_empty(data_dir)
+
+
+class _Attempts:
+    """Tries recovery candidates until one gives a state that matches its segments."""
+
+    def __init__(
+        self,
+        source: str,
+        data_dir: str,
+        cluster: NewCluster,
+        old: identity.Identity,
+        epoch: int,
+        on_progress: OnProgress,
+    ) -> None:
+        self._source = source
+        self._data_dir = data_dir
+        self._cluster = cluster
+        self._old = old
+        self._epoch = epoch
+        self._on_progress = on_progress
+        self._view = os.path.join(data_dir, _VIEW)
+        self._faults: list[str] = []
+        self._rejections: list[str] = []
+        self.state = ChatState()
+        """That of the restored directory."""
+
+    def whole(self, unknown: str, *, up_to_fault: bool) -> Restored | None:
+        """Restore without loss; None if that fails and `up_to_fault` is set. `unknown`: why `identity` is unusable."""
+        view = salvage.whole(self._source, self._view, self._old) if unknown else View(self._source, self._source)
+        copy = Copy(view.path)
+        self._faults = [unknown] * bool(unknown) + [view.with_source_paths(fault) for fault in copy.faults]
+        refused: list[Loss] = []
+        newest = 0
+        for candidate in copy.candidates():
+            newest = max(newest, candidate.snapshot.index if candidate.snapshot is not None else 0)
+            if up_to_fault and (candidate.last_index < newest or candidate.ends_because != CLEAN_END):
+                continue  # Salvaging may recover later entries.
+            if candidate.lost:
+                refused = refused or candidate.lost
+            elif (restored := self._try(view, copy, candidate)) is not None:
+                return restored
+        if up_to_fault:
+            return None
+        if refused:
+            raise CorruptFile(view.with_source_paths(refused[0].path), f"{refused[0].reason}; {_ADVICE}")
+        raise self._failure(f"; {_ADVICE}" if self._rejections else "")
+
+    def salvaged(self) -> Restored:
+        """Restore everything readable, starting from the newest usable snapshot."""
+        for path in [*salvage.snapshots(self._source), None]:
+            try:
+                view = salvage.mended(self._source, self._view, self._old, path)
+            except StorageError:
+                continue  # That snapshot cannot be read, and is among the faults.
+            copy = Copy(view.path)
+            for candidate in copy.candidates():
+                # The segments were repaired for this snapshot, so they do not suit a candidate that starts earlier.
+                if (candidate.snapshot is None) == (path is None):
+                    restored = self._try(view, copy, candidate, incomplete=True)
+                    if restored is not None:
+                        return restored
+        raise self._failure()
+
+    def _failure(self, advice: str = "") -> CorruptFile:
+        reasons = "; ".join(dict.fromkeys([*self._faults, *self._rejections])) or NO_CANDIDATE
+        return CorruptFile(self._source, f"this copy cannot be restored: {reasons}{advice}")
+
+    def _try(
+        self, view: View, copy: Copy, candidate: RecoveryCandidate, *, incomplete: bool = False
+    ) -> Restored | None:
+        """None: the candidate was rejected."""
+        old = self._old
+        if view.gaps or view.unknown:
+            # Members that lack different messages must get different cluster ids.
+            old = replace(old, cluster_id=f"{old.cluster_id} {view.digest()}")
+        cluster = self._cluster
+        new = identity.restored(
+            old,
+            cluster.member_id,
+            cluster.urls,
+            self._epoch,
+            candidate.last_index,
+            candidate.last_term,
+            retention=cluster.retention,
+        )
+        gaps = view.gaps if incomplete else None
+        directory = DirectoryWriter(self._data_dir, copy, candidate, cluster, new, self._on_progress, gaps=gaps)
+        try:
+            self.state = state = directory.make()
+        except (CandidateRejected, _log.CorruptLog) as error:
+            self._rejections.append(view.with_source_paths(str(error)))
+            return None
+        missing = directory.missing + view.posts_after(
+            candidate.snapshot.index if candidate.snapshot is not None else 0
+        )
+        lost = [str(gap) for gap in view.gaps if gap.offset is not None or missing]
+        lost += [f"{path}: nothing of it can be read" for path in view.unknown]
+        lost += [view.with_source_paths(str(loss)) for loss in candidate.lost]
+        ends_because = (
+            str(view.gaps[-1]) if view.gaps and view.gaps[-1].is_end else view.with_source_paths(candidate.ends_because)
+        )
+        return Restored(
+            new, candidate.last_index, state.messages, len(state), ends_because, self._faults, lost, max(missing, 0)
+        )

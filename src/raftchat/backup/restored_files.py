@@ -1,0 +1,297 @@
+"""Writes a restored directory from one recovery candidate: the live records in compacted segments, and two
+snapshots."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import shutil
+from collections.abc import Callable, Sequence
+from contextlib import closing
+from dataclasses import dataclass
+
+from raftchat import _log
+from raftchat.backup.backup import OnProgress
+from raftchat.backup.copies import Copy, RecoveryCandidate
+from raftchat.backup.mend import Gap
+from raftchat.backup.recount import recounted, replay
+from raftchat.chat.apply import advance
+from raftchat.chat.commands import KIND_DELETE, KIND_EDIT, KIND_POST
+from raftchat.chat.errors import NewerState, UnknownKind
+from raftchat.chat.keys import META_SIZE_BYTES, Keys
+from raftchat.chat.policy import Policies
+from raftchat.chat.state import ChatState
+from raftchat.config import Config
+from raftchat.datadir import hard_state, identity, segment_files, snapshot
+from raftchat.datadir.errors import DISK_FULL, StorageError
+from raftchat.datadir.files import Buffer, free_bytes, make_directory_durably, sync_directory, write_durably
+from raftchat.maintenance.compaction import SPAN_MAX_ENTRIES
+from raftchat.raft import Membership
+from raftchat.units import format_size
+
+_SLICE_BYTES = 1 << 20
+"""How much of the log is searched for keys at once."""
+_SMALL_SEGMENT_BYTES = 4096
+"""For one entry."""
+
+
+class CandidateRejected(Exception):
+    """This recovery candidate is unusable; another one may work."""
+
+
+@dataclass(frozen=True, slots=True)
+class NewCluster:
+    """The cluster that the restored directory will belong to."""
+
+    member_id: int
+    urls: Sequence[str]
+    """Peer URLs in order of id."""
+    choose_epoch: Callable[[int], int]
+    """Old epoch → a greater one."""
+    new_segment_id: Callable[[], int]
+    segment_size_bytes: int | None = None
+    """The size of the new active segment. None: as in the copy."""
+    retention: bool = True
+    """Whether the policies of the copy are in force."""
+
+
+def _keys_of(reader: _log.LogReader, first_index: int, last_index: int) -> list[memoryview]:
+    """The idempotency keys of a range of entries, encoded for a snapshot."""
+    keys = Keys(Config())
+    while first_index <= last_index:
+        entries = reader.entries(first_index, last_index, _SLICE_BYTES)
+        for entry in entries:
+            if entry.kind in (KIND_POST, KIND_EDIT, KIND_DELETE) and len(entry.meta) == META_SIZE_BYTES:
+                keys.add(entry.index, entry.time_ms, entry.meta)
+        first_index = entries[-1].index + 1
+    return keys.encode(last_index)
+
+
+def _segment_size_bytes(log_directory: str) -> int:
+    """The size of the newest plain segment, or the default."""
+    for path in reversed(segment_files.paths(log_directory)):
+        with contextlib.suppress(_log.LogError, OSError):
+            file = segment_files.read_header(path)
+            if not file.revision:
+                return file.size_bytes
+    return Config().segment_size_bytes
+
+
+class DirectoryWriter:
+    """One attempt to write the restored directory."""
+
+    def __init__(
+        self,
+        data_dir: str,
+        copy: Copy,
+        candidate: RecoveryCandidate,
+        cluster: NewCluster,
+        new: identity.Identity,
+        on_progress: OnProgress,
+        *,
+        gaps: Sequence[Gap] | None = None,
+    ) -> None:
+        """`gaps`: the known gaps of a salvaged log. None: the log must hold every message of the state."""
+        self._data_dir = data_dir
+        self._log_directory = os.path.join(data_dir, "log")
+        self._snapshots_directory = os.path.join(data_dir, "snapshots")
+        self._copy = copy
+        self._candidate = candidate
+        self._cluster = cluster
+        self._identity = new
+        self._on_progress = on_progress
+        self._gaps = gaps
+        self.missing = 0
+        """The number of the state's messages that the log lacks."""
+        self._segment_size_bytes = cluster.segment_size_bytes or _segment_size_bytes(copy.log_directory)
+        self._keys: list[Buffer] = []
+        """Idempotency keys, so that a post from before the backup is not duplicated by a retry."""
+
+    def make(self) -> ChatState:
+        """Write everything but the identity. Raises as `restore` does, and CandidateRejected."""
+        self._clear()
+        free = free_bytes(self._data_dir)
+        try:
+            return self._make()
+        except OSError as error:
+            if error.errno not in DISK_FULL:
+                raise
+            self._clear()
+            raise StorageError(
+                f"{self._data_dir}: not enough disk space: up to {format_size(self._needed_bytes())} are needed, "
+                f"{format_size(self._segment_size_bytes)} of them for new messages, and {format_size(free)} were free"
+            ) from error
+
+    def _clear(self) -> None:
+        """Remove the files of this or an earlier attempt."""
+        for directory in (self._log_directory, self._snapshots_directory):
+            shutil.rmtree(directory, ignore_errors=True)
+
+    def _make(self) -> ChatState:
+        candidate = self._candidate
+        for directory in (self._log_directory, self._snapshots_directory):
+            make_directory_durably(directory)
+        state = self._state()
+        if self._gaps is not None:
+            counted = state.messages
+            state = recounted(state, [*candidate.base, *candidate.tail])
+            self.missing = counted - state.messages
+        if candidate.last_index:
+            self._write_log(state)
+        hard = hard_state.initial(candidate.last_term, state.applied_index)
+        write_durably(os.path.join(self._data_dir, hard_state.FILE_NAME), hard)
+        return state
+
+    def _needed_bytes(self) -> int:
+        """An upper bound of the disk space needed."""
+        segments = [*self._candidate.base, *self._candidate.tail]
+        snapshots = 2 * os.stat(self._candidate.snapshot_path).st_size if self._candidate.snapshot_path else 0
+        # Unused space in the copy's segments is not written again.
+        log = sum(min(segment.size_bytes, os.stat(segment.path).st_blocks * 512) for segment in segments)
+        return log + snapshots + _SMALL_SEGMENT_BYTES + self._segment_size_bytes
+
+    def _state(self) -> ChatState:
+        """The state after the last entry."""
+        candidate = self._candidate
+        state = ChatState()
+        try:
+            if candidate.snapshot is not None:
+                loaded = snapshot.load(candidate.snapshot_path)
+                state = ChatState.decode(loaded.state)
+                if state.applied_index != loaded.index:
+                    raise ValueError(f"it says entry {state.applied_index} and not {loaded.index}")
+                self._keys += loaded.keys
+            if candidate.tail:
+                reader = _log.LogReader(self._copy.log_directory)
+                for segment in candidate.tail:
+                    reader.add_segment(segment.sequence, segment.base_index, segment.revision)
+                first_index = state.applied_index + 1
+                if self._gaps is None:
+                    advance(state, reader, first_index, candidate.last_index)
+                else:
+                    gaps = [gap for gap in self._gaps if gap.last_index >= first_index]
+                    replay(state, reader, candidate.last_index, gaps)
+                self._keys += _keys_of(reader, first_index, candidate.last_index)
+                reader.close()
+        except (NewerState, UnknownKind) as error:
+            raise StorageError(f"{self._copy.directory}: {error}; restore with that version of raft-chat") from error
+        except ValueError as error:
+            raise CandidateRejected(f"a snapshot cannot be read: {error}") from error
+        # A token, invite or hook that was revoked after the copy was made must not become valid again.
+        state.accounts.end_all_sessions()
+        state.team.invites.clear()
+        state.hooks.stop_incoming()
+        state.files.uploads.forget()
+        if not self._cluster.retention:
+            # Explicitly set to none: otherwise the flags of the first start would apply.
+            state.policies = Policies(None, True, {})
+        return state
+
+    def _write_log(self, state: ChatState) -> None:
+        candidate = self._candidate
+        groups = self._groups([*candidate.base, *candidate.tail])
+        total = sum(segment.size_bytes for group in groups for segment in group)
+        done = records = 0
+        floors, changes = state.floors(), state.changes
+        shown = len(changes.edits_between(0, state.applied_index))
+        made: list[_log.Segment] = []
+        for group in groups:
+            begun = done
+
+            def on_progress(part: int, _: int, begun: int = begun) -> None:
+                self._on_progress(begun + part, total)
+
+            compacted = _log.compact(
+                self._log_directory,
+                group,
+                floors,
+                new_segment_id=self._cluster.new_segment_id,
+                blanked=changes.ids_between(group[0].base_index, group[-1].last_index),
+                edits=changes.edits_between(group[0].base_index, group[-1].last_index),
+                on_progress=on_progress,
+            )
+            done += sum(segment.size_bytes for segment in group)
+            records += compacted.records
+            made.append(self._named(compacted))
+        if records - shown != state.messages:
+            raise CandidateRejected(
+                f"the state counts {state.messages} messages, but the segments hold {records - shown}"
+            )
+        for segment in made:
+            _log.write_index(segment)
+        self._write_snapshot(made, state)
+        made.append(self._append_noop())
+        state.apply(candidate.last_index + 1, candidate.last_index + 1, [])
+        self._write_snapshot(made, state)
+        self._on_progress(total, total)
+
+    def _write_snapshot(self, segments: Sequence[_log.Segment], state: ChatState) -> None:
+        snapshot.write(
+            self._snapshots_directory,
+            snapshot.Snapshot(
+                index=state.applied_index,
+                term=self._candidate.last_term,
+                time_ms=self._candidate.last_time_ms,
+                cluster_id=self._identity.cluster_id,
+                epoch=self._identity.epoch,
+                membership=Membership(self._identity.members).encode(),
+                segments=tuple(
+                    snapshot.SegmentName(s.sequence, s.base_index, s.revision, s.last_index, s.segment_id, s.size_bytes)
+                    for s in segments
+                ),
+                state=state.encode(),
+                keys=self._keys,
+            ),
+        )
+
+    def _append_noop(self) -> _log.Segment:
+        """Add a sealed segment with one no-op entry, and an empty active segment. Returns the sealed one."""
+        candidate = self._candidate
+        with closing(self._open_log(_SMALL_SEGMENT_BYTES)) as log:
+            if log.last_index < candidate.last_index:  # No live message, so no segment: keep the numbering.
+                log.reset(candidate.last_index, candidate.last_term, candidate.last_time_ms)
+            log.append(_log.pack(_log.KIND_NOOP, b"", b""), candidate.last_term, candidate.last_time_ms)
+            point = log.begin_sync()
+            point.wait()
+            log.end_sync(point)
+        with closing(self._open_log(self._segment_size_bytes)) as log:
+            log.roll()
+            sealed = log.segments()[-2]
+        _log.write_index(sealed)
+        sync_directory(self._log_directory)
+        return sealed
+
+    def _open_log(self, segment_size_bytes: int) -> _log.Log:
+        return _log.Log(
+            self._log_directory, new_segment_id=self._cluster.new_segment_id, segment_size_bytes=segment_size_bytes
+        )
+
+    def _groups(self, segments: Sequence[_log.Segment]) -> list[list[_log.Segment]]:
+        """Group small neighbours into one file each. A group's span is limited, as postings have 32-bit indexes."""
+        groups: list[list[_log.Segment]] = []
+        size = 0
+        for segment in segments:
+            size += segment.size_bytes
+            if (
+                not groups
+                or size > self._segment_size_bytes
+                or segment.last_index - groups[-1][0].base_index >= SPAN_MAX_ENTRIES
+            ):
+                groups.append([])
+                size = segment.size_bytes
+            groups[-1].append(segment)
+        return groups
+
+    def _named(self, compacted: _log.Compacted) -> _log.Segment:
+        """Rename a compacted segment to its final name."""
+        path = segment_files.path_of(self._log_directory, compacted.sequence, compacted.base_index, compacted.revision)
+        os.rename(compacted.path, path)
+        return _log.Segment(
+            compacted.sequence,
+            compacted.base_index,
+            compacted.segment_id,
+            path,
+            compacted.revision,
+            compacted.last_index,
+            compacted.size_bytes,
+        )

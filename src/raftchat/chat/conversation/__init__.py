@@ -1,0 +1,1 @@
+"""What happens around messages: mentions, threads, reactions and pins."""

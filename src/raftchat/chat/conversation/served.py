@@ -1,0 +1,69 @@
+"""Renders messages as clients get them. The log renders the unedited ones, in C."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from functools import partial
+from typing import Protocol
+
+import orjson
+
+from raftchat.chat.message import fields_of
+from raftchat.chat.message_edits import Change, Changes
+from raftchat.chat.state import ChatState, Entry
+from raftchat.units import rfc3339
+
+
+class Reader(Protocol):
+    """The part of `_log.LogReader` that is needed."""
+
+    def entries(self, first_index: int, last_index: int) -> Sequence[Entry]: ...
+    def page(self, indexes: Sequence[int]) -> bytes: ...
+
+
+def served(
+    state: ChatState, reader: Reader, key: bytes, ids: Sequence[int], name_of: Callable[[int], bytes] | None = None
+) -> bytes:
+    """A JSON array of these live messages of a room, with their edits, reactions, pins and replies.
+
+    `name_of`: a cached `name_json`. Raises the log's read errors.
+    """
+    stored = page(state.changes, reader, ids) if state.changes.in_room(key) else reader.page(ids)
+    return state.conversation.decorated(key, stored, name_of or partial(name_json, state))
+
+
+def name_json(state: ChatState, account: int) -> bytes:
+    return orjson.dumps(state.accounts.by_id[account].name)
+
+
+def edited(reader: Reader, message_id: int, change: Change) -> bytes:
+    """A message that was edited, as JSON. Raises what reading the log may raise."""
+    (post,) = reader.entries(message_id, message_id)
+    (edit,) = reader.entries(change.entry, change.entry)
+    said = orjson.loads(edit.value)
+    return orjson.dumps(
+        {
+            "ID": message_id,
+            "PostedAt": rfc3339(post.time_ms).decode(),
+            **fields_of(said),
+            "EditedAt": rfc3339(edit.time_ms).decode(),
+        }
+    )
+
+
+def page(changes: Changes, reader: Reader, ids: Sequence[int]) -> bytes:
+    """A JSON array of these messages, of which none is deleted. Raises what reading the log may raise."""
+    if changes.of.keys().isdisjoint(ids):
+        return reader.page(ids)
+    parts: list[bytes] = []
+    start = 0
+    for at, number in enumerate(ids):
+        change = changes.of.get(number)
+        if change is not None:
+            if at > start:
+                parts.append(reader.page(ids[start:at])[1:-1])
+            parts.append(edited(reader, number, change))
+            start = at + 1
+    if start < len(ids):
+        parts.append(reader.page(ids[start:])[1:-1])
+    return b"[" + b",".join(parts) + b"]"

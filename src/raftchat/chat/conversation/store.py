@@ -1,0 +1,223 @@
+"""The reactions, pins and threads of all rooms, as rows (`_rows.pxd`). `chat/state.py` checks messages and rights.
+
+A reaction is one row; a pin or a reply is two. Each change leaves a *stamp* in a row of its message, so a stream that
+resumes finds the messages that changed. The limits are not settings: nodes with different values would diverge.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from itertools import count
+from typing import Any, NamedTuple
+
+import orjson
+
+from raftchat.chat.conversation._render import EMOJI_PER_MESSAGE_MAX, decorated
+from raftchat.chat.conversation._rows import FIRST_EMOJI, PINNED, REMOVAL, REPLY, THREAD, Rows
+from raftchat.chat.conversation.commands import Toggle
+from raftchat.chat.long_json import in_order
+
+ROWS_MAX = 5_000_000
+"""120 MB in a snapshot. Beyond it, pins are refused, and replies are posted but join no thread."""
+ROWS_FOR_REACTIONS_MAX = 4_000_000
+"""Reactions are refused earlier, so that they cannot use up the rows of threads."""
+REACTIONS_PER_MESSAGE_MAX = 2_000
+PINS_MAX = 100
+"""Per room."""
+EMOJI_MAX = 20_000
+"""Different ones in use. Unicode recommends about 4,000."""
+_INDEX_LIMIT = 1 << 47
+"""A stamp has 48 bits."""
+
+
+class Changed(NamedTuple):
+    """A change of a message's reactions, pin or replies. Sorts in the order of a stream."""
+
+    stamp: int
+    """`2 × entry` if that entry did nothing else. One less if further frames of the entry may follow."""
+    id: int
+    key: bytes
+
+    @property
+    def entry(self) -> int:
+        return (self.stamp + 1) // 2
+
+    @property
+    def position(self) -> int:
+        """The last entry of which a stream has sent everything, once it has sent this."""
+        return self.stamp // 2
+
+    @classmethod
+    def end_of(cls, index: int) -> Changed:
+        """Sorts after all changes up to that entry."""
+        return cls(2 * index, _INDEX_LIMIT, b"")
+
+
+class Conversation:
+    def __init__(self) -> None:
+        self.rows = Rows()
+        self.rooms: dict[bytes, int] = {}
+        """A room's key → its number in the rows. 0 stands for a room without rows."""
+        self.on_change: Callable[[Changed], None] = lambda changed: None
+        self._keys: dict[int, bytes] = {}
+        """The inverse of `rooms`, ascending."""
+        self._emoji: dict[int, bytes] = {}
+        """Tag → JSON string."""
+        self._tags: dict[str, int] = {}
+
+    def __bool__(self) -> bool:
+        """Whether there is anything to put into a snapshot."""
+        return bool(self.rooms or self._tags)
+
+    # Reading
+
+    def decorated(self, key: bytes, page: bytes, name_of: Callable[[int], bytes]) -> bytes:
+        """Complete a JSON array of the room's messages. `name_of` an account is a JSON string."""
+        room = self.rooms.get(key)
+        return page if room is None else decorated(page, self.rows, room, self._emoji, name_of)
+
+    def pins(self, key: bytes) -> Sequence[int]:
+        """IDs, ascending."""
+        return self.rows.others(self.rooms.get(key, 0), 0, PINNED)
+
+    def replies(self, key: bytes, root: int) -> Sequence[int]:
+        """IDs, ascending."""
+        return self.rows.others(self.rooms.get(key, 0), root, REPLY)
+
+    def root_of(self, key: bytes, message_id: int) -> int:
+        """The first message of the thread that a reply is in. Any other message is its own."""
+        return next(iter(self.rows.others(self.rooms.get(key, 0), message_id, THREAD)), message_id)
+
+    def changed_after(self, last: Changed, limit: int, wanted: Callable[[bytes], bool]) -> list[Changed]:
+        """The next `limit` changes that are the latest of their message, in the `wanted` rooms."""
+        keys = self._keys
+        found = self.rows.changed(last.stamp, last.id, limit, lambda room: wanted(keys[room]))
+        return [Changed(stamp, message_id, keys[room]) for stamp, message_id, room in found]
+
+    def is_latest(self, changed: Changed) -> bool:
+        return self.rows.stamp(self.rooms.get(changed.key, 0), changed.id) == changed.stamp
+
+    def is_done(self, key: bytes, toggle: Toggle) -> bool:
+        """Whether the reaction or pin already is as the command wants it."""
+        tag, other = (PINNED, 0) if toggle.emoji is None else (self._tags.get(toggle.emoji), toggle.by)
+        return toggle.on == (tag is not None and self.rows.has(self.rooms.get(key, 0), toggle.id, tag, other))
+
+    # Applying entries
+
+    def toggle(self, key: bytes, toggle: Toggle, index: int) -> str | None:
+        """Apply a reaction or pin of a live message. Returns the code of the limit that prevents it, if any."""
+        if self.is_done(key, toggle):
+            return None
+        if toggle.on and (refusal := self._refusal(key, toggle, index)) is not None:
+            return refusal
+        tag, other = (PINNED, 0) if toggle.emoji is None else (self._tag(toggle.emoji), toggle.by)
+        if tag is None:
+            return "conversation_full"
+        change = self._add if toggle.on else self._take_away
+        change(Changed(2 * index, toggle.id, key), tag, other)
+        if tag == PINNED and toggle.on:
+            self.rows.put(self.rooms[key], 0, PINNED, toggle.id, 0)
+        elif tag == PINNED:
+            self._remove(self.rooms[key], 0, PINNED, toggle.id)
+        return None
+
+    def _refusal(self, key: bytes, toggle: Toggle, index: int) -> str | None:
+        if not self._has_space(index):
+            return "conversation_full"
+        if toggle.emoji is None:
+            return "too_many_pins" if len(self.pins(key)) >= PINS_MAX else None
+        reactions, tags = self.rows.reactions(self.rooms.get(key, 0), toggle.id)
+        is_new = self._tags.get(toggle.emoji) not in tags
+        if reactions >= REACTIONS_PER_MESSAGE_MAX or len(tags) + is_new > EMOJI_PER_MESSAGE_MAX:
+            return "too_many_reactions"
+        return "conversation_full" if len(self.rows) >= ROWS_FOR_REACTIONS_MAX else None
+
+    def _has_space(self, index: int) -> bool:
+        return len(self.rows) + 2 <= ROWS_MAX and index < _INDEX_LIMIT
+
+    def _tag(self, emoji: str) -> int | None:
+        """None if there is no number left."""
+        if emoji in self._tags:
+            return self._tags[emoji]
+        if len(self._tags) >= EMOJI_MAX:
+            used = self.rows.tags()
+            self._set_tags({each: tag for each, tag in self._tags.items() if tag in used})
+            if len(self._tags) >= EMOJI_MAX:
+                return None
+        tag = self._tags[emoji] = next(tag for tag in count(FIRST_EMOJI) if tag not in self._emoji)
+        self._emoji[tag] = orjson.dumps(emoji)
+        return tag
+
+    def _set_tags(self, tags: dict[str, int]) -> None:
+        self._tags = tags
+        self._emoji = {tag: orjson.dumps(emoji) for emoji, tag in tags.items()}
+
+    def add_reply(self, key: bytes, root: int, reply: int) -> None:
+        """Has no effect without space."""
+        if self._has_space(reply):
+            self._add(Changed(2 * reply - 1, root, key), REPLY, reply)
+            self.rows.put(self.rooms[key], reply, THREAD, root, 0)
+
+    def _add(self, changed: Changed, tag: int, other: int) -> None:
+        room = self.rooms.get(changed.key)
+        if room is None:
+            room = self.rooms[changed.key] = next(reversed(self._keys), 0) + 1
+            self._keys[room] = changed.key
+        self.rows.put(room, changed.id, tag, other, changed.stamp)
+        self.on_change(changed)
+
+    def _take_away(self, changed: Changed, tag: int, other: int) -> None:
+        self._remove(self.rooms[changed.key], changed.id, tag, other)
+        self._add(changed, REMOVAL, 0)
+
+    def _remove(self, room: int, message_id: int, tag: int, other: int) -> None:
+        self.rows.cut((room, message_id, tag, other), (room, message_id, tag, other + 1))
+
+    def forget_message(self, key: bytes, message_id: int, index: int) -> None:
+        """The entry `index` deleted it. Its replies stay a thread."""
+        room = self.rooms.get(key)
+        if room is None:
+            return
+        root = self.root_of(key, message_id)
+        if self.rows.has(room, root, REPLY, message_id):
+            self._take_away(Changed(2 * index - 1, root, key), REPLY, message_id)
+        self._remove(room, 0, PINNED, message_id)
+        self.rows.cut((room, message_id, 0, 0), (room, message_id, REPLY, 0))
+        self.rows.cut((room, message_id, FIRST_EMOJI, 0), (room, message_id + 1, 0, 0))
+
+    def forget_below(self, key: bytes, floor: int) -> None:
+        if (room := self.rooms.get(key)) is not None:
+            self.rows.cut((room, 0, PINNED, 0), (room, 0, PINNED, floor))
+            self.rows.cut((room, 1, 0, 0), (room, floor, 0, 0))
+
+    def forget_room(self, key: bytes) -> None:
+        if (room := self.rooms.pop(key, None)) is not None:
+            del self._keys[room]
+            self.rows.cut((room, 0, 0, 0), (room + 1, 0, 0, 0))
+
+    def forget_account(self, account: int, index: int) -> None:
+        """The entry `index` deleted it. Its reactions go; its pins belong to their rooms."""
+        for room, message_id, tag in self.rows.reactions_by(account):
+            self._take_away(Changed(2 * index - 1, message_id, self._keys[room]), tag, account)
+
+    # Snapshots
+
+    def to_json(self) -> dict[str, Any]:
+        """All but the rows themselves."""
+        return {
+            "Rooms": ((self._keys[room].decode(), room) for room in in_order(self._keys)),
+            "Emoji": sorted(self._tags.items()),
+            "Rows": len(self.rows),
+        }
+
+    @classmethod
+    def from_json(cls, document: dict[str, Any], rows: memoryview) -> Conversation:
+        """The inverse of `to_json`. Raises ValueError, KeyError, TypeError or AttributeError on malformed input."""
+        made = cls()
+        made.rows = Rows(rows)
+        made.rooms = {name.encode(): room for name, room in document["Rooms"]}
+        made._keys = {room: key for key, room in made.rooms.items()}
+        made._set_tags(dict(document["Emoji"]))
+        if len(made.rows) != document["Rows"] or list(made.rooms.values()) != sorted(made._keys):
+            raise ValueError("not a chat state: the rows of reactions, pins and replies do not fit")
+        return made

@@ -1,0 +1,38 @@
+"""The cluster's feature level: the newest version of the interface between nodes that all members understand.
+
+A node halts at an unknown kind of entry, so a new kind may be proposed only when all members know it. Nodes announce
+`KNOWN` in their handshakes. When every member, learners included, has announced a higher level, the leader commits it.
+A node that has applied the level may use its features. The level never falls.
+`config.FEATURE_LEVEL` lists what each level added.
+"""
+
+from __future__ import annotations
+
+import orjson
+
+from raftchat.chat.commands import Command
+from raftchat.config import FEATURE_LEVEL, FEATURE_LEVEL_FIRST
+
+KIND_LEVEL = 24
+FIRST = FEATURE_LEVEL_FIRST
+"""The level of a node that announces none, and of a cluster that never raised it."""
+KNOWN = FEATURE_LEVEL
+
+
+def raise_level(level: int, setup_code: str = "") -> Command:
+    """Never lowers the level. Every cluster commits this early, so it also carries the code of the setup link."""
+    assert FIRST < level <= KNOWN
+    return Command(KIND_LEVEL, b"", orjson.dumps({"Level": level, **({"Setup": setup_code} if setup_code else {})}))
+
+
+def parse(key: bytes, value: bytes) -> tuple[int, str]:
+    """The level and the setup code. Raises ValueError unless it is a level that this program understands."""
+    given = orjson.loads(value)
+    code = given.pop("Setup", "") if type(given) is dict else ""
+    if type(code) is not str:
+        raise ValueError("a setup code is a string")
+    if key or type(given) is not dict or given.keys() != {"Level"} or type(level := given["Level"]) is not int:
+        raise ValueError("a feature level has the member Level alone, a number")
+    if not FIRST < level <= KNOWN:
+        raise ValueError(f"feature level {level} is not one of {FIRST + 1} to {KNOWN}")
+    return level, code

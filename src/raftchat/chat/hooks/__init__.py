@@ -1,0 +1,1 @@
+"""Webhooks as chat state, and the conversion of Slack's message format. `server/hooks/` receives and sends them."""

@@ -1,0 +1,91 @@
+"""Decides where outgoing hooks may send. Does not resolve names or connect.
+
+Administrators list *origins* (`https://bot.example.org`). Whoever controls a name can point it at an internal machine.
+So a name may lead to an address that is not public only if the list also has its *network* (`10.0.0.0/24`).
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+from ipaddress import IPv6Address, ip_address, ip_network
+from typing import Any, NamedTuple
+
+from raftchat.chat.errors import Refused
+
+URL_SIZE_MAX = 2000
+ALLOWED_MAX = 200
+
+_PORTS = {"http": 80, "https": 443}
+_URL = re.compile(
+    r"(https?)://([a-z0-9_.-]{1,253}|\[[0-9a-f:.]{2,45}\])(?::([0-9]{1,5}))?([/?][!\"$-~]*)?", re.IGNORECASE | re.ASCII
+)
+_NAT64 = ip_network("64:ff9b::/96")
+_GLOBAL_IPV6 = ip_network("2000::/3")
+
+
+class Target(NamedTuple):
+    scheme: str
+    host: str
+    """In lower case, without brackets."""
+    port: int
+    path: str
+    """With the query."""
+
+    @property
+    def authority(self) -> str:
+        host = f"[{self.host}]" if ":" in self.host else self.host
+        return host if self.port == _PORTS[self.scheme] else f"{host}:{self.port}"
+
+    @property
+    def origin(self) -> str:
+        return f"{self.scheme}://{self.authority}"
+
+
+def target_of(url: str) -> Target:
+    """Raises Refused `target_invalid`."""
+    found = _URL.fullmatch(url) if len(url) <= URL_SIZE_MAX else None
+    if found is None or not 0 < int(found[3] or 1) < 65536:
+        raise Refused(
+            "target_invalid",
+            f"Write the URL like https://bot.example.org/chat: at most {URL_SIZE_MAX} ASCII characters, without spaces,"
+            " password or fragment.",
+        )
+    scheme, path = found[1].lower(), found[4] or ""
+    return Target(scheme, found[2].lower().strip("[]"), int(found[3] or _PORTS[scheme]), "/" + path.removeprefix("/"))
+
+
+def allow_list(given: Any) -> list[str]:
+    """The entries in their normal form. Raises Refused `allowed_invalid`."""
+    if type(given) is not list or len(given) > ALLOWED_MAX or any(type(entry) is not str for entry in given):
+        raise Refused("allowed_invalid", f"Allowed must be an array of at most {ALLOWED_MAX} strings.")
+    return sorted({_normal(entry.strip()) for entry in given})
+
+
+def _normal(entry: str) -> str:
+    try:
+        if "://" not in entry and "%" not in entry:
+            return str(ip_network(entry))
+        if (target := target_of(entry)).path == "/":
+            return target.origin
+    except ValueError:
+        pass
+    raise Refused(
+        "allowed_invalid",
+        f"{entry[:80]!r} is neither an origin without a path (https://bot.example.org) nor a network (10.0.0.0/24).",
+    )
+
+
+def may_connect(allowed: Sequence[str], target: Target, resolved: str) -> bool:
+    """`resolved`: an IP address of the target's host."""
+    if target.origin not in allowed:
+        return False
+    address = ip_address(resolved)
+    if resolved == target.host or (target.host == "localhost" and address.is_loopback):
+        return True
+    if isinstance(address, IPv6Address):
+        inner = ip_address(address.packed[-4:]) if address in _NAT64 else address.ipv4_mapped or address.sixtofour
+        address = inner or address
+    if address.is_global and not address.is_multicast and (address.version == 4 or address in _GLOBAL_IPV6):
+        return True
+    return any(address in ip_network(entry) for entry in allowed if "://" not in entry)

@@ -1,0 +1,90 @@
+"""Turns Slack's short names of emoji into characters.
+
+The `emoji` library knows Unicode's and GitHub's names. Slack's differ from these in a few regular ways.
+"""
+
+from __future__ import annotations
+
+import re
+import unicodedata
+from functools import cache
+
+_NAME = re.compile(r":?([\w+'-]{1,80})(?:::skin-tone-([2-6])(?:-[2-6])?)?:?")
+# Not after a letter, a digit or a colon: times, IPv6 addresses and names of metrics have colons too.
+_RUN = re.compile(r"(?<![A-Za-z0-9:])(?::[a-z0-9_+'-]{1,80}:)+(?![A-Za-z0-9])")
+_ONE = re.compile(r":[^:]+:(?::skin-tone-[2-6]:)?")
+_TONES = {"2": "\U0001f3fb", "3": "\U0001f3fc", "4": "\U0001f3fd", "5": "\U0001f3fe", "6": "\U0001f3ff"}
+_PREFIXES = (("", ""), ("large_", ""), ("male_", "man_"), ("female_", "woman_"), ("", "family_"), ("", "person_"))
+"""How a name begins at Slack, and how in the library."""
+_IRREGULAR = {
+    "simple_smile": "🙂",
+    "the_horns": "🤘",
+    "spock_hand": "🖖",
+    "medal": "🎖️",
+    "egg": "🥚",
+    "turkey": "🦃",
+    "satellite": "🛰️",
+    "ladybug": "🐞",
+    "lightning": "🌩️",
+    "rain_cloud": "🌧️",
+    "snow_cloud": "🌨️",
+    "mostly_sunny": "🌤️",
+    "barely_sunny": "🌥️",
+    "partly_sunny_rain": "🌦️",
+    "knife_fork_plate": "🍽️",
+    "smiling_face_with_3_hearts": "🥰",
+}
+
+
+def emoji_of(name: str) -> str | None:
+    """The character of `+1`, `:tada:` or `thumbsup::skin-tone-2`. None for an unknown or custom emoji."""
+    found = _NAME.fullmatch(name)
+    if found is None or (char := _find(_normal(found[1]))) is None:
+        return None
+    if found[2]:
+        toned = char[0] + _TONES[found[2]] + char[1:].removeprefix("\ufe0f")
+        return _qualified(toned) or char
+    return char
+
+
+def with_emoji(text: str) -> str:
+    """The text with characters in place of the known `:names:`."""
+    return _RUN.sub(lambda run: _ONE.sub(lambda one: emoji_of(one[0]) or one[0], run[0]), text)
+
+
+def usual_form(char: str) -> str:
+    """The same string for an emoji with and without U+FE0F. One that the library does not know stays as it is."""
+    return _qualified(char.replace("\ufe0f", "")) or char
+
+
+def _normal(name: str) -> str:
+    return name.strip(":").lower().replace("-", "_")
+
+
+def _find(name: str) -> str | None:
+    for theirs, ours in _PREFIXES:
+        if name.startswith(theirs) and (char := _by_name().get(ours + name.removeprefix(theirs))):
+            return char
+    if re.fullmatch("flag_[a-z]{2}", name):
+        return _qualified("".join(chr(ord("🇦") + ord(letter) - ord("a")) for letter in name[-2:]))
+    try:
+        return _qualified(unicodedata.lookup(name.replace("_", " ")))
+    except KeyError:
+        return None
+
+
+def _qualified(char: str) -> str | None:
+    """The form that keyboards send, so that equal reactions are equal strings. None if it is no emoji."""
+    import emoji
+
+    about = emoji.EMOJI_DATA.get(char)
+    return None if about is None else emoji.emojize(about["en"])
+
+
+@cache
+def _by_name() -> dict[str, str]:
+    import emoji  # It takes 6 MB, so it is loaded on first use.
+
+    known = [each for each in emoji.EMOJI_DATA.items() if each[1]["status"] <= emoji.STATUS["fully_qualified"]]
+    names = {_normal(about["en"]): char for char, about in known}
+    return names | {_normal(alias): char for char, about in known for alias in about.get("alias", ())} | _IRREGULAR

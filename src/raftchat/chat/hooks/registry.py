@@ -1,0 +1,197 @@
+"""The hooks of all rooms, as part of the chat state.
+
+An outgoing hook has no queue. It has a position in the log, so a dead receiver costs no memory, and a new leader
+continues where the old one was. A hook acts with its creator's rights, and ends when they end.
+
+The limits below are not settings: nodes with different values would diverge.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Container, Iterable
+from dataclasses import dataclass, field, fields
+from typing import Any
+
+from raftchat.chat.access import Access
+from raftchat.chat.account_commands import LOOPBACK
+from raftchat.chat.accounts import Accounts
+from raftchat.chat.entries import Entry
+from raftchat.chat.hooks.addresses import target_of
+from raftchat.chat.hooks.commands import OFF, Delivery, deliveries_of, parse_hook, parse_progress, typed_row
+
+HOOKS_MAX = 5000
+OWN_HOOKS_MAX = 200
+ROOM_HOOKS_MAX = 50
+OUTGOING_MAX = 200
+"""In the cluster. Each has at most one connection open."""
+DELIVERIES_MAX = 20
+"""Length of an outgoing hook's delivery log."""
+
+
+@dataclass(slots=True)
+class Hook:
+    id: int
+    """Index of the entry that created it."""
+    room: str
+    by: int
+    """Its creator's account. LOOPBACK: an administrating client on a node's own machine."""
+    created_ms: int
+    label: str
+    secret: str
+    """Incoming: the SHA-256 of the secret in its URL. Outgoing: the signing key itself, which every leader needs."""
+    url: str
+    """Of the receiver. Empty for an incoming hook, which uses only `stopped` of the fields below."""
+    word: str
+    """Only messages that begin with it are sent. Empty: all."""
+    cursor: int
+    """Messages up to this ID were taken or skipped."""
+    started_at: int
+    """Index of the entry that last started it."""
+    stopped: bool = False
+    """The leader gave up on the receiver. Incoming: it was restored, and hooks were not turned on since."""
+    deliveries: list[Delivery] = field(default_factory=list)
+    """Oldest first."""
+
+    @property
+    def key(self) -> bytes:
+        return self.room.encode()
+
+
+def with_deliveries(old: Iterable[Delivery], new: Iterable[Delivery]) -> list[Delivery]:
+    """A delivery log has one row for each message."""
+    return sorted({delivery.message: delivery for delivery in (*old, *new)}.values())[-DELIVERIES_MAX:]
+
+
+class Hooks:
+    def __init__(self) -> None:
+        self.by_id: dict[int, Hook] = {}
+        self.outgoing: dict[int, Hook] = {}
+        self.allowed: list[str] = []
+        """See `addresses.py`."""
+        self.epoch: int | None = None
+        """Outgoing hooks send only in this epoch, so a restored copy is silent. None: never turned on or off."""
+        self._by_room: dict[bytes, list[Hook]] = {}
+
+    def __bool__(self) -> bool:
+        """Whether there is anything to put into a snapshot."""
+        return bool(self.by_id or self.allowed) or self.epoch is not None
+
+    def of_room(self, key: bytes) -> list[Hook]:
+        return list(self._by_room.get(key, ()))
+
+    def apply(self, entry: Entry, accounts: Accounts, access: Access) -> None:
+        """Raises ValueError if the entry is malformed."""
+        act, session, given = parse_hook(entry.key, entry.value)
+        refusal = None
+        if accounts.is_over(session, entry.time_ms):
+            refusal = "token_invalid"
+        elif act in ("remove", "retry"):
+            refusal = self._change(entry, act, given["ID"])
+        elif (act != "create" or given["By"] not in accounts.by_id) and not accounts.may_administer(given["By"]):
+            refusal = "forbidden"
+        elif act == "create":
+            refusal = self._create(entry, given, access)
+        elif act == "allow":
+            self.allowed = given["Allowed"]
+        elif given["Epoch"] != self.epoch:
+            self.epoch = given["Epoch"]
+            # The cluster that was copied may have sent the backlog, under other IDs.
+            for hook in self.outgoing.values():
+                hook.cursor = hook.started_at = entry.index
+            if self.epoch != OFF:
+                for hook in self._incoming():
+                    hook.stopped = False
+        if refusal is not None:
+            accounts.refuse(entry.index, refusal)
+
+    def _create(self, entry: Entry, given: dict[str, Any], access: Access) -> str | None:
+        key, index, by, url = entry.key, entry.index, max(given["By"], LOOPBACK), given["URL"]
+        if key in access.rooms and access.role(key, by) is None:
+            return "room_private"
+        if url and target_of(url).origin not in self.allowed:
+            return "address_not_allowed"
+        if (
+            len(self.by_id) >= HOOKS_MAX
+            or len(self.of_room(key)) >= ROOM_HOOKS_MAX
+            or (url and len(self.outgoing) >= OUTGOING_MAX)
+            or sum(hook.by == by for hook in self.by_id.values()) >= OWN_HOOKS_MAX
+        ):
+            return "too_many_hooks"
+        label, secret, word = given["Label"], given["Secret"], given["Word"]
+        self._add(Hook(index, key.decode(), by, entry.time_ms, label, secret, url, word, index, index))
+        return None
+
+    def _change(self, entry: Entry, act: str, hook_id: int) -> str | None:
+        hook = self.by_id.get(hook_id)
+        if hook is None or hook.key != entry.key:
+            return "hook_not_found"
+        if act == "remove":
+            self._drop(hook)
+        elif hook.url:
+            hook.stopped, hook.started_at = False, entry.index
+        return None
+
+    def apply_progress(self, entry: Entry) -> None:
+        """Raises ValueError if the entry is malformed."""
+        for report in parse_progress(entry.key, entry.value):
+            hook = self.outgoing.get(report.hook)
+            # A former leader's report may arrive after its successor's.
+            if hook is not None and report.cursor >= hook.cursor:
+                hook.cursor = report.cursor
+                hook.stopped |= report.stopped and report.started_at == hook.started_at
+                hook.deliveries = with_deliveries(hook.deliveries, report.deliveries)
+
+    def stop_incoming(self) -> None:
+        """For a restore. They refuse posts until an administrator turns hooks on."""
+        for hook in self._incoming():
+            hook.stopped, self.epoch = True, OFF
+
+    def _incoming(self) -> list[Hook]:
+        return [hook for hook in self.by_id.values() if not hook.url]
+
+    def forget_room(self, key: bytes, members: Container[int] = ()) -> None:
+        """Remove the hooks of a room that was removed, or that only its `members` can see from now on."""
+        for hook in self.of_room(key):
+            if hook.by not in members:
+                self._drop(hook)
+
+    def forget_account(self, account: int) -> None:
+        for hook in [hook for hook in self.by_id.values() if hook.by == account]:
+            self._drop(hook)
+
+    def _add(self, hook: Hook) -> None:
+        self.by_id[hook.id] = hook
+        self._by_room.setdefault(hook.key, []).append(hook)
+        if hook.url:
+            self.outgoing[hook.id] = hook
+
+    def _drop(self, hook: Hook) -> None:
+        del self.by_id[hook.id]
+        self.outgoing.pop(hook.id, None)
+        self._by_room[hook.key].remove(hook)
+        if not self._by_room[hook.key]:
+            del self._by_room[hook.key]
+
+    def to_json(self) -> dict[str, Any]:
+        names = [each.name for each in fields(Hook) if each.name != "deliveries"]
+        rows = (
+            ([getattr(hook, name) for name in names], [list(row) for row in hook.deliveries])
+            for hook in self.by_id.values()
+        )
+        return {"Allowed": self.allowed, "Epoch": self.epoch, "Hooks": rows}
+
+    @classmethod
+    def from_json(cls, document: dict[str, Any], accounts: Container[int]) -> Hooks:
+        """The inverse of `to_json`. Raises ValueError, KeyError or TypeError on malformed input."""
+        hooks = cls()
+        hooks.allowed = typed_row(document["Allowed"], *[str] * len(document["Allowed"]))
+        hooks.epoch = document["Epoch"]
+        if hooks.epoch is not None and type(hooks.epoch) is not int:
+            raise ValueError("not a chat state: the epoch of hooks is no number")
+        for row, deliveries in document["Hooks"]:
+            hook = Hook(*typed_row(row, int, str, int, int, str, str, str, str, int, int, bool))
+            if hook.id in hooks.by_id or (hook.by != LOOPBACK and hook.by not in accounts):
+                raise ValueError("not a chat state: a duplicate hook, or one of an unknown account")
+            hook.deliveries = deliveries_of(deliveries)
+            hooks._add(hook)
+        return hooks

@@ -1,0 +1,289 @@
+"""Tracks which messages were edited or deleted, and by which entries. Holds no texts.
+
+A post stays in the log. Readers look up its later changes here, and so does compaction, which erases the old text. A
+deleted message still counts until retention removes it, so no count depends on what a node has compacted. Its changes
+are forgotten at that point.
+
+Quotas bound the memory: per message, per account and in total (`PLACES`). They grow from authors to room owners to
+administrators, so authors cannot use up the moderators' share. They are not settings: nodes with different values would
+diverge.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_left, bisect_right, insort
+from collections import Counter
+from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
+from enum import StrEnum
+from typing import Any, NamedTuple
+
+from raftchat.chat.long_json import element, in_order
+from raftchat.chat.room import Room
+
+EDITS_MAX = 100
+"""Edits per message. It can still be deleted afterwards."""
+ADMINISTRATORS = 0
+"""The pseudo account that all administrators' deletions are charged to."""
+
+
+class Right(StrEnum):
+    """The permission under which a message is changed."""
+
+    EDIT = "edit"
+    DELETE = "delete"
+    """As its author."""
+    OWNER = "owner"
+    """To delete it, as an owner of its private room."""
+    ADMIN = "admin"
+    """To delete it."""
+
+
+class Places(NamedTuple):
+    """A change is accepted only while both counts are below these limits. Each takes about 300 bytes of memory."""
+
+    all: int
+    """Changes by all accounts, without the administrators' deletions."""
+    own: int
+    """Changes by the requester."""
+
+
+PLACES = {
+    Right.EDIT: Places(200_000, 5_000),
+    Right.DELETE: Places(250_000, 10_000),
+    Right.OWNER: Places(300_000, 20_000),
+    Right.ADMIN: Places(300_001, 100_000),  # The others cannot reach this total.
+}
+
+
+class Change(NamedTuple):
+    """The change in effect for a message."""
+
+    key: bytes
+    """Of the room."""
+    entry: int
+    """Index of the entry that made it."""
+    deleted: bool
+    whose: int
+    """Whose quota it is charged to: an account's ID, or ADMINISTRATORS."""
+    others: tuple[tuple[int, int], ...] = ()
+    """(entry, whose) of the message's other changes, ascending."""
+
+    def every(self) -> tuple[tuple[int, int], ...]:
+        """(entry, whose) of all the message's changes, unordered."""
+        return (self.entry, self.whose), *self.others
+
+
+class _Order:
+    """Ascending entry indexes with lazy deletion: only those in `live` count. Dead ones are purged once they are the
+    majority, so a deletion takes amortised constant time."""
+
+    __slots__ = ("_entries", "_gone")
+
+    def __init__(self, entries: Iterable[int] = ()) -> None:
+        # With many small rooms, a list of existing int objects is smaller than an array.
+        self._entries = list(entries)
+        self._gone = 0
+
+    def append(self, entry: int) -> None:
+        self._entries.append(entry)
+
+    def forget(self, count: int, live: Container[int]) -> None:
+        """Note that `count` entries have left `live`."""
+        self._gone += count
+        if self._gone * 2 > len(self._entries):
+            self._entries = self.all(live)
+            self._gone = 0
+
+    def all(self, live: Container[int]) -> list[int]:
+        return [entry for entry in self._entries if entry in live]
+
+    def between(self, first_index: int, last_index: int, live: Container[int]) -> Sequence[int]:
+        entries = self._entries
+        if not entries or entries[-1] < first_index:
+            return ()
+        found = entries[bisect_left(entries, first_index) : bisect_right(entries, last_index)]
+        return [entry for entry in found if entry in live]
+
+    def next_after(self, index: int, live: Container[int]) -> int | None:
+        entries = self._entries
+        for at in range(bisect_right(entries, index), len(entries)):
+            if entries[at] in live:
+                return entries[at]
+        return None
+
+
+class _InRoom(_Order):
+    """The entries that changed messages of one room."""
+
+    __slots__ = ("deleted", "ids")
+
+    def __init__(self, entries: Iterable[int] = ()) -> None:
+        super().__init__(entries)
+        self.ids: list[int] = []
+        """IDs of the changed messages, ascending."""
+        self.deleted = 0
+        """How many of them are deleted."""
+
+
+class Changes:
+    def __init__(self) -> None:
+        self.of: dict[int, Change] = {}
+        """By the message's ID."""
+        self.entries: dict[int, int] = {}
+        """Entry index → message ID, ascending. Includes superseded changes."""
+        self._order = _Order()
+        """The keys of `entries`."""
+        self._shares: Counter[int] = Counter()
+        """Used quota by account."""
+        self._rooms: dict[bytes, _InRoom] = {}
+
+    def __len__(self) -> int:
+        return len(self.entries)
+
+    def in_room(self, key: bytes) -> bool:
+        """Whether a message of this room was changed."""
+        return key in self._rooms
+
+    def deleted_in(self, key: bytes) -> int:
+        """How many messages of a room are deleted and still counted."""
+        room = self._rooms.get(key)
+        return 0 if room is None else room.deleted
+
+    def deleted_ids(self, key: bytes) -> list[int]:
+        """The IDs of the messages that `deleted_in` counts."""
+        room = self._rooms.get(key)
+        return [number for number in room.ids if self.of[number].deleted] if room is not None and room.deleted else []
+
+    def is_deleted(self, message_id: int) -> bool:
+        change = self.of.get(message_id)
+        return change is not None and change.deleted
+
+    def refusal(self, message_id: int, by: int, right: Right) -> str | None:
+        """The error code of the quota that this change would exceed, or None."""
+        change = self.of.get(message_id)
+        if right is Right.EDIT and change is not None and len(change.every()) >= EDITS_MAX:
+            return "too_many_edits"
+        if self._shares[_whose(by, right)] >= PLACES[right].own:
+            return "too_many_own_changes"
+        if len(self) - self._shares[ADMINISTRATORS] >= PLACES[right].all:
+            return "too_many_changes"
+        return None
+
+    def apply(self, room: Room | None, key: bytes, message_id: int, index: int, by: int, right: Right) -> None:
+        """Has no effect if the message is gone or a quota is used up."""
+        if room is None or not room.floor <= message_id <= room.last_id or self.refusal(message_id, by, right):
+            return
+        before, deleted, whose = self.of.get(message_id), right is not Right.EDIT, _whose(by, right)
+        if before is None or not before.deleted:
+            others = () if before is None else (*before.others, (before.entry, before.whose))
+            self._add(Change(key, index, deleted, whose, others), message_id)
+        elif deleted:
+            return
+        else:
+            # An edit after the deletion. Track it, so that compaction erases its text too.
+            self.of[message_id] = before._replace(others=(*before.others, (index, whose)))
+        self.entries[index] = message_id
+        self._order.append(index)
+        self._rooms[key].append(index)
+        self._shares[whose] += 1
+
+    def _add(self, change: Change, message_id: int) -> None:
+        room = self._rooms.get(change.key)
+        if room is None:
+            room = self._rooms[change.key] = _InRoom()
+        if message_id not in self.of:
+            insort(room.ids, message_id)
+        room.deleted += change.deleted
+        self.of[message_id] = change
+
+    def forget(self, key: bytes, floor: int | None = None) -> None:
+        """Drop the changes of a room's messages below `floor`; None: of all its messages."""
+        room = self._rooms.get(key)
+        if room is None:
+            return
+        gone = room.ids[: None if floor is None else bisect_left(room.ids, floor)]
+        if not gone:
+            return
+        count = len(self)
+        for number in gone:
+            change = self.of.pop(number)
+            room.deleted -= change.deleted
+            for entry, whose in change.every():
+                del self.entries[entry]
+                self._shares[whose] -= 1
+                if not self._shares[whose]:
+                    del self._shares[whose]
+        del room.ids[: len(gone)]
+        if not room.ids:
+            del self._rooms[key]
+        for order in (room, self._order):
+            order.forget(count - len(self), self.entries)
+
+    def between(self, first_index: int, last_index: int) -> Sequence[int]:
+        """The entries of a range that changed one of these messages, ascending."""
+        return self._order.between(first_index, last_index, self.entries)
+
+    def next_after(self, index: int, keys: Iterable[bytes]) -> int | None:
+        """The first entry after `index` that changed a message of one of these rooms."""
+        rooms = (self._rooms.get(key) for key in keys)
+        found = [None if room is None else room.next_after(index, self.entries) for room in rooms]
+        return min((entry for entry in found if entry is not None), default=None)
+
+    def ids_between(self, first_id: int, last_id: int) -> list[int]:
+        """Which messages of a range of IDs were changed, ascending."""
+        if len(self.of) < last_id - first_id + 1:
+            return sorted(number for number in self.of if first_id <= number <= last_id)
+        return [number for number in range(first_id, last_id + 1) if number in self.of]
+
+    def latest_between(self, first_index: int, last_index: int) -> list[int]:
+        """The entries of a range that are the last change of a message, ascending."""
+        return [index for index in self.between(first_index, last_index) if self.of[self.entries[index]].entry == index]
+
+    def edits_between(self, first_index: int, last_index: int) -> list[int]:
+        """The entries of a range that hold the current text of a message, ascending."""
+        return [
+            index for index in self.latest_between(first_index, last_index) if not self.of[self.entries[index]].deleted
+        ]
+
+    def to_json(self) -> Iterator[Any]:
+        """For each room, in order of key: its name, `[ID, entry, deleted]` of each message, and `[entry, ID, whose]` of
+        all their changes, in order."""
+        ids = self.entries
+        for key in in_order(self._rooms):
+            room = self._rooms[key]
+            entries = room.all(ids)
+            messages = ((number, self.of[number].entry, self.of[number].deleted) for number in room.ids)
+            made = ((entry, ids[entry], dict(self.of[ids[entry]].every())[entry]) for entry in entries)
+            yield element(key.decode(), messages, made, rows=len(entries))
+
+    @classmethod
+    def from_json(cls, value: Any, rooms: Mapping[bytes, Room], applied_index: int) -> Changes:
+        """The inverse of `to_json`. Raises ValueError, KeyError or TypeError on malformed input."""
+        changes = cls()
+        every: list[tuple[int, int]] = []
+        for name, messages, entries in value:
+            key = name.encode()
+            room = rooms[key]
+            changes._rooms[key] = in_room = _InRoom()
+            made: dict[int, dict[int, int]] = {}
+            for index, number, whose in sorted(entries):
+                in_room.append(index)
+                made.setdefault(number, {})[index] = whose
+                every.append((index, number))
+                changes._shares[whose] += 1
+            fits = all(number < index <= applied_index and whose >= 0 for index, number, whose in entries)
+            for number, index, deleted in messages:
+                fits &= room.floor <= number <= room.last_id and type(deleted) is bool
+                others = made.pop(number)
+                changes._add(Change(key, index, deleted, others.pop(index), tuple(others.items())), number)
+            if made or not in_room.ids or not fits:
+                raise ValueError(f"not a chat state: the changes of room {name!r} do not fit")
+        changes.entries = dict(sorted(every))
+        if len(changes.entries) != len(every):
+            raise ValueError("not a chat state: an entry changed more than one message")
+        changes._order = _Order(changes.entries)
+        return changes
+
+
+def _whose(by: int, right: Right) -> int:
+    return ADMINISTRATORS if right is Right.ADMIN else by

@@ -1,0 +1,258 @@
+"""Rooms as each account has them: joined, starred, notifications, read mark. Also the public rooms that were created.
+
+Encodes, parses and stores the commands of kinds 25 and 26; `state.py` decides who may see which room. Holds no counts:
+workers derive them from the read mark and the log.
+
+The limits below are not settings: nodes with different values would diverge.
+"""
+
+from __future__ import annotations
+
+from bisect import bisect_left, bisect_right, insort
+from collections.abc import Callable, Container, Iterable, Mapping
+from typing import Any, NamedTuple
+
+import orjson
+
+from raftchat.chat.account_commands import take_session
+from raftchat.chat.commands import Command
+from raftchat.chat.long_json import element, in_order
+
+KIND_MARKS = 25
+KIND_CREATE_ROOM = 26
+LEVEL = 2
+"""The feature level of both kinds."""
+
+RECORDS_MAX = 250_000
+"""Of all accounts together. Each takes about 370 bytes of memory."""
+OWN_RECORDS_MAX = 10_000
+CREATED_MAX = 100_000
+NOTIFY = ("all", "mentions", "nothing")
+
+
+class Mark(NamedTuple):
+    """A change of one record. None leaves a value as it is."""
+
+    account: int
+    session: int
+    """The mark has no effect if this session ends before it is applied."""
+    room: str
+    joined: bool | None = None
+    starred: bool | None = None
+    notify: str | None = None
+    read_id: int | None = None
+    back: bool = False
+    """`read_id` may be lower than before."""
+    invited_by: int = 0
+    """ID of a message by or for the account. It joins the room, unless it left after that message."""
+    posting: bool = False
+    """A post follows, so the room need not exist yet."""
+
+    @property
+    def only_reads(self) -> bool:
+        """Whether it just moves the read mark forward. Nobody waits for that, so it may wait for other marks."""
+        return (self.joined, self.starred, self.notify, self.back) == (None, None, None, False)
+
+
+_MEMBERS: dict[str, type] = {
+    "Account": int,
+    "Session": int,
+    "Room": str,
+    "Joined": bool,
+    "Starred": bool,
+    "Notify": str,
+    "ReadID": int,
+    "Back": bool,
+    "InvitedBy": int,
+    "Posting": bool,
+}
+_FIELDS = dict(zip(_MEMBERS, Mark._fields, strict=True))
+
+
+def set_marks(marks: Iterable[Mark]) -> Command:
+    """The marks are applied in this order."""
+    defaults = Mark._field_defaults
+    rows = [
+        {name: value for name, value in zip(_MEMBERS, mark, strict=True) if value != defaults.get(_FIELDS[name])}
+        for mark in marks
+    ]
+    return Command(KIND_MARKS, b"", orjson.dumps(rows))
+
+
+def parse_marks(key: bytes, value: bytes) -> list[Mark]:
+    """Raises ValueError unless it is what `set_marks` makes."""
+    rows = orjson.loads(value)
+    if key or type(rows) is not list:
+        raise ValueError("marks are a JSON array without a key")
+    marks = []
+    for row in rows:
+        if type(row) is not dict or not row.keys() >= {"Account", "Session", "Room"}:
+            raise ValueError("a mark has the members Account, Session and Room")
+        if any(type(member) is not _MEMBERS.get(name) for name, member in row.items()):
+            raise ValueError("a mark has an unknown member, or one of the wrong type")
+        mark = Mark(**{_FIELDS[name]: member for name, member in row.items()})
+        if not mark.room or mark.notify not in (None, *NOTIFY) or (mark.read_id or 0) < 0:
+            raise ValueError("a mark has an invalid Room, Notify or ReadID")
+        marks.append(mark)
+    return marks
+
+
+def create_room(key: bytes) -> Command:
+    """Keep a public room listed, with or without messages. With `asked_in`, the session's account joins it."""
+    return Command(KIND_CREATE_ROOM, key, b"{}")
+
+
+def parse_creation(key: bytes, value: bytes) -> tuple[int, int] | None:
+    """The result of `take_session`. Raises ValueError unless it is what `create_room` makes."""
+    given = orjson.loads(value)
+    if not key.decode() or type(given) is not dict or given.keys() - {"Session"}:
+        raise ValueError("a creation has the room as its key, and no member but Session")
+    return take_session(given)
+
+
+class Record(NamedTuple):
+    """One room as one account has it."""
+
+    joined: bool = False
+    left_at: int = 0
+    """Index of the entry by which the account last left the room. 0: never."""
+    starred: bool = False
+    notify: str = "mentions"
+    read_id: int = 0
+    changed_at: int = 0
+    """Index of the entry that last changed the record. 0: it is not stored."""
+
+
+_JOINED, _NOT_JOINED = Record(joined=True), Record()
+
+
+class MyRooms:
+    """An account has joined every room that is older than its first record, until it leaves it."""
+
+    def __init__(self) -> None:
+        self.records: dict[int, dict[bytes, Record]] = {}
+        """By account ID, then by room key."""
+        self.first_record: dict[int, int] = {}
+        """By account ID: the index of the entry that made its first record."""
+        self.appeared: dict[bytes, int] = {}
+        """By room key: the index at which the room appeared. Rooms that are older than all records are left out."""
+        self.created: dict[bytes, int] = {}
+        """By key: the log time at which a room was created. Retention never takes it off the list."""
+        self.on_change: Callable[[bytes, int | None], None] = lambda key, account: None
+        """Called when a record changes. The account is None for a new room, which changes everybody's list."""
+        self._created_keys: list[bytes] = []
+        """Sorted."""
+        self._accounts_in: dict[bytes, set[int]] = {}
+        self._count = 0
+
+    def __bool__(self) -> bool:
+        """Whether there is anything to put into a snapshot."""
+        return bool(self.records or self.appeared or self.created)
+
+    def record(self, account: int, key: bytes) -> Record:
+        """The stored record, or the default for an existing room."""
+        own = self.records.get(account)
+        if own is None:
+            return _JOINED
+        return own.get(key) or (_JOINED if self.appeared.get(key, 0) < self.first_record[account] else _NOT_JOINED)
+
+    def has_space(self, account: int, key: bytes) -> bool:
+        """Whether this record is stored or can be."""
+        own: Mapping[bytes, Record] = self.records.get(account, {})
+        return key in own or (len(own) < OWN_RECORDS_MAX and self._count < RECORDS_MAX)
+
+    def apply(self, index: int, mark: Mark, last_id: int) -> None:
+        """`last_id`: of the room. A read mark beyond it would hide future messages. Has no effect without space."""
+        key = mark.room.encode()
+        if not self.has_space(mark.account, key):
+            return
+        old = self.record(mark.account, key)
+        read_id = old.read_id if mark.read_id is None else min(mark.read_id, last_id)
+        new = Record(
+            (old.joined or mark.invited_by > old.left_at) if mark.joined is None else mark.joined,
+            index if mark.joined is False else old.left_at,
+            old.starred if mark.starred is None else mark.starred,
+            mark.notify or old.notify,
+            read_id if mark.back else max(read_id, old.read_id),
+            old.changed_at,
+        )
+        if new != old or not old.changed_at:
+            self.first_record.setdefault(mark.account, index)
+            self._store(mark.account, key, new._replace(changed_at=index))
+            self.on_change(key, mark.account)
+
+    def _store(self, account: int, key: bytes, record: Record) -> None:
+        own = self.records.setdefault(account, {})
+        self._count += key not in own
+        own[key] = record
+        self._accounts_in.setdefault(key, set()).add(account)
+
+    def appear(self, key: bytes, index: int) -> None:
+        """Note a room's first message, or its creation."""
+        if self.records and key not in self.created:
+            self.appeared[key] = index
+
+    def create(self, key: bytes, time_ms: int) -> None:
+        if key not in self.created:
+            self.created[key] = time_ms
+            insort(self._created_keys, key)
+
+    def created_after(self, limit: int, after: str | None, prefix: str) -> list[bytes]:
+        """The keys of at most `limit` created rooms, chosen as by `ChatState.rooms_after`."""
+        keys, begin = self._created_keys, prefix.encode()
+        start = max(bisect_left(keys, begin), 0 if after is None else bisect_right(keys, after.encode()))
+        return [key for key in keys[start : start + limit] if key.startswith(begin)]
+
+    def forget_room(self, key: bytes, members: Container[int] = ()) -> None:
+        """Forget a room that was removed, or that only its `members` can see from now on."""
+        self.appeared.pop(key, None)
+        if self.created.pop(key, None) is not None:
+            del self._created_keys[bisect_left(self._created_keys, key)]
+        for account in [account for account in self._accounts_in.get(key, ()) if account not in members]:
+            self._drop(account, key)
+
+    def forget_account(self, account: int) -> None:
+        for key in list(self.records.get(account, ())):
+            self._drop(account, key)
+        self.records.pop(account, None)
+        self.first_record.pop(account, None)
+
+    def _drop(self, account: int, key: bytes) -> None:
+        del self.records[account][key]
+        self._count -= 1
+        self._accounts_in[key].remove(account)
+        if not self._accounts_in[key]:
+            del self._accounts_in[key]
+
+    def to_json(self) -> dict[str, Any]:
+        return {
+            "Accounts": (self._account_json(account) for account in in_order(self.records)),
+            "Appeared": ((key.decode(), self.appeared[key]) for key in in_order(self.appeared)),
+            "Created": ((key.decode(), self.created[key]) for key in self._created_keys),
+        }
+
+    def _account_json(self, account: int) -> Any:
+        own = self.records[account]
+        rows = ((key.decode(), *own[key]) for key in in_order(own))
+        return element(account, self.first_record[account], rows, rows=len(own))
+
+    @classmethod
+    def from_json(cls, document: dict[str, Any], accounts: Container[int]) -> MyRooms:
+        """The inverse of `to_json`. Raises ValueError, KeyError, TypeError or AttributeError on malformed input."""
+        rooms = cls()
+        types = [type(value) for value in Record()]
+        for account, first_record, rows in document["Accounts"]:
+            if account not in accounts or account in rooms.records:
+                raise ValueError("not a chat state: records of an unknown or duplicate account")
+            rooms.records[account], rooms.first_record[account] = {}, first_record
+            for name, *values in rows:
+                if [type(value) for value in values] != types or (record := Record(*values)).notify not in NOTIFY:
+                    raise ValueError(f"not a chat state: a record of room {name!r} is invalid")
+                rooms._store(account, name.encode(), record)
+        rooms.appeared = {name.encode(): index for name, index in document["Appeared"]}
+        for name, time_ms in document["Created"]:
+            rooms.create(name.encode(), time_ms)
+        numbers = (*rooms.first_record.values(), *rooms.appeared.values(), *rooms.created.values())
+        if any(type(number) is not int or number < 0 for number in numbers):
+            raise ValueError("not a chat state: an index or a time is no number")
+        return rooms

@@ -1,0 +1,82 @@
+"""Remembers for a day which messages were removed with their room, so that sending one again posts it anew.
+
+Excludes messages that were deleted, or removed by retention, before. Idempotency keys last as long (`keys.py`).
+"""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Iterator, Sequence
+from typing import Any, NamedTuple
+
+from raftchat.chat.room import Room
+
+REMEMBERED_MS = 24 * 3_600_000
+NUMBERS_MAX = 100_000
+"""Limit on rooms plus their deleted messages. Beyond it, the oldest rooms are forgotten early."""
+
+
+class _Gone(NamedTuple):
+    """A room as it was when it was removed."""
+
+    floor: int
+    last_id: int
+    time_ms: int
+    deleted: tuple[int, ...]
+    """IDs of the messages that were already deleted."""
+
+
+class RemovedRooms:
+    def __init__(self) -> None:
+        self._of: dict[bytes, list[_Gone]] = {}
+        """By key, the oldest first."""
+        self._order: deque[bytes] = deque()
+        """Their keys, in the order in which they were removed."""
+        self._numbers = 0
+
+    def __len__(self) -> int:
+        return len(self._order)
+
+    def add(self, key: bytes, room: Room, deleted: Sequence[int], time_ms: int) -> None:
+        """Record the removal of a room. `time_ms`: log time."""
+        if room.count > len(deleted):
+            self._add(key, _Gone(room.floor, room.last_id, time_ms, tuple(deleted)))
+        while self._order and (
+            self._numbers > NUMBERS_MAX or self._of[self._order[0]][0].time_ms + REMEMBERED_MS < time_ms
+        ):
+            self._forget_first()
+
+    def _add(self, key: bytes, gone: _Gone) -> None:
+        self._of.setdefault(key, []).append(gone)
+        self._order.append(key)
+        self._numbers += 1 + len(gone.deleted)
+
+    def _forget_first(self) -> None:
+        key = self._order.popleft()
+        gone = self._of[key].pop(0)
+        if not self._of[key]:
+            del self._of[key]
+        self._numbers -= 1 + len(gone.deleted)
+
+    def had(self, key: bytes, message_id: int) -> bool:
+        """Whether that message was there until its room was removed."""
+        return any(
+            gone.floor <= message_id <= gone.last_id and message_id not in gone.deleted
+            for gone in self._of.get(key, ())
+        )
+
+    def to_json(self) -> Iterator[tuple[object, ...]]:
+        """For each removal, in order: the room's name and the fields of `_Gone`."""
+        rest = {key: iter(gone) for key, gone in self._of.items()}
+        for key in self._order:
+            yield key.decode(), *next(rest[key])
+
+    @classmethod
+    def from_json(cls, value: Any) -> RemovedRooms:
+        """The inverse of `to_json`. Raises ValueError, TypeError or AttributeError on malformed input."""
+        removed = cls()
+        for name, floor, last_id, time_ms, deleted in value:
+            if any(type(number) is not int for number in (floor, last_id, time_ms, *deleted)):
+                raise ValueError("not a chat state: a removed room has a non-integer field")
+            removed._add(name.encode(), _Gone(floor, last_id, time_ms, tuple(deleted)))
+        return removed

@@ -1,0 +1,1 @@
+"""State that tells whom and what a room is for: direct rooms and topics."""

@@ -1,0 +1,109 @@
+"""Direct rooms (kind 30): the one private room of exactly these people, without an owner.
+
+Its name is random, so nobody can take it beforehand. Of several commands for the same people, the first one names the
+room. The members are kept in `access.py`, so everything that hides a private room hides a direct one.
+
+The limits below are not settings: nodes with different values would diverge.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Callable, Iterable
+from typing import Any
+
+import orjson
+
+from raftchat.chat.access import Access
+from raftchat.chat.account_commands import take_session
+from raftchat.chat.accounts import Accounts
+from raftchat.chat.commands import Command
+from raftchat.chat.entries import Entry
+from raftchat.chat.long_json import in_order
+
+KIND_DIRECT = 30
+LEVEL = 2
+PEOPLE_MIN, PEOPLE_MAX = 2, 9
+OPENED_MAX = 2_000
+"""Direct rooms that one account opened. Those that others opened with it do not count."""
+
+People = tuple[int, ...]
+"""Account IDs, ascending."""
+
+
+def new_key(random_bytes: Callable[[int], bytes]) -> bytes:
+    return b"dm-" + random_bytes(12).hex().encode()
+
+
+def open_direct(key: bytes, accounts: Iterable[int]) -> Command:
+    """`key`: an unused name. It is ignored if these people have a room already."""
+    return Command(KIND_DIRECT, key, orjson.dumps({"Accounts": _people(sorted(set(accounts)))}))
+
+
+def _people(given: Any) -> People:
+    if type(given) is not list or any(type(id) is not int for id in given) or given != sorted(set(given)):
+        raise ValueError("the people of a direct room are account IDs, ascending")
+    if not PEOPLE_MIN <= len(given) <= PEOPLE_MAX:
+        raise ValueError(f"a direct room has {PEOPLE_MIN} to {PEOPLE_MAX} people")
+    return tuple(given)
+
+
+class Directs:
+    def __init__(self) -> None:
+        self.people: dict[bytes, People] = {}
+        """By room key. Deleted accounts stay in it, so the room never becomes that of a smaller group."""
+        self._keys: dict[People, bytes] = {}
+        self._openers: dict[bytes, int] = {}
+        """By room key: an account ID, or 0 for an import."""
+        self._opened: Counter[int] = Counter()
+
+    def __bool__(self) -> bool:
+        return bool(self.people)
+
+    def key_of(self, accounts: Iterable[int]) -> bytes | None:
+        return self._keys.get(tuple(sorted(set(accounts))))
+
+    def names(self, key: bytes, accounts: Accounts) -> list[str] | None:
+        """Who is in a direct room, in order of name. None for any other room."""
+        people = self.people.get(key)
+        return None if people is None else sorted(accounts.by_id[id].name for id in people if id in accounts.by_id)
+
+    def apply(self, entry: Entry, accounts: Accounts, access: Access, *, name_in_use: bool) -> str | None:
+        """Returns why the command has no effect, or None. A malformed command raises ValueError."""
+        given = orjson.loads(entry.value)
+        if not entry.key.decode() or type(given) is not dict or given.keys() - {"Session"} != {"Accounts"}:
+            raise ValueError("a direct room has its name as the key, and the members Accounts and Session")
+        session, people = take_session(given), _people(given["Accounts"])
+        if accounts.is_over(session, entry.time_ms):
+            return "token_invalid"
+        if any(id not in accounts.by_id for id in people):
+            return "account_not_found"
+        if (key := self._keys.get(people)) is not None:
+            # It is vacant after an administrator removed it.
+            return access.seat(key, people, entry.time_ms) if access.is_vacant(key) else None
+        opener = 0 if session is None else session[0]
+        if name_in_use:
+            return "room_in_use"
+        if opener and self._opened[opener] >= OPENED_MAX:
+            return "too_many_private_rooms"
+        if (refusal := access.seat(entry.key, people, entry.time_ms)) is None:
+            self._add(entry.key, opener, people)
+        return refusal
+
+    def _add(self, key: bytes, opener: int, people: People) -> None:
+        self.people[key], self._keys[people], self._openers[key] = people, key, opener
+        self._opened[opener] += 1
+
+    def to_json(self) -> Iterable[Any]:
+        return ((key.decode(), self._openers[key], self.people[key]) for key in in_order(self.people))
+
+    @classmethod
+    def from_json(cls, rows: Any, access: Access) -> Directs:
+        """The inverse of `to_json`. Raises ValueError, TypeError or AttributeError on malformed input."""
+        directs = cls()
+        for name, opener, given in rows:
+            key, people = name.encode(), _people(given)
+            if key not in access.rooms or key in directs.people or people in directs._keys or type(opener) is not int:
+                raise ValueError(f"not a chat state: direct room {name!r} is invalid")
+            directs._add(key, opener, people)
+        return directs

@@ -1,0 +1,101 @@
+"""The topics of rooms (kind 31): one line of text that ends with its room.
+
+The limits below are not settings: nodes with different values would diverge.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterable
+from typing import Any, NamedTuple
+
+import orjson
+
+from raftchat.chat.access import Access
+from raftchat.chat.account_commands import take_session
+from raftchat.chat.accounts import Accounts
+from raftchat.chat.commands import Command
+from raftchat.chat.entries import Entry
+from raftchat.chat.errors import Refused
+from raftchat.chat.long_json import in_order
+
+KIND_TOPIC = 31
+LEVEL = 2
+TOPIC_MAX_BYTES = 1_000
+TOPICS_MAX = 20_000
+"""Rooms that have a topic, or had one."""
+_CONTROL = re.compile("[\x00-\x1f\x7f-\x9f]+")
+
+
+def set_topic(key: bytes, text: str) -> Command:
+    """An empty text removes the topic. Raises Refused `topic_too_long`, `topic_control_character`."""
+    if (size := len(text.encode())) > TOPIC_MAX_BYTES:
+        raise Refused("topic_too_long", f"The topic has {size} bytes in UTF-8; at most {TOPIC_MAX_BYTES} are allowed.")
+    if _CONTROL.search(text):
+        raise Refused("topic_control_character", "The topic contains a line break or another control character.")
+    return Command(KIND_TOPIC, key, orjson.dumps({"Topic": text}))
+
+
+def fitted(text: str) -> str:
+    """Any text as one that `set_topic` takes."""
+    return _CONTROL.sub(" ", text).strip().encode(errors="replace")[:TOPIC_MAX_BYTES].decode(errors="ignore")
+
+
+class _Topic(NamedTuple):
+    text: str
+    """Empty: it was removed, which a resumed stream still has to tell."""
+    changed_at: int
+    """Index of the entry."""
+
+
+class Topics:
+    def __init__(self) -> None:
+        self.on_change: Callable[[bytes], None] = lambda key: None
+        self._of: dict[bytes, _Topic] = {}
+
+    def __bool__(self) -> bool:
+        return bool(self._of)
+
+    def text(self, key: bytes) -> str:
+        """Empty if the room has no topic."""
+        topic = self._of.get(key)
+        return "" if topic is None else topic.text
+
+    def changed_after(self, index: int) -> list[bytes]:
+        return [key for key, topic in self._of.items() if topic.changed_at > index]
+
+    def apply(self, entry: Entry, accounts: Accounts, access: Access, *, is_listed: bool) -> str | None:
+        """Returns why the command has no effect, or None. A malformed command raises ValueError."""
+        key, given = entry.key, orjson.loads(entry.value)
+        if not key.decode() or type(given) is not dict or given.keys() - {"Session"} != {"Topic"}:
+            raise ValueError("a topic has its room as the key, and the members Topic and Session")
+        session, text = take_session(given), given["Topic"]
+        if type(text) is not str or len(text.encode()) > TOPIC_MAX_BYTES:
+            raise ValueError(f"a topic is a text of at most {TOPIC_MAX_BYTES} bytes")
+        if accounts.is_over(session, entry.time_ms):
+            return "token_invalid"
+        if not is_listed or (session is not None and key in access.rooms and access.role(key, session[0]) is None):
+            return "room_not_found"
+        if text != self.text(key):
+            if key not in self._of and len(self._of) >= TOPICS_MAX:
+                return "too_many_topics"
+            self._of[key] = _Topic(text, entry.index)
+            self.on_change(key)
+        return None
+
+    def forget(self, key: bytes) -> None:
+        if self._of.pop(key, None) is not None:
+            self.on_change(key)
+
+    def to_json(self) -> Iterable[Any]:
+        return ((key.decode(), *self._of[key]) for key in in_order(self._of))
+
+    @classmethod
+    def from_json(cls, rows: Any) -> Topics:
+        """The inverse of `to_json`. Raises ValueError, TypeError or AttributeError on malformed input."""
+        topics = cls()
+        for name, text, changed_at in rows:
+            if type(text) is not str or type(changed_at) is not int:
+                raise ValueError(f"not a chat state: the topic of room {name!r} is invalid")
+            topics._of[name.encode()] = _Topic(text, changed_at)
+        return topics

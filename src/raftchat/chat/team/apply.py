@@ -1,0 +1,110 @@
+"""Applies the commands about the team. Races, such as for an invite's last use, end the same way on every node."""
+
+from __future__ import annotations
+
+from typing import Any, Protocol
+
+from raftchat.chat.access import Access
+from raftchat.chat.accounts import Account, Accounts, Record
+from raftchat.chat.entries import Entry
+from raftchat.chat.my_rooms import Mark, MyRooms
+from raftchat.chat.team.commands import TeamAct, parse
+from raftchat.chat.team.team import INVITES_MAX, Invite, Team
+
+
+class State(Protocol):
+    """The parts of `ChatState` that these commands use."""
+
+    team: Team
+    accounts: Accounts
+    access: Access
+    my_rooms: MyRooms
+
+    def is_listed(self, key: bytes) -> bool: ...
+
+
+def apply_team(state: State, entry: Entry) -> None:
+    """A malformed command raises ValueError and changes nothing."""
+    act, given = parse(entry.key, entry.value)
+    if state.accounts.is_over(given["Session"], entry.time_ms):
+        refusal: str | None = "token_invalid"
+    elif "By" in given and not state.accounts.may_administer(given["By"]):
+        refusal = "forbidden"
+    else:
+        refusal = _HANDLERS[act](state, entry, given)
+    if refusal is not None:
+        state.accounts.refuse(entry.index, refusal)
+
+
+def _audit(state: State, entry: Entry, given: dict[str, Any], what: str, of: object) -> None:
+    by = state.accounts.by_id.get(given["By"])
+    record = Record(entry.index, entry.time_ms, "" if by is None else by.name, given["From"], what, str(of))
+    state.accounts.audit.append(record)
+
+
+# One handler per act. Each returns None, or a refusal code without having changed anything.
+
+
+def _name(state: State, entry: Entry, given: dict[str, Any]) -> str | None:
+    state.team.name = given["Name"]
+    for listener in list(state.team.on_rename):
+        listener()
+    _audit(state, entry, given, "name team", given["Name"])
+    return None
+
+
+def _invite(state: State, entry: Entry, given: dict[str, Any]) -> str | None:
+    invites, now_ms = state.team.invites, entry.time_ms
+    if given["Digest"] in invites:
+        return "token_in_use"
+    if len(invites) >= INVITES_MAX:
+        ended = next((digest for digest, each in invites.items() if each.refusal(state.accounts, now_ms)), None)
+        if ended is None:
+            return "too_many_invites"
+        del invites[ended]
+    expires_ms = now_ms + given["Lifetime"]
+    invites[given["Digest"]] = Invite(entry.index, given["By"], now_ms, expires_ms, given["Uses"], 0, given["Rooms"])
+    # An administrator must not get into a private room without a trace.
+    private = ", ".join(room for room in given["Rooms"] if room.encode() in state.access.rooms)
+    _audit(state, entry, given, "create invite", f"{entry.index} for {private}" if private else entry.index)
+    return None
+
+
+def _revoke(state: State, entry: Entry, given: dict[str, Any]) -> str | None:
+    invites = state.team.invites
+    digest = next((digest for digest, each in invites.items() if each.id == given["Invite"]), None)
+    if digest is None:
+        return "invite_not_found"
+    del invites[digest]
+    _audit(state, entry, given, "revoke invite", given["Invite"])
+    return None
+
+
+def _accept(state: State, entry: Entry, given: dict[str, Any]) -> str | None:
+    accounts, invite = state.accounts, state.team.invites.get(given["Digest"])
+    if invite is None:
+        return "invite_invalid"
+    if refusal := invite.refusal(accounts, entry.time_ms):
+        return refusal
+    accounts.apply(entry.index, entry.time_ms, b"", given["Register"])
+    account = accounts.by_id.get(entry.index)
+    if account is None:
+        return accounts.refusal(entry.index)
+    state.team.invites[given["Digest"]] = invite._replace(used=invite.used + 1)
+    _join_rooms(state, entry, invite, account)
+    _audit(state, entry, given | {"By": invite.by}, f"register by invite {invite.id}", account.name)
+    return None
+
+
+def _join_rooms(state: State, entry: Entry, invite: Invite, account: Account) -> None:
+    for room in invite.rooms:
+        key = room.encode()
+        private = state.access.rooms.get(key)
+        if private is None and state.is_listed(key):
+            state.my_rooms.apply(entry.index, Mark(account.id, 0, room, joined=True), 0)
+        # A room that became private after the invite is not the one that the administrator chose.
+        elif private is not None and private.made_ms <= invite.created_ms:
+            state.access.admit(key, entry.time_ms, account, state.accounts)
+
+
+_HANDLERS = {TeamAct.NAME: _name, TeamAct.INVITE: _invite, TeamAct.REVOKE: _revoke, TeamAct.ACCEPT: _accept}

@@ -1,0 +1,49 @@
+"""`raft-chat export FILE`: writes a team's history as JSON Lines. See `migration/exporting.py`."""
+
+from __future__ import annotations
+
+import os
+
+import click
+
+from raftchat.cli import work
+from raftchat.cli.param_types import GivenPath, Number
+from raftchat.cli.settings import option
+from raftchat.console.exits import CORRUPT
+from raftchat.migration import exporting
+
+EPILOG = """
+\b
+Examples:
+  raft-chat export team.jsonl --data-dir /var/lib/raft-chat
+  raft-chat export zoe.jsonl --as zoe         what zoe may read
+  raft-chat import jsonl team.jsonl --data-dir ./new
+
+Without --as or --public, the export holds private rooms, direct messages and password hashes: keep it like a backup. It
+never holds logins, tokens, invites, hooks, read marks, deleted messages or earlier texts of edited ones.
+
+Exit codes: 0 done, 2 wrong usage, 3 cannot read or write, 4 corrupt data or missing files.
+"""
+
+
+@click.command(epilog=EPILOG, short_help="Write people, rooms, messages and files as JSON Lines.")
+@click.argument("destination", metavar="FILE", type=GivenPath(dir_okay=False))
+@option("--id", "node_id", type=Number(1), default=1, help="Node id, for the default of --data-dir.")
+@option("--data-dir", type=GivenPath(file_okay=False), help="Of a node, or a backup.  [default: ./raft-chat-<id>]")
+@click.option("--as", "account", metavar="NAME", help="Only the rooms that this account may read.")
+@click.option("--public", is_flag=True, help="Only the public rooms.")
+def export(destination: str, node_id: int, data_dir: str | None, account: str | None, public: bool) -> None:
+    """Write people, rooms and messages to FILE, and their files to a folder beside it. The node may be running."""
+    work.begin("export")
+    source = data_dir or f"raft-chat-{node_id}"
+    if not os.path.isdir(source):
+        raise click.UsageError(f"there is no directory {source}; name the node's data directory with --data-dir")
+    if destination == "-" or destination.lower().endswith((".zip", ".gz")):
+        raise click.UsageError("an export is a plain file with a folder beside it; name it like team.jsonl")
+    with work.explained(), work.progress(f"Exporting {source}") as on_progress:
+        counts, missing = exporting.export(source, destination, on_progress, seen_by="" if public else account)
+    work.say(f"{destination}: {counts}" + (f" in {exporting.files_folder(destination)}" if counts.files else ""))
+    for what in missing:
+        work.say(f"missing on this node: {what}", is_bad=True)
+    if missing:
+        raise SystemExit(CORRUPT)

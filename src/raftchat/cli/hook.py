@@ -1,0 +1,171 @@
+"""`raft-chat hook …`: incoming and outgoing webhooks, over REST."""
+
+from __future__ import annotations
+
+from typing import Any
+from urllib.parse import quote
+
+import click
+
+from raftchat.chat.errors import Refused
+from raftchat.chat.hooks.addresses import allow_list
+from raftchat.cli import api, lookalikes, work
+from raftchat.cli.api import example
+from raftchat.cli.param_types import Number
+from raftchat.console import terminal
+
+EPILOG = """
+\b
+Examples:
+  raft-chat hook create ops --label Grafana
+  raft-chat hook outgoing --allow https://bot.example.org
+  raft-chat hook create ops --to https://bot.example.org/chat --word deploy
+  raft-chat hook log ops 4711
+
+Once there is an administrator, these commands need a token from `raft-chat token login`.
+
+Exit codes: 0 done, 1 refused, or no node answered, 2 wrong usage.
+"""
+_POLICY = "/hooks/outgoing"
+
+room_argument = click.argument("room")
+id_argument = click.argument("number", metavar="ID", type=Number(1))
+
+
+@click.group(epilog=EPILOG)
+def hook() -> None:
+    """Let programs post to a room, or get its messages."""
+
+
+def _path(room: str) -> str:
+    return f"/rooms/{quote(room, safe='', errors='surrogateescape')}/hooks"
+
+
+def _hooks(url: str, room: str) -> list[dict[str, Any]]:
+    hooks = api.each(url, api.ask(url, _path(room)), "ID", "Label", "Status", "CreatedBy")
+    for each in hooks:
+        api.each(url, each.get("Deliveries", []), "MessageID", "TriedAt", "Attempts", "Error")
+    return hooks
+
+
+@hook.command(epilog=example("raft-chat hook create ops --label Grafana"))
+@api.url_option
+@room_argument
+@click.option("--label", default="", help="The hook's purpose, and the author of its posts unless they name one.")
+@click.option("--to", metavar="URL", help="Create an outgoing hook, which sends the room's messages there.")
+@click.option("--word", default="", help="With --to: send only messages that begin with this word.")
+def create(url: str, room: str, label: str, to: str | None, word: str) -> None:
+    """Create a hook, and print its URL or its signing secret."""
+    if word and to is None:
+        raise click.UsageError("--word needs --to")
+    once = "URL" if to is None else "Secret"
+    body = {"Label": label} | ({} if to is None else {"Target": to, "Word": word})
+    with api.explained():
+        lookalikes.refuse_lookalike(url, room)
+        made = api.one(url, api.send(url, _path(room), "POST", body), "ID", once)
+    work.say(str(made[once]))
+    work.say(f"Hook {made['ID']} is created. Its {'URL' if to is None else 'secret'} is not shown again.", err=True)
+
+
+@hook.command("list", epilog=example("raft-chat hook list ops"))
+@api.url_option
+@room_argument
+@api.json_array_option
+def list_hooks(url: str, room: str, as_json: bool) -> None:
+    """List the hooks of ROOM."""
+    with api.explained():
+        hooks = _hooks(url, room)
+    if as_json:
+        click.echo(terminal.as_json(hooks))
+        return
+    row = "{!s:>12}  {!s:<11}  {!s:<16}  {!s:<20}  {}".format
+    work.say(row("ID", "STATUS", "CREATED BY", "LABEL", "DIRECTION"))
+    for each in hooks:
+        is_failing = each["Status"] == "active" and any(last["Error"] for last in each.get("Deliveries", [])[:1])
+        direction = f"{each.get('Word') or 'all'} to {each['Target']}" if "Target" in each else "incoming"
+        status = "failing" if is_failing else each["Status"]
+        work.say(row(each["ID"], status, each["CreatedBy"] or "-", each["Label"], direction))
+
+
+@hook.command(epilog=example("raft-chat hook log ops 4711"))
+@api.url_option
+@room_argument
+@id_argument
+def log(url: str, room: str, number: int) -> None:
+    """Show the last deliveries of an outgoing hook."""
+    with api.explained():
+        found = next((each for each in _hooks(url, room) if each["ID"] == number and "Deliveries" in each), None)
+        if found is None:
+            raise api.RequestFailed(f"{room} has no outgoing hook {number}")
+    row = "{!s:>12}  {!s:<24}  {!s:>8}  {}".format
+    work.say(row("MESSAGE", "LAST TRIED", "ATTEMPTS", "RESULT"))
+    for each in found["Deliveries"]:
+        work.say(row(each["MessageID"], each["TriedAt"], each["Attempts"], each["Error"] or "Delivered."))
+
+
+@hook.command(epilog=example("raft-chat hook retry ops 4711"))
+@api.url_option
+@room_argument
+@id_argument
+def retry(url: str, room: str, number: int) -> None:
+    """Let a failing or stopped hook try again now."""
+    with api.explained():
+        api.send(url, f"{_path(room)}/{number}/retry", "POST")
+    work.say(f"Hook {number} tries again.")
+
+
+@hook.command(epilog=example("raft-chat hook remove ops 4711"))
+@api.url_option
+@room_argument
+@id_argument
+def remove(url: str, room: str, number: int) -> None:
+    """Remove a hook. Its messages stay."""
+    with api.explained():
+        api.send(url, f"{_path(room)}/{number}", "DELETE")
+    work.say(f"Hook {number} is removed.")
+
+
+def _entries(ctx: click.Context, param: click.Parameter, given: tuple[str, ...]) -> set[str]:
+    try:
+        return set(allow_list(list(given)))
+    except Refused as refused:
+        raise click.BadParameter(refused.detail, ctx, param) from None
+
+
+@hook.command(
+    epilog=example(
+        "raft-chat hook outgoing --allow http://bot:8000 --allow 172.18.0.0/16", "raft-chat hook outgoing --on"
+    )
+)
+@api.url_option
+@click.option(
+    "--allow",
+    metavar="ADDRESS",
+    multiple=True,
+    callback=_entries,
+    help="Allow an origin, or an internal network that an allowed name leads to. May be repeated.",
+)
+@click.option("--deny", metavar="ADDRESS", multiple=True, callback=_entries, help="Take an entry off the list.")
+@click.option(
+    "--on/--off",
+    "enabled",
+    default=None,
+    help="Turn all outgoing hooks on or off. After a restore, incoming hooks also wait for --on.",
+)
+def outgoing(url: str, allow: set[str], deny: set[str], enabled: bool | None) -> None:
+    """Show or change where outgoing hooks may send.
+
+    For administrators.
+    """
+    change: dict[str, Any] = {} if enabled is None else {"Enabled": enabled}
+    with api.explained():
+        policy = api.one(url, api.ask(url, _POLICY), "Allowed", "Enabled")
+        if missing := deny - set(policy["Allowed"]):
+            raise api.RequestFailed(f"{min(missing)} is not on the list")
+        if allow or deny:
+            change["Allowed"] = sorted({*policy["Allowed"], *allow} - deny)
+        if change:
+            policy = api.one(url, api.send(url, _POLICY, "PUT", change), "Allowed", "Enabled")
+    work.say(f"Outgoing hooks are {'on' if policy['Enabled'] else 'off'}. Allowed:")
+    for entry in policy["Allowed"] or ["nothing"]:
+        work.say(f"  {entry}")

@@ -1,0 +1,101 @@
+"""`raft-chat import FORMAT FILE…`: creates a new cluster from exports. See `migration/importing.py`."""
+
+from __future__ import annotations
+
+import os
+import shlex
+
+import click
+
+from raftchat.cli import work
+from raftchat.cli.param_types import GivenPath, Number, PeerUrls, require_no_gaps
+from raftchat.cli.settings import option
+from raftchat.migration.importing import FORMATS, REPORT, Plan, import_exports
+
+EPILOG = """
+\b
+Examples:
+  raft-chat import slack export.zip --download-files --passwords first.csv \\
+    --data-dir ./new --cluster http://127.0.0.1:12379
+  raft-chat import mattermost export.jsonl --passwords first.csv
+\b
+Add Slack's history to a team that runs raft-chat:
+  raft-chat export team.jsonl --data-dir ./old
+  raft-chat import jsonl team.jsonl slack export.zip --data-dir ./new
+
+People with the same name become one account, and public rooms with the same name become one room. Messages get new IDs,
+and count as read. For several nodes, import the same files on each, with its --id and the same --passwords file. If an
+import is interrupted, the same command goes on. Full names, mail addresses, Slack's avatars and integrations stay
+behind.
+
+Exit codes: 0 done (what could not come along is listed), 2 wrong usage, 3 cannot read or write.
+"""
+
+
+@click.command("import", epilog=EPILOG, short_help="Create a new cluster from Slack, Mattermost or an export.")
+@click.argument("sources", metavar="FORMAT FILE [[FORMAT] FILE]...", nargs=-1, required=True)
+@option("--id", "node_id", type=Number(1), default=1, help="The new node's id: its place in --cluster.")
+@option(
+    "--cluster", type=PeerUrls(), default="http://127.0.0.1:9021", help="Peer URLs of the new cluster, in order of id."
+)
+@option("--data-dir", type=GivenPath(file_okay=False), help="The new data directory.  [default: ./raft-chat-<id>]")
+@click.option("--epoch", type=Number(2, 2**53), help="The cluster's epoch.  [default: derived from the exports]")
+@click.option(
+    "--passwords",
+    type=GivenPath(dir_okay=False),
+    help="CSV of names and first passwords. Random ones are added for people who have none.",
+)
+@click.option("--download-files", is_flag=True, help="Fetch the files that a Slack export only links to.")
+def import_(
+    sources: tuple[str, ...],
+    node_id: int,
+    cluster: list[str],
+    data_dir: str | None,
+    epoch: int | None,
+    passwords: str | None,
+    download_files: bool,
+) -> None:
+    """Create the data directory for one node of a new cluster, with the original authors, times, threads, reactions and
+    files.
+
+    FORMAT is slack, mattermost, or jsonl for what `raft-chat export` wrote. FILE may be a ZIP or an unpacked folder.
+    """
+    work.begin("import")
+    if node_id > len(cluster):
+        raise click.UsageError(f"--id {node_id} is outside --cluster, which names {len(cluster)}")
+    require_no_gaps(cluster)
+    target = data_dir or f"raft-chat-{node_id}"
+    plan = Plan(_pairs(sources), target, node_id, cluster, epoch, passwords, download_files)
+    with work.explained():
+        made = import_exports(plan, work.progress, lambda found: work.say(f"found:    {found}"))
+    work.say(f"imported: {made.counts}")
+    if made.losses:
+        work.say(f"left out or changed (each is named in {os.path.join(target, REPORT)}):")
+    for what, count in made.losses.most_common():
+        work.say(f"{count:8} {what}")
+    if made.without_password:
+        work.say(f"{made.without_password} people have no password yet: import with --passwords FILE,")
+        work.say("  or give each one a password later with `raft-chat user reset NAME`")
+    elif passwords:
+        work.say(f"first passwords: hand them out from {passwords}, then delete that file")
+    work.say(f"cluster {made.identity.cluster_id}, epoch {made.identity.epoch}")
+    if len(cluster) > 1:
+        work.say("other nodes: the same command with their --id must print the same cluster")
+    start = ["raft-chat", "--id", str(node_id), "--cluster", ",".join(cluster), "--data-dir", target]
+    work.say(f"start it: {shlex.join(start)} --auth required --port PORT")
+    work.say("  without --auth required, anybody who reaches it can read the public rooms")
+
+
+def _pairs(words: tuple[str, ...]) -> list[tuple[str, str]]:
+    if words[0] not in FORMATS:
+        raise click.UsageError(f"name the format first: {', '.join(FORMATS)}")
+    pairs, kind, needs_file = [], "", False
+    for word in words:
+        if word in FORMATS and not needs_file:
+            kind, needs_file = word, True
+        else:
+            pairs.append((kind, str(GivenPath(exists=True).convert(word, None, None))))
+            needs_file = False
+    if needs_file:
+        raise click.UsageError(f"name a file after {kind}")
+    return pairs

@@ -1,0 +1,82 @@
+"""`raft-chat invite …`: invite links, over REST."""
+
+from __future__ import annotations
+
+import sys
+
+import click
+import segno
+
+from raftchat.cli import api, lookalikes, work
+from raftchat.cli.api import example
+from raftchat.cli.param_types import Number
+from raftchat.console import terminal
+
+EPILOG = """
+\b
+Examples:
+  raft-chat invite create --uses 10 --room ops --qr
+  raft-chat invite list
+  raft-chat invite revoke 4711
+
+All commands need an administrator's token from `raft-chat token login`: RAFTCHAT_TOKEN_FILE names its file.
+
+Exit codes: 0 done, 1 refused, or no node answered, 2 wrong usage.
+"""
+
+
+@click.group(epilog=EPILOG)
+def invite() -> None:
+    """Create, list and revoke invite links."""
+
+
+@invite.command(epilog=example("raft-chat invite create --uses 1 --address https://chat.example.org"))
+@api.url_option
+@click.option("--expires-in", help="Lifetime, such as 30d.  [default: 7d]")
+@click.option("--uses", type=Number(1), help="How many accounts the link may create.  [default: no limit]")
+@click.option(
+    "--room", "rooms", multiple=True, help="New accounts join this room, even a private one. May be repeated."
+)
+@click.option("--address", help="Where people reach the chat.  [default: from --public-urls of the node, else --url]")
+@click.option("--qr", is_flag=True, help="Also draw the link as a QR code.")
+def create(
+    url: str, expires_in: str | None, uses: int | None, rooms: tuple[str, ...], address: str | None, qr: bool
+) -> None:
+    """Print a link with which people create their accounts."""
+    body = {"ExpiresIn": expires_in, "Uses": uses, "Rooms": list(rooms), **({"Address": address} if address else {})}
+    with api.explained():
+        for room in rooms:
+            lookalikes.refuse_lookalike(url, room)
+        made = api.one(url, api.send(url, "/invites", "POST", body), "ID", "URL", "ExpiresAt")
+    work.say(str(made["URL"]))
+    if qr:
+        segno.make_qr(made["URL"]).terminal(sys.stderr, compact=True)
+    work.say(f"Invite {made['ID']} lasts until {made['ExpiresAt']}. Its link is shown only once.", err=True)
+
+
+@invite.command("list", epilog=example("raft-chat invite list"))
+@api.url_option
+@api.json_array_option
+def list_invites(url: str, as_json: bool) -> None:
+    """List the invites, newest first."""
+    with api.explained():
+        answer = api.ask(url, "/invites?list=true")
+        invites = api.each(url, answer, "ID", "State", "Used", "Uses", "ExpiresAt", "By", "Rooms")
+    if as_json:
+        click.echo(terminal.as_json(invites))
+        return
+    row = "{:>12}  {:<7}  {:<10}  {:<24}  {:<16}  {}".format
+    work.say(row("ID", "STATE", "USED", "UNTIL", "BY", "ROOMS"))
+    for each in invites:
+        used = f"{each['Used']} of {each['Uses']}" if each["Uses"] else each["Used"]
+        work.say(row(each["ID"], each["State"], used, each["ExpiresAt"], each["By"], ",".join(each["Rooms"])))
+
+
+@invite.command(epilog=example("raft-chat invite revoke 4711"))
+@api.url_option
+@click.argument("invite_id", metavar="ID", type=Number(1))
+def revoke(url: str, invite_id: int) -> None:
+    """Revoke the invite ID. The accounts that it created stay."""
+    with api.explained():
+        api.send(url, f"/invites/{invite_id}", "DELETE")
+    work.say(f"{invite_id} is revoked.")

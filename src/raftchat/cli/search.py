@@ -1,0 +1,69 @@
+"""`raft-chat search`: finds messages, over the REST API of any node."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Iterator
+from datetime import datetime
+from itertools import islice, pairwise
+from typing import Any
+from urllib.parse import urlencode
+
+import click
+
+from raftchat.cli import api, work
+from raftchat.console import terminal
+
+EPILOG = api.example(
+    "raft-chat search 'deploy* -staging from:zoe'",
+    """raft-chat search '"release notes" in:general after:2026-11-30'""",
+    "raft-chat search has:link --limit 500 --json | jq -r '.[].Post.Message'",
+)
+
+
+# Without `-h`, so that `-has:file` and `-without` are parts of the query.
+@click.command(epilog=EPILOG, context_settings={"ignore_unknown_options": True, "help_option_names": ["--help"]})
+@api.url_option
+@click.argument("query", nargs=-1, required=True)
+@click.option(
+    "--limit", type=click.IntRange(1, 10**9), metavar="N", default=20, show_default=True, help="Most results."
+)
+@api.json_array_option
+def search(url: str, query: tuple[str, ...], limit: int, as_json: bool) -> None:
+    """Find messages, newest first.
+
+    QUERY has words, "a phrase", begin*, -without, from:NAME, in:ROOM, mentions:me, has:file, has:link, thread:ID, and
+    before:, after: or on: with a date. Private rooms need a member's token in RAFTCHAT_TOKEN or RAFTCHAT_TOKEN_FILE.
+    """
+    if query == ("-h",):
+        click.echo(click.get_current_context().get_help())
+        return
+    if unknown := [word for word in query if word.startswith("--")]:
+        raise click.NoSuchOption(unknown[0])
+    with api.explained():
+        found = list(islice(_results(url, " ".join(query), limit), limit))
+    if as_json:
+        click.echo(terminal.as_json(found))
+    elif found:
+        click.echo("\n".join(map(_line, found)))
+    else:
+        work.say("No message matches.", err=True)
+
+
+def _results(url: str, query: str, limit: int) -> Iterator[dict[str, Any]]:
+    given = {"q": query, "limit": limit, "utc_offset": time.localtime().tm_gmtoff // 60}
+    for page in api.ask_pages(url, f"/search?{urlencode(given, errors='replace')}"):
+        yield from api.each(url, page, "RoomName", "Post", "Marks")
+
+
+def _line(found: dict[str, Any]) -> str:
+    post = found["Post"]
+    text = post["Message"].replace("\n", " ")
+    edges = [0, *(edge for mark in found["Marks"] for edge in mark), len(text)]
+    parts = [terminal.as_text(text[start:end]) for start, end in pairwise(edges)]
+    parts[1::2] = [click.style(part, bold=True, underline=True) for part in parts[1::2]]
+    parts += [terminal.as_text(f" [{file['Name']}]") for file in post.get("Files", ())]
+    at = datetime.fromisoformat(post["PostedAt"]).astimezone()
+    return terminal.as_text(f"{post['ID']}  {at:%Y-%m-%d %H:%M}  #{found['RoomName']}  {post['User']}: ") + "".join(
+        parts
+    )

@@ -1,0 +1,151 @@
+"""Groups of options of `raft-chat serve`: limits, storage and retention, and peer authentication."""
+
+from __future__ import annotations
+
+import os
+
+import click
+
+from raftchat.cli.param_types import Age, GivenPath, Number, PositiveSize, Rate, Size
+from raftchat.cli.settings import F, option
+from raftchat.config import FLAGS, MIB, Config
+from raftchat.peers.security import PeerFiles
+from raftchat.units import format_duration, format_size
+
+STORE_EPILOG = """
+\b
+Keep messages for 30 days, at most 10 GiB of them, and empty rooms for a day:
+  raft-chat --id 1 … --max-age 30d --max-bytes 10GiB --empty-room-age 1d
+
+These options set the first retention policy of a new cluster. They are ignored, with a log line, if the cluster has a
+message older than a day, has more than 10000 entries, or ever had a policy. Use PUT /retention for a running cluster.
+"""
+
+
+def limit_options(function: F) -> F:
+    """Add the options of `config.FLAGS`. The command receives them under the field names of `Config`."""
+    limits = Config()
+    for name, field, text in reversed(FLAGS):
+        default = getattr(limits, field)
+        kind = Rate(0) if isinstance(default, float) else Number(0)
+        function = option(name, field, type=kind, default=default, show_default=bool(default), help=text)(function)
+    return function
+
+
+def store_options(function: F) -> F:
+    """Add the storage options. The command receives them under the field names of `Config`."""
+    limits = Config()
+    at_first = "Only for a new cluster's first policy (first day, first 10000 entries); later: PUT /retention."
+    for add in reversed(
+        [
+            option("--max-age", "initial_max_age_ms", type=Age(), help=f"Remove older messages. {at_first}"),
+            option(
+                "--max-messages",
+                "initial_max_messages",
+                type=Number(1),
+                help=f"Remove the oldest messages beyond this number, across all rooms. {at_first}",
+            ),
+            option(
+                "--max-bytes",
+                "initial_max_bytes",
+                type=PositiveSize(),
+                help=f"Remove the oldest messages beyond this total size. {at_first}",
+            ),
+            option(
+                "--max-rooms",
+                "initial_max_rooms",
+                type=Number(1),
+                help=f"Beyond this number of rooms, remove those longest without a post. {at_first}",
+            ),
+            option(
+                "--empty-room-age",
+                "initial_empty_room_age_ms",
+                type=Age(),
+                help=f"Remove a room that is empty for this long.  [default: 1h] {at_first}",
+            ),
+            option(
+                "--max-upload",
+                "upload_max_bytes",
+                type=PositiveSize(),
+                default=format_size(limits.upload_max_bytes),
+                help="The largest file that this node accepts. A proxy in front must allow bodies of this size.",
+            ),
+            option(
+                "--delete-grace",
+                "delete_grace_ms",
+                type=Age(),
+                default=format_duration(limits.delete_grace_ms),
+                help="Removed and replaced files stay on disk this long, so that a copy in progress is complete. Make "
+                "it longer than copying takes. Younger segments are not compacted, so a member that was away for "
+                "less time gets entries instead of all files. Plan disk space for the posts of three times this "
+                "period. It does not apply on a nearly full disk.",
+            ),
+            option(
+                "--segment-size",
+                "segment_size_bytes",
+                type=Size(),
+                default=f"{limits.segment_size_bytes // MIB}MiB",
+                help="Size of one log file. Disk space is reserved and freed in whole files. Once the first file is "
+                "full, a node reserves three more as ballast, for a full disk.",
+            ),
+        ]
+    ):
+        function = add(function)
+    return function
+
+
+PEER_EPILOG = """
+\b
+Nodes on several machines authenticate each other with a shared key:
+  raft-chat key new cluster.key            once; then copy it to every node
+  raft-chat --id 1 --cluster-key-file cluster.key --cluster \\
+    http://10.0.0.1:12379,http://10.0.0.2:12379,http://10.0.0.3:12379
+\b
+Or they use TLS, with certificates from the cluster's own authority:
+  raft-chat --id 1 --peer-cert node-1.pem --peer-key node-1.key \\
+    --peer-ca cluster-ca.pem --cluster \\
+    https://10.0.0.1:12379,https://10.0.0.2:12379,https://10.0.0.3:12379
+"""
+
+
+def peer_options(function: F) -> F:
+    """Add the options for peer authentication. `peer_files_of` takes their values."""
+    for name, text in reversed(
+        {
+            "--cluster-key-file": (
+                "File with the key that all nodes share, learners included (`raft-chat key new`). It must belong to the"
+                " node's user and have mode 600. Without a key or certificates, all nodes must be on one machine. To"
+                " introduce a key, stop all nodes."
+            ),
+            "--peer-cert": (
+                "PEM file with this node's certificate for its peers (TLS 1.3). It must name the host of the node's"
+                " https:// URL, and allow server and client use. SIGHUP reloads it, also with another key type. If the"
+                " new one is expired, incomplete or does not match its key, the old one stays and the log says why."
+            ),
+            "--peer-key": "PEM file with the key of --peer-cert. It must have no pass phrase, nor be world-readable.",
+            "--peer-ca": (
+                "PEM file of the authority that signs the peers' certificates, and no others. Adding an authority takes"
+                " effect after SIGHUP, removing one after a restart."
+            ),
+        }.items()
+    ):
+        function = option(name, type=GivenPath(dir_okay=False), help=text)(function)
+    return function
+
+
+def peer_files_of(
+    cluster: list[str], cluster_key_file: str | None, cert: str | None, key: str | None, ca: str | None
+) -> PeerFiles:
+    """Check the options against the peer URLs (UsageError), and make their paths absolute for child processes."""
+    certificates = {"--peer-cert": cert, "--peer-key": key, "--peer-ca": ca}
+    missing = [flag for flag, path in certificates.items() if not path]
+    encrypted = any(url.startswith("https:") for url in cluster)
+    if encrypted and missing:
+        raise click.UsageError(
+            f"https:// peer URLs need certificates that the nodes show each other: {' and '.join(missing)} "
+            f"{'is' if len(missing) == 1 else 'are'} missing"
+        )
+    if not encrypted and len(missing) < len(certificates):
+        raise click.UsageError("--peer-cert, --peer-key and --peer-ca are for https:// peer URLs in --cluster")
+    paths = [os.path.abspath(path) if path else "" for path in (cluster_key_file, cert, key, ca)]
+    return PeerFiles(cluster_key=paths[0], cert=paths[1], key=paths[2], ca=paths[3])

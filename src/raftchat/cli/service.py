@@ -1,0 +1,217 @@
+"""`raft-chat service`: installs a node as a systemd service with nightly backups, and removes the service again."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import os
+import re
+import shutil
+import time
+import tomllib
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+import click
+
+from raftchat import text_files
+from raftchat.cli import systemd, work
+from raftchat.cli.param_types import GivenPath
+from raftchat.cli.serve import check_id, serve
+from raftchat.cli.settings import letters
+from raftchat.console.exits import NodeFailed
+from raftchat.peers import key_file
+
+START_WAIT_S = 8.0
+"""A node that cannot start ends sooner. One that waits for the other members may take any time."""
+NODE_OPTIONS = {
+    option.opts[0].removeprefix("--"): option
+    for option in serve.params
+    if isinstance(option, click.Option) and option.expose_value
+}
+CONFIG_HEAD = "# `raft-chat --help` explains the options. After a change: systemctl restart raft-chat\n"
+EPILOG = f"""
+\b
+Examples:
+  raft-chat service install --host 0.0.0.0 --port 12380 --auth required
+  raft-chat service install --id 2 --cluster … --cluster-key-file cluster.key
+  raft-chat service install --workers 2      later: change one option
+
+\b
+Files:
+  {systemd.CONFIG!s:32}the node's options
+  {systemd.KEY!s:32}a copy of --cluster-key-file
+  {systemd.DATA!s:32}the default of --data-dir
+  {systemd.BACKUPS!s:32}the backups of the last seven nights
+"""
+
+
+def _as_typed(option: click.Option) -> click.Option:
+    """A node's option without default and conversion, so that the file gets `30d` and not milliseconds."""
+    kind = option.type if isinstance(option.type, GivenPath) else None
+    return click.Option(option.opts, type=kind, is_flag=option.is_flag, hidden=True)
+
+
+@click.group(epilog=EPILOG)
+def service() -> None:
+    """Install or remove the systemd service."""
+
+
+@service.command(
+    epilog=EPILOG,
+    short_help="Install and start a node, with nightly backups.",
+    params=[_as_typed(option) for option in NODE_OPTIONS.values()],
+)
+@click.option("--dry-run", is_flag=True, help="Print the files instead of installing them.")
+def install(dry_run: bool, **given: str | bool | None) -> None:
+    """Create the account raft-chat, the configuration and the units, and start the node. Needs root.
+
+    Takes the options of a node (raft-chat --help). A later call keeps the options that it does not name, and does not
+    restart a running node.
+    """
+    with _explained():
+        stored, named = _stored(), _named(given)
+        options = {"data-dir": str(systemd.DATA)} | stored | named
+        _check(options)
+        key = _key(named["cluster-key-file"]) if "cluster-key-file" in named else None
+        if key is not None:
+            options["cluster-key-file"] = str(systemd.KEY)
+        texts = systemd.units(options["data-dir"])
+        if options != stored:
+            lines = [f"{name} = {json.dumps(value, ensure_ascii=False)}\n" for name, value in options.items()]
+            texts[systemd.CONFIG] = CONFIG_HEAD + "".join(lines)
+        if dry_run:
+            for path, text in texts.items():
+                click.echo(f"==> {path}\n{text}")
+        else:
+            _install(texts, key, Path(options["data-dir"]))
+
+
+@service.command(epilog="\b\nExamples:\n  raft-chat service uninstall", short_help="Remove the service; keep the data.")
+def uninstall() -> None:
+    """Stop the node and remove the units. Data, backups, configuration and account stay. Needs root."""
+    _require_root_and_systemd()
+    installed = [name for name in systemd.UNITS if (systemd.UNIT_DIRECTORY / name).exists()]
+    if not installed:
+        work.say("The service is not installed.")
+        return
+    with _explained():
+        if systemd.is_running():
+            systemd.run("systemctl", "stop", *installed)
+        systemd.run("systemctl", "disable", *installed)
+        for name in installed:
+            (systemd.UNIT_DIRECTORY / name).unlink()
+        if systemd.is_running():
+            systemd.run("systemctl", "daemon-reload")
+    work.say(f"Removed the service. The data directory, {systemd.BACKUPS} and {systemd.CONFIG.parent} stay.")
+
+
+@contextlib.contextmanager
+def _explained() -> Iterator[None]:
+    try:
+        yield
+    except (OSError, NodeFailed) as error:
+        raise click.ClickException(str(error)) from None
+
+
+def _stored() -> dict[str, Any]:
+    """The options of an earlier installation."""
+    if not systemd.CONFIG.exists():
+        return {}
+    try:
+        written = tomllib.loads(text_files.read(str(systemd.CONFIG)))
+    except (text_files.Unreadable, tomllib.TOMLDecodeError) as error:
+        raise click.ClickException(f"{systemd.CONFIG}: {error}") from None
+    spelled = {letters(name): name for name in NODE_OPTIONS}
+    if unknown := [name for name in written if letters(name) not in spelled]:
+        raise click.ClickException(f"{systemd.CONFIG}: there is no option {unknown[0]!r}")
+    return {spelled[letters(name)]: value for name, value in written.items()}
+
+
+def _named(given: dict[str, str | bool | None]) -> dict[str, Any]:
+    """The options of this command line, as the file has them."""
+    named: dict[str, Any] = {}
+    for name, option in NODE_OPTIONS.items():
+        value = given[name.replace("-", "_")]
+        if isinstance(value, str) and isinstance(option.type, GivenPath):
+            named[name] = os.path.abspath(value)
+        elif isinstance(value, str) and isinstance(option.type, click.IntRange) and re.fullmatch("[0-9]+", value):
+            named[name] = int(value)
+        elif value not in (None, False):
+            named[name] = value
+    return named
+
+
+def _check(options: dict[str, Any]) -> None:
+    """Raise UsageError for a value that the node would refuse."""
+    context = click.get_current_context()
+    defaults = {name: NODE_OPTIONS[name].default for name in ("id", "cluster")}
+    values = {name: NODE_OPTIONS[name].type_cast_value(context, value) for name, value in (defaults | options).items()}
+    check_id(values["id"], values["cluster"])
+
+
+def _key(path: str) -> bytes:
+    """The file's content, once it is known to hold keys. It may belong to the user who copied it to this machine."""
+    try:
+        with open(path, "rb") as file:
+            data = file.read(key_file.FILE_SIZE_MAX_BYTES + 1)
+    except OSError as error:
+        raise click.UsageError(f"--cluster-key-file: {text_files.explain(path, error)}") from None
+    key_file.parse(data, path)
+    return data
+
+
+def _require_root_and_systemd() -> None:
+    if os.geteuid() != 0:
+        raise click.ClickException("Only root can change services: run this command with sudo.")
+    if shutil.which("systemctl") is None:
+        raise click.ClickException("This machine has no systemd. Let its service manager run `raft-chat serve`.")
+
+
+def _install(texts: dict[Path, str], key: bytes | None, data_dir: Path) -> None:
+    _require_root_and_systemd()
+    unit = systemd.UNIT_DIRECTORY / systemd.NODE
+    if unit.exists() and str(systemd.CONFIG) not in unit.read_text(errors="replace"):
+        raise click.ClickException(
+            f"{unit} was not written by this command. Move it away, and give its options to this command."
+        )
+    # An operator may have disabled one of those that are there.
+    new = [name for name in (systemd.NODE, systemd.TIMER) if not (systemd.UNIT_DIRECTORY / name).exists()]
+    user = systemd.account()
+    for directory in (data_dir, systemd.BACKUPS):
+        systemd.give_directory(directory, user)
+    contents = {path: text.encode() for path, text in texts.items()} | ({systemd.KEY: key} if key else {})
+    for path, data in contents.items():
+        only_for = user if path == systemd.KEY else None
+        if path.exists() and path.read_bytes() != data:
+            systemd.write(Path(f"{path}.old"), path.read_bytes(), only_for)
+            work.say(f"Kept the previous file as {path}.old")
+        systemd.write(path, data, only_for)
+        work.say(f"Wrote {path}")
+    if new:
+        systemd.run("systemctl", "enable", *new)
+    if systemd.is_running():
+        _start(new)
+    else:
+        work.say("systemd does not run here. The node starts at the next boot.")
+
+
+def _start(new: list[str]) -> None:
+    systemd.run("systemctl", "daemon-reload")
+    if systemd.TIMER in new:
+        systemd.run("systemctl", "start", "--no-block", systemd.TIMER)
+    if systemd.node_state() == "running":
+        work.say("The node runs with its previous options, until: systemctl restart raft-chat")
+        return
+    systemd.run("systemctl", "restart", "--no-block", systemd.NODE)
+    deadline_s, state = time.monotonic() + START_WAIT_S, ""
+    while state != "running" and time.monotonic() < deadline_s:
+        time.sleep(0.5)
+        state = systemd.node_state()
+        if state in ("failed", "auto-restart"):
+            for line in systemd.run("journalctl", "--unit", systemd.NODE, "--lines=10", "--output=cat").splitlines():
+                work.say(line, err=True)
+            raise click.ClickException("The node could not start. Correct what its log names, and install again.")
+    work.say("The node is ready." if state == "running" else "The node starts. It is ready once there is a leader.")
+    work.say("Its log has the setup link of a new cluster: journalctl -u raft-chat")

@@ -1,0 +1,106 @@
+"""The units that `raft-chat service install` writes, and what it needs of the system: an account, files, systemctl."""
+
+from __future__ import annotations
+
+import os
+import pwd
+import re
+import shlex
+import subprocess
+import sys
+import tempfile
+from importlib.resources import files
+from pathlib import Path
+
+import click
+
+USER = "raft-chat"
+NODE, BACKUP, TIMER = UNITS = ("raft-chat.service", "raft-chat-backup.service", "raft-chat-backup.timer")
+UNIT_DIRECTORY = Path("/etc/systemd/system")
+CONFIG = Path("/etc/raft-chat/raft-chat.toml")
+KEY = Path("/etc/raft-chat/cluster.key")
+DATA = Path("/var/lib/raft-chat")
+BACKUPS = Path("/var/backups/raft-chat")
+_NOBODY = 65534
+
+
+def units(data_dir: str) -> dict[Path, str]:
+    """Path → text."""
+    places = {"python": sys.executable, "config": str(CONFIG), "data_dir": data_dir, "backups": str(BACKUPS)}
+    for path in places.values():
+        # Each setting of a unit has its own rules for quoting.
+        if not re.fullmatch(r"/[\w./+@-]+", path):
+            raise click.UsageError(f"{path!r} cannot be used in a unit: choose an absolute path of letters and digits")
+    return {UNIT_DIRECTORY / name: (files(__name__) / name).read_text().format(**places) for name in UNITS}
+
+
+def is_running() -> bool:
+    """False while an image is built (sd_booted(3))."""
+    return os.path.isdir("/run/systemd/system")
+
+
+def run(*command: str) -> str:
+    """Return the command's output. Raises ClickException if it fails, OSError."""
+    # A plain `su` leaves these directories out.
+    path = f"{os.environ.get('PATH', os.defpath)}:/usr/sbin:/sbin"
+    done = subprocess.run(command, capture_output=True, text=True, errors="replace", env=os.environ | {"PATH": path})
+    if done.returncode:
+        raise click.ClickException(f"`{shlex.join(command)}` failed: {done.stderr.strip()}")
+    return done.stdout.strip()
+
+
+def node_state() -> str:
+    """Such as `start`, `running`, `failed`, `auto-restart` or `dead`."""
+    return run("systemctl", "show", "--value", "--property=SubState", NODE)
+
+
+def account() -> pwd.struct_passwd:
+    """The service's account, created if it is missing. Raises ClickException if it cannot run this program."""
+    try:
+        user = pwd.getpwnam(USER)
+    except KeyError:
+        _require_runnable(_NOBODY, _NOBODY)  # First, so that a refusal leaves no account behind.
+        run("useradd", "--system", "--user-group", "--home-dir", str(DATA), "--shell", "/usr/sbin/nologin", USER)
+        return pwd.getpwnam(USER)
+    _require_runnable(user.pw_uid, user.pw_gid)
+    return user
+
+
+def _require_runnable(uid: int, gid: int) -> None:
+    command = [sys.executable, "-I", "-m", "raftchat", "--version"]
+    try:
+        subprocess.run(command, user=uid, group=gid, extra_groups=[], capture_output=True, check=True)
+    except (OSError, subprocess.CalledProcessError):
+        raise click.ClickException(
+            f"The account {USER} cannot run raft-chat with {sys.executable}. Install Python and raft-chat where all "
+            "users can read them, for example in /opt/raft-chat, with umask 022."
+        ) from None
+
+
+def write(path: Path, data: bytes, only_for: pwd.struct_passwd | None = None) -> None:
+    """Replace the file in one step."""
+    if not path.parent.exists():
+        path.parent.mkdir(parents=True)
+        path.parent.chmod(0o755)
+    with tempfile.NamedTemporaryFile(dir=path.parent, prefix=f".{path.name}.", delete=False) as file:
+        file.write(data)
+        file.flush()
+        if only_for is None:
+            os.fchmod(file.fileno(), 0o644)
+        else:
+            os.fchown(file.fileno(), only_for.pw_uid, only_for.pw_gid)
+        os.fsync(file.fileno())
+    os.replace(file.name, path)
+
+
+def give_directory(path: Path, user: pwd.struct_passwd) -> None:
+    """Create it for the account. One that holds anything keeps its owner: a mistyped path must do no harm."""
+    path.mkdir(parents=True, exist_ok=True)
+    if not set(os.listdir(path)) - {"lost+found"}:
+        os.chown(path, user.pw_uid, user.pw_gid)
+        path.chmod(0o700)
+    elif path.stat().st_uid != user.pw_uid:
+        raise click.ClickException(
+            f"{path} is not empty and belongs to another user. If it holds only this node's data: "
+            f"chown -R {USER}: {path}"
+        )

@@ -1,0 +1,108 @@
+"""`Client.files`: uploads and downloads with progress and flat memory, avatars, and the team's logo."""
+
+from __future__ import annotations
+
+import asyncio
+import hashlib
+import io
+import os
+from collections.abc import AsyncIterator, Awaitable, Callable
+from contextlib import AbstractContextManager, nullcontext
+from pathlib import Path
+from typing import IO, TYPE_CHECKING, Any
+from urllib.parse import quote
+
+from raftchat.client.errors import ClientError
+from raftchat.client.types import File
+
+if TYPE_CHECKING:
+    import httpx2
+
+OnProgress = Callable[[int, int], None]
+"""Bytes done, bytes in all. An upload that is repeated begins at 0 again."""
+
+_STEP_BYTES = 256 * 1024
+_RANGE_BYTES = 4 * 1024 * 1024
+_SLOWEST_BYTES_PER_S = 50_000
+"""An upload gets the time that it needs at this rate, besides the client's patience."""
+
+
+class _Body:
+    """A request body that each attempt reads from its beginning."""
+
+    def __init__(self, source: IO[bytes], on_progress: OnProgress) -> None:
+        self._source = source
+        self._on_progress = on_progress
+        self.size_bytes = source.seek(0, os.SEEK_END)
+
+    async def __aiter__(self) -> AsyncIterator[bytes]:
+        sent = self._source.seek(0)
+        while piece := await asyncio.to_thread(self._source.read, min(_STEP_BYTES, self.size_bytes - sent)):
+            yield piece
+            sent += len(piece)
+            self._on_progress(sent, self.size_bytes)
+
+
+def _opened(source: bytes | os.PathLike[str] | str | IO[bytes]) -> AbstractContextManager[IO[bytes]]:
+    if isinstance(source, str | os.PathLike):
+        return open(source, "rb")
+    return io.BytesIO(source) if isinstance(source, bytes) else nullcontext(source)
+
+
+class Files:
+    """Every call is safe to repeat, and is retried on other nodes. They raise Refused, Unreachable or Unknown."""
+
+    def __init__(self, request: Callable[..., Awaitable[httpx2.Response]]) -> None:
+        self._request = request
+
+    async def upload(
+        self,
+        source: bytes | os.PathLike[str] | str | IO[bytes],
+        name: str = "",
+        *,
+        media_type: str = "application/octet-stream",
+        on_progress: OnProgress = lambda done, total: None,
+    ) -> File:
+        """Store bytes, a path or a seekable file on a majority. Pass the result to `Client.post` within a day.
+
+        `name` defaults to that of the path. Without `media_type`, the node goes by bytes and name.
+        """
+        if not name and isinstance(source, str | os.PathLike):
+            name = Path(source).name
+        with _opened(source) as file:
+            body = _Body(file, on_progress)
+            response = await self._request(
+                "POST",
+                "/files",
+                params={"name": name},
+                headers={"Content-Type": media_type, "Content-Length": str(body.size_bytes)},
+                content=body,
+                extra_s=body.size_bytes / _SLOWEST_BYTES_PER_S,
+            )
+        return File.from_json(response.json()["File"])
+
+    async def download(self, file: File, to: IO[bytes], *, on_progress: OnProgress = lambda done, total: None) -> None:
+        """Write a file to `to`, in ranges, so another node can continue. Raises ClientError if it is damaged."""
+        path, found, done = f"/files/{file.hash}/{quote(file.name, safe='')}", hashlib.sha256(), 0
+        for start in range(0, file.size_bytes, _RANGE_BYTES):
+            response = await self._request("GET", path, headers={"Range": f"bytes={start}-{start + _RANGE_BYTES - 1}"})
+            found.update(response.content)
+            await asyncio.to_thread(to.write, response.content)
+            done += len(response.content)
+            on_progress(done, file.size_bytes)
+            if done >= file.size_bytes:  # A proxy may have ignored the range.
+                break
+        if found.hexdigest() != file.hash:
+            raise ClientError(f"the bytes of {file.name!r} do not match its hash")
+
+    async def set_avatar(self, picture: bytes | None) -> None:
+        """A PNG, JPEG, GIF or WebP. None removes it."""
+        await self._request("DELETE" if picture is None else "PUT", "/me/avatar", content=picture)
+
+    async def set_logo(self, picture: bytes | None) -> None:
+        """Like `set_avatar`, for administrators."""
+        await self._request("DELETE" if picture is None else "PUT", "/team/logo", content=picture)
+
+    async def pictures(self) -> dict[str, Any]:
+        """`GET /team/pictures`: the hashes of the logo and the avatars, as JSON has them."""
+        return dict((await self._request("GET", "/team/pictures")).json())

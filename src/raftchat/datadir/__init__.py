@@ -1,0 +1,19 @@
+"""Reads, writes and checks the files of a data directory.
+
+| file | content | if it is lost or damaged |
+|---|---|---|
+| `log/` | segments and their indexes: docs/log-format.md | a segment is refused by name; an index is made again |
+| `snapshots/` | the chat's state after an entry: snapshot.py | the older one is used |
+| `files/` | uploaded files by their SHA-256: file_store.py | fetched from the others |
+| `hard-state` | term, vote and commit hint, twice: hard_state.py | repaired from the other; without both, no start |
+| `identity` | which node of which cluster, and the epoch: identity.py | no start; a backup of this node has it |
+| `life` | the incarnation and copy markers: incarnation.py | the node recovers from the others |
+| `ballast` | space reserved for a full disk: ballast.py | made again when there is space |
+| `incoming/` | a snapshot that is being received: incoming.py | received again |
+| `removed` | this node was removed from its cluster: removed.py | the node finds out again |
+| `restoring` | a restore is unfinished, and no node starts here: identity.py | give the restore command again |
+| `LOCK` | locked by the supervisor while the node runs: lock.py | made again |
+
+Does not know Raft's rules, processes or peers. `segment_files.py`, `segment_records.py` and `index_file.py` read a log
+without opening it, so `backup/` can use them while a node runs.
+"""

@@ -1,0 +1,83 @@
+"""Frees a large file in steps, so that flushes on the same disk do not stall.
+
+A journaling file system frees a file's blocks in one transaction, and discards them if it is mounted that way. Every
+flush waits for that transaction.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import ctypes
+import fcntl
+import os
+import signal
+from collections.abc import Callable, Iterator
+
+STEP_BYTES = 4 * 1024 * 1024
+_BLOCK_BYTES = 4096
+_KEEP_SIZE, _PUNCH_HOLE = 1, 2
+"""linux/falloc.h"""
+_OVERLAYFS = 0x794C7630
+"""statfs(2). A container's file system where no volume is mounted."""
+
+
+@contextlib.contextmanager
+def given_back_in_steps(path: str, pause: Callable[[], bool], step_bytes: int = STEP_BYTES) -> Iterator[None]:
+    """After the `with` block has unlinked `path`, free the file in steps. Raises nothing of its own.
+
+    `pause()` is called after each step; True frees the rest at once. A file that has another hard link, or that any
+    process has open or mapped, is left intact. The kernel frees it at once when the last reference goes.
+    """
+    fd = -1
+    with contextlib.suppress(OSError):
+        fd = os.open(path, os.O_RDWR | os.O_CLOEXEC)
+    try:
+        yield
+        if fd >= 0:
+            with contextlib.suppress(OSError):
+                _give_back(fd, pause, step_bytes)
+    finally:
+        if fd >= 0:
+            os.close(fd)
+
+
+def give_back_end(path: str, used_bytes: int) -> None:
+    """Punch a hole into the zeros after `used_bytes`, if possible. Readers see no difference. Raises nothing."""
+    fallocate = getattr(ctypes.CDLL(None), "fallocate", None)
+    if fallocate is None:
+        return
+    fallocate.argtypes = [ctypes.c_int, ctypes.c_int, ctypes.c_int64, ctypes.c_int64]
+    with contextlib.suppress(OSError):
+        fd = os.open(path, os.O_RDWR | os.O_CLOEXEC)
+        try:
+            start = used_bytes + -used_bytes % _BLOCK_BYTES  # Round up to a block.
+            left_bytes = os.fstat(fd).st_size - start
+            if left_bytes > 0:
+                fallocate(fd, _PUNCH_HOLE | _KEEP_SIZE, start, left_bytes)
+        finally:
+            os.close(fd)
+
+
+def _file_system(fd: int) -> int:
+    """The file system's magic number: the first word of `struct statfs`. Raises OSError."""
+    told = (ctypes.c_long * 64)()
+    if ctypes.CDLL(None, use_errno=True).fstatfs(fd, told):
+        raise OSError(ctypes.get_errno(), "fstatfs")
+    return int(told[0])
+
+
+def _give_back(fd: int, pause: Callable[[], bool], step_bytes: int) -> None:
+    there = os.fstat(fd)
+    if there.st_nlink or _file_system(fd) == _OVERLAYFS:
+        # On overlayfs a mapping refers to the underlying file, so the lease would be granted despite it.
+        return
+    # A write lease is granted only if nobody else has the file open or mapped, and an unlinked file cannot be opened
+    # again. Raises OSError if the lease is refused or not supported.
+    fcntl.fcntl(fd, fcntl.F_SETSIG, signal.SIGURG)  # If the lease is broken anyway, SIGIO would end the process.
+    fcntl.fcntl(fd, fcntl.F_SETLEASE, fcntl.F_WRLCK)
+    left = there.st_size
+    while left > step_bytes:
+        left -= step_bytes
+        os.ftruncate(fd, left)
+        if pause():
+            return

@@ -1,0 +1,167 @@
+"""A member's incarnation, and whether the member must recover because it may have lost data.
+
+The file `life` is one line: XXH3-64 of the rest as 16 hex digits, a blank, and JSON:
+
+    {"Incarnation":…,"Recovering":"…","Directory":[inode,birth ns],"HardState":[inode,birth ns],"Written":ns}
+
+`Directory` and `HardState` are markers (`marker.py`) taken when the file was written. A copy has other markers, even at
+the same path. If only the files were put back, the marker of `hard-state` differs. Earlier versions omit `Written`.
+
+A directory without the file was never started and needs no recovery. `lock.py` detects a copy that lacks the file.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import secrets
+import time
+from dataclasses import dataclass, replace
+
+import orjson
+import xxhash
+
+from raftchat.datadir import hard_state, identity, marker
+from raftchat.datadir.errors import StorageError
+from raftchat.datadir.files import write_durably
+from raftchat.datadir.marker import Marker, marker_of
+
+FILE_NAME = "life"
+WHOLE = ""
+NEW = "the directory was empty"
+JOINED = "it joined with an empty directory"
+COPIED = "the directory is a copy, was moved to another file system, or was put back from a copy"
+ROLLED_BACK = "its disk was put back to an earlier state"
+UNREADABLE = "the file life cannot be read"
+MISSING = "the file life is missing"
+MAKES_ROOM = "its log has to make room for a snapshot"
+MADE_ROOM = "its log made room for a snapshot"
+LOOKS_COPIED = (COPIED, UNREADABLE, MISSING)
+"""The reasons for recovery that an operator may override with `trust`."""
+
+
+@dataclass(frozen=True, slots=True)
+class Incarnation:
+    incarnation: int
+    """Random, from 1 and below 2^61, so unique among this member's incarnations."""
+    recovering: str
+    """Why the member may have lost data; WHOLE: it has lost none."""
+    directory: Marker
+    hard_state: Marker
+    written_ns: int = 0
+    """When the file was written, since 1970; 0: unknown."""
+
+
+def begin(data_dir: str, why: str) -> Incarnation:
+    """Start a new incarnation. `hard-state` must exist. Durable on return. Raises OSError."""
+    return _store(data_dir, Incarnation(secrets.randbits(61) | 1, why, *_markers(data_dir)))
+
+
+def resume(data_dir: str) -> Incarnation:
+    """The stored incarnation; a new one if it is missing, unreadable or in a copied directory. Raises OSError."""
+    try:
+        life = _load(data_dir)
+    except FileNotFoundError:
+        return begin(data_dir, WHOLE)
+    except ValueError:
+        return begin(data_dir, UNREADABLE)
+    if _is_elsewhere(data_dir, life):
+        return begin(data_dir, COPIED)
+    now = [marker.merged(*pair) for pair in zip((life.directory, life.hard_state), _markers(data_dir), strict=True)]
+    if now != [life.directory, life.hard_state] or not (now[0][1] or _is_untouched(data_dir, life)):
+        # The file system reports other values than before. Store them, to detect future copies.
+        with contextlib.suppress(OSError):  # On a full disk the incarnation continues anyway.
+            return _store(data_dir, replace(life, directory=now[0], hard_state=now[1]))
+    return life
+
+
+def is_copy(data_dir: str) -> bool | None:
+    """Whether the directory is a copy that was not started yet. None: `life` is missing or corrupt. Raises OSError."""
+    try:
+        return _is_elsewhere(data_dir, _load(data_dir))
+    except (FileNotFoundError, ValueError):
+        return None
+
+
+def end_recovery(data_dir: str, life: Incarnation) -> Incarnation:
+    """Durable on return. Raises OSError."""
+    return _store(data_dir, replace(life, recovering=WHOLE))
+
+
+def trust(data_dir: str) -> bool:
+    """Declare the directory complete, to skip recovery. False: no recovery was pending. Durable on return.
+
+    Raises StorageError if the member has to recover in any case, OSError."""
+    life = resume(data_dir)
+    if life.recovering == WHOLE:
+        return False
+    if life.recovering not in LOOKS_COPIED:
+        raise StorageError(f"{data_dir} cannot be trusted: {life.recovering}; start the node, and it recovers")
+    end_recovery(data_dir, life)
+    return True
+
+
+def _is_elsewhere(data_dir: str, life: Incarnation) -> bool:
+    """Whether the markers show a copy. A mount may renumber inodes, so inode numbers decide only if birth times are
+    unknown, and not if the directory's files existed before `life` was written."""
+    there = _markers(data_dir)
+    pairs = zip((life.directory, life.hard_state), there, strict=True)
+    others = [marker.is_another(before, now, life.written_ns) for before, now in pairs]
+    if True in others:
+        return True
+    return None in others and (others[0] is False or not _is_untouched(data_dir, life))
+
+
+def _is_untouched(data_dir: str, life: Incarnation) -> bool:
+    """Whether `identity` is unchanged since `life` was written. A copy cannot keep the original's ctime."""
+    try:
+        return os.stat(os.path.join(data_dir, identity.FILE_NAME)).st_ctime_ns <= life.written_ns
+    except FileNotFoundError:
+        return False
+
+
+def _load(data_dir: str) -> Incarnation:
+    """Raises FileNotFoundError, ValueError if the file is corrupt, OSError."""
+    with open(os.path.join(data_dir, FILE_NAME), "rb") as file:
+        life = decode(file.read())
+    # Ignore a time in the future: every copy would seem older than its `life` file.
+    return life if life.written_ns <= time.time_ns() else replace(life, written_ns=0)
+
+
+def _store(data_dir: str, life: Incarnation) -> Incarnation:
+    life = replace(life, written_ns=time.time_ns())
+    body = orjson.dumps(
+        {
+            "Incarnation": life.incarnation,
+            "Recovering": life.recovering,
+            "Directory": life.directory,
+            "HardState": life.hard_state,
+            "Written": life.written_ns,
+        }
+    )
+    write_durably(os.path.join(data_dir, FILE_NAME), b"%s %s\n" % (_checksum(body), body))
+    return life
+
+
+def decode(data: bytes) -> Incarnation:
+    """Raises ValueError if the data is corrupt."""
+    checksum, _, body = data.removesuffix(b"\n").partition(b" ")
+    if checksum != _checksum(body):
+        raise ValueError("checksum does not match")
+    value = orjson.loads(body)
+    try:
+        directory, hard = (tuple(value[name]) for name in ("Directory", "HardState"))
+        written_ns = value.get("Written", 0)
+        return Incarnation(
+            value["Incarnation"], value["Recovering"], (directory[0], directory[1]), (hard[0], hard[1]), written_ns
+        )
+    except (LookupError, TypeError) as error:
+        raise ValueError(f"not a valid incarnation record: {error!r}") from None
+
+
+def _checksum(body: bytes) -> bytes:
+    return xxhash.xxh3_64_hexdigest(body).encode()
+
+
+def _markers(data_dir: str) -> tuple[Marker, Marker]:
+    return marker_of(data_dir), marker_of(os.path.join(data_dir, hard_state.FILE_NAME))

@@ -1,0 +1,124 @@
+"""The lock of a data directory: an flock on the file `LOCK`, held while any process of the owner runs.
+
+The lock belongs to the open file, so children inherit it. The directory is free only when the owner's last process has
+ended, which also frees its ports. The file then remains. It holds the last owner's pid, and its own inode number and
+birth time, which distinguish a copy from the original. Earlier versions wrote no birth time.
+"""
+
+from __future__ import annotations
+
+import fcntl
+import os
+import time
+
+from raftchat.datadir import hard_state, incarnation, marker
+from raftchat.datadir.errors import StorageError
+from raftchat.datadir.files import write_durably
+from raftchat.datadir.marker import marker_of
+
+FILE_NAME = "LOCK"
+OWNER_MAX_BYTES = 64
+WHOLE = b"whole\n"
+"""The file's content in a finished backup."""
+ORPHANS_WAIT_S = 5.0
+"""How long to wait for the children of an owner that is gone; they end by themselves."""
+
+
+class DirectoryLock:
+    """Held from construction to `close`, and by whoever inherits `fd`."""
+
+    def __init__(self, directory: str) -> None:
+        """Raises StorageError, naming the owner, if another process has it; OSError if the file cannot be made."""
+        self.fd = os.open(os.path.join(directory, FILE_NAME), os.O_RDWR | os.O_CREAT | os.O_CLOEXEC, 0o600)
+        give_up = time.monotonic() + ORPHANS_WAIT_S
+        while not self._try():
+            owner = os.pread(self.fd, OWNER_MAX_BYTES, 0).decode("ascii", "replace").partition(" ")[0].strip()
+            if _is_alive(owner) or time.monotonic() > give_up:
+                os.close(self.fd)
+                raise StorageError(
+                    f"{directory} is in use by another raft-chat (process {owner or 'unknown'}); "
+                    "stop that one, or give this node a --data-dir of its own"
+                )
+            time.sleep(0.02)
+        if _is_copy_without_life_file(directory):
+            incarnation.begin(directory, incarnation.MISSING)
+        inode, born_ns = marker_of(os.path.join(directory, FILE_NAME))
+        os.ftruncate(self.fd, 0)
+        os.pwrite(self.fd, f"{os.getpid()} {inode} {born_ns}\n".encode(), 0)
+
+    def _try(self) -> bool:
+        try:
+            fcntl.flock(self.fd, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        except BlockingIOError:
+            return False
+        return True
+
+    def close(self) -> None:
+        os.close(self.fd)
+
+
+def still_locks(directory: str, fd: int) -> bool:
+    """Whether `fd` is still the directory's `LOCK`. False: the directory or the file was removed, moved or replaced, so
+    another process could take the lock."""
+    try:
+        there = os.stat(os.path.join(directory, FILE_NAME))
+    except (FileNotFoundError, NotADirectoryError):
+        return False
+    except OSError:
+        return True  # Unknown. The next read or write there reports the error.
+    return os.path.samestat(there, os.fstat(fd))
+
+
+def _is_alive(owner: str) -> bool:
+    if not owner.isdigit():
+        return False
+    try:
+        os.kill(int(owner), 0)
+    except (ProcessLookupError, OverflowError):
+        return False
+    except PermissionError:
+        return True
+    return True
+
+
+def is_copy(directory: str) -> bool:
+    """Whether the directory is a copy of a node's directory that was not started yet. Raises OSError.
+
+    `life` decides, as copy tools may skip lock files. Without it `LOCK` decides. A node always leaves both.
+    """
+    written = _written(directory)
+    if written == WHOLE:
+        return False
+    if (copied := incarnation.is_copy(directory)) is not None:
+        return copied
+    return _is_elsewhere(directory, written) if written else hard_state.was_written(directory)
+
+
+def _is_copy_without_life_file(directory: str) -> bool:
+    """Whether the directory is a copy without `life`. Call it before overwriting `LOCK`, which is the evidence."""
+    needed = incarnation.FILE_NAME, hard_state.FILE_NAME
+    if [os.path.lexists(os.path.join(directory, name)) for name in needed] != [False, True]:
+        return False
+    return _is_elsewhere(directory, _written(directory))
+
+
+def _written(directory: str) -> bytes:
+    try:
+        with open(os.path.join(directory, FILE_NAME), "rb") as file:
+            return file.read(OWNER_MAX_BYTES)
+    except FileNotFoundError:
+        return b""
+
+
+def _is_elsewhere(directory: str, written: bytes) -> bool:
+    """Whether the marker in `written` belongs to another file than this directory's `LOCK`."""
+    numbers = written.split()[1:]
+    if not (numbers and all(map(bytes.isdigit, numbers))):
+        return bool(numbers)
+    before = int(numbers[0]), int(numbers[1]) if len(numbers) > 1 else 0
+    return marker.is_another(before, marker_of(os.path.join(directory, FILE_NAME))) is not False
+
+
+def mark_whole(directory: str) -> None:
+    """Mark the directory as a complete backup. Copies of it count as complete, too. Raises OSError."""
+    write_durably(os.path.join(directory, FILE_NAME), WHOLE)

@@ -1,0 +1,150 @@
+"""Initializes a data directory for a node, and checks at each start that it belongs to that node.
+
+Translates storage errors into exit codes and remedies. Imports little, because every start waits for it.
+`node/opening.py` opens the directory.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import errno
+import logging
+import os
+import secrets
+from collections.abc import Callable, Iterator, Sequence
+
+from raftchat.console.exits import CANNOT_START, CORRUPT, NodeFailed
+from raftchat.datadir import hard_state, identity, incarnation, mapping_limit, refusals, removed
+from raftchat.datadir.cluster_view import View
+from raftchat.datadir.errors import CorruptFile, StorageError
+from raftchat.datadir.files import make_directory_durably
+from raftchat.datadir.identity import Identity
+
+Ask = Callable[[str], View]
+log = logging.getLogger(__name__)
+
+
+def log_directory(data_dir: str) -> str:
+    return os.path.join(data_dir, "log")
+
+
+def snapshots_directory(data_dir: str) -> str:
+    return os.path.join(data_dir, "snapshots")
+
+
+def hard_state_path(data_dir: str) -> str:
+    return os.path.join(data_dir, "hard-state")
+
+
+def _ask_nobody(url: str) -> View:
+    raise ConnectionError(f"{url} is not asked")
+
+
+def examine(data_dir: str, node_id: int, urls: Sequence[str], ask: Ask = _ask_nobody) -> Identity | None:
+    """The directory's identity, checked against the flags; None: it has none yet. Raises NodeFailed.
+
+    `ask(url)` returns a peer's view of the cluster, or raises OSError or ValueError. It is called only if this node's
+    URL differs from the stored one, to confirm the change.
+    """
+    with explained(data_dir):
+        stored = identity.load(data_dir)
+        if stored is None:
+            _refuse_log_without_identity(data_dir)
+            return None
+        if (stored.member_id, list(stored.members.values())) != (node_id, list(urls)) and _is_untouched(data_dir):
+            return None  # The first start had wrong flags, and stored nothing.
+        identity.check(stored, data_dir, node_id)
+        _refuse_removed(data_dir, node_id, urls)
+        url = urls[node_id - 1]
+        if url != stored.own_url and (at := _has_moved(stored, url, urls, ask)) is not None:
+            stored = identity.moved(stored, url, at)
+            identity.store(data_dir, stored)
+            log.info("The others know this node at its new URL", extra={"url": url, "as_of": at})
+        return stored
+
+
+def _is_untouched(data_dir: str) -> bool:
+    # Seldom needed, and imports the log.
+    from raftchat.datadir.untouched import is_untouched
+
+    return is_untouched(data_dir)
+
+
+def _has_moved(stored: Identity, url: str, urls: Sequence[str], ask: Ask) -> int | None:
+    """The index at which the cluster has this node at `url`; None if no peer confirms that."""
+    found = None
+    for other in urls:
+        if other and other != url:
+            with contextlib.suppress(OSError, ValueError):
+                view = ask(other)
+                same = (view.cluster_id, view.epoch) == (stored.cluster_id, stored.epoch)
+                if same and view.members.get(stored.member_id) == url:
+                    found = max(view.members_at, found or 0)
+    return found
+
+
+def bootstrap(data_dir: str, node_id: int, urls: Sequence[str]) -> Identity:
+    """Initialize the directory for a member of a new cluster. The caller holds its lock. Raises NodeFailed."""
+    with explained(data_dir):
+        mine = identity.bootstrap(node_id, urls, secrets.token_hex(8) if len(urls) == 1 else "")
+        make_directory_durably(log_directory(data_dir))
+        hard_state.create(hard_state_path(data_dir))
+        # Only the other members know whether this one had data before.
+        incarnation.begin(data_dir, incarnation.NEW if len(urls) > 1 else incarnation.WHOLE)
+        # Written last: it marks the directory as complete.
+        identity.store(data_dir, mine)
+    log.info("New node", extra={"data_dir": data_dir, "id": node_id, "cluster": mine.cluster_id})
+    return mine
+
+
+def join(data_dir: str, mine: Identity) -> None:
+    """Initialize the directory for a member that was added to a running cluster. The caller holds its lock."""
+    with explained(data_dir):
+        make_directory_durably(log_directory(data_dir))
+        hard_state.create(hard_state_path(data_dir))
+        join_instead(data_dir, mine)
+
+
+def join_instead(data_dir: str, mine: Identity) -> None:
+    """Like `join`, for a directory that was initialized for a new cluster but never used. Raises OSError."""
+    # The incarnation first: NEW relies on the other initial members being new, and this identity lists none.
+    incarnation.begin(data_dir, incarnation.JOINED)
+    identity.store(data_dir, mine)
+    log.info("New member", extra={"data_dir": data_dir, "id": mine.member_id, "cluster": mine.cluster_id})
+
+
+def _refuse_removed(data_dir: str, node_id: int, urls: Sequence[str]) -> None:
+    index = removed.load(data_dir)
+    if index is not None:
+        raise NodeFailed(
+            CANNOT_START,
+            f"node {node_id} was removed from its cluster (as of entry {index}) and {data_dir} is that member's. To "
+            f"bring it back, add it at any node that serves (raft-chat member add {node_id} {urls[node_id - 1]} --url "
+            "http://HOST:PORT), then start it with --join and an empty --data-dir; what is in this directory is not "
+            "needed for it",
+        )
+
+
+@contextlib.contextmanager
+def explained(data_dir: str) -> Iterator[None]:
+    """Translate storage errors into NodeFailed."""
+    try:
+        yield
+    except CorruptFile as error:
+        raise NodeFailed(CORRUPT, str(error)) from error
+    except StorageError as error:
+        raise NodeFailed(CANNOT_START, str(error)) from error
+    except OSError as error:
+        words = mapping_limit.explained(error) if error.errno == errno.ENOMEM else refusals.explain(error, data_dir)
+        raise NodeFailed(CANNOT_START, words) from error
+
+
+def _refuse_log_without_identity(data_dir: str) -> None:
+    """Refuse a log without an identity file: starting over would lose acknowledged entries."""
+    directory = log_directory(data_dir)
+    if os.path.isdir(directory) and any(name.endswith(".log") for name in os.listdir(directory)):
+        raise NodeFailed(
+            CORRUPT,
+            f"{data_dir} holds a log but no identity file; put the file back from a backup of this node, "
+            "or use another --data-dir",
+        )

@@ -1,0 +1,65 @@
+"""A worker's requests about files (FILES), and the answers of the Raft process (FILES_ARE).
+
+A request is a JSON object. An answer is one byte of `Holding`, which bytes of a file may follow.
+
+| request | the Raft process |
+|---|---|
+| `{"Want":"keep","Hashes":[…],"New":{hash: temporary file}}` | names the new files, and has a majority store all |
+| `{"Want":"piece","Hash":…,"Offset":n,"Size":n}` | reads these bytes from a peer, and fetches the whole file |
+| `{"Want":"check","Hash":…}` | hashes its copy, and replaces it if it is damaged |
+| `{"Want":"scrub","Hash":…}` | answers at once, and does the same unless it has done so lately or is busy |
+| `{"Want":"spare","Node":n}` | tells whether the other voters have the files of that member |
+"""
+
+from __future__ import annotations
+
+from enum import IntEnum
+from struct import Struct
+from typing import Any
+
+import orjson
+
+from raftchat.ipc.frames import SIZE, BadFrame, FrameType, decode_status_is
+
+PIECE_MAX_BYTES = 512 * 1024
+_HEAD = Struct("<BQ")
+
+
+class Holding(IntEnum):
+    """Whether a node, or a majority, has some files. For several files, the highest value counts."""
+
+    STORED = 0
+    FETCHING = 1
+    FAILED = 2
+    """A node was unreachable, or could not read or write."""
+    DISK_FULL = 3
+    NOWHERE = 4
+    """Every member was asked, and none has the file."""
+
+
+def encode_request(context: int, request: dict[str, Any]) -> bytes:
+    return _frame(FrameType.FILES, context, orjson.dumps(request))
+
+
+def decode_request(body: memoryview) -> tuple[int, dict[str, Any]]:
+    context, tail = decode_status_is(body)
+    try:
+        return context, dict(orjson.loads(tail))
+    except (ValueError, TypeError) as error:
+        raise BadFrame(f"FILES: {error}") from None
+
+
+def encode_answer(context: int, holding: Holding, data: bytes = b"") -> bytes:
+    return _frame(FrameType.FILES_ARE, context, bytes([holding]) + data)
+
+
+def decode_answer(body: memoryview) -> tuple[int, tuple[Holding, bytes]]:
+    context, tail = decode_status_is(body)
+    try:
+        return context, (Holding(tail[0]), bytes(tail[1:]))
+    except (ValueError, IndexError) as error:
+        raise BadFrame(f"FILES_ARE: {error}") from None
+
+
+def _frame(kind: FrameType, context: int, body: bytes) -> bytes:
+    return SIZE.pack(_HEAD.size + len(body)) + _HEAD.pack(kind, context) + body

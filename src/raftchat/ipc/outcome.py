@@ -1,0 +1,34 @@
+"""The outcome of a proposal, as reported to the request that made it."""
+
+from __future__ import annotations
+
+from enum import Enum, auto
+from typing import NamedTuple
+
+
+class Posted(NamedTuple):
+    """Committed."""
+
+    id: int
+    posted_at: bytes
+    """RFC 3339, UTC, milliseconds."""
+    before: bool = False
+    """An earlier request had already posted it with the same idempotency key."""
+
+
+class Failure(Enum):
+    """Why a proposal is not known to be committed. Except with UNKNOWN, it never will be."""
+
+    NOT_COMMITTED = auto()
+    """Accepted, then overwritten by a new leader."""
+    UNKNOWN = auto()
+    NO_LEADER = auto()
+    OVERLOADED = auto()
+    DISK_FULL = auto()
+    SHUTTING_DOWN = auto()
+    BAD = auto()
+    KEY_REUSED = auto()
+    """Its idempotency key was used for another message."""
+
+
+Outcome = Posted | Failure

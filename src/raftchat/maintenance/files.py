@@ -1,0 +1,161 @@
+"""Implements `ports.Files` on a real disk, with rate-limited compaction. Runs in the maintenance thread."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import secrets
+import threading
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
+
+from raftchat import _log
+from raftchat.chat.snapshot_references import SnapshotReferences, kept
+from raftchat.chat.state import ChatState
+from raftchat.config import Config
+from raftchat.datadir import ballast, incoming
+from raftchat.datadir import snapshot as snapshots
+from raftchat.datadir.files import free_bytes, make_directory_durably
+from raftchat.datadir.snapshot import Snapshot
+from raftchat.maintenance import scrub
+from raftchat.maintenance.pace import Flushes, Pace
+from raftchat.maintenance.ports import Segment, Stopping, Unreadable
+
+
+def new_segment_id() -> int:
+    return secrets.randbits(64) | 1
+
+
+def used_bytes(segment: Segment) -> int:
+    """See `ports.Files.used_bytes`. Costs three system calls."""
+    with contextlib.suppress(OSError):
+        fd = os.open(segment.path, os.O_RDONLY | os.O_CLOEXEC)
+        try:
+            # Check both: compression also lowers the block count, and reserved blocks can look like a hole.
+            if os.fstat(fd).st_blocks * 512 < segment.size_bytes:
+                return min(segment.size_bytes, os.lseek(fd, 0, os.SEEK_HOLE))
+        finally:
+            os.close(fd)
+    return segment.size_bytes
+
+
+@contextlib.contextmanager
+def _readable() -> Iterator[None]:
+    try:
+        yield
+    except _log.CorruptLog as error:
+        raise Unreadable(error.path, str(error)) from error
+
+
+class StoreFiles:
+    faults: tuple[type[Exception], ...] = (_log.LogError,)
+
+    def __init__(
+        self,
+        config: Config,
+        log_directory: str,
+        snapshots_directory: str,
+        reader: _log.LogReader,
+        stopping: threading.Event,
+        flushes: Flushes | None = None,
+    ) -> None:
+        """`flushes`: the log's flush times. Compaction backs off when they grow."""
+        self._rates = config.compaction_rate_max_bytes_per_s, config.compaction_rate_min_bytes_per_s
+        self._flushes = flushes or Flushes()
+        self._data_dir = os.path.dirname(log_directory)
+        self._log_directory = log_directory
+        self._snapshots_directory = snapshots_directory
+        self._reader = reader
+        self._stopping = stopping
+        self._made_ballast = False
+
+    def has_index(self, segment: _log.Segment) -> bool:
+        return _log.has_index(segment)
+
+    def write_index(self, segment: _log.Segment) -> int:
+        with _readable():
+            return _log.write_index(segment)
+
+    def used_bytes(self, segment: _log.Segment) -> int:
+        return used_bytes(segment)
+
+    def time_ms(self, index: int) -> int:
+        with _readable():
+            (entry,) = self._reader.entries(index, index)
+            return entry.time_ms
+
+    def live_bytes(self, segment: _log.Segment, floors: Mapping[bytes, int], edits: Sequence[int] = ()) -> int:
+        with _readable():
+            posts = self._reader.live_bytes(floors, segment.base_index, segment.last_index)
+            return posts + scrub.bytes_of(self._reader, edits)
+
+    def has_text(self, index: int) -> bool:
+        with _readable():
+            return scrub.has_text(self._reader, index)
+
+    def compact(
+        self,
+        segments: Sequence[_log.Segment],
+        floors: Mapping[bytes, int],
+        blanked: Sequence[int] = (),
+        edits: Sequence[int] = (),
+    ) -> _log.Compacted:
+        with _readable():
+            made = _log.compact(
+                self._log_directory,
+                segments,
+                floors,
+                new_segment_id=new_segment_id,
+                blanked=blanked,
+                edits=edits,
+                on_progress=self._throttle(),
+            )
+            try:
+                _log.write_index(made)
+            except BaseException:
+                self.discard(made)
+                raise
+            return made
+
+    def _throttle(self) -> Callable[[int, int], None]:
+        pace = Pace(self._flushes, *self._rates)
+        told_bytes = 0
+
+        def on_progress(done_bytes: int, total_bytes: int) -> None:
+            nonlocal told_bytes
+            step_bytes, told_bytes = done_bytes - told_bytes, done_bytes
+            if self._stopping.wait(pace.pause_s(step_bytes)):
+                raise Stopping
+
+        return on_progress
+
+    def discard(self, compacted: _log.Compacted) -> None:
+        for path in (f"{compacted.path}.idx", compacted.path):
+            with contextlib.suppress(OSError):
+                os.unlink(path)
+
+    def write_snapshot(self, snapshot: Snapshot) -> str:
+        make_directory_durably(self._snapshots_directory)
+        return snapshots.write(self._snapshots_directory, snapshot)
+
+    def kept(self, path: str) -> SnapshotReferences:
+        return kept(ChatState.decode(snapshots.load(path).state))
+
+    def drop_incoming(self, commit_index: int) -> bool:
+        return incoming.drop_stale(self._data_dir, commit_index)
+
+    def free_bytes(self) -> int:
+        return free_bytes(self._data_dir)
+
+    def ballast_bytes(self) -> int:
+        return ballast.size_bytes(self._data_dir, is_own=self._made_ballast)
+
+    def make_ballast(self, wanted_bytes: int, beside_bytes: int) -> bool:
+        made = ballast.make(self._data_dir, wanted_bytes, beside_bytes)
+        self._made_ballast |= made
+        return made
+
+    def spend_ballast(self) -> None:
+        ballast.spend(self._data_dir)
+
+    def prune_snapshots(self, spare: Collection[str]) -> None:
+        snapshots.prune(self._snapshots_directory, spare=spare)

@@ -1,0 +1,114 @@
+"""Schedules retries of failed maintenance steps. Logs the first failure of each step, and its recovery."""
+
+from __future__ import annotations
+
+import logging
+from collections.abc import Callable, Sequence
+from math import inf
+from typing import Any
+
+from raftchat.datadir.errors import DISK_FULL
+from raftchat.maintenance.ports import Counters, Unreadable
+
+log = logging.getLogger(__name__)
+
+
+class RetryTracker:
+    def __init__(self, retry_ms: int, now_ms: Callable[[], float], counters: Counters) -> None:
+        self._retry_ms = retry_ms
+        self._now_ms = now_ms
+        self._counters = counters
+        self._not_before_ms: dict[str, float] = {}
+        self._out_of_space: set[str] = set()
+
+    def may_try(self, what: str) -> bool:
+        return what not in self._not_before_ms or self._now_ms() >= self._not_before_ms[what]
+
+    @property
+    def due_ms(self) -> float:
+        """When the next retry is due; inf: none is pending."""
+        return min(self._not_before_ms.values(), default=inf)
+
+    @property
+    def waits_for_space(self) -> bool:
+        """Whether a step waits for a retry because the disk is full."""
+        return not self._out_of_space.isdisjoint(self._not_before_ms)
+
+    def space_freed(self) -> None:
+        """Space was freed: retry the steps that wait for it in the next round."""
+        for what in self._out_of_space & self._not_before_ms.keys():
+            self._not_before_ms[what] = self._now_ms()
+
+    def forget(self, began_ms: float) -> None:
+        """After a round that began at `began_ms`, drop the retries that were due in it: they had no work left."""
+        if self._not_before_ms:
+            self._not_before_ms = {what: due_ms for what, due_ms in self._not_before_ms.items() if due_ms > began_ms}
+
+    def attempt(
+        self, what: str, unreadable: set[tuple[int, int]] | None = None, segments: Sequence[Any] = ()
+    ) -> Attempt:
+        """A context for one attempt. OSError schedules a retry. A corrupt segment goes into `unreadable` instead."""
+        return Attempt(self, what, unreadable, segments)
+
+    def _worked(self, what: str) -> None:
+        if self._not_before_ms.pop(what, None) is not None:
+            log.info("The %s succeeded after a retry", _NAMES.get(what, what))
+
+    def _failed(self, what: str, error: OSError) -> None:
+        self._counters.failures += 1
+        # If only the ballast fails (little space, or a quota), everything else may still fit.
+        lacks_room = error.errno in DISK_FULL and what != "ballast"
+        (self._out_of_space.add if lacks_room else self._out_of_space.discard)(what)
+        first = what not in self._not_before_ms
+        self._not_before_ms[what] = self._now_ms() + self._retry_ms
+        if first:
+            log.warning("The %s failed and will be retried: %s", _NAMES.get(what, what), error)
+
+    def _unreadable(self, unreadable: set[tuple[int, int]] | None, segments: Sequence[Any], error: Unreadable) -> None:
+        assert unreadable is not None
+        # If the error names an auxiliary file, the segment is unknown, so mark them all.
+        bad = [segment for segment in segments if segment.path == error.path] or segments
+        unreadable.update((segment.sequence, segment.revision) for segment in bad)
+        self._counters.failures += 1
+        log.error("Maintenance skips a segment with a corrupt record: %s", error)
+
+
+class Attempt:
+    """The context manager of one attempt. Afterwards, `done` tells whether it succeeded."""
+
+    __slots__ = ("_retries", "_segments", "_unreadable", "_what", "done")
+
+    def __init__(
+        self, retries: RetryTracker, what: str, unreadable: set[tuple[int, int]] | None, segments: Sequence[Any]
+    ) -> None:
+        self.done = False
+        self._retries = retries
+        self._what = what
+        self._unreadable = unreadable
+        self._segments = segments
+
+    def __enter__(self) -> Attempt:
+        return self
+
+    def __exit__(self, kind: object, error: BaseException | None, trace: object) -> bool:
+        retries = self._retries
+        if error is None:
+            self.done = True
+            retries._worked(self._what)
+        elif isinstance(error, Unreadable):
+            retries._unreadable(self._unreadable, self._segments, error)
+        elif isinstance(error, OSError):
+            retries._failed(self._what, error)
+        else:
+            return False
+        return True
+
+
+_NAMES = {
+    "ballast": "allocation of the ballast",
+    "index": "indexing of a segment",
+    "prepare": "creation of the next segment",
+    "roll": "creation of the next segment",
+    "spend": "release of the ballast",
+    "unlink": "deletion of obsolete files",
+}

@@ -1,0 +1,148 @@
+"""The files of an export: a ZIP, an unpacked folder, or one file with its neighbours."""
+
+from __future__ import annotations
+
+import contextlib
+import errno
+import io
+import json
+import os
+import unicodedata
+import zipfile
+import zlib
+from collections.abc import Callable, Iterable, Iterator
+from functools import partial
+from pathlib import Path
+from typing import IO, Any
+
+import orjson
+
+from raftchat.migration.model import BadExport, Item, Part, checked
+
+DOCUMENT_MAX_BYTES = 256 << 20
+"""Of one line or one JSON file, which is held in memory."""
+DAMAGED = (zipfile.BadZipFile, zlib.error, EOFError)
+_PART_BYTES = 1 << 20
+_UTF8_NAME = 0x800
+"""The flag of a ZIP entry whose name is declared as UTF-8."""
+
+
+class Archive:
+    def __init__(self, path: str) -> None:
+        """Raises BadExport, OSError."""
+        self.path = path
+        self._zip: zipfile.ZipFile | None = None
+        self._folder = Path(path).resolve()
+        if os.path.isdir(path):
+            files = (file for file in self._folder.rglob("*") if file.is_file())
+            found = [(str(file.relative_to(self._folder)), file.stat().st_size) for file in files]
+            self._files = {_composed(name): (name, size) for name, size in found}
+        elif not os.path.isfile(path):
+            raise BadExport(f"{path} is not a regular file: save the export first")
+        elif zipfile.is_zipfile(path):
+            self._zip = zipfile.ZipFile(path)
+            entries = (entry for entry in self._zip.infolist() if not entry.is_dir())
+            self._files = {_name_of(entry): (entry.filename, entry.file_size) for entry in entries}
+        elif path.lower().endswith(".zip"):
+            raise BadExport(f"{path} is not a whole ZIP file: download it again")
+        else:
+            self._files = {self._folder.name: (self._folder.name, os.path.getsize(path))}
+            self._folder = self._folder.parent
+        # macOS adds a file of metadata for each file.
+        self.names = sorted(name for name in self._files if not os.path.basename(name).startswith("._"))
+
+    def close(self) -> None:
+        if self._zip is not None:
+            self._zip.close()
+
+    def size_of(self, name: str) -> int:
+        return self._files[name][1]
+
+    def fingerprint(self) -> list[Any]:
+        """Changes when the export does."""
+        paths = [self.path] if self._zip else [str(self._folder / name) for name, _ in self._files.values()]
+        return [sorted(self._files.values()), max((os.stat(path).st_mtime_ns for path in paths), default=0)]
+
+    def open(self, name: str) -> IO[bytes]:
+        """Raises OSError, also for a name that leads out of the export."""
+        stored = self._files.get(_composed(name), (name,))[0]
+        if self._zip is not None:
+            try:
+                with contextlib.suppress(KeyError):
+                    return self._zip.open(stored)
+            except RuntimeError as error:  # A password, or an unknown compression.
+                raise BadExport(f"{self.path}: {error}; unpack it, and import the folder") from None
+        elif "\0" not in stored:
+            path = (self._folder / stored).resolve()
+            if path.is_relative_to(self._folder) and path.is_file():
+                return path.open("rb")
+        raise FileNotFoundError(errno.ENOENT, "it is not in the export")
+
+    def document(self, name: str) -> Any:
+        """A JSON file. Raises ValueError."""
+        if self.size_of(name) > DOCUMENT_MAX_BYTES:
+            raise ValueError(f"it is larger than {DOCUMENT_MAX_BYTES >> 20} MiB")
+        with self.open(name) as file:
+            return _decoded(file.read())
+
+    def lines_name(self) -> str:
+        """The JSON Lines file of the export."""
+        found = self.names if len(self.names) == 1 else [name for name in self.names if name.endswith(".jsonl")]
+        top = min((name.count("/") for name in found), default=0)
+        found = [name for name in found if name.count("/") == top]
+        if len(found) != 1:
+            raise BadExport(f"{self.path} holds {len(found)} .jsonl files; name the one to import")
+        return found[0]
+
+    def line_parts(self, name: str, read: Callable[[Any, int], Iterable[Item]]) -> Iterator[Part]:
+        """`read(value, line number)` for each line of a JSON Lines file in UTF-8, UTF-16 or UTF-32."""
+
+        def one(line: str, number: int) -> Iterator[Item]:
+            yield from read(_decoded(line), number)
+
+        def items(lines: list[tuple[str, int]]) -> Iterator[Item]:
+            for line, number in lines:
+                yield from checked(one(line, number), f"{name}, line {number}")
+
+        with self.open(name) as start:
+            encoding = json.detect_encoding(start.read(4))
+        lines: list[tuple[str, int]] = []
+        size = 0
+        with io.TextIOWrapper(self.open(name), encoding) as file:
+            try:
+                for number, line in enumerate(iter(partial(file.readline, DOCUMENT_MAX_BYTES), ""), 1):
+                    if len(line) == DOCUMENT_MAX_BYTES:
+                        raise BadExport(f"{name}, line {number} is longer than {DOCUMENT_MAX_BYTES >> 20} MiB")
+                    size += len(line)
+                    if line.strip():
+                        lines.append((line, number))
+                    if size >= _PART_BYTES:
+                        yield Part(size, partial(items, lines))
+                        lines, size = [], 0
+            except UnicodeError:
+                raise BadExport(f"{name} is not text in UTF-8: unpack it, or save it as UTF-8") from None
+        yield Part(size, partial(items, lines))
+
+
+def _decoded(data: bytes | str) -> Any:
+    try:
+        return orjson.loads(data)
+    except orjson.JSONDecodeError:
+        pass
+    try:
+        # Slower, but it takes byte order marks, UTF-16, and texts that were cut within a surrogate pair.
+        return orjson.loads(json.dumps(json.loads(data), ensure_ascii=False).encode(errors="replace"))
+    except RecursionError:
+        raise ValueError("it is nested too deeply") from None
+
+
+def _name_of(entry: zipfile.ZipInfo) -> str:
+    name = entry.filename
+    if not entry.flag_bits & _UTF8_NAME:
+        with contextlib.suppress(UnicodeError):  # Many programs write UTF-8 without saying so.
+            name = name.encode("cp437").decode()
+    return _composed(name.replace("\\", "/"))
+
+
+def _composed(name: str) -> str:
+    return unicodedata.normalize("NFC", name)

@@ -1,0 +1,167 @@
+"""Writes a data directory as JSON Lines (docs/log-format.md, "Export"), with a folder of files beside it."""
+
+from __future__ import annotations
+
+import heapq
+import os
+import shutil
+from collections.abc import Iterator
+from contextlib import closing
+from pathlib import Path
+from typing import Any
+
+import orjson
+
+from raftchat import _log
+from raftchat.backup.backup import OnProgress
+from raftchat.backup.copies import NO_CANDIDATE, Copy, RecoveryCandidate
+from raftchat.chat.access_commands import RoomRole
+from raftchat.chat.apply import advance
+from raftchat.chat.conversation.served import served
+from raftchat.chat.errors import NewerState, UnknownKind
+from raftchat.chat.files.commands import LOGO
+from raftchat.chat.state import ChatState
+from raftchat.datadir import snapshot
+from raftchat.datadir.errors import CorruptFile, StorageError
+from raftchat.datadir.file_store import FileStore
+from raftchat.migration.jsonl import VERSION
+from raftchat.migration.model import Counts
+from raftchat.migration.passwords import private_opener
+
+_IDS_AT_ONCE = 256
+
+
+def files_folder(destination: str) -> Path:
+    return Path(destination.removesuffix(".jsonl") + ".files")
+
+
+def export(
+    data_dir: str, destination: str, on_progress: OnProgress, *, seen_by: str | None = None
+) -> tuple[Counts, list[str]]:
+    """Returns what was written, and the files that this node lacks. The node may be running.
+
+    `seen_by`: only what this account may read; empty: only public rooms. Raises StorageError, LogError, OSError.
+    """
+    for path in (destination, files_folder(destination)):
+        if os.path.lexists(path):
+            raise StorageError(f"{path} exists; remove it, or choose another name")
+    copy = Copy(data_dir)
+    candidate = next((candidate for candidate in copy.candidates() if not candidate.lost), None)
+    if candidate is None:
+        raise CorruptFile(data_dir, f"{NO_CANDIDATE}; `raft-chat verify` tells more")
+    with closing(_log.LogReader(copy.log_directory)) as reader:
+        writer = _Export(_state(candidate, reader), reader, FileStore(data_dir), files_folder(destination), seen_by)
+        try:
+            with open(destination + ".tmp", "wb", opener=private_opener) as file:
+                for line in writer.lines(on_progress):
+                    file.write(orjson.dumps(line, option=orjson.OPT_APPEND_NEWLINE))
+                file.flush()
+                os.fsync(file)
+        except BaseException:
+            shutil.rmtree(files_folder(destination), ignore_errors=True)
+            Path(destination + ".tmp").unlink(missing_ok=True)
+            raise
+    os.rename(destination + ".tmp", destination)
+    return writer.counts(), writer.missing
+
+
+def _state(candidate: RecoveryCandidate, reader: _log.LogReader) -> ChatState:
+    for segment in (*candidate.base, *candidate.tail):
+        reader.add_segment(segment.sequence, segment.base_index, segment.revision)
+    try:
+        state = ChatState.decode(snapshot.load(candidate.snapshot_path).state) if candidate.snapshot else ChatState()
+        if candidate.last_index > state.applied_index:
+            advance(state, reader, state.applied_index + 1, candidate.last_index)
+    except (NewerState, UnknownKind) as error:
+        raise StorageError(f"{error}; export with that version of raft-chat") from error
+    return state
+
+
+class _Export:
+    def __init__(
+        self, state: ChatState, reader: _log.LogReader, store: FileStore, folder: Path, seen_by: str | None
+    ) -> None:
+        self._state, self._reader, self._store, self._folder = state, reader, store, folder
+        self._is_whole = seen_by is None
+        account = state.accounts.named(seen_by) if seen_by else None
+        if seen_by and account is None:
+            raise StorageError(f"there is no account {seen_by}")
+        private = state.access.rooms if self._is_whole else state.access.of(account.id if account else 0)
+        public = (state.rooms.keys() | state.my_rooms.created.keys()) - state.access.rooms.keys()
+        self._keys = sorted(public | {key for key in private if not state.access.is_vacant(key)})
+        self._messages = 0
+        self._copied: set[str] = set()
+        self.missing: list[str] = []
+
+    def counts(self) -> Counts:
+        return Counts(len(self._state.accounts), len(self._keys), self._messages, len(self._copied))
+
+    def lines(self, on_progress: OnProgress) -> Iterator[dict[str, Any]]:
+        state = self._state
+        policy = state.policies.cluster and state.policies.cluster.to_json(cluster=True)
+        yield _given(Export=VERSION, Team=state.team.name, Logo=self._picture(LOGO), Retention=policy)
+        for one in sorted(state.accounts.by_id.values(), key=lambda account: account.name):
+            secret, avatar = self._is_whole and one.password_hash, self._picture(one.id)
+            yield _given(Account=one.name, Role=one.role, Disabled=one.disabled, PasswordHash=secret, Avatar=avatar)
+        yield from map(self._room, self._keys)
+        keys = [key for key in self._keys if key in state.rooms]
+        total, size_bytes = sum(state.rooms[key].count for key in keys), sum(state.rooms[key].bytes for key in keys)
+        done = 0
+        for done, (id, key) in enumerate(heapq.merge(*map(self._ids, keys)), 1):
+            if not state.changes.is_deleted(id):
+                yield self._message(key, id)
+            if done % 1000 == 0 or done == total:
+                on_progress(size_bytes * done // total, size_bytes)
+        if done != total:
+            raise CorruptFile("log", f"it holds {done} of {total} messages; `raft-chat verify` tells more")
+
+    def _room(self, key: bytes) -> dict[str, Any]:
+        state, members = self._state, []
+        private, policy = state.access.rooms.get(key), state.policies.rooms.get(key)
+        for id in private.members if private else state.accounts.by_id if self._is_whole else ():
+            member = _given(User=state.accounts.by_id[id].name, Owner=state.access.role(key, id) is RoomRole.OWNER)
+            own = state.my_rooms.record(id, key)
+            if self._is_whole:
+                member |= {"Joined": own.joined, "Starred": own.starred, "Notify": own.notify}
+            if private or own.joined or own.starred:
+                members.append(member)
+        return _given(
+            Room=key.decode(),
+            Kind="direct" if key in state.directs.people else "private" if private else "public",
+            Topic=state.topics.text(key),
+            Retention=policy and policy.to_json(cluster=False),
+            Members=sorted(members, key=lambda member: member["User"]),
+        )
+
+    def _ids(self, key: bytes) -> Iterator[tuple[int, bytes]]:
+        after = self._state.rooms[key].floor - 1
+        while ids := self._reader.above(key, after, _IDS_AT_ONCE, self._state.applied_index):
+            yield from ((id, key) for id in ids)
+            after = ids[-1]
+
+    def _message(self, key: bytes, id: int) -> dict[str, Any]:
+        (post,) = orjson.loads(served(self._state, self._reader, key, [id]))
+        for file in post.get("Files", ()):
+            for digest, path in (("Hash", "Path"), ("Preview", "PreviewPath")):
+                if digest in file and self._state.files.references.shows(key, id, file[digest]):
+                    file[path] = self._copy(file[digest], f"{file['Name']} in {key.decode()}, message {id}")
+        self._messages += 1
+        return {"RoomName": key.decode(), **post}
+
+    def _picture(self, owner: int) -> dict[str, Any] | None:
+        found = self._state.files.pictures.get(owner)
+        return None if found is None else {"Path": self._copy(found[0], "an avatar or the logo")}
+
+    def _copy(self, digest: str, what: str) -> str:
+        if digest not in self._copied:
+            self._folder.mkdir(0o700, exist_ok=True)
+            try:
+                shutil.copyfile(self._store.path(digest), self._folder / digest)
+                self._copied.add(digest)
+            except FileNotFoundError:
+                self.missing.append(what)
+        return f"{self._folder.name}/{digest}"
+
+
+def _given(**members: Any) -> dict[str, Any]:
+    return {name: value for name, value in members.items() if value}

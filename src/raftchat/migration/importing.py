@@ -1,0 +1,199 @@
+"""Makes a data directory from exports: reads them, writes a log in order of time, and restores that log.
+
+The same exports give the same entries. So each node of a cluster can import for itself.
+"""
+
+from __future__ import annotations
+
+import logging
+import os
+import secrets
+import shutil
+import sqlite3
+from collections import Counter
+from collections.abc import Callable, Sequence
+from contextlib import AbstractContextManager, ExitStack, closing
+from dataclasses import dataclass
+from pathlib import Path
+from typing import IO, NamedTuple
+
+import xxhash
+
+from raftchat.backup.backup import LOST_AND_FOUND, OnProgress, require_empty
+from raftchat.backup.copies import Copy
+from raftchat.backup.restored_files import DirectoryWriter, NewCluster
+from raftchat.chat import feature_level
+from raftchat.chat.state import ChatState
+from raftchat.config import Config
+from raftchat.console.terminal import as_text
+from raftchat.datadir import identity, lock
+from raftchat.datadir.errors import StorageError
+from raftchat.datadir.file_store import FileStore
+from raftchat.datadir.files import make_directory_durably
+from raftchat.migration.archive import DAMAGED, Archive
+from raftchat.migration.history import History
+from raftchat.migration.jsonl import JsonlReader
+from raftchat.migration.mattermost import MattermostReader
+from raftchat.migration.model import BadExport, Counts, Loss, Person, Reader, Room, Team
+from raftchat.migration.new_log import NewLog
+from raftchat.migration.passwords import FirstPasswords, private_opener
+from raftchat.migration.roster import Roster
+from raftchat.migration.slack import SlackReader
+from raftchat.migration.staging import Staging
+
+log = logging.getLogger(__name__)
+
+FORMATS: dict[str, Callable[[Archive], Reader]] = {
+    "slack": SlackReader,
+    "mattermost": MattermostReader,
+    "jsonl": JsonlReader,
+}
+REPORT = "import-report.txt"
+
+Step = Callable[[str], AbstractContextManager[OnProgress]]
+"""Shows the progress of one step, under a title."""
+
+
+@dataclass(frozen=True, slots=True)
+class Plan:
+    sources: Sequence[tuple[str, str]]
+    """(format, path)"""
+    data_dir: str
+    member_id: int
+    urls: Sequence[str]
+    epoch: int | None = None
+    passwords: str | None = None
+    download: bool = False
+
+
+class Imported(NamedTuple):
+    counts: Counts
+    losses: Counter[str]
+    """By `Loss.what`. The file `REPORT` names each one."""
+    identity: identity.Identity
+    without_password: int
+
+
+def import_exports(plan: Plan, step: Step, on_found: Callable[[Counts], None]) -> Imported:
+    """Durable on return. Raises StorageError, LogError, OSError; then the call may be repeated, and goes on."""
+    try:
+        with ExitStack() as stack:
+            return _import(plan, step, on_found, stack)
+    except DAMAGED as error:
+        raise BadExport(f"an export is damaged: {error}; download it again") from None
+    except sqlite3.Error as error:
+        raise StorageError(f"{plan.data_dir}/{identity.IMPORTING}: {error}") from None
+
+
+def _import(plan: Plan, step: Step, on_found: Callable[[Counts], None], stack: ExitStack) -> Imported:
+    archives = [stack.enter_context(closing(Archive(path))) for _, path in plan.sources]
+    readers = [
+        SlackReader(archive, download=plan.download) if kind == "slack" else FORMATS[kind](archive)
+        for (kind, _), archive in zip(plan.sources, archives, strict=True)
+    ]
+    _require_free(plan.data_dir)
+    passwords = None if plan.passwords is None else FirstPasswords(plan.passwords, Config())
+    make_directory_durably(plan.data_dir)
+    stack.enter_context(closing(lock.DirectoryLock(plan.data_dir)))
+    work, store = Path(plan.data_dir, identity.IMPORTING), FileStore(plan.data_dir)
+    inputs = [plan.download, [kind for kind, _ in plan.sources], [archive.fingerprint() for archive in archives]]
+    database = work / f"{xxhash.xxh3_64_hexdigest(ascii(inputs).encode())}.sqlite"
+    if database.exists():
+        log.info("Going on with the import that was interrupted")
+    else:
+        shutil.rmtree(work, ignore_errors=True)
+        make_directory_durably(str(work))
+    with closing(Staging(str(database), store)) as staging:
+        for source, (reader, (kind, path)) in enumerate(zip(readers, plan.sources, strict=True)):
+            with step(f"Reading {path}") as on_progress:
+                staging.read(source, reader, _summing(on_progress, reader.size_bytes))
+            _require_content(staging, source, kind, path)
+        staging.finish()
+        rooms = {(source, room.ref) for source, room in staging.items(Room)}
+        people = {person.name for _, person in staging.items(Person)}
+        on_found(Counts(len(people), len(rooms), staging.totals()[0], len(store.hashes())))
+        with open(Path(plan.data_dir, REPORT), "w", encoding="utf-8", opener=private_opener) as report:
+            losses = _write_log(plan, staging, passwords, report, step)
+    with step(f"Writing {plan.data_dir}") as on_progress:
+        state, new = _restore(plan, on_progress)
+    pictures = {digest for digest, _ in state.files.pictures.values()}
+    identity.store(plan.data_dir, new)
+    shutil.rmtree(work)
+    for digest in store.hashes():
+        if digest not in pictures and digest not in state.files.references:
+            store.remove(digest)
+    listed = len(state.my_rooms.created) + len(state.access.rooms)
+    locked_out = sum(not (account.password_hash or account.disabled) for account in state.accounts.by_id.values())
+    return Imported(Counts(len(state.accounts), listed, state.messages, len(store.hashes())), losses, new, locked_out)
+
+
+def _require_free(data_dir: str) -> None:
+    if os.path.isdir(data_dir):
+        names = set(os.listdir(data_dir)) - {LOST_AND_FOUND, lock.FILE_NAME}
+        if not names or (identity.IMPORTING in names and identity.FILE_NAME not in names):
+            return
+    require_empty(data_dir)
+
+
+def _require_content(staging: Staging, source: int, kind: str, path: str) -> None:
+    found = (*staging.items(Team), *staging.items(Person), *staging.items(Room))
+    if not any(number == source for number, _ in found):
+        why = next((loss.where for number, loss in staging.items(Loss) if number == source), "it is empty")
+        raise BadExport(f"{path} is not an export in the format {kind}: {why}")
+
+
+def _summing(on_progress: OnProgress, total: int) -> Callable[[int], None]:
+    done = 0
+
+    def on_bytes(count: int) -> None:
+        nonlocal done
+        done += count
+        on_progress(done, total)
+
+    return on_bytes
+
+
+def _write_log(
+    plan: Plan, staging: Staging, passwords: FirstPasswords | None, report: IO[str], step: Step
+) -> Counter[str]:
+    """Make the work folder a copy that can be restored. Returns the losses."""
+    losses: Counter[str] = Counter()
+
+    def lose(what: str, where: str) -> None:
+        losses[what] += 1
+        report.write(f"{as_text(what)}\t{as_text(where)}\n")
+
+    for _, loss in staging.items(Loss):
+        lose(loss.what, loss.where)
+    work = Path(plan.data_dir, identity.IMPORTING)
+    shutil.rmtree(work / "log", ignore_errors=True)
+    (work / "log").mkdir()
+    _, size_bytes, first_ms = staging.totals()
+    with closing(NewLog(str(work / "log"), Config(), first_ms)) as new:
+        new.commit(feature_level.raise_level(feature_level.KNOWN))
+        roster = Roster(new, staging, lose)
+        log.info("Creating accounts and rooms")
+        roster.add_people(lambda name: passwords.hash_of(name, new.digest.digest()) if passwords else "")
+        if passwords:
+            passwords.save()
+        roster.add_rooms()
+        history = History(new, roster, staging.parents(), lose)
+        with step("Merging messages by time") as on_progress:
+            done = 0
+            for number, (source, message, size) in enumerate(staging.messages()):
+                history.add(source, message)
+                done += size
+                if number % 1000 == 0 or done == size_bytes:
+                    on_progress(done, size_bytes)
+        roster.finish(retention=len(plan.sources) == 1)
+    identity.store(str(work), identity.bootstrap(1, plan.urls, new.digest.hexdigest()))
+    return losses
+
+
+def _restore(plan: Plan, on_progress: OnProgress) -> tuple[ChatState, identity.Identity]:
+    copy = Copy(os.path.join(plan.data_dir, identity.IMPORTING))
+    candidate = next(copy.candidates())
+    epoch = plan.epoch or 2 + int(copy.identity.cluster_id, 16) % 2**31
+    cluster = NewCluster(plan.member_id, plan.urls, lambda _: epoch, lambda: secrets.randbits(64) | 1)
+    new = identity.restored(copy.identity, plan.member_id, plan.urls, epoch, candidate.last_index, candidate.last_term)
+    return DirectoryWriter(plan.data_dir, copy, candidate, cluster, new, on_progress).make(), new

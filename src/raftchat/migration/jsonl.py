@@ -1,0 +1,106 @@
+"""Reads raft-chat's own export (docs/log-format.md, "Export"), and the plain lines of `examples/export.py`."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Iterator
+from datetime import UTC, datetime, timedelta
+from typing import IO, Any
+
+from raftchat.chat.hooks.addresses import URL_SIZE_MAX
+from raftchat.chat.my_rooms import NOTIFY
+from raftchat.chat.policy import Policy
+from raftchat.migration.archive import Archive
+from raftchat.migration.model import MALFORMED, BadExport, Item, Member, Message, Part, Person, Room, Team, text
+
+VERSION = 1
+_EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
+
+
+class JsonlReader:
+    def __init__(self, archive: Archive) -> None:
+        self._archive = archive
+        self._name = archive.lines_name()
+        self.size_bytes = archive.size_of(self._name)
+
+    def parts(self) -> Iterator[Part]:
+        return self._archive.line_parts(self._name, self._line)
+
+    def open(self, path: str) -> IO[bytes]:
+        return self._archive.open(os.path.join(os.path.dirname(self._name), path))
+
+    def _line(self, line: dict[str, Any], number: int) -> Iterator[Item]:
+        if "Export" in line:
+            if line["Export"] != VERSION:
+                raise BadExport(f"{self._name} has the format {line['Export']}: import it with a newer raft-chat")
+            logo = _file(line["Logo"]) if line.get("Logo") else None
+            yield Team(text(line.get("Team")), logo, _retention(line, cluster=True))
+        elif "Account" in line:
+            person = Person(text(line["Account"]), line.get("Role") == "admin", bool(line.get("Disabled")))
+            person.password_hash = text(line.get("PasswordHash"))
+            person.avatar = _file(line["Avatar"]) if line.get("Avatar") else None
+            yield person
+        elif "Room" in line and "Message" not in line and "Post" not in line:
+            try:
+                yield from _room(line)
+            except MALFORMED as error:  # Without this line, a private room's messages would become public.
+                raise BadExport(f"{self._name}, line {number}: the room cannot be read: {error}") from None
+        else:
+            message = _message(text(line["RoomName"]), line.get("Post", line), number)
+            yield from _room_of_message(message.room, line.get("Room") or {})
+            yield message
+
+
+def _room_of_message(name: str, about: dict[str, Any]) -> Iterator[Item]:
+    """Plain lines list no accounts, so the members get theirs here."""
+    if "Kind" in about:
+        yield from (Person(text(one["User"])) for one in about.get("Members") or ())
+        yield from _room({**about, "Room": name})
+    else:
+        yield Room(name, name, "implied", text(about.get("Topic")))
+
+
+def _room(line: dict[str, Any]) -> Iterator[Item]:
+    name, kind = text(line["Room"]), line.get("Kind", "public")
+    if kind not in ("public", "private", "direct"):
+        raise ValueError("Kind is public, private or direct")
+    yield Room(name, name, kind, text(line.get("Topic")), _retention(line, cluster=False))
+    for one in line.get("Members") or ():
+        notify = one["Notify"] if one.get("Notify") in NOTIFY else "mentions"
+        flags = bool(one.get("Owner")), bool(one.get("Joined", True)), bool(one.get("Starred"))
+        yield Member(name, text(one["User"]), *flags, notify)
+
+
+def _retention(line: dict[str, Any], *, cluster: bool) -> dict[str, Any] | None:
+    given = line.get("Retention")
+    return None if given is None else Policy.from_json(given, cluster=cluster).to_json(cluster=cluster)
+
+
+def _message(room: str, post: dict[str, Any], number: int) -> Message:
+    ref = str(post.get("ID", f"line {number}"))
+    message = Message(room, ref, _ms(post["PostedAt"]), text(post["User"]), text(post["Message"]))
+    message.reply_to, message.thread = str(post.get("ReplyTo") or ""), str(post.get("Thread") or "")
+    message.edited_ms = _ms(post["EditedAt"]) if post.get("EditedAt") else 0
+    message.pinned = bool(post.get("Pinned"))
+    if post.get("Hook") is not None:
+        icon = text(post["Hook"].get("Icon"))
+        message.hook = {"ID": 0, "Icon": icon[:16]} if icon else {"ID": 0}
+        if (url := text(post["Hook"].get("IconURL"))).startswith(("https://", "http://")):
+            message.hook["IconURL"] = url[:URL_SIZE_MAX]
+    if "ID" in post:
+        message.mentions = [text(name) for name in post.get("Mentions") or ()]
+    for reaction in post.get("Reactions") or ():
+        message.reactions += [(text(reaction["Emoji"]), text(user)) for user in reaction["Users"]]
+    message.files = [_file(one) for one in post.get("Files") or ()]
+    return message
+
+
+def _file(given: dict[str, Any]) -> dict[str, Any]:
+    file = {**given, **{name: text(given.get(name)) for name in ("Path", "PreviewPath", "Type", "Alt")}}
+    return {**file, "Name": text(given.get("Name")) or os.path.basename(file["Path"])}
+
+
+def _ms(stamp: str) -> int:
+    """A time without a zone is in UTC."""
+    time = datetime.fromisoformat(stamp)
+    return (time.replace(tzinfo=time.tzinfo or UTC) - _EPOCH) // timedelta(milliseconds=1)

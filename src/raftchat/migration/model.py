@@ -1,0 +1,150 @@
+"""What a reader finds in an export, in one form for all formats."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator
+from dataclasses import dataclass, field
+from typing import IO, Any, NamedTuple, Protocol
+
+from raftchat.datadir.errors import StorageError
+
+MALFORMED = (ValueError, KeyError, IndexError, TypeError, AttributeError, ArithmeticError)
+"""What reading JSON of an unexpected shape raises."""
+
+
+class BadExport(StorageError):
+    """The export as a whole cannot be used."""
+
+
+@dataclass(slots=True)
+class Team:
+    name: str = ""
+    logo: dict[str, Any] | None = None
+    """Like one of `Message.files`."""
+    retention: dict[str, Any] | None = None
+    ref: str = ""
+    """Identifies it within an export that can hold several teams."""
+    is_open: bool = False
+    """Everybody on its server could join it."""
+
+
+@dataclass(slots=True)
+class Person:
+    name: str
+    admin: bool = False
+    disabled: bool = False
+    password_hash: str = ""
+    avatar: dict[str, Any] | None = None
+    """Like one of `Message.files`."""
+    teams: list[str] = field(default_factory=list)
+    """The `ref` of each team whose public rooms the person could read."""
+
+
+@dataclass(slots=True)
+class Room:
+    ref: str
+    """Identifies it within its export."""
+    name: str
+    kind: str = "public"
+    """`public`, `private` or `direct`; `implied` if only a message names it."""
+    topic: str = ""
+    retention: dict[str, Any] | None = None
+    team: str = ""
+    """A team's `ref`."""
+
+
+@dataclass(slots=True)
+class Member:
+    room: str
+    """A room's `ref`."""
+    user: str
+    owner: bool = False
+    joined: bool = True
+    starred: bool = False
+    notify: str = "mentions"
+
+
+@dataclass(slots=True)
+class Message:
+    room: str
+    """A room's `ref`."""
+    ref: str
+    """Identifies it within its room. Of several messages with one `ref`, the text of the last edited one counts."""
+    time_ms: int
+    user: str
+    text: str
+    reply_to: str = ""
+    thread: str = ""
+    """The `ref` of the thread's first message, if that is not `reply_to`."""
+    edited_ms: int = 0
+    pinned: bool = False
+    hook: dict[str, Any] | None = None
+    """Set if a program wrote it."""
+    mentions: list[str] | None = None
+    """None: they follow from the text."""
+    reactions: list[tuple[str, str]] = field(default_factory=list)
+    """(emoji, user)"""
+    files: list[dict[str, Any]] = field(default_factory=list)
+    """As they are served, but with `Path` for `Reader.open` in place of `Hash` and `Size`."""
+
+
+@dataclass(slots=True)
+class Deletion:
+    """A message that the export still holds, although it was deleted."""
+
+    room: str
+    ref: str
+
+
+@dataclass(slots=True)
+class Loss:
+    """Something that cannot come along, or not as it was."""
+
+    what: str
+    """The same words for all of its kind."""
+    where: str
+
+
+Item = Team | Person | Room | Member | Message | Deletion | Loss
+
+
+class Counts(NamedTuple):
+    people: int
+    rooms: int
+    messages: int
+    files: int
+
+    def __str__(self) -> str:
+        return f"{self.people} people, {self.rooms} rooms, {self.messages} messages, {self.files} files"
+
+
+class Part(NamedTuple):
+    """A piece of an export. An interrupted import skips the pieces that it has."""
+
+    size_bytes: int
+    read: Callable[[], Iterable[Item]]
+
+
+class Reader(Protocol):
+    size_bytes: int
+
+    def parts(self) -> Iterator[Part]:
+        """The same each time. Raises BadExport."""
+
+    def open(self, path: str) -> IO[bytes]:
+        """An attached file. Raises OSError."""
+
+
+def text(value: Any) -> str:
+    """A JSON string; null counts as empty. Raises TypeError."""
+    if value is not None and type(value) is not str:
+        raise TypeError(f"expected a string, found {str(value)[:40]}")
+    return value or ""
+
+
+def checked(items: Iterable[Item], where: str) -> list[Item]:
+    """All items of one record, or a loss if the record is malformed."""
+    try:
+        return list(items)
+    except MALFORMED as error:
+        return [Loss("unreadable record", f"{where}: {f'{error} is missing' if type(error) is KeyError else error}")]

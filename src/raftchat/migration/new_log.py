@@ -1,0 +1,55 @@
+"""A log that is written without Raft, and the state that follows from it."""
+
+from __future__ import annotations
+
+import secrets
+
+import xxhash
+
+from raftchat import _log
+from raftchat.chat.apply import advance
+from raftchat.chat.commands import Command
+from raftchat.chat.state import ChatState
+from raftchat.config import Config
+
+_TERM = 1
+
+
+class NewLog:
+    def __init__(self, directory: str, config: Config, time_ms: int) -> None:
+        self._log = _log.Log(
+            directory, new_segment_id=lambda: secrets.randbits(64) | 1, segment_size_bytes=config.segment_size_bytes
+        )
+        self._reader = _log.LogReader(directory)
+        self._sequence = 0
+        self.config = config
+        self.time_ms = time_ms
+        """The time of the entries that follow."""
+        self.digest = xxhash.xxh3_64()
+        """Of all entries. Nodes that imported different things must not form a cluster."""
+        self.state = ChatState()
+        """As of the last `commit`."""
+
+    @property
+    def last_index(self) -> int:
+        return self._log.last_index
+
+    def append(self, command: Command) -> int:
+        record = _log.pack(*command)
+        self.digest.update(b"%d%b" % (self.time_ms, record))
+        return self._log.append(record, _TERM, self.time_ms)[0]
+
+    def commit(self, command: Command) -> str | None:
+        """Append and apply a command. Returns why it had no effect, or None."""
+        index = self.append(command)
+        if self._sequence != self._log.active_sequence:
+            for segment in self._log.segments():
+                if segment.sequence > self._sequence:
+                    self._reader.add_segment(segment.sequence, segment.base_index)
+            self._sequence = self._log.active_sequence
+        advance(self.state, self._reader, self.state.applied_index + 1, index)
+        return self.state.accounts.refusal(index)
+
+    def close(self) -> None:
+        self._reader.close()
+        self._log.close()

@@ -1,0 +1,256 @@
+"""Writes the accounts and rooms of an import, and finds their new names.
+
+People of the same name in several exports become one account, and public rooms of the same name one room. Private rooms
+are never merged: that would show messages to other people.
+"""
+
+from __future__ import annotations
+
+import unicodedata
+from collections import defaultdict
+from collections.abc import Callable, Iterator
+from itertools import count
+from typing import Any
+
+import xxhash
+
+from raftchat.chat import access_commands, account_commands, commands, invisible, my_rooms
+from raftchat.chat.access_commands import RoomRole
+from raftchat.chat.account_commands import DIGEST_SIZE_BYTES, LOCAL_ADMIN, By, Role, SessionKind
+from raftchat.chat.accounts import Account
+from raftchat.chat.errors import Refused
+from raftchat.chat.files.attachments import SIGNATURE_BYTES, picture_type
+from raftchat.chat.files.commands import LOGO, set_picture
+from raftchat.chat.names import check_account_name
+from raftchat.chat.policy import Policy
+from raftchat.chat.social import direct, topics
+from raftchat.chat.team.commands import set_name
+from raftchat.config import NAME_SIZE_MAX_BYTES
+from raftchat.migration.model import Member, Person, Room, Team
+from raftchat.migration.new_log import NewLog
+from raftchat.migration.staging import Staging
+
+Lose = Callable[[str, str], None]
+"""Takes the members of a `Loss`."""
+
+_IMPORT = By(LOCAL_ADMIN, "import")
+_FOR_EVER_MS = 1 << 42
+_NO_ROOM = "/"
+
+
+class Roster:
+    def __init__(self, log: NewLog, staging: Staging, lose: Lose) -> None:
+        self._log, self._state, self._staging, self._lose = log, log.state, staging, lose
+        self.accounts: dict[tuple[int, str], Account] = {}
+        """By the number of an export and a name in it."""
+        self.keys: dict[tuple[int, str], bytes] = {}
+        """By the number of an export and a room's `ref`."""
+        self._enabled: set[int] = set()
+        self._marks: dict[tuple[int, bytes], Member] = {}
+        self._sessions: dict[int, int] = {}
+        self._visitors: list[tuple[bytes, int]] = []
+        self._authors: dict[tuple[str, bool], str] = {}
+
+    def add_people(self, hash_of: Callable[[str], str]) -> None:
+        """`hash_of`: the hash of an account's first password; empty: none."""
+        # Those with a password first, so that a merged account keeps it.
+        people = sorted(self._staging.items(Person), key=lambda found: not found[1].password_hash)
+        enabled = {person.name for _, person in people if not person.disabled}
+        by_name: dict[str, Account] = {}
+        for source, person in people:
+            person.disabled = person.disabled if person.password_hash else person.name not in enabled
+            if person.name in by_name and (source, person.name) not in self.accounts:
+                self._lose("name in several exports: one account reads all its private rooms", person.name)
+            if (account := by_name.get(person.name) or self._register(person, hash_of)) is not None:
+                self.accounts[source, person.name] = by_name[person.name] = account
+
+    def _register(self, person: Person, hash_of: Callable[[str], str]) -> Account | None:
+        accounts, wanted = self._state.accounts, " ".join(_readable(person.name).split())
+        try:
+            check_account_name(wanted, self._log.config)
+        except Refused:
+            wanted = wanted.encode("ascii", "ignore").decode().replace(" ", "").strip(".") or "person"
+        name = next(name for name in _variants(wanted) if accounts.guards(name) is None)
+        password_hash = person.password_hash or ("" if person.disabled else hash_of(name))
+        # An administrator who cannot log in would close the setup link, and lock everybody out.
+        role = Role.ADMIN if person.admin and password_hash and not person.disabled else Role.MEMBER
+        if refusal := self._log.commit(account_commands.register(name, password_hash, role, _IMPORT)):
+            self._lose(f"account: {refusal}", person.name)
+            return None
+        account = accounts.by_id[self._log.last_index]
+        if name != person.name:
+            self._lose("name of a person: invalid, or like another one", f"{person.name} is now {name}")
+        if person.admin and role is not Role.ADMIN:
+            self._lose("role of an administrator who cannot log in", name)
+        if not person.disabled:
+            self._enabled.add(account.id)
+        self._set_picture(account.id, person.avatar)
+        return account
+
+    def _set_picture(self, owner: int, file: dict[str, Any] | None) -> None:
+        if file is None:
+            return
+        with open(self._staging.store.path(file["Hash"]), "rb") as stored:
+            is_picture = picture_type(stored.read(SIGNATURE_BYTES)) is not None
+        if not is_picture or self._log.commit(set_picture(owner, file["Hash"], file["Size"])):
+            self._lose("avatar or logo that is no picture", file["Name"])
+
+    def author(self, source: int, name: str, *, is_program: bool) -> str:
+        """The name to post under. A program never gets an account's name, and nobody gets a look-alike of one."""
+        if not is_program and (account := self.accounts.get((source, name))) is not None:
+            return account.name
+        if (found := self._authors.get((name, is_program))) is None:
+            found = _readable(name)
+            like = self._state.accounts.guards(found)
+            if like is not None and (is_program or like.name != found):
+                variants = _variants(f"{_cut(found, 20)} ({'hook' if is_program else 'guest'})")
+                found = next(one for one in variants if self._state.accounts.guards(one) is None)
+            if found != name:
+                self._lose("name of an author: invalid, or like an account's", f"{name} is now {found}")
+            self._authors[name, is_program] = found
+        return found
+
+    def add_rooms(self) -> None:
+        members: dict[tuple[int, str], dict[int, Member]] = defaultdict(dict)
+        with_strangers = set()
+        for source, member in self._staging.items(Member):
+            if (account := self.accounts.get((source, member.user))) is not None:
+                members[source, member.room].setdefault(account.id, member)
+            else:
+                with_strangers.add((source, member.room))
+        with_members = {source for source, _ in members}
+        self._leave_all_rooms(sorted({one.id for (source, _), one in self.accounts.items() if source in with_members}))
+        described = {source for source, _ in self._staging.items(Team)}
+        closed = self._closed_teams()
+        seen = set()
+        for source, room in sorted(self._staging.items(Room), key=lambda found: found[1].kind == "implied"):
+            ref = source, room.ref
+            # A whole export describes every room. If a description is damaged, the room may be private.
+            if ref in seen or (room.kind == "implied" and source in described):
+                continue
+            seen.add(ref)
+            if room.kind == "public" and (team := closed.get((source, room.team))) is not None:
+                self._lose("public channel of a closed team: now private for that team", room.ref)
+                room.kind = "private"
+                for account in team:
+                    members[ref].setdefault(account.id, Member(room.ref, account.name, joined=False))
+            key, refusal = self._add_room(room, members[ref], has_strangers=ref in with_strangers)
+            if refusal is not None:
+                self._lose(f"room: {refusal}", room.name)
+                continue
+            self.keys[ref] = key
+            self._describe(key, room)
+            for id, member in members[ref].items():
+                self._marks.setdefault((id, key), member)
+
+    def _closed_teams(self) -> dict[tuple[int, str], list[Account]]:
+        """The people of each team that somebody of another team could not join. Here, public means for everybody."""
+        active = [
+            (source, person.teams, account)
+            for source, person in self._staging.items(Person)
+            if person.teams and not person.disabled and (account := self.accounts.get((source, person.name)))
+        ]
+        return {
+            (source, team.ref): [account for number, teams, account in active if number == source and team.ref in teams]
+            for source, team in self._staging.items(Team)
+            if not team.is_open and any(number == source and team.ref not in teams for number, teams, _ in active)
+        }
+
+    def _leave_all_rooms(self, accounts: list[int]) -> None:
+        """An account joins every room that is older than its first record. So these get one before any room exists."""
+        for id in accounts:
+            # Marks need a session. No token has this digest, and the new directory begins without sessions.
+            digest = id.to_bytes(DIGEST_SIZE_BYTES)
+            session = account_commands.begin_session(id, digest, SessionKind.API, lifetime_ms=_FOR_EVER_MS)
+            self._sessions[id] = self._log.append(session)
+            self._log.append(my_rooms.set_marks([my_rooms.Mark(id, self._sessions[id], _NO_ROOM, posting=True)]))
+        self._log.commit(commands.remove_room(_NO_ROOM.encode()))
+
+    def _add_room(self, room: Room, members: dict[int, Member], *, has_strangers: bool) -> tuple[bytes, str | None]:
+        """The room's key, and why it could not be made."""
+        state, is_public = self._state, room.kind in ("public", "implied")
+        wanted = _readable(room.name).replace("/", "-")
+        wanted = "room" if wanted in (".", "..") else wanted
+        is_direct = room.kind == "direct" and direct.PEOPLE_MIN <= len(members) <= direct.PEOPLE_MAX
+        is_direct = is_direct and not has_strangers
+        if is_direct and (existing := state.directs.key_of(members)) is not None:
+            return existing, None
+        if is_direct and not wanted.startswith("dm-"):
+            wanted = direct.new_key(lambda size: xxhash.xxh3_128_digest(self._log.digest.digest())[:size]).decode()
+        keys = (name.encode() for name in _variants(wanted))
+        key = next(key for key in keys if not (key in state.access.rooms if is_public else state.is_listed(key)))
+        if is_direct:
+            return key, self._log.commit(direct.open_direct(key, members))
+        if key.decode() != room.name:
+            self._lose("name of a room: invalid or taken", f"{room.name} is now {key.decode()}")
+        if room.kind == "implied":
+            self._lose("who may read a room: the export does not say, so it is public", room.name)
+        if is_public:
+            return key, self._log.commit(my_rooms.create_room(key))
+        if not members:
+            return key, "it is private, and none of its members has an account"
+        if room.kind == "direct":
+            self._lose("direct messages with oneself, a program or a stranger: now a private room", key.decode())
+        first = min(members, key=lambda id: (id not in self._enabled, not members[id].owner))
+        if refusal := self._log.commit(access_commands.make_private(key, _IMPORT._replace(account=first))):
+            return key, refusal
+        for id, member in members.items():
+            role = RoomRole.OWNER if member.owner or id == first else RoomRole.MEMBER
+            if refusal := self._log.commit(access_commands.set_member(key, id, role, _IMPORT)):
+                self._lose(f"member: {refusal}", f"{member.user} in {room.name}")
+        return key, None
+
+    def _describe(self, key: bytes, room: Room) -> None:
+        if room.topic and not self._state.topics.text(key):
+            self._log.commit(topics.set_topic(key, topics.fitted(room.topic)))
+        if self._state.topics.text(key).split() != room.topic.split() and room.topic:
+            self._lose("topic: too long, or the room has another one", room.name)
+
+    def admit(self, key: bytes, account: int) -> None:
+        """Let a former member into a private room until `finish`, so that its reactions count."""
+        access = self._state.access
+        if key in access.rooms and access.role(key, account) is None:
+            self._log.commit(access_commands.set_member(key, account, RoomRole.MEMBER, _IMPORT))
+            self._visitors.append((key, account))
+
+    def finish(self, *, retention: bool) -> None:
+        """Call it after the messages. All of them count as read."""
+        log = self._log
+        for key, id in self._visitors:
+            log.append(access_commands.remove_member(key, id, _IMPORT))
+        for number, ((id, key), member) in enumerate(self._marks.items()):
+            if number >= my_rooms.RECORDS_MAX // 2:  # The other half is for what people join later.
+                self._lose("place in somebody's list of rooms: too many", f"{member.user} in {key.decode()}")
+                continue
+            wishes = member.joined, member.starred, member.notify, log.last_index
+            log.append(my_rooms.set_marks([my_rooms.Mark(id, self._sessions[id], key.decode(), *wishes)]))
+        for id in sorted(self._state.accounts.by_id.keys() - self._enabled):
+            log.append(account_commands.disable(id, _IMPORT))
+        team = next((team for _, team in self._staging.items(Team)), Team())
+        if team.name:
+            log.append(set_name(_readable(team.name), _IMPORT))
+        self._set_picture(LOGO, team.logo)
+        rooms = self._staging.items(Room)
+        policies = [(self.keys.get((source, room.ref)), room.retention) for source, room in rooms]
+        for place, policy in [*((b"", team.retention) for _, team in self._staging.items(Team)), *policies]:
+            if place is not None and policy is not None and retention:
+                log.append(commands.set_retention(place, Policy.from_json(policy, cluster=not place)))
+            elif place is not None and policy is not None:
+                self._lose("retention policy: it could remove the other exports", place.decode() or "the cluster's")
+
+
+def _readable(name: str) -> str:
+    """The name without what `chat/text.py` refuses."""
+    name = _cut("".join(" " if unicodedata.category(char) == "Cc" else char for char in name[:1000]), 0)
+    while (char := invisible.find(name)) is not None:
+        name = name.replace(char, "")
+    return name if name.strip() else "unnamed"
+
+
+def _cut(name: str, spare_bytes: int) -> str:
+    return name.encode()[: NAME_SIZE_MAX_BYTES - spare_bytes].decode(errors="ignore")
+
+
+def _variants(name: str) -> Iterator[str]:
+    yield name
+    yield from (f"{_readable(_cut(name, 8))}-{number}" for number in count(2))

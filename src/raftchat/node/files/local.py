@@ -1,0 +1,148 @@
+"""This node's files: stores and serves them for other threads, and cleans up in the maintenance thread."""
+
+from __future__ import annotations
+
+import logging
+import threading
+import time
+from collections.abc import Callable, Sequence
+from concurrent.futures import wait
+from math import inf
+from typing import IO, Any
+
+from raftchat.chat.state import ChatState
+from raftchat.config import Config
+from raftchat.datadir.file_store import FileStore
+from raftchat.datadir.give_back import STEP_BYTES, given_back_in_steps
+from raftchat.ipc.file_requests import Holding
+from raftchat.node.files.inventory import Inventory
+from raftchat.node.files.puller import Puller, Sources
+from raftchat.node.maintenance_thread import boot_ms
+
+log = logging.getLogger(__name__)
+
+_KEEP_WAIT_S = 0.4
+"""A request to keep files waits this long for their fetches, then answers FETCHING."""
+_CONFIRM_INTERVAL_MS = 1_000
+_DELETING_MAX_MS = 500
+"""Time for deleting in one maintenance round."""
+
+
+class LocalFiles:
+    def __init__(
+        self,
+        config: Config,
+        data_dir: str,
+        sources: Sources,
+        commit_index: Callable[[], int],
+        confirm: Callable[[], None],
+    ) -> None:
+        """`confirm()` asks the leader for a read index, and passes it to `inventory.confirmed`."""
+        self._config = config
+        self._confirm = confirm
+        self._store = FileStore(data_dir, config.file_reserve_bytes)
+        self.inventory = Inventory(config, self._store, boot_ms())
+        self.puller = Puller(self._store, self.inventory, sources, commit_index, self.place)
+        self.wake: Callable[[], None] = lambda: None
+        """Asks for a maintenance round."""
+        self._count = self._size_bytes = 0
+        self._scan_ms = self._look_ms = self._confirm_ms = self._retry_ms = -inf
+        self._is_scarce = self._has_temporary = False
+        self._scrubbed: set[str] = set()
+        self._scrubbing = threading.Lock()
+
+    # In any thread. Only `status` never blocks.
+
+    def status(self) -> dict[str, Any]:
+        inventory = self.inventory
+        index, missing = inventory.checked_index, inventory.missing
+        arriving = sum(digest not in missing for digest in self.puller.fetching.copy())
+        return {
+            "Count": self._count,
+            "Bytes": self._size_bytes,
+            "Missing": None if index is None else len(missing) + arriving,
+            "Unused": len(inventory.surplus),
+            "CheckedIndex": index or 0,
+            "FetchedBytes": self.puller.fetched_bytes,
+        }
+
+    def place(self, temporary: str, digest: str) -> None:
+        """Raises OSError."""
+        self.inventory.promise(digest, boot_ms())
+        self._store.place(temporary, digest)
+        self.inventory.arrived(digest)
+        self.wake()
+        self._store.sync()
+
+    def keep(self, digests: Sequence[str], source: int) -> Holding:
+        """Promise to keep these files, and fetch the missing ones, from `source` if it has them. Raises OSError."""
+        lacking = [digest for digest in digests if not self.inventory.promise(digest, boot_ms())]
+        done, running = wait([self.puller.fetch(digest, source) for digest in lacking], _KEEP_WAIT_S)
+        holding = max([Holding.FETCHING if running else Holding.STORED, *(fetch.result() for fetch in done)])
+        if holding is Holding.STORED:
+            self._store.sync()  # Another thread, or an earlier process, may have renamed a file without flushing yet.
+        return holding
+
+    def open(self, digest: str) -> IO[bytes] | None:
+        return open(self._store.path(digest), "rb", buffering=0) if self.inventory.has(digest) else None
+
+    def check(self, digest: str) -> None:
+        """Have a file fetched again if it is damaged or has disappeared."""
+        try:
+            is_damaged = self.inventory.has(digest) and not self._store.is_intact(digest)
+        except OSError:
+            is_damaged = self._store.has(digest)
+        if is_damaged:
+            log.error("A file is damaged: fetching it from another member", extra={"path": self._store.path(digest)})
+            self.inventory.damaged.add(digest)
+        self.inventory.recheck(digest)
+        self.wake()
+
+    def scrub(self, digest: str) -> None:
+        """`check` without a suspicion: one file at a time, and each at most once between two scans."""
+        if digest not in self._scrubbed and self._scrubbing.acquire(blocking=False):
+            try:
+                self._scrubbed.add(digest)
+                self.check(digest)
+            finally:
+                self._scrubbing.release()
+
+    # In the maintenance thread
+
+    def round(self, state: ChatState) -> float:
+        """Returns when the next round is due even without a commit."""
+        now_ms = boot_ms()
+        if now_ms >= self._retry_ms:
+            try:
+                return self._round(state, now_ms)
+            except OSError as error:
+                log.warning("Cannot clean up files: %s", error)
+                self._retry_ms = now_ms + self._config.store_retry_ms
+        return self._retry_ms
+
+    def _round(self, state: ChatState, now_ms: float) -> float:
+        config, inventory = self._config, self.inventory
+        if scans := now_ms >= self._scan_ms:
+            self._scan_ms = now_ms + config.file_scan_interval_ms
+            self._scrubbed.clear()
+        inventory.follow(state, now_ms, time.time_ns() // 1_000_000, scarce=self._is_scarce, everything=scans)
+        self._count, self._size_bytes = state.files.references.files, state.files.references.size_bytes
+        self.puller.catch_up()
+        if now_ms >= self._look_ms:
+            self._look_ms = now_ms + config.store_retry_ms
+            self._has_temporary = self._store.remove_abandoned()
+            self._is_scarce = bool(inventory.surplus) and not self._store.has_space(config.upload_max_bytes)
+        for digest in inventory.deletable():
+            with given_back_in_steps(self._store.path(digest), self._pause):
+                inventory.delete(digest)
+            if boot_ms() - now_ms > _DELETING_MAX_MS:
+                return now_ms
+        if now_ms >= max(inventory.due_ms, self._confirm_ms):
+            self._confirm_ms = now_ms + _CONFIRM_INTERVAL_MS
+            self._confirm()
+        look_ms = self._look_ms if inventory.surplus or self._has_temporary else inf
+        return min(self._scan_ms, look_ms, max(inventory.due_ms, self._confirm_ms))
+
+    def _pause(self) -> bool:
+        time.sleep(STEP_BYTES / self._config.unlink_rate_max_bytes_per_s)
+        return False

@@ -1,0 +1,164 @@
+"""Fetches files from peers, in threads: at once for a request that waits, and one by one for a node that catches up."""
+
+from __future__ import annotations
+
+import logging
+import os
+import threading
+import time
+from collections.abc import Callable
+from concurrent.futures import Future, ThreadPoolExecutor
+from contextlib import AbstractContextManager, closing, suppress
+from typing import Any, Protocol
+
+from raftchat.console.logs import LogThrottle
+from raftchat.datadir.errors import DISK_FULL
+from raftchat.datadir.file_store import STEP_BYTES, FileStore, NewFile
+from raftchat.ipc.file_requests import Holding
+from raftchat.node.files.inventory import Inventory
+from raftchat.peers.file_transfer import FAILURES, Answer
+from raftchat.peers.snapshot_protocol import BadTransfer
+
+log = logging.getLogger(__name__)
+
+_THREADS = 8
+_RETRY_MIN_S, _RETRY_MAX_S = 0.5, 10.0
+_FAILURE_PAUSE_S = 0.05
+_FAILURE_KNOWN_S = 1.0
+"""A failed fetch is not repeated for this long, so that the node that waits for it learns of the failure."""
+_LOG_INTERVAL_S = 60.0
+
+
+class Sources(Protocol):
+    def others(self) -> list[int]: ...
+    def ask(self, peer: int, request: dict[str, Any]) -> AbstractContextManager[Answer]: ...
+
+
+class Puller:
+    def __init__(
+        self,
+        store: FileStore,
+        inventory: Inventory,
+        sources: Sources,
+        commit_index: Callable[[], int],
+        place: Callable[[str, str], None],
+    ) -> None:
+        """`place(temporary path, digest)` stores a fetched file."""
+        self.fetching: dict[str, Future[Holding]] = {}
+        self.fetched_bytes = 0
+        self._store = store
+        self._inventory = inventory
+        self._sources = sources
+        self._commit_index = commit_index
+        self._place = place
+        self._failed: dict[str, tuple[Future[Holding], float]] = {}
+        self._damaged_as: dict[str, tuple[int, int]] = {}
+        """Inode and change time of each damaged file when it was last hashed."""
+        self._lock = threading.Lock()
+        self._threads = ThreadPoolExecutor(_THREADS, "file puller")
+        self._is_catching_up = False
+        self._throttle = LogThrottle(_LOG_INTERVAL_S, 16)
+
+    def fetch(self, digest: str, source: int = 0) -> Future[Holding]:
+        """Begin to fetch a file, unless that is under way. `source` is asked first. In any thread."""
+        with self._lock:
+            now_s = time.monotonic()
+            self._failed = {each: failed for each, failed in self._failed.items() if failed[1] > now_s}
+            if digest in self._failed and (not source or self._failed[digest][0].result() is not Holding.NOWHERE):
+                return self._failed[digest][0]
+            if digest not in self.fetching:
+                self.fetching[digest] = self._threads.submit(self._fetch, digest, source)
+            return self.fetching[digest]
+
+    def catch_up(self) -> None:
+        """Fetch the inventory's missing files in the background, until there are none."""
+        with self._lock:
+            if self._inventory.missing and not self._is_catching_up:
+                self._is_catching_up = True
+                threading.Thread(target=self._catch_up, name="file catch-up", daemon=True).start()
+
+    def _catch_up(self) -> None:
+        missing, retry_s = self._inventory.missing, _RETRY_MIN_S
+        while True:
+            for digest in missing.copy():
+                if digest not in missing or self.fetch(digest).result() is Holding.STORED:
+                    retry_s = _RETRY_MIN_S
+                else:
+                    time.sleep(_FAILURE_PAUSE_S)
+            with self._lock:
+                if not missing:
+                    self._is_catching_up = False
+                    return
+            time.sleep(retry_s)
+            retry_s = min(_RETRY_MAX_S, 2 * retry_s)
+
+    def _fetch(self, digest: str, source: int) -> Holding:
+        holding = Holding.FAILED
+        try:
+            if self._inventory.has(digest) or self._is_mended(digest):  # An operator may have copied it here.
+                self._inventory.arrived(digest)
+                holding = Holding.STORED
+            else:
+                holding = self._from_any(digest, source)
+            return holding
+        finally:
+            with self._lock:
+                future = self.fetching.pop(digest)
+                if holding is not Holding.STORED:
+                    self._failed[digest] = future, time.monotonic() + _FAILURE_KNOWN_S
+
+    def _is_mended(self, digest: str) -> bool:
+        """Whether a file that counts as damaged is intact: it was replaced, or its read error has passed."""
+        if digest in self._inventory.damaged:
+            with suppress(OSError):
+                there = os.stat(self._store.path(digest))
+                stamp = there.st_ino, there.st_ctime_ns
+                if self._damaged_as.pop(digest, None) != stamp and self._store.is_intact(digest):
+                    return True
+                self._damaged_as[digest] = stamp
+        return False
+
+    def _from_any(self, digest: str, source: int) -> Holding:
+        holding, reason = Holding.NOWHERE, "no member has it"
+        for peer in sorted(self._sources.others(), key=lambda peer: peer != source):
+            try:
+                if self._from(peer, digest):
+                    return Holding.STORED
+            except FAILURES as error:
+                holding, reason = Holding.FAILED, f"node {peer}: {error}"
+                if isinstance(error, OSError) and error.errno in DISK_FULL:
+                    holding, reason = Holding.DISK_FULL, "the disk is full"
+                    break
+        if self._throttle.seen(holding, time.monotonic()) is not None:
+            log.warning("Cannot fetch a file: %s", reason, extra={"file": digest})
+        return holding
+
+    def _from(self, peer: int, digest: str) -> bool:
+        """False if the peer lacks the file."""
+        self._store.require_space(0)
+        with self._sources.ask(peer, {"Want": "file", "Hash": digest}) as answer:
+            if (size_bytes := answer.number("Size")) is None:
+                return False
+            self._store.require_space(size_bytes)
+            buffer = memoryview(bytearray(min(size_bytes, STEP_BYTES)))
+            with closing(NewFile(self._store, self._commit_index)) as new:
+                while new.size_bytes < size_bytes:
+                    new.write(answer.fill(buffer[: size_bytes - new.size_bytes]))
+                if new.finish() != digest:
+                    # Else the peer would count its copy as good, and send it at every retry.
+                    with suppress(*FAILURES), self._sources.ask(peer, {"Want": "check", "Hash": digest}):
+                        pass
+                    raise BadTransfer("its copy is damaged")
+                self._place(new.path, digest)
+        self.fetched_bytes += size_bytes
+        return True
+
+    def piece(self, request: dict[str, Any]) -> tuple[Holding, bytes]:
+        """Read a part of a file from any peer, without storing it. Blocks."""
+        peers, lacking = self._sources.others(), 0
+        for peer in peers:
+            with suppress(*FAILURES), self._sources.ask(peer, request) as answer:
+                if (data := answer.piece(request["Size"])) is not None:
+                    return Holding.STORED, data
+                lacking += 1
+        return Holding.NOWHERE if lacking == len(peers) else Holding.FAILED, b""

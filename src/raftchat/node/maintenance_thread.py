@@ -1,0 +1,376 @@
+"""Runs `maintenance/maintenance.py` in a thread, and gives it access to the log and the Raft core.
+
+The event loop owns both. The thread calls into the loop and waits for it. The loop never waits for the thread.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import math
+import os
+import threading
+import time
+from collections.abc import Callable, Sequence
+from concurrent.futures import Future
+from typing import TypeVar
+
+from raftchat import _log
+from raftchat.chat.retention import Command
+from raftchat.chat.state import ChatState
+from raftchat.chat.team.commands import new_code
+from raftchat.config import Config
+from raftchat.datadir.give_back import STEP_BYTES, give_back_end, given_back_in_steps
+from raftchat.datadir.identity import Identity
+from raftchat.datadir.mapping_limit import Mappings
+from raftchat.datadir.snapshot import NewestRows
+from raftchat.ipc.frames import Accepted, Refusal
+from raftchat.ipc.on_loop import on_loop
+from raftchat.maintenance.files import StoreFiles, used_bytes
+from raftchat.maintenance.log_watch import LogWatch
+from raftchat.maintenance.maintenance import Maintenance
+from raftchat.maintenance.pace import Flushes
+from raftchat.maintenance.ports import Counters, Segment, Start, Stopping, Taken, View
+from raftchat.node.catch_up import better_below
+from raftchat.node.driver import Driver
+from raftchat.node.key_table import KeyTable
+from raftchat.node.membership import rules
+from raftchat.node.workers import Workers
+from raftchat.raft import Raft, Role
+from raftchat.search.indexer import Extent, IndexerThread
+
+T = TypeVar("T")
+
+
+class LogOwnerProxy:
+    """Implements `maintenance.ports.Owner` for the maintenance thread. Its other public members are for the loop."""
+
+    def __init__(
+        self,
+        config: Config,
+        loop: asyncio.AbstractEventLoop,
+        owned: _log.Log,
+        raft: Raft,
+        driver: Driver,
+        workers: Workers,
+        wake: Callable[[], None],
+        taken: Taken | None,
+        keys: KeyTable,
+        mappings: Mappings | None = None,
+        lacking: Callable[[], bool] = lambda: False,
+        level: Callable[[], int] = lambda: 0,
+    ) -> None:
+        """`taken`: the newest snapshot at opening. `lacking()`: on a leader, whether a member lacks disk space.
+        `level()`: the highest feature level that all members understand."""
+        self._level = level
+        self.stopping = threading.Event()
+        """Set to stop the maintenance thread."""
+        self._segment_size_bytes = config.segment_size_bytes
+        self._unlink_pause_s = STEP_BYTES / config.unlink_rate_max_bytes_per_s
+        self.taken = taken
+        self._keys = keys
+        self._mappings = mappings or Mappings()
+        self._lacking = lacking
+        self.indexed_segments: set[int] = set()
+        """Sequence numbers."""
+        self._loop = loop
+        self._log = owned
+        self._raft = raft
+        self._driver = driver
+        self._workers = workers
+        self._wake = wake
+        self._segments: list[_log.Segment] = []
+        self._layout: tuple[int, int] | None = None
+        self._changes = 0
+        self._batch = 0
+        if taken is not None:
+            self._offer(taken, self._better_below(owned.segments(), taken))
+
+    def _on_loop(self, function: Callable[[], T]) -> T:
+        return on_loop(self._loop, function)
+
+    def view(self) -> View:
+        view = self._on_loop(self._view)
+        self._mappings.look(len(view.segments))
+        return view
+
+    def segments(self) -> Sequence[Segment]:
+        """The live segments, oldest first. The end of the active one may be out of date."""
+        layout = (self._log.active_sequence, self._changes)
+        if layout != self._layout:
+            # The list is long, so it is cached until the layout changes.
+            self._layout, self._segments = layout, self._log.segments()
+        return self._segments
+
+    def _view(self) -> View:
+        raft = self._raft
+        _, membership = raft.committed_membership
+        members = sorted(membership.members | {raft.node_id: ""})
+        return View(
+            self.segments(),
+            self._log.retired(),
+            raft.commit_index,
+            raft.is_ready,
+            raft.term,
+            self._log.active_used_bytes,
+            members.index(raft.node_id),
+            len(members),
+            *self._driver.disk_is,
+            raft.is_ready and self._lacking(),
+            self._level(),
+        )
+
+    def extent(self) -> Extent:
+        """For the indexer's thread."""
+        return self._on_loop(lambda: Extent(self.segments(), self._raft.commit_index, self._log.active_used_bytes))
+
+    def keys(self, last_index: int) -> list[memoryview]:
+        return self._on_loop(lambda: self._keys.encode(last_index))
+
+    def indexed(self, sequence: int) -> None:
+        self._on_loop(lambda: self._indexed(sequence))
+
+    def _indexed(self, sequence: int) -> None:
+        self.indexed_segments.add(sequence)
+        self._workers.indexed(sequence)
+        self._workers.flush()
+
+    def snapshot_taken(self, taken: Taken) -> None:
+        # Not on the loop: this examines every segment file.
+        below = self._better_below(self._segments, taken)
+        self._on_loop(lambda: self._snapshot_taken(taken, below))
+
+    def _snapshot_taken(self, taken: Taken, below: int) -> None:
+        self.taken = taken
+        self._offer(taken, below)
+
+    def _better_below(self, segments: Sequence[_log.Segment], taken: Taken) -> int:
+        return better_below(segments[:-1], taken.index, self._segment_size_bytes, used_bytes)
+
+    def _offer(self, taken: Taken, below: int) -> None:
+        self._raft.snapshot_available(taken.index, taken.term, taken.time_ms, taken.membership, below)
+
+    def install(self, compacted: _log.Compacted) -> None:
+        # Not on the loop: renaming and flushing the directory wait for the file system's journal.
+        placed = _log.place(os.path.dirname(compacted.path), compacted)
+        self._on_loop(lambda: self._install(placed))
+
+    def _install(self, compacted: _log.Compacted) -> None:
+        for segment in self._log.install(compacted):
+            self.indexed_segments.discard(segment.sequence)
+        self._layout_changed()
+        self._indexed(compacted.sequence)
+
+    def _layout_changed(self) -> None:
+        self._changes += 1
+        self._workers.segments_changed()
+        self._workers.flush()
+
+    def drop_prefix(self, first_index: int) -> None:
+        self._on_loop(lambda: self._drop_prefix(first_index))
+
+    def _drop_prefix(self, first_index: int) -> None:
+        for segment in self._log.drop_prefix(first_index):
+            self.indexed_segments.discard(segment.sequence)
+        self._layout_changed()
+
+    def unlink(self, retired: Sequence[_log.Segment]) -> None:
+        # Not on the loop: flushing the directory waits for the file system's journal.
+        for segment in retired:
+            with given_back_in_steps(segment.path, self._unlink_pause):
+                self._log.unlink([segment])
+
+    def _unlink_pause(self) -> bool:
+        return self.stopping.wait(self._unlink_pause_s)
+
+    def prepare(self) -> None:
+        # Not on the loop: allocating and flushing a file wait for the disk.
+        self._log.prepare()
+
+    def roll(self) -> None:
+        sealed = self._on_loop(self._roll)
+        if sealed is not None:
+            give_back_end(*sealed)
+
+    def _roll(self) -> tuple[str, int] | None:
+        """Return path and used bytes of the sealed segment. None: the active segment is empty and was not sealed."""
+        sealed, used_bytes = self._log.segments()[-1], self._log.active_used_bytes
+        self._log.roll()
+        self._wake()  # The workers are told by the next turn.
+        return (sealed.path, used_bytes) if self._log.active_sequence != sealed.sequence else None
+
+    def posts_wait(self, wait: bool) -> None:
+        self._on_loop(lambda: self._posts_wait(wait))
+
+    def _posts_wait(self, wait: bool) -> None:
+        self._driver.posts_wait(wait)
+        self._wake()
+
+    def hand_over(self, heard_within_ms: int) -> int:
+        return self._on_loop(lambda: self._hand_over(heard_within_ms))
+
+    def _hand_over(self, heard_within_ms: int) -> int:
+        status = self._raft.status()
+        to = rules.successor(status, time.monotonic_ns() / 1e6, heard_within_ms)
+        if status.role is not Role.LEADER or not to or status.followers[to].match_index < status.commit_index:
+            return 0
+        self._raft.transfer_leadership(to)
+        self._wake()
+        return to
+
+    def propose(self, commands: Sequence[Command]) -> int | None:
+        records = b"".join(_log.pack(*command) for command in commands)
+        answer: Future[int | None] = Future()
+
+        def run() -> None:
+            self._batch += 1
+            self._driver.propose(_Proposer(answer), self._batch, records)
+            self._wake()
+
+        self._loop.call_soon_threadsafe(run)
+        return answer.result()
+
+
+class _Proposer:
+    """A client of the driver that waits for one answer. The proposal's timeout bounds the wait."""
+
+    def __init__(self, answer: Future[int | None]) -> None:
+        self._answer = answer
+
+    def accepted(self, accepted: Accepted) -> None:
+        self._answer.set_result(accepted.first_index)
+
+    def refused(self, batch: int, reason: Refusal) -> None:
+        self._answer.set_result(None)
+
+    def read_at(self, context: int, index: int) -> None:
+        raise AssertionError("maintenance never requests a read index")
+
+
+class _Clock:
+    def __init__(self, pause_ms: int, stopping: threading.Event) -> None:
+        self._pause_s = pause_ms / 1000
+        self._stopping = stopping
+
+    def monotonic_ms(self) -> float:
+        return boot_ms()
+
+    def wall_ms(self) -> int:
+        return time.time_ns() // 1_000_000
+
+    def pause(self) -> None:
+        if self._stopping.wait(self._pause_s):
+            raise Stopping
+
+
+def boot_ms() -> float:
+    """A monotonic clock that keeps running during suspend, if the system has one."""
+    return time.clock_gettime_ns(getattr(time, "CLOCK_BOOTTIME", time.CLOCK_MONOTONIC)) / 1e6
+
+
+class MaintenanceThread:
+    def __init__(
+        self,
+        config: Config,
+        identity: Identity,
+        start: Start,
+        log_directory: str,
+        snapshots_directory: str,
+        owner: LogOwnerProxy,
+        on_failed: Callable[[Exception], None],
+        flushes: Flushes,
+    ) -> None:
+        """`on_failed(error)` is called on the loop after a corrupt record or a bug. The node cannot continue."""
+        self._config = config
+        self._owner = owner
+        self._on_failed = on_failed
+        self._stopping = owner.stopping
+        self._wake = threading.Event()
+        self._loop = asyncio.get_running_loop()
+        reader = _log.LogReader(log_directory)
+        self._newest_rows = NewestRows(snapshots_directory)
+        files = StoreFiles(config, log_directory, snapshots_directory, reader, self._stopping, flushes)
+        clock = _Clock(config.store_pause_ms, self._stopping)
+        self._maintenance = Maintenance(
+            config,
+            (identity.cluster_id, identity.epoch),
+            start,
+            reader,
+            files,
+            owner,
+            clock,
+            owner.keys,
+            new_code(os.urandom),
+        )
+        self.keep_files: Callable[[ChatState], float] = lambda state: math.inf
+        """Runs after each round, and returns when it is due again."""
+        self._thread = threading.Thread(target=self._run, name="keeper", daemon=True)
+        self._indexer = IndexerThread(config, owner.extent, self._search_lag_is)
+        self._log_watch = LogWatch(os.path.dirname(log_directory), owner.segments, on_failed)
+        self._watching: asyncio.Task[None] | None = None
+
+    def start(self) -> None:
+        self._thread.start()
+        self._indexer.start()
+        self._watching = self._loop.create_task(self._log_watch.run())
+
+    def distrust(self, sequence: int) -> None:
+        """Rebuild a segment index that a worker reported as corrupt. Thread-safe."""
+        self._maintenance.distrust(sequence)
+        self._wake.set()
+
+    def committed(self) -> None:
+        """Wake the thread, because there is more to apply. Very cheap."""
+        if not self._wake.is_set():
+            self._wake.set()
+        self._indexer.wake()
+
+    def _search_lag_is(self, entries: int) -> None:
+        self.counters.search_lag = entries
+
+    @property
+    def counters(self) -> Counters:
+        return self._maintenance.counters
+
+    async def close(self) -> None:
+        """Stop the thread. Work in progress is abandoned, which loses no data."""
+        self._stopping.set()
+        self._indexer.stop()
+        self._wake.set()
+        if self._watching is not None:
+            self._watching.cancel()
+        # Not joined in the loop: the thread may be waiting for it.
+        for thread in (self._thread, self._indexer):
+            if thread.is_alive():
+                await self._loop.run_in_executor(None, thread.join)
+        self._log_watch.close()
+
+    def explained(self, error: Exception) -> Exception:
+        """See `LogWatch.explained`. Call this before ending the process because of `error`."""
+        return self._log_watch.explained(error)
+
+    def _run(self) -> None:
+        try:
+            while not self._stopping.is_set():
+                self._wake.clear()
+                self._maintenance.round()
+                files_due_ms = self.keep_files(self._maintenance.state)
+                self._share_rows()
+                self._indexer.wake()  # The round may have sealed or compacted a segment.
+                if self._stopping.wait(self._config.store_interval_ms / 1000):
+                    return
+                due_ms = min(self._maintenance.due_ms, files_due_ms)
+                self._wake.wait(None if due_ms == math.inf else max(0.0, (due_ms - boot_ms()) / 1000))
+        except Stopping:
+            return
+        except Exception as error:
+            self._loop.call_soon_threadsafe(self._failed, error)
+
+    def _share_rows(self) -> None:
+        """Free the memory of the reactions, pins and replies that a new snapshot has."""
+        state = self._maintenance.state
+        if state.conversation.rows and (mapped := self._newest_rows.next(state.applied_index)) is not None:
+            for _ in state.conversation.rows.share(mapped):
+                self._stopping.wait(0.001)  # Lets the event loop have the interpreter lock.
+
+    def _failed(self, error: Exception) -> None:
+        self._on_failed(self.explained(error))

@@ -1,0 +1,87 @@
+"""Checks --cluster against the stored membership.
+
+The stored membership wins. Only this node's own URL must be right; other differences cause a warning. Two cases are
+refused, with instructions: more nodes for a cluster of one (a list does not add members), and an own URL that the other
+members do not know.
+"""
+
+from __future__ import annotations
+
+import logging
+from collections.abc import Mapping, Sequence
+
+from raftchat.console.exits import CANNOT_START, NodeFailed
+from raftchat.datadir.identity import Identity, moved, store
+from raftchat.datadir.ownership import explained
+from raftchat.raft import Membership
+
+log = logging.getLogger(__name__)
+
+
+class ClusterList:
+    def __init__(self, urls: Sequence[str], node_id: int, data_dir: str) -> None:
+        """`urls`: in id order, "" for a removed node. If it is empty, nothing is compared."""
+        self._given = {node: url for node, url in enumerate(urls, start=1) if url}
+        self._node_id = node_id
+        self._data_dir = data_dir
+
+    def settle(self, mine: Identity, membership: Membership) -> Identity:
+        """Return the identity with which this node continues, stored durably. Raises NodeFailed."""
+        node, given = self._node_id, self._given
+        if not given:
+            return mine
+        url = given[node]
+        if membership.members.keys() == {node} and len(given) > 1 and given != mine.members:
+            raise NodeFailed(CANNOT_START, _from_one_to_more(mine, url, given, self._data_dir))
+        if url == mine.own_url:
+            return mine
+        if membership.voters.keys() != {node}:
+            raise NodeFailed(CANNOT_START, _to_another_address(mine, membership, url, self._data_dir))
+        # The only voter may move. It announces the new URL to its learners.
+        log.warning("%s belonged to a node at %s: from now on it is at %s", self._data_dir, mine.own_url, url)
+        settled = moved(mine, url)
+        with explained(self._data_dir):
+            store(self._data_dir, settled)
+        return settled
+
+    def compare(self, membership: Membership) -> None:
+        """To be called once the members are known."""
+        if self._given and self._given != membership.members:
+            log.warning(
+                "--cluster does not name the members, so the stored ones apply. Start this node with --cluster %s "
+                "next time: with an empty directory, the node needs that list to find its cluster",
+                written(membership.members),
+            )
+
+
+def written(members: Mapping[int, str]) -> str:
+    """Format the members as a value for --cluster."""
+    return ",".join(members.get(node, "") for node in range(1, max(members, default=0) + 1))
+
+
+def _from_one_to_more(mine: Identity, url: str, given: Mapping[int, str], data_dir: str) -> str:
+    others = {node: other for node, other in given.items() if node != mine.member_id}
+    adds = "".join(f"\n  raft-chat member add {node} {other}" for node, other in others.items())
+    starts = "".join(f"\n  raft-chat --id {node} --cluster {written(given)} …" for node in others)
+    alone = written({mine.member_id: url})
+    return (
+        f"{data_dir} holds a cluster of one node, and --cluster names {len(given)}. For a cluster of {len(given)} that "
+        f"has its messages, start this node with\n  --cluster {alone}\nand all else as it is, add the others to it on "
+        f"the same machine,{adds}\nand start them, each on its machine with an empty directory:{starts}\nFor a new "
+        "cluster without its messages, start all nodes with an empty --data-dir"
+    )
+
+
+def _to_another_address(mine: Identity, membership: Membership, url: str, data_dir: str) -> str:
+    node = mine.member_id
+    needed = membership.voters.keys() if node in membership.voters and len(membership.voters) == 2 else ()
+    return (
+        f"{data_dir} belongs to node {node} at {mine.own_url}, and --cluster has it at {url}. If that is wrong, fix "
+        f"--cluster. To move the node there, {f'start it at {mine.own_url} again, and ' * bool(needed)}give these "
+        f"commands where another node runs:\n  raft-chat member remove {node}\n  raft-chat member add {node} {url}\n"
+        + (
+            "The first command needs both voters, and stops this node. Start it there with an empty --data-dir"
+            if needed
+            else "Then repeat this start command: it keeps its directory"
+        )
+    )

@@ -1,0 +1,90 @@
+"""Detects that a node with an empty directory is a member of an existing cluster.
+
+The node asks the others in its --cluster. If their cluster lists it, it joins that cluster instead of waiting for a new
+one to form. This module never creates or leaves a cluster.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+from collections.abc import Callable, Mapping
+
+from raftchat.console.exits import NodeFailed
+from raftchat.console.logs import LogThrottle
+from raftchat.datadir.cluster_view import View
+from raftchat.datadir.identity import Identity, joined
+from raftchat.node.membership.cluster_list import written
+from raftchat.peers.cluster_info import how_to_add, require_possible
+
+log = logging.getLogger(__name__)
+
+ASK_INTERVAL_S = 1.0
+STILL_INTERVAL_S = 600.0
+
+
+class ExistingCluster:
+    def __init__(self, mine: Identity, ask: Callable[[str], View]) -> None:
+        """`mine`: the identity for a new cluster. `ask(url)` fetches a node's view, and may block for seconds."""
+        self._mine = mine
+        self._ask = ask
+        self._others = [url for node, url in mine.members.items() if node != mine.member_id]
+        self._told = LogThrottle(STILL_INTERVAL_S, 8)
+
+    async def find(self, goes_on: Callable[[], bool], join: Callable[[Identity], None]) -> None:
+        """Poll the other nodes while `goes_on()`. If a cluster is found, call `join` with this node's identity in
+        it."""
+        loop, mine = asyncio.get_running_loop(), self._mine
+        while self._others and goes_on():
+            view = await loop.run_in_executor(None, self.look, loop.time())
+            if view is not None and goes_on():
+                log.info("This node belongs to an existing cluster", extra={"cluster": view.cluster_id})
+                join(joined(mine.member_id, mine.own_url, view.cluster_id, view.epoch, view.members_at))
+                return
+            await asyncio.sleep(ASK_INTERVAL_S)
+
+    def look(self, now_s: float) -> View | None:
+        """Return a view of the cluster that lists this node; None if no reachable node reports one."""
+        told: dict[str, View] = {}
+        for url in self._others:
+            try:
+                told[url] = self._ask(url)
+            except (OSError, ValueError):
+                continue  # The peer transport logs why the node is unreachable.
+        found, problem = judge(self._mine, told)
+        if problem and self._told.seen(problem, now_s) is not None:
+            log.warning("%s", problem)
+        return found
+
+
+def judge(mine: Identity, told: Mapping[str, View]) -> tuple[View | None, str]:
+    """Return the cluster that this node belongs to, or None and the problem to report, if there is one."""
+    node, url = mine.member_id, mine.own_url
+    strangers = {
+        other: view for other, view in told.items() if (view.cluster_id, view.epoch) != (mine.cluster_id, mine.epoch)
+    }
+    begun = {other: view for other, view in strangers.items() if view.has_begun}
+    found = [view for view in begun.values() if view.members.get(node) == url]
+    if len({(view.cluster_id, view.epoch) for view in found}) == 1:
+        return max(found, key=lambda view: view.members_at), ""
+    if found:
+        return None, (
+            f"The nodes at {' and '.join(begun)} are in different clusters, and each has this node as a member: stop "
+            "those that are not wanted, or name only those of one cluster in --cluster"
+        )
+    for other, view in begun.items():
+        try:
+            require_possible(view, node, url)
+        except NodeFailed as impossible:
+            return None, f"The node at {other} is in an existing cluster, and {impossible}"
+        return None, (
+            f"The node at {other} is in an existing cluster, which does not have this node. To add it: "
+            f"{how_to_add(view, node, url)}. To begin a new cluster instead, start that node with an empty --data-dir"
+        )
+    for other, view in strangers.items():
+        if view.is_new and dict(view.members) != mine.members:
+            return None, (
+                f"The node at {other} was started with --cluster {written(view.members)}, and this one with --cluster "
+                f"{written(mine.members)}: a new cluster begins once all have the same"
+            )
+    return None, ""

@@ -1,0 +1,64 @@
+"""Detects that this node was removed from its cluster, and describes the cluster to other nodes.
+
+A removal is recorded in the data directory and reported to the supervisor. The node then stops and refuses to start
+again.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from raftchat.datadir import removed
+from raftchat.datadir.cluster_view import View
+from raftchat.datadir.identity import Identity
+from raftchat.peers import cluster_info
+from raftchat.raft import Membership
+
+
+class RemovalDetector:
+    def __init__(
+        self,
+        identity: Identity,
+        data_dir: str,
+        api: str,
+        committed: Callable[[], tuple[int, Membership]],
+        on_removed: Callable[[int], None],
+        is_new: Callable[[], bool],
+    ) -> None:
+        """`api`: URL of this node's HTTP API. `committed()`: index and value of the last committed membership.
+        `on_removed(index)` is called once. `is_new()`: whether this node has no history yet."""
+        self._is_new = is_new
+        self._identity = identity
+        self._data_dir = data_dir
+        self._api = api
+        self._committed = committed
+        self._on_removed = on_removed
+        self._removed = False
+
+    def members_at(self) -> int:
+        return self._committed()[0]
+
+    def describe(self) -> bytes:
+        """The answer to `GET /raft/cluster`."""
+        index, membership = self._committed()
+        identity = self._identity
+        return cluster_info.encode(
+            View(identity.cluster_id, identity.epoch, index, membership.members, self._api, self._is_new())
+        )
+
+    def told(self, peer: int, index: int) -> None:
+        """A peer says that this node is not a member as of entry `index`. A peer that lags behind is ignored.
+
+        A removal in this node's own log is not enough. A node that was removed and added again, with or without its
+        directory, receives both entries in turn.
+        """
+        known_at, membership = self._committed()
+        agreed = index == known_at and self._identity.member_id not in membership
+        if index > self._identity.joined_at and (index > known_at or agreed):
+            self._end(index)
+
+    def _end(self, index: int) -> None:
+        if not self._removed:
+            self._removed = True
+            removed.store(self._data_dir, index)
+            self._on_removed(index)

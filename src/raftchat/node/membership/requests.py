@@ -1,0 +1,343 @@
+"""Carries membership change requests from a worker to the leader's log, and their results back.
+
+`Driver` calls it each turn. Like a post, a request waits a limited time for a leader. It also waits briefly for the
+previous change, which may be an automatic promotion. If the answer is lost, the result is `outcome_unknown`. A leader
+that must leave the voters transfers leadership first, and its successor gets the request.
+
+`rules.py` maps requests to steps. `raft/change.py` decides which steps are safe.
+"""
+
+from __future__ import annotations
+
+import logging
+from collections.abc import Callable
+from dataclasses import dataclass
+from math import inf
+from typing import Protocol
+
+from raftchat.config import Config
+from raftchat.datadir.errors import DISK_FULL
+from raftchat.ipc.membership_requests import DONE, IN_PROGRESS, RETRY, Action, Change, Ended
+from raftchat.node.driver_ports import Network, NodeLog
+from raftchat.node.membership import rules
+from raftchat.peers.codec import ChangeAnswer, ChangeRequest
+from raftchat.raft import ChangeRefused, Membership, Raft, Role
+
+log = logging.getLogger(__name__)
+
+NOT_DECIDED = Ended(
+    "outcome_unknown",
+    "The change was handed to the leader, but no decision came in time. It may be made, now or later: look at the "
+    "members before asking for it again.",
+)
+HANDOVERS_MAX = 2
+"""Limits the attempts, because posts wait during each leadership transfer."""
+NO_LEADER = Ended("no_leader", "No leader is known: an election is under way, or a majority is not reachable.")
+OVERWRITTEN = Ended("not_committed", "The leader changed before this was committed. It was not done and will not be.")
+Reply = Callable[[Ended], None]
+
+
+class Asker(Protocol):
+    """A worker."""
+
+    def changed(self, context: int, ended: Ended) -> None: ...
+
+
+@dataclass(slots=True)
+class _Asked:
+    """An unanswered request from a worker of this node."""
+
+    asker: Asker
+    context: int
+    change: Change
+    wait_until_ms: float = 0.0
+    """Deadline for finding a leader. Both deadlines count from the next turn, since the last may be hours ago."""
+    decide_until_ms: float = 0.0
+    not_before_ms: float = 0.0
+    sent_to: int = 0
+    """Node that was asked; 0: nobody yet."""
+    conflict_until_ms: float = inf
+    """Deadline for the previous change to commit. Set by the first IN_PROGRESS answer."""
+    handovers: int = 0
+    """Number of failed leadership transfers for this request."""
+
+
+@dataclass(slots=True)
+class _Appended:
+    """An undecided change that this node appended as the leader."""
+
+    index: int
+    term: int
+    reply: Reply
+    decide_until_ms: float
+
+
+@dataclass(slots=True)
+class _Transfer:
+    to: int
+    reply: Reply
+    decide_until_ms: float
+    leaves: bool = False
+    """The transfer only prepares this node's removal or demotion, which the successor carries out."""
+
+
+class Changes:
+    def __init__(
+        self,
+        config: Config,
+        node_id: int,
+        raft: Raft,
+        log: NodeLog,
+        transport: Network,
+        request: int = 0,
+        own_url: str = "",
+    ) -> None:
+        """`request`: see `Forwards`. `own_url`: this node's peer URL, which it announces if it is the only voter."""
+        self._own_url = own_url
+        self._config = config
+        self._node_id = node_id
+        self._raft = raft
+        self._log = log
+        self._transport = transport
+        self._request = request
+        self._arrived: list[_Asked] = []
+        """Since the last turn."""
+        self._asked: dict[int, _Asked] = {}
+        """By request number, oldest first."""
+        self._came: list[tuple[int, int, Change]] = []
+        self._answers: list[tuple[int, Ended]] = []
+        self._broken: list[int] = []
+        self._appended: list[_Appended] = []
+        self._transfers: list[_Transfer] = []
+        self._now_ms = 0.0
+        self.stopping = False
+
+    # Input
+
+    def ask(self, asker: Asker, context: int, change: Change) -> None:
+        """A worker's request: answered by `changed`, once."""
+        self._arrived.append(_Asked(asker, context, change))
+
+    def came(self, follower: int, request: int, change: Change) -> None:
+        """A follower forwards a request, because it takes this node for the leader."""
+        self._came.append((follower, request, change))
+
+    def answered(self, request: int, ended: Ended) -> None:
+        """The leader answered a request of this node."""
+        self._answers.append((request, ended))
+
+    def broken(self, peer: int) -> None:
+        """The connection to or from this peer is gone: requests or their answers may have been on it."""
+        self._broken.append(peer)
+
+    # Turn by turn
+
+    def turn(self, now_ms: float, wall_ms: int) -> None:
+        """Forward or append pending requests. Called before `Raft.ready`."""
+        self._now_ms = now_ms
+        if self._own_url and self._raft.is_ready:
+            self._announce_own_url(wall_ms)
+        if not (self._arrived or self._asked or self._came or self._answers or self._broken):
+            return
+        self._take_up()
+        answers, self._answers = self._answers, []
+        for request, ended in answers:
+            self._end(request, ended)
+        broken, self._broken = self._broken, []
+        for request, asked in list(self._asked.items()):
+            if asked.sent_to in broken and asked.sent_to:
+                self._end(request, NOT_DECIDED)
+        came, self._came = self._came, []
+        for follower, request, change in came:
+            self._lead(change, wall_ms, self._answer_to(follower, request))
+        for request, asked in list(self._asked.items()):
+            self._advance(request, asked, wall_ms)
+
+    def committed(self) -> None:
+        """Answer the requests that are decided. Called after `Raft.ready`."""
+        raft = self._raft
+        if self._appended:
+            appended, self._appended = self._appended, []
+            for change in appended:
+                if change.index <= raft.commit_index:
+                    same = self._log.term_at(change.index) == change.term
+                    change.reply(DONE if same else OVERWRITTEN)
+                elif change.index > self._log.last_index or self._log.term_at(change.index) != change.term:
+                    change.reply(OVERWRITTEN)
+                elif self._now_ms >= change.decide_until_ms:
+                    change.reply(NOT_DECIDED)
+                else:
+                    self._appended.append(change)
+        if self._transfers:
+            transfers, self._transfers = self._transfers, []
+            for transfer in transfers:
+                if (ended := self._transferred(transfer)) is not None:
+                    transfer.reply(ended)
+                else:
+                    self._transfers.append(transfer)
+
+    @property
+    def deadline_ms(self) -> float:
+        """When the next turn is due, on the clock of `turn`; inf if only input requires one."""
+        deadline_ms = inf
+        if not (self._asked or self._appended or self._transfers):
+            return deadline_ms
+        for asked in self._asked.values():
+            if asked.sent_to:
+                deadline_ms = min(deadline_ms, asked.decide_until_ms)
+            else:
+                later_ms = asked.not_before_ms if asked.not_before_ms > self._now_ms else asked.wait_until_ms
+                deadline_ms = min(deadline_ms, later_ms, asked.wait_until_ms)
+        due = [appended.decide_until_ms for appended in self._appended]
+        due += [transfer.decide_until_ms for transfer in self._transfers]
+        return min([deadline_ms, *due])
+
+    # Requests from this node's workers
+
+    def _take_up(self) -> None:
+        config = self._config
+        patience_ms = config.leader_wait_max_ms + 2 * config.election_timeout_ms
+        arrived, self._arrived = self._arrived, []
+        for asked in arrived:
+            self._request += 1
+            asked.wait_until_ms = self._now_ms + patience_ms
+            asked.decide_until_ms = asked.wait_until_ms + config.request_timeout_ms
+            self._asked[self._request] = asked
+
+    def _advance(self, request: int, asked: _Asked, wall_ms: int) -> None:
+        now_ms, leader = self._now_ms, self._raft.leader
+        if asked.sent_to:
+            if now_ms >= asked.decide_until_ms:
+                self._end(request, NOT_DECIDED)
+        elif now_ms >= asked.wait_until_ms:
+            self._end(request, NO_LEADER)
+        elif now_ms < asked.not_before_ms or leader == 0:
+            pass
+        elif leader == self._node_id:
+            asked.sent_to = leader
+            self._lead(asked.change, wall_ms, lambda ended: self._end(request, ended))
+        elif self._transport.connected(leader) and self._transport.send(leader, ChangeRequest(request, asked.change)):
+            asked.sent_to = leader
+
+    def _end(self, request: int, ended: Ended) -> None:
+        asked = self._asked.get(request)
+        if asked is None:
+            return
+        if self._may_ask_again(asked, ended):
+            asked.sent_to = 0
+            asked.not_before_ms = self._now_ms + self._config.heartbeat_interval_ms
+            return
+        if ended.code == RETRY:
+            ended = Ended("transfer_failed", ended.detail) if ended.detail else NO_LEADER
+        del self._asked[request]
+        asked.asker.changed(asked.context, ended)
+
+    def _may_ask_again(self, asked: _Asked, ended: Ended) -> bool:
+        """Whether to retry. Only an answer that guarantees that nothing was done allows it."""
+        now_ms = self._now_ms
+        if ended.code == IN_PROGRESS:
+            # Give up before a leader without a majority steps down, or the client would get that error instead.
+            asked.conflict_until_ms = min(asked.conflict_until_ms, now_ms + self._config.election_timeout_ms / 2)
+            return now_ms < asked.conflict_until_ms and not self.stopping
+        asked.handovers += bool(ended.detail)
+        return (
+            ended.code == RETRY
+            and asked.handovers < HANDOVERS_MAX
+            and now_ms < asked.wait_until_ms
+            and not self.stopping
+        )
+
+    # As the leader
+
+    def _answer_to(self, follower: int, request: int) -> Reply:
+        def reply(ended: Ended) -> None:
+            # If this cannot be sent, the follower times out and reports an unknown outcome.
+            self._transport.send(follower, ChangeAnswer(request, ended))
+
+        return reply
+
+    def _lead(self, change: Change, wall_ms: int, reply: Reply) -> None:
+        """Carry out or refuse a request. `committed` answers an appended change."""
+        raft, config = self._raft, self._config
+        if self.stopping:
+            reply(Ended("shutting_down", "This node is shutting down. Ask another one."))
+            return
+        status = raft.status()
+        if not raft.is_ready or status.transfer_to:
+            reply(Ended(RETRY))
+            return
+        if change.action is Action.TRANSFER:
+            self._transfer(change, reply)
+            return
+        step = rules.step(status, change, self._now_ms, config.election_timeout_ms)
+        if isinstance(step, Ended):
+            reply(step)
+            return
+        if self._node_id not in step.voters:
+            successor = rules.successor(status, self._now_ms, config.election_timeout_ms)
+            if successor:
+                log.info("Handing leadership over before leaving the voters", extra={"to": successor})
+                self._hand_over(successor, reply, leaves=True)
+            else:
+                reply(Ended("would_lose_quorum", "No other voter answers to whom leadership could be given."))
+            return
+        try:
+            index = raft.propose_membership(step, wall_ms)
+        except ChangeRefused as refused:
+            # Temporary refusals were handled above.
+            reply(Ended("change_refused", f"Not now: {refused}."))
+        except OSError as error:
+            if error.errno not in DISK_FULL or self._log.failed:
+                raise
+            reply(Ended("disk_full", "The leader's disk is full: the change cannot be stored."))
+        else:
+            log.info("Changing the members", extra={"change": change.action, "member": change.node, "index": index})
+            self._appended.append(_Appended(index, raft.term, reply, self._now_ms + config.request_timeout_ms))
+
+    def _announce_own_url(self, wall_ms: int) -> None:
+        """If the only voter was started at a new URL, append that URL for present and future members."""
+        membership, node = self._raft.membership, self._node_id
+        if membership.voters.keys() != {node} or membership.voters[node] == self._own_url:
+            self._own_url = ""
+            return
+        after = Membership({node: self._own_url}, membership.learners, membership.promoting)
+        try:
+            index = self._raft.propose_membership(after, wall_ms)
+        except ChangeRefused:
+            return  # A later turn retries.
+        except OSError as error:
+            if error.errno not in DISK_FULL or self._log.failed:
+                raise
+            return
+        log.info("This node is reached at another URL now", extra={"url": self._own_url, "index": index})
+
+    def _transfer(self, change: Change, reply: Reply) -> None:
+        status, config = self._raft.status(), self._config
+        to = rules.transfer_target(status, change.node, self._now_ms, config.election_timeout_ms)
+        if isinstance(to, Ended):
+            reply(to)
+            return
+        self._hand_over(to, reply)
+
+    def _hand_over(self, to: int, reply: Reply, *, leaves: bool = False) -> None:
+        self._raft.transfer_leadership(to)
+        decide_until_ms = self._now_ms + 3 * self._config.election_timeout_ms
+        self._transfers.append(_Transfer(to, reply, decide_until_ms, leaves))
+
+    def _transferred(self, transfer: _Transfer) -> Ended | None:
+        raft = self._raft
+        if raft.role is Role.LEADER:
+            if raft.status().transfer_to:
+                return None
+            return Ended(
+                RETRY if transfer.leaves else "transfer_failed",
+                f"Node {transfer.to} did not take over in time; node {self._node_id} still leads.",
+            )
+        if transfer.leaves:
+            return Ended(RETRY)  # The new leader will make the change.
+        if raft.leader == transfer.to:
+            return DONE
+        if raft.leader or self._now_ms >= transfer.decide_until_ms:
+            who = f"node {raft.leader} leads" if raft.leader else "no leader is known yet"
+            return Ended("transfer_failed", f"Node {transfer.to} did not take over; {who}.")
+        return None

@@ -1,0 +1,155 @@
+"""Cluster discovery for `--join`: asks the other nodes for the membership and waits until this node is in it.
+
+All nodes are asked on their peer port (`GET /raft/cluster`), and the latest membership wins. Nothing is written or
+proposed here: an administrator adds the member.
+"""
+
+from __future__ import annotations
+
+import logging
+from collections.abc import Callable, Sequence
+from urllib.parse import urlsplit
+
+import orjson
+
+from raftchat.console.exits import CANNOT_START, NodeFailed
+from raftchat.datadir.cluster_view import View
+from raftchat.peers import blocking_connection
+from raftchat.peers.handshake import HandshakeFailed
+from raftchat.peers.listen import is_loopback
+from raftchat.peers.security import PeerSecurity
+
+log = logging.getLogger(__name__)
+
+ASK_INTERVAL_S = 0.3
+LOG_INTERVAL_S = 10.0
+TIMEOUT_S = 3.0
+
+
+def encode(view: View) -> bytes:
+    return orjson.dumps(
+        {
+            "ClusterID": view.cluster_id,
+            "Epoch": view.epoch,
+            "MembersAt": view.members_at,
+            "Members": {str(node): url for node, url in view.members.items()},
+            "API": view.api,
+            "New": view.is_new,
+        }
+    )
+
+
+def decode(data: bytes) -> View:
+    """Raises ValueError for a malformed answer."""
+    try:
+        fields = orjson.loads(data)
+        members = {int(node): str(url) for node, url in fields["Members"].items()}
+        is_new = fields.get("New")
+        cluster_id, api = str(fields["ClusterID"]), str(fields["API"])
+        return View(
+            cluster_id,
+            int(fields["Epoch"]),
+            int(fields["MembersAt"]),
+            members,
+            api,
+            is_new if isinstance(is_new, bool) else None,
+        )
+    except (KeyError, TypeError, AttributeError, ValueError) as error:
+        raise ValueError(f"not the answer of a node: {error!r}") from None
+
+
+def fetch(url: str, node_id: int, security: PeerSecurity) -> View:
+    """Ask one node. `node_id` is this node's id. Raises OSError, ValueError."""
+    try:
+        return decode(blocking_connection.ask(url, TIMEOUT_S, security, node_id))
+    except HandshakeFailed as error:
+        raise ValueError(str(error)) from None
+
+
+def wait_until_member(
+    node_id: int,
+    urls: Sequence[str],
+    ask: Callable[[str], View],
+    sleep: Callable[[float], None],
+    clock_s: Callable[[], float],
+) -> View:
+    """Return the cluster's view once it lists this node. Raises NodeFailed if waiting will not help.
+
+    `urls`: peer URLs in order of id, this node's own among them; "" for an id that is gone.
+    """
+    mine = urls[node_id - 1]
+    others = [url for number, url in enumerate(urls, start=1) if url and number != node_id]
+    if not others:
+        raise NodeFailed(
+            CANNOT_START,
+            f"--join needs at least one other node in --cluster, which names {mine} alone; "
+            "without --join this node begins a cluster of its own",
+        )
+    began_s = clock_s()
+    said, said_s = "", began_s
+    while True:
+        views, silent = ask_all(others, ask)
+        # A new node only repeats its own --cluster list, so prefer the others.
+        views = [view for view in views if view.has_begun] or views
+        view = max(views, key=lambda view: view.members_at, default=None)
+        if view is not None:
+            _require_one_cluster(views)
+            require_possible(view, node_id, mine)
+            if node_id in view.members:
+                log.info("This node is a member", extra={"cluster": view.cluster_id, "as_of": view.members_at})
+                return view
+            say = f"Waiting to be added to the cluster {view.cluster_id}: {how_to_add(view, node_id, mine)}"
+        else:
+            say = f"Waiting for a node of the cluster to answer: {'; '.join(silent)}"
+        now_s = clock_s()
+        if say != said or now_s - said_s >= LOG_INTERVAL_S:
+            log.info("%s", say, extra={"waited_s": round(now_s - began_s)})
+            said, said_s = say, now_s
+        sleep(ASK_INTERVAL_S)
+
+
+def ask_all(urls: Sequence[str], ask: Callable[[str], View]) -> tuple[list[View], list[str]]:
+    views: list[View] = []
+    silent: list[str] = []
+    for url in urls:
+        try:
+            views.append(ask(url))
+        except (OSError, ValueError) as error:
+            silent.append(f"{url} ({getattr(error, 'strerror', None) or error})")
+    # A node that is itself waiting to join answers with no members.
+    return [view for view in views if view.members], silent
+
+
+def _require_one_cluster(views: Sequence[View]) -> None:
+    clusters = sorted({view.cluster_id for view in views})
+    if len(clusters) > 1:
+        raise NodeFailed(
+            CANNOT_START,
+            f"the nodes of --cluster are of different clusters ({', '.join(clusters)}): name those of one cluster only",
+        )
+
+
+def how_to_add(view: View, node_id: int, mine: str) -> str:
+    """The command that makes this node a member, and where to run it."""
+    command, api, here = f"raft-chat member add {node_id} {mine}", urlsplit(view.api).hostname, urlsplit(mine).hostname
+    if is_loopback(str(api)) and not is_loopback(str(here)):
+        return f"{command}, on a machine where one of its nodes runs"
+    return f"{command} --url {view.api}"
+
+
+def require_possible(view: View, node_id: int, mine: str) -> None:
+    registered = view.members.get(node_id)
+    if registered is not None and registered != mine:
+        raise NodeFailed(
+            CANNOT_START,
+            f"node {node_id} is a member at {registered}, and --cluster has it at {mine}: the id is taken. Correct "
+            f"--cluster, choose another id, or remove that member first: raft-chat member remove {node_id} --url "
+            f"{view.api}",
+        )
+    for other, url in view.members.items():
+        if url == mine and other != node_id:
+            raise NodeFailed(
+                CANNOT_START,
+                f"{mine} is registered as node {other}, and this is node {node_id}: start it with --id {other}, or "
+                "give it another URL",
+            )

@@ -1,0 +1,164 @@
+"""Both ends of `GET /raft/files`: one request and its answer on a blocking connection, after the usual handshake.
+
+Frames are those of `snapshot_protocol.py`, with a MAC if the cluster has a key.
+
+| request | answer |
+|---|---|
+| `{"Want":"keep","Hashes":[…]}` | `{"Holding":n}` (`ipc/file_requests.py`). The peer pulls what it lacks |
+| `{"Want":"file","Hash":…}` | `{"Size":n}` and the bytes; `{}` if the peer lacks the file |
+| `{"Want":"piece","Hash":…,"Offset":n,"Size":n}` | `{"Size":n,"Hash":of the piece}` and the bytes; or `{}` |
+| `{"Want":"check","Hash":…}` | `{}`. The peer then hashes its copy, and replaces it if it is damaged |
+| `{"Want":"status"}` | `Files` of `GET /raft` |
+
+The bytes need no MAC of their own: the receiver compares them with a SHA-256 that it trusts.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import hashlib
+import logging
+import os
+import socket
+import threading
+from collections.abc import Sequence
+from typing import IO, Any, Protocol
+
+from raftchat.chat.files.attachments import ATTACHMENTS_MAX, is_digest, is_size
+from raftchat.ipc.file_requests import PIECE_MAX_BYTES, Holding
+from raftchat.peers.blocking_connection import READ_SIZE_BYTES, PeerStream
+from raftchat.peers.handshake import HandshakeFailed, Welcome
+from raftchat.peers.snapshot_protocol import BadTransfer, Frames, frame
+from raftchat.peers.tls import Tls, TlsSocket
+
+log = logging.getLogger(__name__)
+
+FAILURES = (OSError, HandshakeFailed, BadTransfer)
+"""What a request to a peer may raise."""
+CONNECTIONS_MAX = 256
+"""Requests that a node answers at once. Further connections are closed."""
+
+
+class Answer:
+    """Sends a request, and reads the head of its answer. The caller closes the stream."""
+
+    def __init__(self, stream: PeerStream, request: dict[str, Any]) -> None:
+        self._stream = stream
+        self._frames = Frames(stream.receiving)
+        stream.send(frame(request, stream.sending))
+        while (fields := self._frames.next()) is None:
+            self._frames.feed(stream.read())
+        self.fields: dict[str, Any] = fields
+
+    def number(self, name: str) -> int | None:
+        value: int | None = self.fields.get(name)
+        if value is not None and not is_size(value):
+            raise BadTransfer(f"{name} is not a number")
+        return value
+
+    def holding(self) -> Holding:
+        return next((each for each in Holding if each == self.number("Holding")), Holding.FAILED)
+
+    def fill(self, view: memoryview) -> memoryview:
+        """Read the next bytes that follow the head."""
+        early = self._frames.take(len(view))
+        view[: len(early)] = early
+        done = len(early)
+        while done < len(view):
+            done += self._stream.read_into(view[done:])
+        return view
+
+    def piece(self, size_bytes: int) -> bytes | None:
+        """None if the peer lacks it."""
+        if self.number("Size") != size_bytes:
+            return None
+        data = bytes(self.fill(memoryview(bytearray(size_bytes))))
+        if hashlib.sha256(data).hexdigest() != self.fields.get("Hash"):
+            raise BadTransfer("a piece of a file was changed on its way")
+        return data
+
+
+class Holder(Protocol):
+    """This node's files. Called in the connections' threads."""
+
+    def keep(self, digests: Sequence[str], source: int) -> Holding: ...
+    def open(self, digest: str) -> IO[bytes] | None: ...
+    def check(self, digest: str) -> None: ...
+    def status(self) -> dict[str, Any]: ...
+
+
+class FileServer:
+    def __init__(self, holder: Holder, timeout_s: float) -> None:
+        self._holder = holder
+        self._timeout_s = timeout_s
+        self._places = threading.Semaphore(CONNECTIONS_MAX)
+
+    def take(self, welcome: Welcome, transport: asyncio.Transport, tls: Tls | None) -> None:
+        """Take over an accepted connection, in the event loop. The reply of `welcome` is still to be sent."""
+        if self._places.acquire(blocking=False):
+            try:
+                # The duplicated descriptor keeps the connection open.
+                sock = socket.socket(fileno=os.dup(transport.get_extra_info("socket").fileno()))
+                threading.Thread(target=self._run, args=(welcome, sock, tls), name="file server", daemon=True).start()
+            except (OSError, RuntimeError) as error:
+                self._places.release()
+                log.warning("Cannot answer a peer's request for files: %s", error, extra={"peer": welcome.peer})
+        transport.set_protocol(asyncio.Protocol())
+        transport.abort()
+
+    def _run(self, welcome: Welcome, sock: socket.socket, tls: Tls | None) -> None:
+        line = sock if tls is None else TlsSocket(sock, tls)
+        frames = Frames(welcome.session.dialled if welcome.session is not None else None)
+        frames.feed(welcome.trailing)
+        try:
+            with sock, contextlib.suppress(ConnectionError, TimeoutError):  # The peer will ask again.
+                sock.settimeout(self._timeout_s)
+                line.sendall(welcome.reply)
+                while (request := frames.next()) is None:
+                    if not (data := line.recv(READ_SIZE_BYTES)):
+                        return
+                    frames.feed(data)
+                self._answer(welcome, line, request)
+        except (BadTransfer, OSError) as error:
+            log.warning("Cannot answer a peer's request for files: %s", error, extra={"peer": welcome.peer})
+        finally:
+            self._places.release()
+
+    def _answer(self, welcome: Welcome, line: socket.socket | TlsSocket, request: dict[str, Any]) -> None:
+        mac = welcome.session.accepted if welcome.session is not None else None
+        match request:
+            case {"Want": "keep", "Hashes": [*each]} if len(each) <= 2 * ATTACHMENTS_MAX and all(map(is_digest, each)):
+                line.sendall(frame({"Holding": self._holder.keep(each, welcome.peer)}, mac))
+            case {"Want": "check", "Hash": digest} if is_digest(digest):
+                line.sendall(frame({}, mac))
+                self._holder.check(digest)
+            case {"Want": "status"}:
+                line.sendall(frame(self._holder.status(), mac))
+            case {"Want": "file" | "piece" as want, "Hash": digest} if is_digest(digest):
+                if (file := self._holder.open(digest)) is None:
+                    line.sendall(frame({}, mac))
+                    return
+                with file:
+                    if want == "file":
+                        line.sendall(frame({"Size": os.fstat(file.fileno()).st_size}, mac))
+                        _send(line, file)
+                    else:
+                        data = _piece(file, request.get("Offset"), request.get("Size"))
+                        line.sendall(frame({"Size": len(data), "Hash": hashlib.sha256(data).hexdigest()}, mac) + data)
+            case _:
+                raise BadTransfer("an unknown or malformed request")
+
+
+def _piece(file: IO[bytes], offset: Any, size_bytes: Any) -> bytes:
+    if not is_size(offset) or not is_size(size_bytes) or size_bytes > PIECE_MAX_BYTES:
+        raise BadTransfer("the offset or size of a piece is out of range")
+    return os.pread(file.fileno(), size_bytes, offset)
+
+
+def _send(line: socket.socket | TlsSocket, file: IO[bytes]) -> None:
+    if isinstance(line, socket.socket):
+        line.sendfile(file)
+    else:
+        while data := file.read(READ_SIZE_BYTES):
+            line.sendall(data)

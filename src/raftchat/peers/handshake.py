@@ -1,0 +1,440 @@
+"""The peer handshake: an HTTP/1.1 Upgrade (RFC 9110, 7.8), so that any HTTP client gets a readable refusal.
+
+    GET /raft HTTP/1.1                      HTTP/1.1 101 Switching Protocols          (or GET /raft/snapshot)
+    Host: …                                 Connection: Upgrade
+    Connection: Upgrade                     Upgrade: raft-chat/1
+    Upgrade: raft-chat/1                    Raft-Chat-Cluster: <cluster id>
+    Raft-Chat-Cluster: <cluster id>         Raft-Chat-Node: 2
+    Raft-Chat-Node: 1
+    Raft-Chat-To: 2
+    Raft-Chat-URL: http://…                 the dialler's own URL
+    Raft-Chat-Members-At: 12                entry of the last membership that it knows to be committed
+    Raft-Chat-Epoch: 1                      Raft-Chat-Epoch: 1         changes when the cluster is restored
+    Raft-Chat-New: 1                        Raft-Chat-New: 1           only if it has no term and no entry
+    Raft-Chat-Level: 2                      Raft-Chat-Level: 2         highest feature level that it understands
+    Raft-Chat-Process: 4711                 Raft-Chat-Process: 4712    random; so two nodes with one id are told apart
+
+With a cluster key (`key_proof.py`) a challenge comes first. A client that fails it learns and changes nothing:
+
+    GET /raft HTTP/1.1                      HTTP/1.1 401 Unauthorized
+    …                                       WWW-Authenticate: Raft-Chat-Key
+    Raft-Chat-Nonce: <of the dialler>       Raft-Chat-Nonce: <of this connection>
+
+    GET /raft HTTP/1.1                      HTTP/1.1 101 Switching Protocols          (or a refusal, proved as well)
+    …                                       …
+    Raft-Chat-Challenge: <the answer's>     Raft-Chat-Proof: <over request and answer>
+    Raft-Chat-Proof: <over the request>
+
+A node that is in no configuration that may be in force here is refused. `Raft-Chat-Not-Member-At` gives the index of
+the membership entry. But if it knows a later configuration, this node is behind or new, and accepts it as a *guest*
+until its own log has caught up.
+
+`GET /raft/cluster` without an upgrade returns the cluster's id and members (`cluster_info.py`). If the cluster has a
+key, this requires the proof too.
+
+Both sides are fed bytes and say what to write; sockets, timers and randomness are the caller's. h11 does the HTTP.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Container
+
+import h11
+
+from raftchat.peers.handshake_messages import (
+    CHALLENGE,
+    CLUSTER,
+    FILES,
+    LOOKS_FOR_ITS_CLUSTER,
+    NONCE,
+    NOT_MEMBER_AT,
+    PROOF,
+    PROTOCOL,
+    RAFT,
+    REFUSAL_TEXT_MAX_BYTES,
+    SNAPSHOT,
+    UNPROVED_MAX_BYTES,
+    Answered,
+    ClusterInfo,
+    GoOn,
+    HandshakeFailed,
+    Headers,
+    Refused,
+    Welcome,
+    fields,
+    hung_up,
+    is_peer_url,
+    level_of,
+    node_headers,
+    number,
+    other_epoch,
+    proof_transcript,
+    raw,
+)
+from raftchat.peers.key_proof import ACCEPTED, DIALLED, NONCE_SIZE_BYTES, ClusterKey, ClusterKeys
+
+__all__ = ["CLUSTER", "RAFT", "SNAPSHOT", "Accepted", "Answered", "Dialled", "GoOn", "HandshakeFailed", "Refused"]
+__all__ += ["FILES", "ClusterInfo", "Welcome"]
+
+ANSWER_SIZE_MAX_BYTES = 1 << 20
+
+
+class Dialled:
+    """The side that opened the connection: send `request`, feed the answer."""
+
+    def __init__(
+        self,
+        cluster_id: str,
+        node_id: int,
+        to: int,
+        host: str,
+        target: str = RAFT,
+        *,
+        url: str = "",
+        members_at: int = 0,
+        epoch: int = 0,
+        is_new: bool = False,
+        keys: ClusterKeys | None = None,
+        nonce: bytes = b"",
+        process: int = 0,
+    ) -> None:
+        """`url` is this node's. `members_at`: index of the last membership known to be committed. `epoch`: the
+        cluster's, 0 skips the comparison. `is_new`: this node has no term and no entry. `nonce`: random bytes, required
+        with `keys`. `process`: a random number that identifies this process."""
+        assert keys is None or len(nonce) == NONCE_SIZE_BYTES
+        self._epoch = epoch
+        self._cluster_id = cluster_id
+        self._to = to
+        self._target = target
+        self._key = keys.first if keys is not None else None
+        self._http = h11.Connection(h11.CLIENT, max_incomplete_event_size=4096)
+        self._answer: h11.Response | None = None
+        self._body = b""
+        self._request_transcript = self._answer_transcript = b""
+        """The transcripts that this side's proof and the peer's proof cover."""
+        upgrade = [("Connection", "Upgrade"), ("Upgrade", PROTOCOL)] if target != CLUSTER else []
+        whom = [("Raft-Chat-Cluster", cluster_id), ("Raft-Chat-To", str(to))] if target != CLUSTER else []
+        self._headers = raw(
+            [
+                ("Host", host),
+                *upgrade,
+                *whom,
+                ("Raft-Chat-Node", str(node_id)),
+                ("Raft-Chat-Members-At", str(members_at)),
+                *([("Raft-Chat-URL", url)] if url else []),
+                *node_headers(epoch, is_new, process),
+                *([(NONCE.decode(), nonce.hex())] if self._key is not None else []),
+            ]
+        )
+        self.request = self._send(self._headers)
+
+    def _send(self, headers: Headers) -> bytes:
+        request = h11.Request(method="GET", target=self._target, headers=headers)
+        return (self._http.send(request) or b"") + (self._http.send(h11.EndOfMessage()) or b"")
+
+    def feed(self, data: bytes) -> Welcome | ClusterInfo | GoOn | None:
+        """Empty `data`: the connection was closed. None: more is needed. Raises HandshakeFailed."""
+        if not data and self._answer is None:
+            raise hung_up()
+        try:
+            self._http.receive_data(data)
+            while True:
+                event = self._http.next_event()
+                if event is h11.NEED_DATA:
+                    return None
+                if isinstance(event, h11.InformationalResponse) and event.status_code == 101:
+                    return self._welcome(event)
+                if isinstance(event, h11.Response):
+                    self._answer = event
+                elif isinstance(event, h11.Data):
+                    self._body += event.data
+                    if len(self._body) > ANSWER_SIZE_MAX_BYTES:
+                        raise HandshakeFailed("the answer is not a node's: it is too long")
+                elif isinstance(event, h11.EndOfMessage):
+                    assert self._answer is not None
+                    return self._answered(self._answer)
+                elif isinstance(event, h11.ConnectionClosed) or event is h11.PAUSED:
+                    raise hung_up()
+        except HandshakeFailed:
+            raise
+        except Exception as error:
+            # Any program may listen at a member's address. Its answer must not crash this node.
+            raise HandshakeFailed(f"the answer is not a node's: {error}") from error
+
+    def _answered(self, answer: h11.Response) -> ClusterInfo | GoOn:
+        body, self._body, self._answer = self._body, b"", None
+        challenge = fields(answer).get(NONCE)
+        if answer.status_code == 401 and challenge and self._key is not None and not self._request_transcript:
+            return self._prove(self._key, challenge)
+        proved = self._key is None or self._is_proved(answer, body)
+        if answer.status_code == 200 and self._target == CLUSTER:
+            if not proved:
+                raise HandshakeFailed("it did not prove the cluster key: is it of this cluster, and has it a key?")
+            return ClusterInfo(body)
+        text = body[:REFUSAL_TEXT_MAX_BYTES].decode("utf-8", "replace").strip()
+        # Anybody could claim that this node was removed. Believe it only with a proof of the key.
+        at = number(fields(answer).get(NOT_MEMBER_AT)) if proved else None
+        text = text or answer.reason.decode("ascii", "replace")
+        raise HandshakeFailed(f"{answer.status_code} {text}", closed=answer.status_code == 503, not_member_at=at)
+
+    def _prove(self, key: ClusterKey, challenge: bytes) -> GoOn:
+        try:
+            self._http.start_next_cycle()
+        except h11.LocalProtocolError:
+            raise hung_up() from None
+        headers = [*self._headers, (CHALLENGE, challenge)]
+        self._request_transcript = proof_transcript(self._target.encode(), headers)
+        return GoOn(self._send([*headers, (PROOF, key.prove(DIALLED, self._request_transcript))]))
+
+    def _is_proved(self, event: h11.Response | h11.InformationalResponse, body: bytes = b"") -> bool:
+        """Whether the answer proves our key, for exactly this answer to our request."""
+        if self._key is None or not self._request_transcript:
+            return False
+        self._answer_transcript = proof_transcript(
+            b"%d" % event.status_code, list(event.headers), body, self._request_transcript
+        )
+        proof = fields(event).get(PROOF, b"")
+        return self._key.is_proved(proof, ACCEPTED, self._answer_transcript)
+
+    def _welcome(self, event: h11.InformationalResponse) -> Welcome:
+        headers = fields(event)
+        if headers.get(b"upgrade") != PROTOCOL.encode():
+            raise HandshakeFailed("101 for another protocol")
+        if self._key is not None and not self._is_proved(event):
+            raise HandshakeFailed("answered by a node that did not prove the cluster key")
+        if headers.get(b"raft-chat-cluster") != self._cluster_id.encode():
+            raise HandshakeFailed("answered by a node of another cluster")
+        if headers.get(b"raft-chat-node") != str(self._to).encode():
+            raise HandshakeFailed(f"answered by another node than {self._to}")
+        if (problem := other_epoch(self._epoch, headers)) is not None:
+            raise HandshakeFailed(problem)
+        is_new = headers.get(b"raft-chat-new") == b"1"
+        session = self._key.session(self._answer_transcript) if self._key is not None else None
+        process = number(headers.get(b"raft-chat-process")) or 0
+        trailing, level = bytes(self._http.trailing_data[0]), level_of(headers)
+        return Welcome(self._to, b"", trailing, is_new=is_new, level=level, process=process, session=session)
+
+
+class Accepted:
+    """The side that was dialled: feed what arrives, write the reply."""
+
+    def __init__(
+        self,
+        cluster_id: str,
+        node_id: int,
+        members: Callable[[], Container[int]],
+        members_at: Callable[[], int] = lambda: 0,
+        describe: Callable[[], bytes] = lambda: b"{}",
+        epoch: int = 0,
+        is_new: Callable[[], bool] = lambda: False,
+        keys: ClusterKeys | None = None,
+        nonce: bytes = b"",
+        process: int = 0,
+        process_at: Callable[[int], int] = lambda node: 0,
+    ) -> None:
+        """`members()`: the nodes of every configuration that may be in force. `describe()`: the answer to `GET
+        /raft/cluster`. `process_at(node)`: the process that answers at that member's URL, 0 if unknown. The other
+        arguments are as in `Dialled`."""
+        self._process = process
+        self._process_at = process_at
+        assert keys is None or len(nonce) == NONCE_SIZE_BYTES
+        self._epoch = epoch
+        self._is_new = is_new
+        self._cluster_id = cluster_id
+        self._node_id = node_id
+        self._members = members
+        self._members_at = members_at
+        self._describe = describe
+        self._keys = keys
+        self._nonce = nonce.hex().encode()
+        self._challenged = False
+        self._fed_bytes = 0
+        self._key: ClusterKey | None = None
+        """The key that the peer has proved."""
+        self._request_transcript = b""
+        """The transcript that its proof covers."""
+        self._http = h11.Connection(h11.SERVER, max_incomplete_event_size=4096)
+        self._wants_body = True
+
+    def feed(self, data: bytes) -> Welcome | Refused | Answered | GoOn | None:
+        """None: more is needed. Raises HandshakeFailed when the connection ended without a request."""
+        try:
+            return self._feed(data)
+        except HandshakeFailed:
+            raise
+        except Exception as error:
+            # Anybody can connect, and must not be able to end this node.
+            return Refused(b"", f"it cannot be answered: {type(error).__name__}: {error}"[:200], "fault")
+
+    def _feed(self, data: bytes) -> Welcome | Refused | Answered | GoOn | None:
+        self._fed_bytes += len(data)
+        if self._keys is not None and self._fed_bytes > UNPROVED_MAX_BYTES:
+            return self._refuse(431, "Too much was sent before the handshake was over.", "too much")
+        try:
+            self._http.receive_data(data)
+            event = self._http.next_event()
+        except h11.RemoteProtocolError as error:
+            return self._refuse(error.error_status_hint, f"not a request of HTTP/1.1: {str(error)[:100]}", "no HTTP")
+        if event is h11.NEED_DATA:
+            return None
+        if not isinstance(event, h11.Request):
+            raise HandshakeFailed("the connection was closed before a request")
+        headers, target = fields(event), event.target.decode("ascii", "replace")
+        self._wants_body = event.method != b"HEAD"
+        if target not in (RAFT, SNAPSHOT, CLUSTER, FILES):
+            return self._refuse(404, "This port is for the members of the cluster; the HTTP API is on --port.", "path")
+        if event.method != b"GET":
+            return self._refuse(405, "Use GET with an upgrade to raft-chat/1.", "method", [("Allow", "GET")])
+        if (unproved := self._authenticate(event, target)) is not None:
+            return unproved
+        if target == CLUSTER:
+            return Answered(self._answer(200, self._describe(), "application/json"))
+        if headers.get(b"upgrade") != PROTOCOL.encode() or event.http_version != b"1.1":
+            return self._refuse(426, "This port speaks raft-chat/1 only.", "upgrade", [("Upgrade", PROTOCOL)])
+        return self._admit(headers, target)
+
+    # Authentication
+
+    def _authenticate(self, request: h11.Request, target: str) -> GoOn | Refused | None:
+        """None: the peer has proved the key, or neither side has one."""
+        headers = fields(request)
+        if self._keys is None:
+            if NONCE not in headers:
+                return None
+            text = "This node has no cluster key: start it with the --cluster-key-file of the others."
+            return self._refuse(403, text, "no key here")
+        if len(headers.get(NONCE, b"")) < len(self._nonce):
+            text = "This cluster has a key: start your node with its --cluster-key-file."
+            return self._refuse(401, text, "no key there", [("WWW-Authenticate", "Raft-Chat-Key")])
+        if not self._challenged and PROOF not in headers:
+            return self._challenge()
+        said = proof_transcript(target.encode(), list(request.headers))
+        key = self._keys.proved(headers.get(PROOF, b""), DIALLED, said)
+        if key is None or headers.get(CHALLENGE) != self._nonce:
+            # A valid proof for another challenge is a replay.
+            told = ("This proves another key than this cluster's.", "another key")
+            if key is not None:
+                told = ("This proof was made for another connection.", "replayed")
+            return self._refuse(401, *told, [("WWW-Authenticate", "Raft-Chat-Key")])
+        self._key, self._request_transcript = key, said
+        return None
+
+    def _challenge(self) -> GoOn | Refused:
+        self._challenged = True
+        headers = [("WWW-Authenticate", "Raft-Chat-Key"), (NONCE.decode(), self._nonce.decode())]
+        try:
+            ends_here = isinstance(self._http.next_event(), h11.EndOfMessage)
+        except h11.RemoteProtocolError:
+            ends_here = False
+        if not ends_here:
+            return self._refuse(400, "The request must not have a body.", "body")
+        reply = self._answer(401, b"Prove the cluster key.\n", "text/plain; charset=utf-8", headers, ends=False)
+        if self._http.our_state is not h11.DONE:
+            return Refused(reply, "The client did not wait for the challenge.", "no HTTP")
+        self._http.start_next_cycle()
+        return GoOn(reply)
+
+    def _proof(self, status: int, headers: Headers, body: bytes = b"") -> tuple[Headers, bytes]:
+        """Return our proof header and its transcript. Both are empty unless the peer has proved the key."""
+        if self._key is None:
+            return [], b""
+        said = proof_transcript(b"%d" % status, headers, body, self._request_transcript)
+        return [(PROOF, self._key.prove(ACCEPTED, said))], said
+
+    # Identity and membership
+
+    def _admit(self, headers: dict[bytes, bytes], target: str) -> Welcome | Refused:
+        sender, to = number(headers.get(b"raft-chat-node")), number(headers.get(b"raft-chat-to"))
+        cluster = headers.get(b"raft-chat-cluster", b"").decode("ascii", "replace")
+        if sender is None or to is None or not cluster:
+            return self._refuse(400, "Raft-Chat-Cluster, Raft-Chat-Node and Raft-Chat-To are needed.", "headers")
+        if cluster != self._cluster_id:
+            return self._refuse(*self._other_cluster(cluster[:64], headers.get(b"raft-chat-new") == b"1"))
+        if (problem := other_epoch(self._epoch, headers)) is not None:
+            return self._refuse(403, problem, "epoch")
+        if to != self._node_id:
+            text = f"This is node {self._node_id}, not {to}: compare --id and --cluster of both."
+            return self._refuse(421, text, "to")
+        if sender == self._node_id:
+            text = f"This is node {self._node_id} too: two nodes were started with the same --id."
+            return self._refuse(409, text, "same id")
+        process, there = number(headers.get(b"raft-chat-process")) or 0, self._process_at(sender)
+        if target == RAFT and process and there and process != there:
+            text = f"Node {sender} runs already, at its URL. Two were started with --id {sender}: stop the one refused."
+            return self._refuse(409, text, "two processes")
+        guest_url = ""
+        if sender not in self._members():
+            members_at, theirs = self._members_at(), number(headers.get(b"raft-chat-members-at")) or 0
+            guest_url = headers.get(b"raft-chat-url", b"").decode("ascii", "replace")
+            if theirs <= members_at or not is_peer_url(guest_url):
+                text = f"Node {sender} is not a member of this cluster as of entry {members_at}."
+                return self._refuse(403, text, "no member", [(NOT_MEMBER_AT.decode(), str(members_at))])
+        ours = raw(
+            [
+                ("Connection", "Upgrade"),
+                ("Upgrade", PROTOCOL),
+                ("Raft-Chat-Cluster", self._cluster_id),
+                ("Raft-Chat-Node", str(self._node_id)),
+                *node_headers(self._epoch, self._is_new(), self._process),
+            ]
+        )
+        proof, said = self._proof(101, ours)
+        reply = self._http.send(
+            h11.InformationalResponse(status_code=101, headers=[*ours, *proof], reason="Switching Protocols")
+        )
+        return Welcome(
+            sender,
+            reply or b"",
+            bytes(self._http.trailing_data[0]),
+            target,
+            guest_url,
+            headers.get(b"raft-chat-new") == b"1",
+            level_of(headers),
+            process,
+            self._key.session(said) if self._key is not None else None,
+        )
+
+    def _other_cluster(self, theirs: str, is_new: bool) -> tuple[int, str, str]:
+        """Status, text and kind of the refusal for another cluster id. A new node finds its cluster by itself."""
+        if is_new != self._is_new():
+            text = f"This node is of cluster {self._cluster_id}, and yours is new: it joins once it is a member here."
+            if not is_new:
+                text = "This node is new, and looks for its cluster."
+            return 503, text, LOOKS_FOR_ITS_CLUSTER
+        if is_new:
+            return 403, "This node was started with another --cluster list than yours: give both the same.", "cluster"
+        return (
+            403,
+            f"This node is of cluster {self._cluster_id}, not {theirs}: "
+            "the nodes were first started with different --cluster lists, or one of the clusters was restored. "
+            "Correct the URLs of the one that is at a wrong address. One that is to belong here starts with an "
+            "empty --data-dir; nodes that are restored together need the same copy, flags and --epoch.",
+            "cluster",
+        )
+
+    def _refuse(self, status: int, text: str, kind: str, headers: list[tuple[str, str]] | None = None) -> Refused:
+        return Refused(self._answer(status, (text + "\n").encode(), "text/plain; charset=utf-8", headers), text, kind)
+
+    def _answer(
+        self,
+        status: int,
+        body: bytes,
+        content_type: str,
+        headers: list[tuple[str, str]] | None = None,
+        *,
+        ends: bool = True,
+    ) -> bytes:
+        ours = raw(
+            [
+                *(headers or []),
+                ("Content-Type", content_type),
+                ("Content-Length", str(len(body))),
+                *([("Connection", "close")] if ends else []),
+            ]
+        )
+        events: list[h11.Event] = [
+            h11.Response(status_code=status, headers=[*ours, *self._proof(status, ours, body)[0]]),
+            h11.Data(data=body if self._wants_body else b""),
+            h11.EndOfMessage(),
+        ]
+        return b"".join(self._http.send(event) or b"" for event in events)

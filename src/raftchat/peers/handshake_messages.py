@@ -1,0 +1,148 @@
+"""Outcomes, headers and proof transcripts of the peer handshake. `handshake.py` has the order of its steps."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import TYPE_CHECKING
+from urllib.parse import urlsplit
+
+from raftchat.config import FEATURE_LEVEL, FEATURE_LEVEL_FIRST
+from raftchat.peers.key_proof import Session, transcript
+
+if TYPE_CHECKING:
+    import h11
+
+PROTOCOL = "raft-chat/1"
+RAFT, SNAPSHOT, CLUSTER = "/raft", "/raft/snapshot", "/raft/cluster"
+"""Request targets: frames (`codec.py`), a snapshot (`snapshot_protocol.py`), the members (`cluster_info.py`)."""
+FILES = "/raft/files"
+"""From feature level 2 on, the request target for uploaded files (`file_transfer.py`)."""
+LOOKS_FOR_ITS_CLUSTER = "looks for its cluster"
+"""A harmless `Refused.kind`: one of the two nodes is new and has not found its cluster yet."""
+REFUSAL_TEXT_MAX_BYTES = 1000
+UNPROVED_MAX_BYTES = 16 * 1024
+"""The most that is read from a client before it proves the key."""
+
+NONCE, CHALLENGE, PROOF = b"raft-chat-nonce", b"raft-chat-challenge", b"raft-chat-proof"
+NOT_MEMBER_AT = b"raft-chat-not-member-at"
+LEVEL = b"raft-chat-level"
+
+Headers = list[tuple[bytes, bytes]]
+
+
+class HandshakeFailed(Exception):
+    """The peer refused, or is not a node. The message includes the peer's reason, if it gave one."""
+
+    def __init__(self, reason: str, *, closed: bool = False, not_member_at: int | None = None) -> None:
+        """`closed`: the failure is temporary, as when the peer is stopping. `not_member_at`: index of a committed
+        membership without this node, according to the peer. With a cluster key, the peer must have proved it."""
+        super().__init__(reason)
+        self.closed = closed
+        self.not_member_at = not_member_at
+
+
+def hung_up() -> HandshakeFailed:
+    return HandshakeFailed("the connection was closed during the handshake", closed=True)
+
+
+@dataclass(frozen=True, slots=True)
+class Welcome:
+    """The handshake succeeded. `trailing` arrived after it and belongs to the first frames."""
+
+    peer: int
+    reply: bytes
+    trailing: bytes
+    target: str = RAFT
+    guest_url: str = ""
+    """The peer's URL, if this node does not know it as a member."""
+    is_new: bool = False
+    """The peer has no term and no entry yet."""
+    level: int = FEATURE_LEVEL_FIRST
+    """Highest feature level that the peer understands."""
+    process: int = 0
+    """The random number that identifies the peer's process; 0 from older versions."""
+    session: Session | None = None
+    """The MACs for all later data; None without a cluster key."""
+
+
+@dataclass(frozen=True, slots=True)
+class Refused:
+    """Write `reply`, then close."""
+
+    reply: bytes
+    reason: str
+    kind: str = ""
+    """The category of `reason`, free of text that the peer sent."""
+
+
+@dataclass(frozen=True, slots=True)
+class Answered:
+    """The answer to `GET /raft/cluster`. Write `reply`, then close."""
+
+    reply: bytes
+
+
+@dataclass(frozen=True, slots=True)
+class GoOn:
+    """The handshake continues: write `data`, and feed the answer."""
+
+    data: bytes
+
+
+@dataclass(frozen=True, slots=True)
+class ClusterInfo:
+    """The peer's answer to `GET /raft/cluster`."""
+
+    body: bytes
+
+
+def proof_transcript(start: bytes, headers: Headers, body: bytes = b"", before: bytes = b"") -> bytes:
+    """What a proof covers: the transcript `before`, target or status, the `Raft-Chat-*` headers, and the body."""
+    ours = sorted((name.lower(), value) for name, value in headers if name.lower().startswith(b"raft-chat-"))
+    said = [part for header in ours if header[0] != PROOF for part in header]
+    return transcript([before, start, transcript(said), body])
+
+
+def level_of(headers: dict[bytes, bytes]) -> int:
+    return max(FEATURE_LEVEL_FIRST, number(headers.get(LEVEL)) or 0)
+
+
+def node_headers(epoch: int, is_new: bool, process: int) -> list[tuple[str, str]]:
+    """The headers with which both sides describe themselves."""
+    return [
+        (LEVEL.decode(), str(FEATURE_LEVEL)),
+        *([("Raft-Chat-Epoch", str(epoch))] if epoch else []),
+        *([("Raft-Chat-New", "1")] if is_new else []),
+        *([("Raft-Chat-Process", str(process))] if process else []),
+    ]
+
+
+def other_epoch(epoch: int, headers: dict[bytes, bytes]) -> str | None:
+    """The refusal text if the epochs differ, else None."""
+    theirs = number(headers.get(b"raft-chat-epoch"))
+    if not epoch or not theirs or epoch == theirs:
+        return None
+    return (
+        f"This cluster is in epoch {epoch}, not {theirs}: the cluster with the later epoch was restored from a "
+        "copy. Stop the one that is not wanted; a learner that stays starts again with an empty directory."
+    )
+
+
+def is_peer_url(url: str) -> bool:
+    try:
+        parts = urlsplit(url)
+        return parts.scheme in ("http", "https") and bool(parts.hostname) and bool(parts.port)
+    except ValueError:
+        return False
+
+
+def raw(headers: list[tuple[str, str]]) -> Headers:
+    return [(name.encode(), value.encode()) for name, value in headers]
+
+
+def fields(event: h11.Request | h11.Response | h11.InformationalResponse) -> dict[bytes, bytes]:
+    return dict(event.headers)  # h11 has lowered the names
+
+
+def number(value: bytes | None) -> int | None:
+    return int(value) if value is not None and value.isdigit() and len(value) <= 18 else None

@@ -1,0 +1,51 @@
+"""Authenticated records for a session with a key: `u32 size of what follows | MAC | frames`, little-endian.
+
+All frames for a peer in one turn share a record, and so one MAC (`key_proof.Mac`). The receiver parses frames only
+after their record is complete and verified.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from raftchat.ipc.frames import SIZE, BadFrame, FrameSplitter
+from raftchat.peers.key_proof import MAC_SIZE_BYTES, Buffer, Mac
+
+RECORD_FULL_BYTES = 256 * 1024
+"""A record is closed at this size, so that the receiver need not wait for a whole backlog."""
+
+
+def seal(mac: Mac, buffers: Iterable[Buffer]) -> list[Buffer]:
+    """Wrap the buffers in records, without copying them."""
+    records: list[Buffer] = []
+    parts: list[Buffer] = []
+    size = 0
+    for buffer in buffers:
+        parts.append(buffer)
+        size += len(buffer)
+        if size >= RECORD_FULL_BYTES:
+            records += _record(mac, parts, size)
+            parts, size = [], 0
+    if parts:
+        records += _record(mac, parts, size)
+    return records
+
+
+def _record(mac: Mac, parts: list[Buffer], size: int) -> list[Buffer]:
+    return [SIZE.pack(MAC_SIZE_BYTES + size) + mac.of(*parts), *parts]
+
+
+class Opener:
+    """Verifies and unwraps the records of `seal`."""
+
+    def __init__(self, mac: Mac, buffer_max_bytes: int) -> None:
+        """`buffer_max_bytes`: the largest single buffer that the peer may seal."""
+        self._mac = mac
+        self._splitter = FrameSplitter(MAC_SIZE_BYTES + RECORD_FULL_BYTES + buffer_max_bytes)
+
+    def feed(self, data: bytes) -> Iterable[memoryview]:
+        """Yield the content of each complete record. Raises BadFrame for a forged or out-of-order one."""
+        for record in self._splitter.feed(data):
+            if not self._mac.is_of(record[:MAC_SIZE_BYTES], record[MAC_SIZE_BYTES:]):
+                raise BadFrame("a record that was not made with the key of this session")
+            yield record[MAC_SIZE_BYTES:]

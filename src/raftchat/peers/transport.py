@@ -1,0 +1,375 @@
+"""The connections to the other members. A node sends on those it dialled and receives on those it accepted.
+
+Sending never blocks and is best effort: a message that cannot be sent now is dropped, because Raft retries. `send`
+reports the drop for callers that do not retry. Knows nothing of messages except which may be dropped first.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+import socket
+from collections import Counter
+from collections.abc import Callable, Mapping, Sequence
+from random import Random
+from urllib.parse import urlsplit
+
+from raftchat.config import Config
+from raftchat.console.logs import LogThrottle
+from raftchat.maintenance.pace import Flushes, Pace, transfer_pace
+from raftchat.peers import handshake
+from raftchat.peers.codec import AnyMessage, Buffer, Forward, ParseBatch, Signal, encode
+from raftchat.peers.connection import BAD_FRAME, Incoming, Outgoing, addresses_of, connect, tune
+from raftchat.peers.dialler import Dialler
+from raftchat.peers.file_transfer import FileServer
+from raftchat.peers.handshake_messages import LOOKS_FOR_ITS_CLUSTER
+from raftchat.peers.peer_port import LoopbackWarning
+from raftchat.peers.security import PeerSecurity
+from raftchat.peers.snapshot_sender import SnapshotSender, Source
+from raftchat.peers.tls import Tls
+from raftchat.raft.messages import AppendEntries
+
+log = logging.getLogger(__name__)
+
+REFUSAL_LOG_INTERVAL_S = 60.0
+REFUSALS_REMEMBERED = 256
+
+
+class Peers:
+    """All other members of the cluster. `on_broken(peer)`: messages to or from that peer may have been lost."""
+
+    def __init__(
+        self,
+        config: Config,
+        cluster_id: str,
+        node_id: int,
+        members: Callable[[], Mapping[int, str]],
+        random: Random,
+        parse_batch: ParseBatch,
+        on_message: Callable[[int, AnyMessage], None],
+        on_broken: Callable[[int], None],
+        snapshots: Source,
+        on_snapshot_asked: Callable[[int, bool], bool],
+        members_at: Callable[[], int] = lambda: 0,
+        describe: Callable[[], bytes] = lambda: b"{}",
+        on_not_member: Callable[[int, int], None] = lambda peer, index: None,
+        url: str = "",
+        new_pace: Callable[[], Pace] | None = None,
+        epoch: int = 0,
+        is_new: Callable[[], bool] = lambda: False,
+        on_heard: Callable[[int, bool], None] = lambda peer, is_new: None,
+        security: PeerSecurity | None = None,
+    ) -> None:
+        """`members`, `members_at`, `describe`, `url`, `epoch` and `is_new` describe this node in handshakes.
+        `on_heard(peer, is_new)` reports a completed handshake. `on_not_member(peer, index)`: the peer says that this
+        node is not a member as of that entry. `new_pace()` creates the rate limiter of a snapshot transfer."""
+        self._security = security or PeerSecurity()
+        self._epoch = epoch
+        self._is_new = is_new
+        self._on_heard = on_heard
+        self._members_at = members_at
+        self._describe = describe
+        self._on_not_member = on_not_member
+        self._url = url
+        self._new_pace = new_pace or (lambda: transfer_pace(config, Flushes()))
+        self._guests: dict[int, str] = {}
+        """Nodes of the cluster that know of a later membership than this one: node id → URL."""
+        self._config = config
+        self._cluster_id = cluster_id
+        self._node_id = node_id
+        self._members = members
+        self._random = random
+        self._process = random.getrandbits(59) | 1
+        self._parse_batch = parse_batch
+        self._on_message = on_message
+        self._on_broken = on_broken
+        self._snapshots = snapshots
+        self._on_snapshot_asked = on_snapshot_asked
+        self._senders: set[SnapshotSender] = set()
+        self._loop = asyncio.get_running_loop()
+        self._servers: list[asyncio.Server] = []
+        self._diallers: dict[int, Dialler] = {}
+        self._incoming: dict[int, Incoming] = {}
+        self._shaking: dict[Incoming, None] = {}
+        """Connections whose handshake is pending, the oldest first."""
+        self._all_incoming: set[Incoming] = set()
+        self._encoded: dict[int, tuple[AppendEntries, list[Buffer]]] = {}
+        """This turn's frames by `id(message)`: followers at the same index are sent the same object."""
+        self._refusals = LogThrottle(REFUSAL_LOG_INTERVAL_S, REFUSALS_REMEMBERED)
+        self._loopback_warning = LoopbackWarning(url, [], authenticates=False)
+        self._levels: dict[int, int] = {}
+        """Highest feature level that each peer understands, by its last handshake."""
+        self.file_server: FileServer | None = None
+        """Set once, before `start`."""
+        self.dropped_frames = 0
+        self.sent_bytes = 0
+
+    async def start(self, listening: list[socket.socket]) -> None:
+        """Accept on these sockets, and dial all members."""
+        self._loopback_warning = LoopbackWarning(
+            self._url,
+            [str(sock.getsockname()[0]) for sock in listening],
+            authenticates=self._security.authenticates,
+        )
+        for sock in listening:
+            self._servers.append(await self._loop.create_server(self._accept, sock=sock))
+        self.refresh()
+
+    def refresh(self) -> None:
+        """Follow the membership: dial new members, and disconnect those that have left or moved."""
+        known = self._members()
+        self._guests = {peer: url for peer, url in self._guests.items() if peer not in known and peer in self._incoming}
+        members = {peer: url for peer, url in {**self._guests, **known}.items() if peer != self._node_id}
+        for peer, dialler in list(self._diallers.items()):
+            if members.get(peer) != dialler.url:
+                dialler.stop()
+                del self._diallers[peer]
+        for peer, url in members.items():
+            if peer not in self._diallers:
+                self._diallers[peer] = Dialler(self, peer, url)
+        for peer, connection in list(self._incoming.items()):
+            if peer not in members:
+                connection.abort()
+        for sender in list(self._senders):
+            if sender.peer not in members:
+                sender.abort()
+
+    def send(self, to: int, message: AnyMessage) -> bool:
+        """Queue a message for the next `flush`. False: it was dropped and will never be sent.
+
+        For a slow peer, entries, forwards and signals are dropped first. If even the other, small messages do not fit,
+        the peer is disconnected, because some of those are never repeated.
+        """
+        if isinstance(message, AppendEntries):
+            may_drop = True
+            encoded = self._encoded.get(id(message))
+            if encoded is None:
+                encoded = self._encoded[id(message)] = (message, encode(message))
+            frame = encoded[1]
+        else:
+            may_drop = isinstance(message, (Forward, Signal))
+            frame = encode(message)
+        dialler = self._diallers.get(to)
+        connection = dialler.connection if dialler is not None else None
+        if dialler is None or connection is None:
+            self.dropped_frames += 1
+            return False
+        size = sum(map(len, frame))
+        waiting = connection.waiting_bytes + dialler.queued_bytes
+        limit = self._config.peer_send_buffer_max_bytes
+        if waiting + size > (limit if may_drop else 2 * limit):
+            self.dropped_frames += 1
+            if not may_drop:
+                log.warning("Cutting off a peer that does not read", extra={"peer": to, "waiting_bytes": waiting})
+                connection.abort()
+            return False
+        dialler.queue.extend(frame)
+        dialler.queued_bytes += size
+        return True
+
+    def flush(self) -> None:
+        """Write what was queued, in one call for each peer."""
+        self._encoded.clear()
+        for dialler in self._diallers.values():
+            if dialler.queue:
+                queue, dialler.queue = dialler.queue, []
+                self.sent_bytes += dialler.queued_bytes
+                dialler.queued_bytes = 0
+                if dialler.connection is not None:
+                    dialler.connection.write(queue)
+
+    def sending(self, peer: int) -> tuple[int, int] | None:
+        """(bytes sent, total bytes) of the snapshot transfer to `peer`, or None."""
+        for sender in self._senders:
+            if sender.peer == peer and sender.total_bytes:
+                return sender.sent_bytes, sender.total_bytes
+        return None
+
+    def connected(self, peer: int) -> bool:
+        """Whether frames to it can be written now."""
+        dialler = self._diallers.get(peer)
+        return dialler is not None and dialler.connection is not None
+
+    def level(self, peer: int) -> int:
+        """The peer's highest feature level. 0 if it is not connected, since it may return as an older version."""
+        return self._levels.get(peer, 0) if self.connected(peer) else 0
+
+    def url(self, peer: int) -> str | None:
+        """The URL of a member or guest, if known."""
+        return self._members().get(peer) or self._guests.get(peer)
+
+    async def close(self) -> None:
+        """Write what is queued, and hang up."""
+        self.flush()
+        for server in self._servers:
+            server.close()
+        diallers = list(self._diallers.values())
+        self._diallers.clear()
+        for dialler in diallers:
+            dialler.stop()
+        for connection in list(self._all_incoming):
+            connection.abort()
+        for sender in list(self._senders):
+            sender.abort()
+        await asyncio.gather(*(dialler.task for dialler in diallers), return_exceptions=True)
+
+    # Incoming
+
+    def _accept(self) -> asyncio.Protocol:
+        accepted = handshake.Accepted(
+            self._cluster_id,
+            self._node_id,
+            self._members,
+            self._members_at,
+            self._describe,
+            self._epoch,
+            self._is_new,
+            self._security.keys,
+            self._security.nonce(),
+            self._process,
+            self._process_at,
+        )
+        connection = Incoming(
+            self._config,
+            accepted,
+            self._parse_batch,
+            self._welcome,
+            self._on_message,
+            self._lost,
+            self._refused,
+            self._take_over,
+            self._loop,
+            Tls(self._security.tls.accepts) if self._security.tls is not None else None,
+        )
+        self._all_incoming.add(connection)
+        self._shaking[connection] = None
+        if len(self._shaking) > self._config.peer_handshakes_max:
+            self._loop.call_soon(self._limit_handshakes)
+        return connection
+
+    def _process_at(self, peer: int) -> int:
+        """The process that answers at the member's URL. It wins over any other that claims the same id."""
+        dialler = self._diallers.get(peer)
+        return dialler.connection.peer_process if dialler is not None and dialler.connection is not None else 0
+
+    def _limit_handshakes(self) -> None:
+        """Abort the oldest pending handshake of the host that has most, so that no host can keep the others out."""
+        hosts = Counter(connection.host for connection in self._shaking)
+        if hosts.total() > self._config.peer_handshakes_max:
+            crowd, _ = hosts.most_common(1)[0]
+            oldest = next(connection for connection in self._shaking if connection.host == crowd)
+            del self._shaking[oldest]
+            oldest.abort()
+
+    def _welcome(self, connection: Incoming) -> None:
+        self._shaking.pop(connection, None)
+        self._levels[connection.peer] = connection.peer_level
+        self._on_heard(connection.peer, connection.peer_is_new)
+        before = self._incoming.get(connection.peer)
+        self._incoming[connection.peer] = connection
+        if before is not None:
+            before.abort()
+        if connection.guest_url:
+            log.info(
+                "A node that knows a later membership has connected",
+                extra={"peer": connection.peer, "url": connection.guest_url},
+            )
+            self._guests[connection.peer] = connection.guest_url
+            self.refresh()
+        # Even without an earlier connection: the peer may have dropped answers meanwhile.
+        self._on_broken(connection.peer)
+        if dialler := self._diallers.get(connection.peer):
+            dialler.hurry()
+
+    def _lost(self, connection: Incoming) -> None:
+        self._shaking.pop(connection, None)
+        self._all_incoming.discard(connection)
+        if self._incoming.get(connection.peer) is connection:
+            del self._incoming[connection.peer]
+            self._on_broken(connection.peer)
+
+    def _take_over(self, welcome: handshake.Welcome, transport: asyncio.Transport, tls: Tls | None) -> None:
+        if welcome.target == handshake.SNAPSHOT:
+            self._send_snapshot(welcome, transport, tls)
+        else:
+            assert self.file_server is not None
+            self.file_server.take(welcome, transport, tls)
+
+    def _send_snapshot(self, welcome: handshake.Welcome, transport: asyncio.Transport, tls: Tls | None) -> None:
+        for other in list(self._senders):
+            if other.peer == welcome.peer:
+                other.abort()  # The peer has abandoned its earlier request.
+        sender = SnapshotSender(
+            self._config, self._snapshots, welcome, self._new_pace, self._on_snapshot_asked, self._senders.discard
+        )
+        self._senders.add(sender)
+        sender.begin(transport, tls)
+
+    def _refused(self, connection: Incoming, kind: str, reason: str) -> None:
+        """Log a refusal at most once a minute for each host and kind, because a refused node keeps dialling."""
+        more = self._refusals.seen((connection.host, kind), self._loop.time())
+        if more is not None:
+            extra: dict[str, object] = {"from": connection.address}
+            if more:
+                extra["refused_meanwhile"] = more
+            if kind == BAD_FRAME:
+                extra["peer"] = connection.peer
+                log.error("Closing the connection of a peer that sent a bad frame: %s", reason, extra=extra)
+            else:
+                level = logging.INFO if kind == LOOKS_FOR_ITS_CLUSTER else logging.WARNING
+                log.log(level, "Refused a connection to the peer port: %s", reason, extra=extra)
+
+    # Outgoing
+
+    async def dial(self, peer: int, url: str, found: Callable[[Sequence[str]], None]) -> Outgoing:
+        """See `dialler.Dials.dial`."""
+        parts = urlsplit(url)
+        assert parts.hostname is not None, url
+        tls = None
+        if self._security.wants_tls(parts.scheme):
+            assert self._security.tls is not None
+            tls = Tls(self._security.tls.dials, parts.hostname)
+        dialled = handshake.Dialled(
+            self._cluster_id,
+            self._node_id,
+            peer,
+            parts.netloc,
+            url=self._url,
+            members_at=self._members_at(),
+            epoch=self._epoch,
+            is_new=self._is_new(),
+            keys=self._security.keys,
+            nonce=self._security.nonce(),
+            process=self._process,
+        )
+        port, timeout_s = parts.port or 80, self._config.peer_handshake_timeout_ms / 1000
+        async with asyncio.timeout(timeout_s):
+            addresses = await addresses_of(self._loop, parts.hostname, port)
+            found(addresses)
+            self._loopback_warning.found(peer, addresses, self._loop.time())
+            transport, connection = await connect(
+                self._loop, lambda: Outgoing(dialled, self._loop, tls), addresses, port, timeout_s
+            )
+            try:
+                tune(transport, 2 * self._config.election_timeout_ms)
+                await connection.welcomed
+            except BaseException:
+                transport.abort()
+                raise
+        self._levels[peer] = connection.peer_level
+        self._on_heard(peer, connection.peer_is_new)
+        return connection
+
+    def broken(self, peer: int) -> None:
+        self._on_broken(peer)
+
+    def not_member(self, peer: int, index: int) -> None:
+        """Report a peer's claim that this node was removed, unless another member still accepts this node."""
+        others = [dialler for other, dialler in self._diallers.items() if other != peer]
+        if all(dialler.connection is None for dialler in others):
+            self._on_not_member(peer, index)
+
+    def redial_delay_s(self, attempt: int) -> float:
+        """Doubles with each attempt, up to the maximum; the jitter keeps nodes from dialling in step."""
+        low, high = self._config.peer_redial_min_ms, self._config.peer_redial_max_ms
+        return min(high, low << min(attempt, 20)) * self._random.uniform(0.5, 1.0) / 1000

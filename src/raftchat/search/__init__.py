@@ -1,0 +1,15 @@
+"""Finds messages by their terms: words, author, room, thread, mentions, files and links.
+
+| module | does |
+|---|---|
+| `folding.py`, `_terms.pyx` | turn a record into its terms |
+| `query.py` | turns what a person typed into conditions on terms |
+| `_runs.pyx`, `index_file.py` | write and read a segment's term index (docs/log-format.md) |
+| `indexer.py` | keeps the indexes of a log up to date |
+| `_match.pyx`, `find.py` | search a log, newest first |
+
+The index only proposes candidates. Each is compared with its record and with the chat state, and whatever has no index
+is scanned. So a missing, old or damaged index changes the speed of a search, never its result.
+
+Does not know HTTP, Raft, or who may read which room.
+"""

@@ -1,0 +1,33 @@
+"""The tables of one run of a term index (docs/log-format.md, "Term index")."""
+
+from collections.abc import Callable
+from typing import Final, NamedTuple
+
+from raftchat._log import Mapped
+
+STEP_RECORDS: Final[int]
+"""The table of steps has the offset of one in so many records."""
+EXACT_TERM_MAX_BYTES: Final[int]
+"""Longer terms may share their postings with others."""
+
+class Damaged(Exception):
+    """A term index cannot be believed."""
+
+class Tables(NamedTuple):
+    records: int
+    last_index: int
+    last_offset: int
+    end: int
+    """Where the last record ends."""
+    directory: bytes
+    steps: bytes
+    blocks: bytes
+
+def build_tables(segment: Mapped, offset: int, end: int) -> Tables:
+    """Index the records between two offsets, or fewer if they have very many terms.
+
+    Works at low priority and without the GIL. Raises CorruptLog, OSError.
+    """
+
+def look_up(directory: bytes, read: Callable[[int, int], bytes], records: int, term: bytes, is_prefix: bool) -> int:
+    """A set of bits: the run's records that may have the term. `read(offset, size)` reads blocks. Raises Damaged."""

@@ -1,0 +1,413 @@
+"""Builds the tables of one run of a term index, and looks terms up in them (docs/log-format.md, "Term index").
+
+Does not know files or the run's header (`index_file.py`).
+"""
+
+from cpython.bytes cimport PyBytes_AS_STRING
+from libc.stdint cimport uint8_t, uint32_t, uint64_t
+from libc.stdlib cimport free, qsort
+from libc.string cimport memchr, memcmp, memcpy, memset, strlen
+from posix.mman cimport MAP_ANONYMOUS, MAP_FAILED, MAP_PRIVATE, PROT_READ, PROT_WRITE, mmap, munmap
+from posix.resource cimport PRIO_PROCESS, getpriority, setpriority
+
+from raftchat.log.record cimport (
+    FINE, KIND_EDIT_, KIND_POST_, TOO_LARGE, Fault, HashFunction, Record, Salt, hash_function, reason_of, record_fault,
+    record_size, salt_start
+)
+from raftchat.search._terms cimport Terms, read_terms
+
+import os
+from collections import namedtuple
+
+from raftchat.log.header import CorruptLog
+
+cdef extern from "<pthread.h>" nogil:
+    ctypedef unsigned long pthread_t
+    int pthread_create(pthread_t *thread, const void *attributes, void *(*run)(void *) noexcept nogil, void *argument)
+    int pthread_join(pthread_t thread, void **result)
+
+cdef extern from * nogil:
+    uint64_t byte_swapped "__builtin_bswap64"(uint64_t value)
+    int leading_zeros "__builtin_clz"(unsigned int value)
+    int trailing_zeros "__builtin_ctz"(unsigned int value)
+    void prefetch "__builtin_prefetch"(const void *place)
+
+cdef enum:
+    KEY_MAX = 15
+    KEY_KEPT = 12                       # bytes of a longer term; a hash of the term follows them
+    BLOCK_TERMS = 128
+    STEP = 8
+    AHEAD = 32                          # terms whose cache misses overlap
+    RECORDS_MAX = 1 << 17
+    # A run ends early at half of these two, which bounds the memory. The other half is enough for any one record.
+    TERMS_MAX = 1 << 18
+    POSTINGS_MAX = 1 << 21
+    PILES = 1 << 16
+    SLOT_BITS = 19
+    SLOTS = 1 << SLOT_BITS
+    BLOCKS_MAX = TERMS_MAX // BLOCK_TERMS
+    STEPS_MAX = RECORDS_MAX // STEP
+    BLOCKS_MAX_BYTES = 24 * TERMS_MAX + 3 * POSTINGS_MAX
+    # Not the lowest priority: a killed process keeps its ports until each of its threads has run once more.
+    NICE = 10
+
+STEP_RECORDS = STEP
+EXACT_TERM_MAX_BYTES = KEY_MAX - 1
+Tables = namedtuple("Tables", "records last_index last_offset end directory steps blocks")
+
+cdef HashFunction hash_of = hash_function()
+
+cdef union Key:
+    char text[16]                       # padded with zeros
+    uint64_t halves[2]
+
+cdef struct Term:
+    Key key
+    uint32_t count
+    uint32_t last_record                # + 1
+    uint32_t offset                     # of its postings in `blocks`
+    uint32_t written
+
+cdef packed struct Block:
+    char first_key[16]
+    uint32_t end
+    uint32_t checksum
+
+cdef struct Build:
+    const char *data
+    size_t offset, end, last_offset
+    Salt salt
+    Fault fault
+    bint no_memory
+    Terms text
+    uint32_t records, term_count, posting_count, block_count, blocks_bytes
+    uint32_t slots[SLOTS]               # open addressing: number of a term + 1
+    Term terms[TERMS_MAX]
+    uint32_t piles[PILES]
+    Term *ordered[TERMS_MAX]
+    uint32_t postings[POSTINGS_MAX]     # numbers of terms, record after record
+    uint32_t posting_ends[RECORDS_MAX]
+    uint32_t steps[STEPS_MAX]
+    Block directory[BLOCKS_MAX]
+    uint8_t blocks[BLOCKS_MAX_BYTES]
+
+
+class Damaged(Exception):
+    pass
+
+
+cdef inline Key key_of(const char *term, size_t size) noexcept nogil:
+    """Reads 16 bytes, whatever the size."""
+    cdef Key key
+    memcpy(key.text, term, 16)
+    if size < 8:
+        key.halves[0] &= (1ULL << 8 * size) - 1
+        key.halves[1] = 0
+    elif size <= KEY_MAX:
+        key.halves[1] &= (1ULL << 8 * (size - 8)) - 1
+    else:
+        key.halves[1] = <uint32_t>key.halves[1] | (hash_of(term, size) & 0xFFFFFF | 0x808080) << 32
+    return key
+
+
+# Postings are in Elias-Fano code. Their size follows from their number, so they can be skipped, and written in place.
+
+cdef inline size_t low_bits(uint32_t count, uint32_t records) noexcept nogil:
+    return 31 - leading_zeros(records // count)
+
+
+cdef inline size_t postings_bytes(uint32_t count, uint32_t records) noexcept nogil:
+    cdef size_t low = low_bits(count, records)
+    return (count * (low + 1) + ((records - 1) >> low) + 7) // 8
+
+
+cdef inline void set_bits(uint8_t *bits, size_t at, uint32_t value) noexcept nogil:
+    cdef uint32_t word
+    memcpy(&word, bits + at // 8, 4)
+    word |= value << (at % 8)
+    memcpy(bits + at // 8, &word, 4)
+
+
+# Building
+
+cdef inline size_t slot_of(Key key) noexcept nogil:
+    return (key.halves[0] + key.halves[1] * 0xC2B2AE3D27D4EB4FULL) * 0x9E3779B97F4A7C15ULL >> 64 - SLOT_BITS
+
+
+cdef inline bint note(Build *build, Key key) noexcept nogil:
+    """The current record has this term. False: there is no space for it."""
+    cdef size_t slot = slot_of(key)
+    cdef Term *term
+    if build.term_count == TERMS_MAX or build.posting_count == POSTINGS_MAX:
+        return False
+    while True:
+        if build.slots[slot] == 0:
+            build.terms[build.term_count].key = key
+            build.term_count += 1
+            build.slots[slot] = build.term_count
+        term = &build.terms[build.slots[slot] - 1]
+        if term.key.halves[0] == key.halves[0] and term.key.halves[1] == key.halves[1]:
+            break
+        slot = (slot + 1) % SLOTS
+    if term.last_record != build.records + 1:
+        term.last_record = build.records + 1
+        term.count += 1
+        build.postings[build.posting_count] = build.slots[slot] - 1
+        build.posting_count += 1
+    return True
+
+
+cdef bint note_all(Build *build) noexcept nogil:
+    """The terms in `text`. False: there is no space for them."""
+    cdef const char *at = build.text.data + 1
+    cdef const char *end = build.text.data + build.text.size
+    cdef Key keys[AHEAD]
+    cdef size_t count, number, size
+    while at < end:
+        count = 0
+        while at < end and count < AHEAD:
+            size = <const char *>memchr(at, c' ', end - at) - at
+            keys[count] = key_of(at, size)
+            prefetch(&build.slots[slot_of(keys[count])])
+            count += size > 1 or at[0] != c':'
+            at += size + 1
+        for number in range(count):
+            prefetch(&build.terms[max(1u, build.slots[slot_of(keys[number])]) - 1])
+        for number in range(count):
+            if not note(build, keys[number]):
+                return False
+    return True
+
+
+cdef bint collect(Build *build) noexcept nogil:
+    """Note the terms of the record at `offset`, and advance. False: see `fault` and `no_memory`."""
+    cdef const Record *record = <const Record *>(build.data + build.offset)
+    build.fault = record_fault(record, build.end - build.offset, &build.salt, 0, 0, 0)
+    if build.fault != FINE:
+        return False
+    if record.kind == KIND_POST_ or record.kind == KIND_EDIT_:
+        if not read_terms(&build.text, record, True):
+            build.no_memory = True
+            return False
+        if not note_all(build):
+            build.fault = TOO_LARGE
+            return False
+    if build.records % STEP == 0:
+        build.steps[build.records // STEP] = build.offset >> 3
+    build.posting_ends[build.records] = build.posting_count
+    build.records += 1
+    build.last_offset = build.offset
+    build.offset += record_size(record)
+    return True
+
+
+cdef int compare(const void *one, const void *other) noexcept nogil:
+    cdef const uint64_t *left = (<Term **>one)[0].key.halves
+    cdef const uint64_t *right = (<Term **>other)[0].key.halves
+    cdef int half = left[0] == right[0]
+    return (byte_swapped(left[half]) > byte_swapped(right[half])) - (byte_swapped(left[half]) < byte_swapped(right[half]))
+
+
+cdef inline size_t pile_of(const Term *term) noexcept nogil:
+    return byte_swapped(term.key.halves[0]) >> 48
+
+
+cdef void sort_terms(Build *build) noexcept nogil:
+    """First into piles by two bytes, which fit into the cache."""
+    cdef size_t number, start = 0
+    for number in range(build.term_count):
+        build.piles[pile_of(&build.terms[number])] += 1
+    for number in range(PILES):
+        build.piles[number], start = start, start + build.piles[number]
+    for number in range(build.term_count):
+        build.ordered[build.piles[pile_of(&build.terms[number])]] = &build.terms[number]
+        build.piles[pile_of(&build.terms[number])] += 1
+    start = 0
+    for number in range(PILES):
+        if build.piles[number] > start:
+            qsort(build.ordered + start, build.piles[number] - start, sizeof(Term *), compare)
+            start = build.piles[number]
+
+
+cdef void write_terms(Build *build) noexcept nogil:
+    """Write the terms in order, each with space for its postings."""
+    cdef size_t number, at = 0, shared, size
+    cdef uint32_t count
+    cdef Term *term
+    sort_terms(build)
+    for number in range(build.term_count):
+        term = build.ordered[number]
+        shared = 0
+        if number % BLOCK_TERMS == 0:
+            memcpy(build.directory[build.block_count].first_key, term.key.text, 16)
+            build.block_count += 1
+        else:
+            while term.key.text[shared] == build.ordered[number - 1].key.text[shared]:
+                shared += 1
+        size = strlen(term.key.text) - shared
+        build.blocks[at] = shared << 4 | size
+        memcpy(build.blocks + at + 1, term.key.text + shared, size)
+        at += 1 + size
+        count = term.count
+        while count:
+            build.blocks[at] = (count & 127) | (128 if count > 127 else 0)
+            count >>= 7
+            at += 1
+        term.offset = at
+        at += postings_bytes(term.count, build.records)
+        build.directory[build.block_count - 1].end = at
+    build.blocks_bytes = at
+
+
+cdef void write_postings(Build *build) noexcept nogil:
+    cdef size_t record, at = 0, low, number
+    cdef Term *term
+    for record in range(build.records):
+        while at < build.posting_ends[record]:
+            prefetch(&build.terms[build.postings[(at + AHEAD) % POSTINGS_MAX]])
+            term = &build.terms[build.postings[at]]
+            low = low_bits(term.count, build.records)
+            set_bits(build.blocks + term.offset, term.written * low, record & ((1 << low) - 1))
+            set_bits(build.blocks + term.offset, term.count * low + (record >> low) + term.written, 1)
+            term.written += 1
+            at += 1
+    at = 0
+    for number in range(build.block_count):
+        build.directory[number].checksum = <uint32_t>hash_of(build.blocks + at, build.directory[number].end - at)
+        at = build.directory[number].end
+
+
+cdef void *build_at_low_priority(void *argument) noexcept nogil:
+    cdef Build *build = <Build *>argument
+    setpriority(PRIO_PROCESS, 0, getpriority(PRIO_PROCESS, 0) + NICE)   # On Linux, of this thread only.
+    while (
+        build.offset < build.end and build.records < RECORDS_MAX and build.term_count < TERMS_MAX // 2
+        and build.posting_count < POSTINGS_MAX // 2
+    ):
+        if not collect(build):
+            return NULL
+    write_terms(build)
+    write_postings(build)
+    return NULL
+
+
+def build_tables(segment, size_t offset, size_t end):
+    cdef const uint8_t[::1] data = segment.data
+    cdef pthread_t thread
+    cdef int error
+    if not offset < end <= <size_t>data.shape[0]:
+        raise ValueError("a run lies in its segment and has a record")
+    # Unlike calloc, this takes only the pages that are used, and surely gives them back.
+    cdef Build *build = <Build *>mmap(NULL, sizeof(Build), PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0)
+    if <void *>build == MAP_FAILED:
+        raise MemoryError
+    try:
+        build.data, build.offset, build.end = <const char *>&data[0], offset, end
+        salt_start(&build.salt, hash_of, segment.segment_id)
+        # A thread of its own: a Python thread of low priority would keep the interpreter's lock while it is preempted.
+        with nogil:
+            error = pthread_create(&thread, NULL, build_at_low_priority, build)
+            if not error:
+                pthread_join(thread, NULL)
+        if error:
+            raise OSError(error, os.strerror(error))
+        if build.no_memory:
+            raise MemoryError
+        if build.fault != FINE:
+            raise CorruptLog(segment.path, build.offset, reason_of(build.fault))
+        return Tables(
+            build.records, (<const Record *>(build.data + build.last_offset)).index, build.last_offset, build.offset,
+            (<char *>build.directory)[:build.block_count * sizeof(Block)],
+            (<char *>build.steps)[:(build.records + STEP - 1) // STEP * sizeof(uint32_t)],
+            (<char *>build.blocks)[:build.blocks_bytes],
+        )
+    finally:
+        free(build.text.data)
+        with nogil:
+            munmap(build, sizeof(Build))
+
+
+# Looking up
+
+cdef size_t blocks_up_to(bytes directory, const char *key, size_t size) noexcept:
+    """The number of blocks whose first key, cut to that size, is not above the key."""
+    cdef const Block *blocks = <const Block *>PyBytes_AS_STRING(directory)
+    cdef size_t low = 0, high = len(directory) // sizeof(Block), middle
+    while low < high:
+        middle = (low + high) // 2
+        if memcmp(blocks[middle].first_key, key, size) <= 0:
+            low = middle + 1
+        else:
+            high = middle
+    return low
+
+
+cdef int mark_postings(const uint8_t *bits, uint32_t count, uint32_t records, uint8_t *found) except -1:
+    cdef size_t low = low_bits(count, records), byte, at, number = 0, record
+    cdef uint32_t word, left
+    for byte in range(count * low // 8, postings_bytes(count, records)):
+        left = bits[byte] & (0xFF << count * low % 8 if byte == count * low // 8 else 0xFF)
+        while left:
+            at = 8 * byte + trailing_zeros(left)
+            left &= left - 1
+            memcpy(&word, bits + number * low // 8, 4)
+            record = (at - count * low - number) << low | (word >> (number * low % 8) & ((1 << low) - 1))
+            if record >= records or number == count:
+                raise Damaged("a posting lies outside its run")
+            found[record // 8] |= 1 << (record % 8)
+            number += 1
+    return 0
+
+
+cdef bint mark_block(bytes block, Key wanted, size_t compared, uint32_t records, uint8_t *found) except -1:
+    """Set the bits of the records with a term whose first `compared` bytes are those wanted. False: no such term."""
+    cdef bytes padded = block + bytes(32)   # So one check of the bounds is enough for a term.
+    cdef const uint8_t *data = padded
+    cdef size_t at = 0, end = len(block), shared, size
+    cdef char key[48]
+    cdef uint32_t count
+    cdef int shift, order
+    cdef bint any_found = False
+    memset(key, 0, sizeof(key))
+    while at < end:
+        shared, size = data[at] >> 4, data[at] & 15
+        memcpy(key + shared, data + at + 1, 16)
+        memset(key + shared + size, 0, 16)
+        at += 1 + size
+        count = 0
+        for shift in range(0, 21, 7):
+            count |= (data[at] & 127) << shift
+            at += 1
+            if data[at - 1] < 128:
+                break
+        if not 0 < count <= records or at + postings_bytes(count, records) > end:
+            raise Damaged("postings lie outside their block")
+        order = memcmp(key, wanted.text, compared)
+        if order > 0:
+            break
+        if order == 0:
+            mark_postings(data + at, count, records, found)
+            any_found = True
+        at += postings_bytes(count, records)
+    return any_found
+
+
+def look_up(bytes directory not None, read, uint32_t records, bytes term not None, bint is_prefix):
+    cdef const Block *blocks = <const Block *>PyBytes_AS_STRING(directory)
+    cdef size_t size = min(len(term), <Py_ssize_t>KEY_KEPT) if is_prefix else len(term), number, start
+    cdef size_t compared = size if is_prefix else 16
+    cdef bytes padded = term + bytes(16), block
+    cdef Key key = key_of(padded, size)
+    cdef bint any_found = False
+    if records > RECORDS_MAX:
+        raise Damaged("a run has too many records")
+    cdef bytearray found = bytearray((records + 7) // 8)
+    for number in range(max(1, blocks_up_to(directory, key.text, 16)) - 1, blocks_up_to(directory, key.text, compared)):
+        start = blocks[number - 1].end if number else 0
+        if not start < blocks[number].end <= BLOCKS_MAX_BYTES:
+            raise Damaged("a block lies outside its run")
+        block = read(start, blocks[number].end - start)
+        if <uint32_t>hash_of(PyBytes_AS_STRING(block), len(block)) != blocks[number].checksum:
+            raise Damaged("the checksum of a block does not match")
+        any_found |= mark_block(block, key, compared, records, found)
+    return int.from_bytes(found, "little") if any_found else 0

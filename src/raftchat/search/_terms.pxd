@@ -1,0 +1,16 @@
+"""The terms of a record, as one string."""
+
+from raftchat.log.record cimport Record
+
+cdef extern from "<string.h>" nogil:
+    void *memmem(const void *text, size_t text_size, const void *part, size_t part_size)
+
+# Starts as zeros. Its owner frees `data`.
+cdef struct Terms:
+    char *data                          # each term between two spaces; 16 bytes after the end can be read
+    size_t size
+    size_t capacity
+    char *unescaped                     # space for one JSON string, at the end of `data`
+
+
+cdef bint read_terms(Terms *terms, const Record *record, bint with_words) noexcept nogil

@@ -1,0 +1,329 @@
+"""Turns a post or an edit into its terms: one string, with a space before and after each term.
+
+` :rgeneral :uzoe hello world : ` is a post of Zoe in `general`. A word, a phrase and a prefix are all substrings of it.
+Terms that are no words begin with a colon (docs/log-format.md). A lone colon ends a text, so no phrase spans two texts.
+"""
+
+from libc.stdint cimport uint8_t, uint32_t
+from libc.stdlib cimport free, malloc
+from libc.string cimport memchr, memcmp, memcpy, strlen, strncasecmp
+
+from raftchat.log.record cimport HEADER_BYTES, KIND_EDIT_
+
+from raftchat.search.folding import BREAK, JOIN, fold
+
+cdef extern from * nogil:
+    """
+    #define load_acquire(place) __atomic_load_n(place, __ATOMIC_ACQUIRE)
+    #define store_release(place, value) __atomic_store_n(place, value, __ATOMIC_RELEASE)
+    """
+    uint8_t load_acquire(uint8_t *place)
+    void store_release(uint8_t *place, uint8_t value)
+
+cdef enum:
+    CHARACTERS = 0x40000                # the planes above have no letters
+    FOLDED_MAX = 14
+    GROWTH = 8                          # a character of two bytes may become FOLDED_MAX
+    SLACK_BYTES = 128
+    SPACE_IN_NAME = 1
+
+cdef enum:
+    UNKNOWN, LETTERS, SEPARATOR, MIXED
+
+cdef struct Folded:
+    char text[FOLDED_MAX]
+    uint8_t size
+    uint8_t kind
+
+cdef struct Text:
+    const char *data
+    size_t size
+
+# Filled as characters are met: all of them would delay every start by a second.
+cdef Folded FOLDED[CHARACTERS]
+
+
+# Folding
+
+cdef void learn(uint32_t character) noexcept with gil:
+    cdef Folded *folded = &FOLDED[character]
+    text = fold(chr(character))
+    if len(text.encode()) > FOLDED_MAX:
+        text = BREAK + chr(character) + BREAK
+    cdef bytes encoded = text.encode()
+    cdef uint8_t kind = SEPARATOR if text == BREAK else MIXED if BREAK in text or JOIN in text else LETTERS
+    memcpy(folded.text, <const char *>encoded, len(encoded))
+    folded.size = len(encoded)
+    store_release(&folded.kind, kind)
+
+
+cdef uint32_t ascii_character
+for ascii_character in range(128):
+    learn(ascii_character)
+
+
+cdef inline const Folded *next_folded(Text text, size_t *at) noexcept nogil:
+    """Decode one character of UTF-8, and advance."""
+    cdef uint32_t character = <uint8_t>text.data[at[0]]
+    cdef int following
+    at[0] += 1
+    if character < 0x80:
+        return &FOLDED[character]
+    following = 1 + (character >= 0xE0) + (character >= 0xF0)
+    if at[0] + following > text.size:
+        return &FOLDED[32]
+    character &= 0x3F >> following
+    while following:
+        character = character << 6 | (text.data[at[0]] & 0x3F)
+        at[0] += 1
+        following -= 1
+    if character >= CHARACTERS:
+        return &FOLDED[32]
+    if load_acquire(&FOLDED[character].kind) == UNKNOWN:
+        learn(character)
+    return &FOLDED[character]
+
+
+cdef inline char *put_folded(char *end, const Folded *folded, const char *start) noexcept nogil:
+    """Returns the new end. `start`: where this text's terms begin."""
+    cdef int at
+    if folded.kind == LETTERS:
+        memcpy(end, folded, sizeof(Folded))
+        return end + folded.size
+    for at in range(folded.size):
+        if folded.text[at] == c'\b':
+            end -= end > start and end[-1] == c' '
+        elif folded.text[at] != c' ' or end[-1] != c' ':
+            end[0] = folded.text[at]
+            end += 1
+    return end
+
+
+# Writing terms
+
+cdef bint begin(Terms *terms, size_t source_bytes) noexcept nogil:
+    """Make space for the terms of so many bytes. False: no memory."""
+    cdef size_t needed = (GROWTH + 1) * source_bytes + SLACK_BYTES
+    if needed > terms.capacity:
+        free(terms.data)
+        terms.data = <char *>malloc(needed)
+        terms.capacity = needed if terms.data != NULL else 0
+        if terms.data == NULL:
+            return False
+    terms.unescaped = terms.data + needed - source_bytes
+    terms.data[0] = c' '
+    terms.size = 1
+    return True
+
+
+cdef inline void put(Terms *terms, const char *literal) noexcept nogil:
+    memcpy(terms.data + terms.size, literal, strlen(literal))
+    terms.size += strlen(literal)
+
+
+cdef void put_words(Terms *terms, Text text) noexcept nogil:
+    cdef char *start = terms.data + terms.size
+    cdef char *end = start
+    cdef size_t at = 0
+    cdef char letter, last = c' '
+    while at < text.size:
+        if <uint8_t>text.data[at] < 0x80:   # The same without a branch, which each word's end would mispredict.
+            end[0] = letter = FOLDED[<uint8_t>text.data[at]].text[0]
+            end += (letter != c' ') | (last != c' ')
+            last = letter
+            at += 1
+        else:
+            end = put_folded(end, next_folded(text, &at), start)
+            last = end[-1]
+    terms.size = put_folded(end, &FOLDED[32], start) - terms.data
+
+
+cdef void put_field(Terms *terms, const char *field, Text name, bint folds) noexcept nogil:
+    """One term. Punctuation stays even if the name is folded: it distinguishes names."""
+    cdef const Folded *folded
+    cdef size_t at = 0, before, size
+    put(terms, field)
+    cdef char *start = terms.data + terms.size
+    cdef char *end = start
+    while at < name.size:
+        before = at
+        folded = next_folded(name, &at)
+        if folds and folded.kind != SEPARATOR:
+            end = put_folded(end, folded, start)
+        else:
+            for size in range(before, at):
+                end[0] = name.data[size]
+                end += 1
+    size = end - start
+    for at in range(size):
+        if <uint8_t>start[at] <= 32:
+            start[at] = SPACE_IN_NAME
+    terms.size += size
+    put(terms, b" ")
+
+
+cdef bint has_link(Text text) noexcept nogil:
+    cdef const char *end = text.data + text.size
+    cdef const char *at = <const char *>memchr(text.data, c':', text.size)
+    while at != NULL and end - at > 3:
+        if at[1] == c'/' and at[2] == c'/' and (
+            (at - text.data >= 4 and strncasecmp(at - 4, b"http", 4) == 0)
+            or (at - text.data >= 5 and strncasecmp(at - 5, b"https", 5) == 0)
+        ):
+            return True
+        at = <const char *>memchr(at + 1, c':', end - at - 1)
+    return False
+
+
+# Reading JSON. Workers wrote it, so it is not validated; but no input leads outside the buffers.
+
+cdef Text string_at(const char *start, const char *end) noexcept nogil:
+    """From after an opening quotation mark to before the closing one."""
+    cdef const char *at = <const char *>memchr(start, c'"', end - start)
+    if at != NULL and at[-1] == c'\\':
+        at = start
+        while at < end and at[0] != c'"':
+            at += 2 if at[0] == c'\\' else 1
+    return Text(start, (at if at != NULL and at < end else end) - start)
+
+
+cdef uint32_t hexadecimal(const char *digits) noexcept nogil:
+    cdef uint32_t value = 0
+    cdef int at
+    for at in range(4):
+        value = value << 4 | ((digits[at] + (9 if digits[at] > c'9' else 0)) & 15)
+    return value
+
+
+cdef size_t encode(char *to, uint32_t character) noexcept nogil:
+    cdef int following = (character >= 0x80) + (character >= 0x800) + (character >= 0x10000), at
+    for at in range(following, 0, -1):
+        to[at] = <char>(0x80 | (character & 0x3F))
+        character >>= 6
+    to[0] = <char>(character | (0xFF80 >> following if following else 0))
+    return following + 1
+
+
+cdef Text unescape(Text text, char *to) noexcept nogil:
+    cdef size_t at = 0, size = 0
+    cdef uint32_t character
+    if memchr(text.data, c'\\', text.size) == NULL:
+        return text
+    while at < text.size:
+        if text.data[at] != c'\\' or at + 1 == text.size:
+            to[size] = text.data[at]
+            size += 1
+            at += 1
+        elif text.data[at + 1] != c'u' or at + 6 > text.size:
+            # The escapes with a letter are all white space.
+            to[size] = c' ' if text.data[at + 1] >= c'a' else text.data[at + 1]
+            size += 1
+            at += 2
+        else:
+            character = hexadecimal(text.data + at + 2)
+            at += 6
+            if 0xD800 <= character < 0xDC00 and at + 6 <= text.size:
+                character = 0x10000 + ((character & 0x3FF) << 10 | (hexadecimal(text.data + at + 2) & 0x3FF))
+                at += 6
+            size += encode(to + size, character)
+    return Text(to, size)
+
+
+cdef inline bint equals(Text text, const char *literal) noexcept nogil:
+    return text.size == strlen(literal) and memcmp(text.data, literal, strlen(literal)) == 0
+
+
+cdef void put_string(Terms *terms, Text member, Text name, Text text, bint with_words) noexcept nogil:
+    """A string below the message's `member`. `name`: the last name before it, at any depth."""
+    text = unescape(text, terms.unescaped)
+    if equals(member, b"User"):
+        put_field(terms, b":u", text, True)
+    elif equals(member, b"Mentions"):
+        put_field(terms, b":m", text, False)
+    elif equals(member, b"Files") and equals(name, b"Hash"):
+        put(terms, b":file ")
+    elif equals(member, b"Message") or (equals(member, b"Files") and (equals(name, b"Name") or equals(name, b"Alt"))):
+        if has_link(text):
+            put(terms, b":link ")
+        if with_words:
+            put_words(terms, text)
+            put(terms, b": ")
+
+
+cdef void put_value(Terms *terms, const char *at, const char *end, bint with_words) noexcept nogil:
+    cdef Text member = Text(at, 0), name = member, text
+    cdef int depth = -1 if at < end and at[0] == c'{' else 0   # An edit has braces, a post has none.
+    while at < end:
+        if at[0] == c'"':
+            text = string_at(at + 1, end)
+            at += text.size + 2
+            if at < end and at[0] == c':':
+                name = text
+                if depth == 0:
+                    member = text
+            else:
+                put_string(terms, member, name, text, with_words)
+        elif c'0' <= at[0] <= c'9' and equals(member, b"Thread"):
+            text = Text(at, 0)
+            while at < end and c'0' <= at[0] <= c'9':
+                at += 1
+                text.size += 1
+            put_field(terms, b":t", text, False)
+        else:
+            depth += (at[0] == c'{') - (at[0] == c'}')
+            at += 1
+
+
+cdef bint read_terms(Terms *terms, const Record *record, bint with_words) noexcept nogil:
+    """Replace `terms` by those of a valid post or edit. False: no memory."""
+    cdef const char *key = <const char *>record + HEADER_BYTES
+    if not begin(terms, record.body_size):
+        return False
+    put_field(terms, b":r", Text(key, record.key_size), True)
+    if record.kind == KIND_EDIT_:
+        put(terms, b":edit ")
+    put_value(terms, key + record.key_size + record.meta_size, key + record.body_size, with_words)
+    return True
+
+
+# For queries
+
+cdef class _Written:
+    cdef Terms terms
+
+    def __init__(self, size_t source_bytes):
+        if not begin(&self.terms, source_bytes):
+            raise MemoryError
+
+    def __dealloc__(self):
+        free(self.terms.data)
+
+    cdef bytes result(self):
+        return self.terms.data[:self.terms.size]
+
+
+def field_term(bytes field not None, bytes name not None, *, bint folds=False):
+    cdef _Written written = _Written(len(field) + len(name))
+    put_field(&written.terms, field, Text(name, len(name)), folds)
+    return written.result()
+
+
+def words_of(str text not None):
+    cdef bytes encoded = text.encode()
+    cdef _Written written = _Written(len(encoded))
+    put_words(&written.terms, Text(encoded, len(encoded)))
+    return written.result()
+
+
+def character_ends(str text not None):
+    cdef bytes encoded = text.encode()
+    cdef Text source = Text(encoded, len(encoded))
+    cdef _Written written = _Written(source.size)
+    cdef char *start = written.terms.data + 1
+    cdef char *end = start
+    cdef size_t at = 0
+    ends = []
+    while at < source.size:
+        end = put_folded(end, next_folded(source, &at), start)
+        ends.append(end - written.terms.data - (end[-1] == c' '))
+    return ends

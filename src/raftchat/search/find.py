@@ -1,0 +1,212 @@
+"""Searches a log for the newest messages that satisfy a query, in steps of about a millisecond.
+
+An edit is indexed where it lies, which is after its post. The search goes from the newest entry to the oldest, so it
+has seen a message's edits when it reaches the post. The state tells which of these records holds the present text.
+
+A damaged record is left out and logged, so that it does not fail every search.
+
+Does not know clocks or event loops. State and log may change between two steps.
+"""
+
+from __future__ import annotations
+
+import heapq
+import logging
+from bisect import bisect_left
+from collections.abc import Callable, Generator, Iterator, Sequence
+from contextlib import AbstractContextManager
+from functools import lru_cache
+from typing import NamedTuple, Protocol
+
+import orjson
+
+from raftchat._log import CorruptLog, Mapped, pack
+from raftchat.chat.entries import Entry
+from raftchat.chat.state import ChatState
+from raftchat.search._match import Matcher, Records
+from raftchat.search._runs import Damaged
+from raftchat.search.index_file import IndexFile, Run, after, open_index
+from raftchat.search.query import IS_EDIT, Query
+
+log = logging.getLogger(__name__)
+
+_STEP_BYTES = 32 * 1024
+"""Records that are compared in one step."""
+
+_Hits = Sequence[tuple[int, bytes, bool]]
+
+
+class Reader(Protocol):
+    """The part of `_log.LogReader` that is needed."""
+
+    def mapped(self, last_index: int) -> list[Mapped]: ...
+    def entries(self, first_index: int, last_index: int, max_bytes: int = ...) -> Sequence[Entry]: ...
+
+
+class Found(NamedTuple):
+    id: int
+    key: bytes
+    entry: int
+    """The post or edit that matched."""
+
+
+def index_at(reader: Reader, last_index: int, time_ms: int) -> int:
+    """The index that divides the log at a time: entries below it are older, all others are not."""
+
+    def is_reached(index: int) -> bool:
+        return all(entry.time_ms >= time_ms for entry in reader.entries(index, last_index, 0))
+
+    segments = reader.mapped(last_index)
+    return bisect_left(range(last_index + 1), True, segments[0].base_index, key=is_reached) if segments else 1
+
+
+class Search:
+    """Exhaust or close `steps()`, then take `found()`. Everything raises the log's read errors."""
+
+    def __init__(
+        self,
+        reader: Reader,
+        state: ChatState,
+        query: Query,
+        sees: Callable[[bytes], bool],
+        *,
+        before: int,
+        limit: int,
+        index_of: Callable[[Mapped], AbstractContextManager[IndexFile]] = open_index,
+    ) -> None:
+        """Looks for the `limit` newest messages with an ID below `before`, in the rooms whose key `sees` accepts."""
+        self._reader = reader
+        self._state = state
+        self._clauses = query.clauses
+        self._not_by = None if query.not_by is None else b'"User":%b,' % orjson.dumps(query.not_by)
+        self._sees = sees
+        self._limit = limit
+        self._index_of = index_of
+        self._last_index = last_index = state.applied_index
+        self._first_id = query.first_id
+        if query.since_ms is not None:
+            self._first_id = max(self._first_id, index_at(reader, last_index, query.since_ms))
+        if query.until_ms is not None:
+            before = min(before, index_at(reader, last_index, query.until_ms))
+        self._before = max(1, min(before, last_index + 1))
+        self._matcher = Matcher(query.clauses, self._first_id, self._before - 1)
+        self._best: list[Found] = []
+        """A heap of the newest messages so far."""
+        self._taken: set[int] = set()
+        """The IDs in it."""
+        self.resume_before: int | None = self._before
+        """All IDs from here on are searched. It does not depend on hits, so it reveals none. None: all is done."""
+
+    @property
+    def has_advanced(self) -> bool:
+        return self.resume_before != self._before
+
+    def steps(self) -> Generator[None, None, None]:
+        for segment in reversed(self._reader.mapped(self._last_index) if self._first_id < self._before else ()):
+            if self._is_done(segment.last_index):
+                break
+            if segment.base_index >= self._before and not self._state.changes:
+                continue
+            records = Records(segment)
+            with self._index_of(segment) as index:
+                for hits in self._in_segment(segment, records, index):
+                    if records.has_damage:
+                        _log_damage_once(segment.path)
+                    for entry, key, is_edit in hits:
+                        if self._is_done(entry):
+                            self.resume_before = None
+                            return
+                        self._take(entry, key, is_edit)
+                    yield
+        self.resume_before = None
+
+    def found(self) -> list[Found]:
+        """Newest first. Ask `is_current` in the moment of using one."""
+        return sorted((one for one in self._best if one.id >= (self.resume_before or 0)), reverse=True)
+
+    def is_current(self, found: Found) -> bool:
+        """Whether the message exists now, may be read, and still satisfies the query."""
+        room, change = self._state.room(found.key), self._state.changes.of.get(found.id)
+        if room is None or found.id < room.floor or not self._sees(found.key):
+            return False
+        if change is None or change.entry == found.entry:
+            return True
+        if change.deleted or change.entry <= self._last_index:
+            return False
+        # It was edited during this search.
+        edits = self._reader.entries(change.entry, change.entry)
+        return any(self._matcher.matches(pack(edit.kind, edit.key, edit.value)) for edit in edits)
+
+    def _is_done(self, index: int) -> bool:
+        """Whether entries up to this index can add nothing."""
+        return index < self._first_id or (len(self._best) == self._limit and index < self._best[0].id)
+
+    def _take(self, entry: int, key: bytes, is_edit: bool) -> None:
+        number = self._state.changes.entries.get(entry, 0) if is_edit else entry
+        found = Found(number, key, entry)
+        if self._first_id <= number < self._before and number not in self._taken and self.is_current(found):
+            if self._not_by and any(self._not_by in each.value for each in self._reader.entries(entry, entry)):
+                return
+            heapq.heappush(self._best, found)
+            self._taken.add(number)
+            if len(self._best) > self._limit:
+                self._taken.remove(heapq.heappop(self._best).id)
+
+    def _in_segment(self, segment: Mapped, records: Records, index: IndexFile) -> Iterator[_Hits]:
+        try:
+            runs = index.runs(segment)
+        except Damaged as error:
+            _discard(segment, index, error)
+            runs = []
+        yield from self._scan(records, *after(segment, runs), len(segment.data))
+        while runs and not self._is_done(runs[-1].last_index):
+            run = runs.pop()
+            start, first_index = after(segment, runs)
+            try:
+                yield from self._in_run(records, index, run, first_index)
+            except Damaged as error:
+                _discard(segment, index, error)
+                yield from self._scan(records, start, first_index, run.end)
+            except CorruptLog:
+                yield from self._scan(records, start, first_index, run.end)
+            self.resume_before = min(self._before, first_index)
+            yield ()
+
+    def _in_run(self, records: Records, index: IndexFile, run: Run, first_index: int) -> Iterator[_Hits]:
+        candidates = index.candidates(run, self._clauses if first_index < self._before else [IS_EDIT, *self._clauses])
+        if below := candidates.bit_length():
+            steps, bits = index.steps(run), candidates.to_bytes((below + 7) // 8, "little")
+            while below:
+                hits, below = self._matcher.among(records, steps, bits, below, _STEP_BYTES)
+                yield hits
+
+    def _scan(self, records: Records, offset: int, first_index: int, end: int) -> Iterator[_Hits]:
+        """Without an index. Records can only be walked forwards, so they are first divided into pieces."""
+        pieces = []
+        while offset < end:
+            size_bytes = min(_STEP_BYTES, end - offset)
+            try:
+                stop, next_index = records.skip(offset, first_index, size_bytes)
+            except CorruptLog:
+                stop, next_index = records.skip_damaged(offset, first_index, size_bytes)
+            if stop == offset:
+                break
+            pieces.append((offset, stop, first_index, next_index - 1))
+            offset, first_index = stop, next_index
+            yield ()
+        for start, stop, first, last in reversed(pieces):
+            if self._is_done(last):
+                return
+            if first < self._before or self._state.changes.between(first, last):
+                yield self._matcher.scan(records, start, stop)
+            self.resume_before = min(self._before, first)
+
+
+@lru_cache
+def _log_damage_once(path: str) -> None:
+    log.error("Searches leave out damaged records of a segment. Run `raft-chat verify`", extra={"path": path})
+
+
+def _discard(segment: Mapped, index: IndexFile, error: Damaged) -> None:
+    log.warning("The term index of a segment is corrupt and will be rebuilt: %s", error, extra={"path": segment.path})
+    index.discard()

@@ -1,0 +1,52 @@
+"""What each character counts as in a search: case, accents and width are folded away.
+
+Scripts without spaces between words have one term for each character. A word in them is searched as a phrase, which
+needs no dictionary. A change of these rules needs a new `index_file.VERSION`.
+"""
+
+from __future__ import annotations
+
+import re
+import unicodedata
+
+BREAK = " "
+JOIN = "\b"
+"""Takes back the break before it."""
+
+_IGNORED = re.compile(
+    "["
+    r"\u0300-\u036f\u1ab0-\u1aff\u1dc0-\u1dff\u20d0-\u20ff"  # accents
+    r"\u0591-\u05bd\u05bf\u05c1\u05c2\u05c7\u0640\u064b-\u065f\u0670"  # Hebrew points, Arabic vowel signs and tatweel
+    r"\u00ad\u200c-\u200f\u2060\ufe00-\ufe0f\U0001f3fb-\U0001f3ff"  # soft hyphen, joiners, variants, skin tones
+    "]"
+)
+_UNSPACED = re.compile(
+    "["
+    r"\u0e00-\u0eff\u1000-\u109f\u1780-\u17ff"  # Thai, Lao, Burmese, Khmer
+    r"\u1100-\u11ff\u2e80-\u9fff\uf900-\ufaff\U00020000-\U0003ffff"  # decomposed Korean, Japanese, Chinese
+    "]"
+)
+_SYLLABLE_REST = re.compile(r"[\u1160-\u11ff]")
+"""The vowel and the last consonant of a Korean syllable."""
+_UNDECOMPOSED = str.maketrans({"ø": "o", "ł": "l", "đ": "d", "ħ": "h", "\u0131": "i", "æ": "ae", "œ": "oe"})
+
+
+def fold(character: str) -> str:
+    """Letters of a term, with BREAK and JOIN. Empty if the character is ignored."""
+    plain = unicodedata.normalize("NFKD", unicodedata.normalize("NFKD", character).casefold())
+    folded = "".join(map(_classified, plain.translate(_UNDECOMPOSED))).replace(BREAK + JOIN, "")
+    # "™" becomes "tm", which is no part of the word before it.
+    return BREAK + folded.strip(BREAK) + BREAK if unicodedata.category(character) == "So" else folded
+
+
+def _classified(character: str) -> str:
+    if _IGNORED.match(character):
+        return ""
+    category = unicodedata.category(character)
+    if category in ("So", "Cn"):  # Emoji, also those that are newer than this Python.
+        return BREAK + character + BREAK
+    if category[0] not in "LNM":
+        return BREAK
+    if _UNSPACED.match(character):
+        return (JOIN if category[0] == "M" or _SYLLABLE_REST.match(character) else BREAK) + character + BREAK
+    return character

@@ -1,0 +1,196 @@
+"""The term index of one segment: a file of runs, each for a stretch of its records (docs/log-format.md, "Term index").
+
+Runs are only appended, and never flushed: a reader uses those that are whole, and checks whatever it reads. Readers
+keep nothing between two searches, so there is nothing to invalidate and no deleted file stays open.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import unicodedata
+from collections.abc import Callable, Iterator, Sequence
+from struct import Struct
+from typing import NamedTuple
+
+from xxhash import xxh3_64_intdigest
+
+from raftchat._log import TERMS_SUFFIX, Mapped
+from raftchat.search._runs import EXACT_TERM_MAX_BYTES, STEP_RECORDS, Damaged, build_tables, look_up
+from raftchat.search.query import Clause
+
+VERSION = 1
+_MAGIC = b"rc-trm\n"
+_UNICODE = bytes(map(int, unicodedata.unidata_version.split("."))).ljust(4, b"\0")
+"""Another version of Unicode may fold a character differently."""
+_HEADER = Struct("<B7s4sIQQQQQ8sIIQQ")
+_CHECKSUM = Struct("<Q")
+_HEADER_BYTES = _HEADER.size + _CHECKSUM.size
+
+Read = Callable[[int, int], bytes]
+"""(offset, size) → bytes of an index file; fewer at its end."""
+
+
+class Run(NamedTuple):
+    position: int
+    """In the index file. The fields of the header follow."""
+    version: int
+    magic: bytes
+    unicode: bytes
+    records: int
+    segment_id: int
+    last_index: int
+    start: int
+    end: int
+    last_offset: int
+    last_checksum: bytes
+    """Of its last record. A copied directory may go on with other entries than the index has seen."""
+    directory_bytes: int
+    blocks_bytes: int
+    directory_checksum: int
+    steps_checksum: int
+
+    @property
+    def steps_bytes(self) -> int:
+        return 4 * -(-self.records // STEP_RECORDS)
+
+    @property
+    def next_position(self) -> int:
+        return self.position + _HEADER_BYTES + self.directory_bytes + self.steps_bytes + self.blocks_bytes
+
+
+def path_of(segment_path: str) -> str:
+    return segment_path.removesuffix(".log") + TERMS_SUFFIX
+
+
+def build_run(segment: Mapped, start: int, end: int) -> bytes:
+    """A run for the records between two offsets, or for the first of them. Raises CorruptLog, OSError."""
+    tables = build_tables(segment, start, end)
+    header = _HEADER.pack(
+        VERSION, _MAGIC, _UNICODE, tables.records, segment.segment_id, tables.last_index, start, tables.end,
+        tables.last_offset, _checksum_at(segment, tables.last_offset), len(tables.directory), len(tables.blocks),
+        xxh3_64_intdigest(tables.directory), xxh3_64_intdigest(tables.steps),
+    )  # fmt: skip
+    return b"".join((header, _CHECKSUM.pack(xxh3_64_intdigest(header)), tables.directory, tables.steps, tables.blocks))
+
+
+def _checksum_at(segment: Mapped, offset: int) -> bytes:
+    return bytes(segment.data[offset : offset + _CHECKSUM.size])
+
+
+class IndexFile:
+    def __init__(self, read: Read, size_bytes: int, discard: Callable[[], object] = lambda: None) -> None:
+        """`discard()` is called if a search finds damage."""
+        self._read = read
+        self._size_bytes = size_bytes
+        self.discard = discard
+
+    @classmethod
+    def of_bytes(cls, data: bytes) -> IndexFile:
+        return cls(lambda offset, size: data[offset : offset + size], len(data))
+
+    def _whole_runs(self) -> Iterator[Run]:
+        """Up to one that is cut off, or of another version. Raises Damaged."""
+        position = 0
+        while position + _HEADER_BYTES <= self._size_bytes:
+            header = self._read(position, _HEADER_BYTES)
+            if header[_HEADER.size :] != _CHECKSUM.pack(xxh3_64_intdigest(header[: _HEADER.size])):
+                raise Damaged("the checksum of a run's header does not match")
+            run = Run(position, *_HEADER.unpack_from(header))
+            position = run.next_position
+            if (run.version, run.magic) != (VERSION, _MAGIC) or position > self._size_bytes:
+                return
+            yield run
+
+    def runs(self, segment: Mapped) -> list[Run]:
+        """The usable runs. They follow each other from the segment's first record on. Raises Damaged."""
+        found, start = [], segment.start
+        for run in self._whole_runs():
+            if (
+                (run.unicode, run.segment_id, run.start) != (_UNICODE, segment.segment_id, start)
+                or run.last_index > segment.last_index
+                or run.last_checksum != _checksum_at(segment, run.last_offset)
+            ):
+                break
+            found.append(run)
+            start = run.end
+        return found
+
+    def _table(self, position: int, size_bytes: int, checksum: int) -> bytes:
+        table = self._read(position, size_bytes)
+        if xxh3_64_intdigest(table) != checksum:
+            raise Damaged("the checksum of a table does not match")
+        return table
+
+    def steps(self, run: Run) -> bytes:
+        """Raises Damaged."""
+        return self._table(run.position + _HEADER_BYTES + run.directory_bytes, run.steps_bytes, run.steps_checksum)
+
+    def candidates(self, run: Run, clauses: Sequence[Clause]) -> int:
+        """A set of bits: the run's records that may satisfy the clauses. Raises Damaged."""
+        directory = self._table(run.position + _HEADER_BYTES, run.directory_bytes, run.directory_checksum)
+        blocks_at = run.next_position - run.blocks_bytes
+
+        def read(offset: int, size: int) -> bytes:
+            return self._read(blocks_at + offset, size)
+
+        def having(pattern: bytes, among: int) -> int:
+            *terms, prefix = pattern[1:].split(b" ")
+            for term in sorted(set(terms), key=len, reverse=True):  # Long words are rare, and end the work early.
+                among = among and among & look_up(directory, read, run.records, term, False)
+            return among & look_up(directory, read, run.records, prefix, True) if prefix and among else among
+
+        left = (1 << run.records) - 1
+        for clause in clauses:
+            found = 0
+            for pattern in filter(_is_exact, clause.patterns) if clause.negated else clause.patterns:
+                found |= having(pattern, left)
+            left = left ^ found if clause.negated else found
+            if not left:
+                break
+        return left
+
+    def verify(self) -> None:
+        """Check every byte of the whole runs. Raises Damaged."""
+        for run in self._whole_runs():
+            self.steps(run)
+            directory = self._table(run.position + _HEADER_BYTES, run.directory_bytes, run.directory_checksum)
+            blocks = IndexFile.of_bytes(self._read(run.next_position - run.blocks_bytes, run.blocks_bytes))
+            look_up(directory, blocks._read, run.records, b"", True)
+
+
+def _is_exact(pattern: bytes) -> bool:
+    """Whether every candidate for this pattern is a hit: it is one short, whole term."""
+    return pattern.find(b" ", 1) == len(pattern) - 1 and len(pattern) - 2 <= EXACT_TERM_MAX_BYTES
+
+
+@contextlib.contextmanager
+def open_index(segment: Mapped) -> Iterator[IndexFile]:
+    """The segment's index on disk; an empty one if it cannot be opened. The indexer rebuilds what is discarded."""
+    path = path_of(segment.path)
+
+    def read(offset: int, size: int) -> bytes:
+        try:
+            return os.pread(fd, size, offset)
+        except OSError as error:
+            raise Damaged(error.strerror) from error
+
+    def discard() -> None:
+        with contextlib.suppress(OSError):
+            if os.path.samestat(os.fstat(fd), os.stat(path)):
+                os.unlink(path)
+
+    try:
+        fd = os.open(path, os.O_RDONLY | os.O_CLOEXEC)
+    except OSError:
+        yield IndexFile.of_bytes(b"")
+        return
+    try:
+        yield IndexFile(read, os.fstat(fd).st_size, discard)
+    finally:
+        os.close(fd)
+
+
+def after(segment: Mapped, runs: Sequence[Run]) -> tuple[int, int]:
+    """The offset and lowest index of the first record that these runs do not cover."""
+    return (runs[-1].end, runs[-1].last_index + 1) if runs else (segment.start, segment.base_index)

@@ -1,0 +1,226 @@
+"""Keeps the term indexes of a log's segments up to date, one run at a time, the newest segment first.
+
+Nothing waits for it, and none of its failures stops the node: searches scan what has no index. It indexes only
+committed entries. The log deletes an index together with its segment, so words leave the disk with their text.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import errno
+import logging
+import mmap
+import os
+import threading
+import time
+from collections.abc import Callable, Sequence
+from typing import NamedTuple, Protocol
+
+from raftchat._log import LogError, Mapped
+from raftchat.config import Config
+from raftchat.datadir.files import free_bytes
+from raftchat.datadir.segment_files import read_header
+from raftchat.search._match import Records
+from raftchat.search._runs import Damaged
+from raftchat.search.index_file import IndexFile, after, build_run, open_index, path_of
+
+log = logging.getLogger(__name__)
+
+_PROGRESS_INTERVAL_S = 5
+_RESERVED_SEGMENTS = 3
+"""Free disk space that is left to the log, besides the ballast."""
+
+
+class Segment(Protocol):
+    @property
+    def path(self) -> str: ...
+    @property
+    def base_index(self) -> int: ...
+    @property
+    def last_index(self) -> int: ...
+
+
+class Extent(NamedTuple):
+    """The log at one moment."""
+
+    segments: Sequence[Segment]
+    """Live, the oldest first. The last one is active, and its `last_index` is not used."""
+    commit_index: int
+    active_used_bytes: int
+
+
+class _Indexed(NamedTuple):
+    offset: int
+    """In the segment: of the first record without an index."""
+    next_index: int
+    size_bytes: int
+    """Of the index file."""
+
+
+def next_run(segment: Mapped, index: IndexFile, step_bytes: int, *, sealed: bool) -> tuple[int, bytes]:
+    """Where the usable part of the index ends, and the run to write there; empty: none is due.
+
+    `sealed`: no entry will follow, so the last run may be short. Raises CorruptLog, Damaged, OSError.
+    """
+    runs = index.runs(segment)
+    start, first_index = after(segment, runs)
+    end, _ = Records(segment).skip(start, first_index, step_bytes)
+    is_due = end - start >= (1 if sealed else step_bytes)
+    return runs[-1].next_position if runs else 0, build_run(segment, start, end) if is_due else b""
+
+
+class Indexer:
+    """For one thread."""
+
+    def __init__(self, config: Config) -> None:
+        self._step_bytes = config.search_step_bytes
+        self._reserved_bytes = (_RESERVED_SEGMENTS + config.ballast_segments) * config.segment_size_bytes
+        self._indexed: dict[str, _Indexed] = {}
+        """By the segment's path."""
+        self._unreadable: set[str] = set()
+        self._complete: Sequence[Segment] = ()
+        """The last list whose sealed segments were all indexed. The list is a new object when the layout changes."""
+
+    def lag_entries(self, extent: Extent) -> int:
+        """Committed entries that a search has to scan."""
+        return sum(max(0, last + 1 - self._of(segment).next_index) for segment, last in self._pending(extent))
+
+    def _pending(self, extent: Extent) -> list[tuple[Segment, int]]:
+        """The segments that are not fully indexed, newest first, each with its last committed index."""
+        segments = () if extent.segments is self._complete else extent.segments[-2::-1]
+        sealed = [segment for segment in segments if self._of(segment).next_index <= segment.last_index]
+        if not sealed:
+            self._complete = extent.segments
+        committed = [(segment, min(segment.last_index, extent.commit_index)) for segment in sealed]
+        return [(extent.segments[-1], extent.commit_index), *committed]
+
+    def _of(self, segment: Segment) -> _Indexed:
+        return self._indexed.get(segment.path) or _Indexed(0, segment.base_index, 0)
+
+    def check_files(self, extent: Extent) -> None:
+        """Notice the indexes that somebody has removed or cut, and forget the segments that are gone."""
+        live = {segment.path for segment in extent.segments}
+        self._unreadable &= live
+        self._indexed = {
+            path: indexed
+            for path, indexed in self._indexed.items()
+            if path in live and _size_bytes(path_of(path)) >= indexed.size_bytes
+        }
+        self._complete = ()
+
+    def step(self, extent: Extent) -> bool:
+        """Write one run. False: none is due. Raises OSError."""
+        for segment, last_index in self._pending(extent):
+            is_active = segment is extent.segments[-1]
+            if segment.path in self._unreadable or last_index < segment.base_index:
+                continue
+            if is_active and extent.active_used_bytes - self._of(segment).offset < self._step_bytes:
+                continue
+            try:
+                if self._extend(_mapped(segment, last_index), not is_active and last_index == segment.last_index):
+                    return True
+            except FileNotFoundError:
+                continue  # Compaction or a new leader was quicker.
+            except LogError as error:
+                self._unreadable.add(segment.path)
+                log.warning("A segment cannot be indexed for search: %s", error, extra={"path": segment.path})
+        return False
+
+    def _extend(self, segment: Mapped, sealed: bool) -> bool:
+        with open_index(segment) as index:
+            try:
+                offset, next_index = after(segment, index.runs(segment))
+                position, run = next_run(segment, index, self._step_bytes, sealed=sealed)
+            except Damaged:
+                os.unlink(path_of(segment.path))
+                return True
+        if sealed and not run:
+            next_index = segment.last_index + 1
+        self._indexed[segment.path] = _Indexed(offset, next_index, position)
+        if run:
+            self._write(segment, position, run)
+        return bool(run)
+
+    def _write(self, segment: Mapped, position: int, run: bytes) -> None:
+        path = path_of(segment.path)
+        if free_bytes(os.path.dirname(path)) - len(run) < self._reserved_bytes:
+            raise OSError(errno.ENOSPC, "the log needs the remaining disk space")
+        flags = os.O_WRONLY | os.O_CLOEXEC | (0 if position else os.O_CREAT)
+        with open(os.open(path, flags, 0o600), "wb") as file:
+            # The log unlinks a segment before its index. So either it sees this file, or we see no segment.
+            if not os.path.exists(segment.path):
+                os.unlink(path)
+                raise FileNotFoundError(segment.path)
+            if os.fstat(file.fileno()).st_size != position:
+                file.truncate(position)
+            file.seek(position)
+            file.write(run)
+
+
+def _size_bytes(path: str) -> int:
+    with contextlib.suppress(OSError):
+        return os.path.getsize(path)
+    return 0
+
+
+def _mapped(segment: Segment, last_index: int) -> Mapped:
+    """Mapped for as long as it is referenced. Raises OSError, LogError."""
+    header = read_header(segment.path)
+    with open(segment.path, "rb") as file:
+        data = memoryview(mmap.mmap(file.fileno(), 0, prot=mmap.PROT_READ))
+    return Mapped(segment.path, header.segment_id, header.base_index, last_index, header.start.offset, data)
+
+
+class IndexerThread(threading.Thread):
+    def __init__(self, config: Config, extent: Callable[[], Extent], on_lag: Callable[[int], None]) -> None:
+        """Both are called in this thread. `on_lag` gets the number of committed entries that have no index."""
+        super().__init__(name="indexer", daemon=True)
+        self._indexer = Indexer(config)
+        self._interval_s = config.store_interval_ms / 1000
+        self._retry_s = config.store_retry_ms / 1000
+        self._extent = extent
+        self._on_lag = on_lag
+        self._wake = threading.Event()
+        self._stopping = threading.Event()
+
+    def wake(self) -> None:
+        """The log has changed. From any thread; very cheap."""
+        if not self._wake.is_set():
+            self._wake.set()
+
+    def stop(self) -> None:
+        """The thread ends after the run that it is building."""
+        self._stopping.set()
+        self._wake.set()
+
+    def run(self) -> None:
+        checked_s, failing = time.monotonic(), False
+        while not self._stopping.wait(self._retry_s if failing else self._interval_s):
+            self._wake.clear()
+            if time.monotonic() - checked_s >= self._retry_s:
+                checked_s = time.monotonic()
+                self._indexer.check_files(self._extent())
+            try:
+                self._catch_up()
+                failing = False
+            except (OSError, MemoryError) as error:
+                if not failing:
+                    log.warning("Indexing for search is postponed, so searches get slower: %s", error)
+                failing = True
+                self._on_lag(self._indexer.lag_entries(self._extent()))
+            if not (failing or self._stopping.is_set()):
+                self._wake.wait(self._retry_s)
+
+    def _catch_up(self) -> None:
+        began_s = logged_s = time.monotonic()
+        while not self._stopping.is_set():
+            extent = self._extent()
+            has_written = self._indexer.step(extent)
+            self._on_lag(lag := self._indexer.lag_entries(extent))
+            if not has_written:
+                if logged_s != began_s:
+                    log.info("The search index is up to date", extra={"took_s": round(time.monotonic() - began_s)})
+                return
+            if time.monotonic() - logged_s >= _PROGRESS_INTERVAL_S:
+                logged_s = time.monotonic()
+                log.info("Indexing for search", extra={"entries_left": lag})

@@ -1,0 +1,203 @@
+"""The language of searches: turns what a person typed into clauses, and marks what they match in a text.
+
+It forgives what half-typed or pasted text has: an open quotation mark, stray punctuation, an unknown `word:`.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import re
+from bisect import bisect_left, bisect_right
+from collections.abc import Sequence
+from dataclasses import dataclass, field
+from datetime import date
+from typing import NamedTuple
+
+from raftchat.chat.accounts import Account
+from raftchat.chat.state import ChatState
+from raftchat.search._terms import character_ends, field_term, words_of
+from raftchat.search.folding import fold
+
+QUERY_MAX_CHARACTERS = 1_000
+PARTS_MAX = 32
+"""Words, phrases and operators of one query."""
+MARKS_MAX = 50
+_DAY_MS = 86_400_000
+_QUOTES = '"“”„'
+_PART = re.compile(
+    rf"(-?)(?:((?ai:from|in|before|after|on|has|mentions|thread)):)?"
+    rf"(?:[{_QUOTES}]([^{_QUOTES}]*)[{_QUOTES}]?(\*?)|([^\s{_QUOTES}]+))"
+)
+
+
+class BadQuery(ValueError):
+    """Its text is for the person who searches."""
+
+
+class Clause(NamedTuple):
+    """A message's terms (`_terms.pyx`) contain one of the patterns; or none, if it is negated."""
+
+    patterns: tuple[bytes, ...]
+    negated: bool = False
+
+    @property
+    def is_text(self) -> bool:
+        return not self.patterns[0].startswith(b" :")
+
+
+IS_EDIT = Clause((b" :edit ",))
+
+
+@dataclass(slots=True)
+class Query:
+    clauses: list[Clause] = field(default_factory=list)
+    """All must hold."""
+    first_id: int = 1
+    since_ms: int | None = None
+    until_ms: int | None = None
+    """Exclusive."""
+    not_by: str | None = None
+    """An author's exact name. A clause could not tell Zoe from Zoé."""
+
+
+def mentions_of(account: Account) -> Query:
+    """What others wrote to the account or to everybody. Before the account existed, its name meant somebody else."""
+    return Query([_mentioning(account.name, "here", "all")], account.id, not_by=account.name)
+
+
+def _mentioning(*names: str) -> Clause:
+    return Clause(tuple(field_term(b":m", name.encode()) for name in names))
+
+
+def _author(name: str) -> bytes:
+    return field_term(b":u", name.encode(), folds=True)
+
+
+def parse(text: str, state: ChatState, me: Account | None = None, utc_offset_minutes: int = 0) -> Query:
+    """Raises BadQuery."""
+    if len(text) > QUERY_MAX_CHARACTERS:
+        raise BadQuery(f"A search has at most {QUERY_MAX_CHARACTERS:,} characters.")
+    parts = _PART.findall(text)
+    if len(parts) > PARTS_MAX:
+        raise BadQuery(f"A search has at most {PARTS_MAX} words, phrases and operators.")
+    parser = _Parser(state, me, utc_offset_minutes)
+    for minus, operator, quoted, star, bare in parts:
+        if operator:
+            parser.operator(operator.lower(), quoted or bare, negated=bool(minus))
+        else:
+            # `--force` is a word to find.
+            parser.words(quoted + star or bare, negated=bool(minus) and not bare.startswith("-"))
+    return parser.finish()
+
+
+class _Parser:
+    def __init__(self, state: ChatState, me: Account | None, utc_offset_minutes: int) -> None:
+        self._state = state
+        self._account = me
+        self._offset_ms = utc_offset_minutes * 60_000
+        self._query = Query()
+        self._alternatives: dict[str, list[bytes]] = {}
+        """A message has one author and one room, so several of them mean any."""
+
+    def words(self, text: str, *, negated: bool) -> None:
+        if (pattern := words_of(text)).strip():
+            self._query.clauses.append(Clause((pattern[:-1] if text.endswith("*") else pattern,), negated))
+
+    def operator(self, name: str, value: str, *, negated: bool) -> None:
+        if name in ("from", "in"):
+            patterns = self._authors(value) if name == "from" else _rooms(value)
+            if negated:
+                self._query.clauses.append(Clause(tuple(patterns), True))
+            else:
+                self._alternatives.setdefault(name, []).extend(patterns)
+        elif name == "mentions":
+            self._mentions(value, negated)
+        elif name == "has":
+            if value.lower() not in ("file", "link"):
+                raise BadQuery("has: takes file or link.")
+            self._query.clauses.append(Clause((field_term(b":", value.lower().encode()),), negated))
+        elif name == "thread":
+            if not (value.isascii() and value.isdigit()):
+                raise BadQuery("thread: takes the ID of a thread's first message.")
+            self._query.clauses.append(Clause((field_term(b":t", value.encode()),), negated))
+        elif negated:
+            raise BadQuery(f"{name}: cannot be negated.")
+        else:
+            self._date(name, value)
+
+    def _me(self) -> Account:
+        if self._account is None:
+            raise BadQuery("Log in to use from:me or mentions:me.")
+        return self._account
+
+    def _authors(self, value: str) -> list[bytes]:
+        names = {self._me().name} if value.lower() == "me" else {value, value.removeprefix("@")}
+        return [_author(name) for name in sorted(names)]
+
+    def _mentions(self, value: str, negated: bool) -> None:
+        if value.lower() != "me":
+            name = value.removeprefix("@")
+            account = self._state.accounts.named(name)
+            self._query.clauses.append(_mentioning(account.name if account else name)._replace(negated=negated))
+        elif negated:
+            self._query.clauses.append(mentions_of(self._me()).clauses[0]._replace(negated=True))
+        else:
+            mine = mentions_of(self._me())
+            self._query.clauses += mine.clauses
+            self._query.first_id, self._query.not_by = mine.first_id, mine.not_by
+
+    def _date(self, name: str, value: str) -> None:
+        query, day_ms = self._query, _midnight_ms(name, value) - self._offset_ms
+        if name != "before":
+            query.since_ms = max(query.since_ms or 0, day_ms + _DAY_MS if name == "after" else day_ms)
+        if name != "after":
+            until_ms = day_ms if name == "before" else day_ms + _DAY_MS
+            query.until_ms = until_ms if query.until_ms is None else min(query.until_ms, until_ms)
+
+    def finish(self) -> Query:
+        query = self._query
+        query.clauses += [Clause(tuple(patterns)) for patterns in self._alternatives.values()]
+        if all(clause.negated for clause in query.clauses) and query.since_ms is None and query.until_ms is None:
+            raise BadQuery("Give a word to search for, or an operator such as from: or in:.")
+        # First what probably leaves the fewest candidates.
+        query.clauses.sort(key=lambda clause: (clause.negated, -len(clause.patterns[0])))
+        return query
+
+
+def _rooms(value: str) -> list[bytes]:
+    """People may put `#` in front."""
+    names = {value, value.removeprefix("#")}
+    return [field_term(b":r", name.encode(), folds=True) for name in sorted(names)]
+
+
+def _midnight_ms(operator: str, value: str) -> int:
+    with contextlib.suppress(ValueError):
+        return (date.fromisoformat(value) - date(1970, 1, 1)).days * _DAY_MS
+    raise BadQuery(f"{operator}: takes a date such as 2026-12-01.")
+
+
+def marks(text: str, clauses: Sequence[Clause]) -> list[list[int]]:
+    """[start, end] of the parts of a text that the clauses ask for, in code points: ascending and disjoint."""
+    patterns = {clause.patterns[0] for clause in clauses if clause.is_text and not clause.negated}
+    if not patterns:
+        return []
+    words, ends = words_of(text), character_ends(text)
+    places = []
+    for pattern in patterns:
+        at = -1
+        for _ in range(MARKS_MAX):
+            if (at := words.find(pattern, at + 1)) < 0:
+                break
+            places.append((at + 1, words.index(b" ", at + len(pattern) - 1)))
+    found: list[list[int]] = []
+    for first, last in sorted(places)[:MARKS_MAX]:
+        start, end = bisect_right(ends, first), bisect_left(ends, last) + 1
+        for following in text[end : end + 4]:  # Its last letter's accents, or an emoji's skin tone.
+            if following.isascii() or fold(following):
+                break
+            end += 1
+        if found and start <= found[-1][1]:
+            found[-1][1] = max(found[-1][1], end)
+        else:
+            found.append([start, end])
+    return found

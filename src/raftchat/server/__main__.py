@@ -1,0 +1,80 @@
+"""Entry point of a worker process, started by the supervisor (`ipc/child.py`).
+
+Exit codes: 0, asked to stop. 1, the Raft process ended or the snapshot was unusable; a restart may help. 3, the log has
+an entry that this version does not know. 4, the log is corrupt.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import gc
+import logging
+import signal
+import socket
+import sys
+
+import uvloop
+
+from raftchat import _log
+from raftchat.certificates import BadCertificate
+from raftchat.chat.state import ChatState, UnknownKind
+from raftchat.console import logs
+from raftchat.datadir import snapshot
+from raftchat.ipc.child import ChildConfig, read_child_config
+from raftchat.server.routes.static import web_directory
+from raftchat.server.server import WorkerServer
+from raftchat.server.services.counters import Sums
+from raftchat.server.vitals import read_vitals
+
+
+def load_state(path: str) -> ChatState:
+    """Raises OSError, StorageError, NewerState, or ValueError if the snapshot holds no valid state."""
+    return ChatState.decode(snapshot.load(path).state)
+
+
+async def _run(child: ChildConfig) -> int:
+    try:
+        server = WorkerServer(
+            child.config,
+            open_reader=_log.LogReader,
+            load_state=load_state,
+            pack=_log.pack,
+            web=web_directory(),
+            tls=child.settings.get("tls"),
+            logs_audit=child.number == 1,
+            sums=Sums(child.fds["counted"], child.number),
+            read_vitals=lambda: read_vitals(child.data_dir, child.settings.get("certificates", {})),
+        )
+    except BadCertificate as bad:
+        logging.getLogger("raftchat.server").error("%s", bad)
+        return 1
+    asyncio.get_running_loop().add_signal_handler(signal.SIGHUP, server.reload)
+    http = [socket.socket(fileno=number) for number in child.fds["http"]]
+    ipc = socket.socket(fileno=child.fds["ipc"])
+    for sock in (*http, ipc):
+        sock.setblocking(False)
+    # All objects so far are permanent, so the garbage collector need not scan them again.
+    gc.collect()
+    gc.freeze()
+    gc.set_threshold(child.config.gc_threshold_objects)
+    await server.serve(http, ipc, child.settings.get("url", "") if child.number == 1 else "")
+    error = server.error
+    if error is None:
+        return 0
+    if isinstance(error, UnknownKind):
+        return 3
+    return 4 if isinstance(error, _log.CorruptLog) else 1
+
+
+def main() -> None:
+    child = read_child_config()
+    logs.setup(f"worker {child.number}", log_format=child.log_format, level=child.log_level)
+    # uvicorn logs every WebSocket at level info.
+    logging.getLogger("uvicorn").setLevel(logging.WARNING)
+    # It warns of every malformed form, which only concerns the client.
+    logging.getLogger("python_multipart").setLevel(logging.ERROR)
+    sys.exit(uvloop.run(_run(child)))
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,199 @@
+"""Decides who may administer: administrators, loopback clients, and owners for their own private room.
+
+Does not know the administrative actions (`server/routes/`), nor their effects (`chat/`).
+"""
+
+from __future__ import annotations
+
+from functools import lru_cache
+from ipaddress import IPv6Address, ip_address
+from typing import NamedTuple
+from urllib.parse import urlsplit
+
+from starlette.types import Scope
+
+from raftchat.chat.access_commands import RoomRole, note
+from raftchat.chat.account_commands import LOCAL_ADMIN, LOOPBACK, By, record
+from raftchat.chat.accounts import Session
+from raftchat.server.access.commits import commit_account_change
+from raftchat.server.access.identity import session_of
+from raftchat.server.access.rights import login_required, refuse_api_token
+from raftchat.server.http.arrival import is_tls
+from raftchat.server.http.problems import Problem
+from raftchat.server.http.query import Query
+from raftchat.server.services.services import Services
+
+_PROXY_HEADERS = (b"forwarded", b"via", b"x-forwarded-", b"x-real-ip")
+"""Prefixes of the headers that reveal a proxy (RFC 7239, RFC 9110, and convention)."""
+
+_ACCOUNTS = b"/users/"
+_ADMINISTRATIVE = frozenset((b"/audit", b"/raft", b"/retention"))
+"""Paths whose handlers call `administrator` themselves. So do all under `_ACCOUNTS` and /raft/."""
+
+
+def require_loopback(scope: Scope) -> None:
+    """Until there is an administrator, every client on this machine is one. Raises Problem `loopback_only`."""
+    if not _is_local_client(scope):
+        raise Problem(
+            "loopback_only",
+            "Only clients on the node's own machine may do this. Connect without a proxy to localhost or a loopback "
+            "address (127.0.0.1). The node's --host has to include that address.",
+        )
+
+
+def _is_local_client(scope: Scope) -> bool:
+    """Whether the request comes from loopback, and no header reveals a remote client behind it.
+
+    A local proxy connects from loopback for any client. So does a local browser for a page of any origin, whose name
+    may resolve to 127.0.0.1 (DNS rebinding). The node's other addresses do not count: port forwarders of rootless
+    containers connect from there for any client.
+
+    Browsers send no Origin with same-origin reads, so Host is checked for these. Over TLS any Host is accepted, because
+    the browser has verified it against the certificate.
+    """
+    client = scope.get("client")
+    if client is None or not _is_loopback(client[0]):
+        return False
+    check_host = scope.get("method", "GET") in ("GET", "HEAD") and not is_tls(scope.get("scheme"))
+    return not any(
+        name.startswith(_PROXY_HEADERS)
+        or (name == b"origin" and not _is_loopback_origin(value))
+        or (name == b"host" and check_host and not _is_loopback_host(value))
+        for name, value in scope["headers"]
+    )
+
+
+@lru_cache(maxsize=256)
+def _is_loopback(host: str) -> bool:
+    try:
+        address = ip_address(host)
+    except ValueError:
+        return False
+    if isinstance(address, IPv6Address) and address.ipv4_mapped is not None:
+        address = address.ipv4_mapped
+    return address.is_loopback
+
+
+def _is_loopback_origin(origin: bytes) -> bool:
+    try:
+        host = urlsplit(origin.decode("latin-1")).hostname
+    except ValueError:
+        return False
+    return host is not None and (host == "localhost" or _is_loopback(host))
+
+
+def _is_loopback_host(host: bytes) -> bool:
+    """`host`: the header's value, with or without a port."""
+    return _is_loopback_origin(b"http://" + host)
+
+
+def is_local_admin(services: Services, scope: Scope) -> bool:
+    """Whether `Config.local_admin` lets this guest administer, although there are administrators.
+
+    Host must be a loopback name, even over TLS. That detects a proxy which passes on its client's Host and adds no
+    forwarding header.
+    """
+    if not services.config.local_admin or session_of(scope) is not None or not _is_local_client(scope):
+        return False
+    hosts = [value for name, value in scope["headers"] if name == b"host"]
+    return len(hosts) == 1 and _is_loopback_host(hosts[0])
+
+
+def administers_as_guest(services: Services, scope: Scope) -> bool:
+    """Whether this request is exempt from `--auth required`, because `administrator` accepts it as a local guest.
+
+    Until there is an administrator, this lets the operator set up members and accounts. Rooms still need a login.
+    """
+    path: bytes = scope["raw_path"]
+    if services.replica.state.accounts.admins:
+        return path.startswith(_ACCOUNTS) and is_local_admin(services, scope)
+    return (path in _ADMINISTRATIVE or path.startswith((_ACCOUNTS, b"/raft/"))) and _is_local_client(scope)
+
+
+def by_of(scope: Scope, account_id: int) -> By:
+    client = scope.get("client")
+    return By(account_id, client[0] if client is not None else "")
+
+
+def administrator(services: Services, scope: Scope) -> By:
+    """The administrator who sent the request. The right is checked again when the command is applied.
+
+    Raises Problem `login_required`, `admin_only`; `loopback_only` while there is no administrator.
+    """
+    if not services.replica.state.accounts.admins:
+        require_loopback(scope)
+        return by_of(scope, LOOPBACK)
+    session = session_of(scope)
+    if session is None:
+        if is_local_admin(services, scope):
+            return by_of(scope, LOCAL_ADMIN)
+        raise login_required()
+    if not session.account.is_admin or session.rooms is not None:
+        raise Problem("admin_only", "Only administrators may do this.")
+    return by_of(scope, session.account.id)
+
+
+async def settled_administrator(services: Services, scope: Scope, query: Query) -> By:
+    """`administrator` for a read. Catches up first, so that outdated rights never reveal newer data. Raises Problem as
+    `administrator` and `settle` do."""
+    await services.settle(query.local(), query.min_index())
+    return administrator(services, scope)
+
+
+def require_password_login(by: By, scope: Scope) -> None:
+    """Guards actions that would extend the life or rights of an administrator's API token. Raises Problem `api_token`.
+
+    Loopback clients pass: their right comes from their address, not from a token.
+    """
+    if by.account not in (LOOPBACK, LOCAL_ADMIN):
+        refuse_api_token(session_of(scope))
+
+
+def require_administrator_if_any(services: Services, scope: Scope) -> None:
+    """Guards data that is public until there is an administrator. Raises Problem `login_required`, `admin_only`."""
+    if services.replica.state.accounts.admins:
+        administrator(services, scope)
+
+
+class Manager(NamedTuple):
+    """The administrator or room owner who sent a request."""
+
+    by: By
+    owner_of: bytes | None
+    """The key of the owner's room; None for an administrator."""
+    session: Session | None
+
+    async def audit(self, services: Services, what: str, of: str) -> None:
+        """Commit an audit record before an action. Account commands need none: they write their own.
+
+        Raises Problem as `commit_account_change` does, also if the right was lost meanwhile. Then do not act.
+        """
+        command = record(what, of, self.by) if self.owner_of is None else note(self.owner_of, what, of, self.by)
+        await commit_account_change(services, self.session, command)
+
+
+def cluster_manager(services: Services, scope: Scope) -> Manager:
+    """Raises Problem as `administrator` does."""
+    return Manager(administrator(services, scope), None, session_of(scope))
+
+
+async def room_manager(services: Services, scope: Scope, key: bytes) -> Manager:
+    """Require an owner of the room or an administrator. Raises Problem `owner_only` for its other members, and as
+    `administrator` does for everybody else, whether or not the room exists."""
+    session = session_of(scope)
+    if session is not None and session.rooms is None:
+        if services.visibility.role(session, key) is not RoomRole.OWNER and not session.account.is_admin:
+            # The account may just have got the role through another node.
+            await services.settle(local=False, min_index=0)
+        if services.visibility.role(session, key) is RoomRole.OWNER and not session.account.is_admin:
+            return Manager(by_of(scope, session.account.id), key, session)
+    try:
+        return cluster_manager(services, scope)
+    except Problem as problem:
+        if problem.code != "login_required" and services.visibility.role(session, key) is not None:
+            raise owner_only() from None
+        raise
+
+
+def owner_only() -> Problem:
+    return Problem("owner_only", "Only owners of this room, and administrators, may do this.")

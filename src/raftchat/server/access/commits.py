@@ -1,0 +1,62 @@
+"""Proposes a request's command to the Raft process, and waits for the outcome. Does not know who may send it."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable
+from typing import TypeVar
+
+from raftchat.chat.account_commands import asked_in
+from raftchat.chat.accounts import Session
+from raftchat.chat.commands import Command
+from raftchat.ipc.outcome import Failure, Outcome, Posted
+from raftchat.server.http.problems import failed_change, void_change
+from raftchat.server.services.services import Services
+
+_Record = TypeVar("_Record")
+_OnCommit = Callable[[Posted], None] | None
+
+
+def outcome_of(
+    propose: Callable[[_Record, Callable[[Outcome], None]], None], record: _Record, on_commit: _OnCommit = None
+) -> asyncio.Future[Outcome]:
+    """Call a `propose` method of `RaftLink`. `on_commit` runs at once on success, before the waiting task resumes."""
+    decided: asyncio.Future[Outcome] = asyncio.get_running_loop().create_future()
+
+    def resolve(outcome: Outcome) -> None:
+        if on_commit is not None and isinstance(outcome, Posted):
+            on_commit(outcome)
+        if not decided.done():
+            decided.set_result(outcome)
+
+    propose(record, resolve)
+    return decided
+
+
+async def commit_change(services: Services, command: Command, on_commit: _OnCommit = None) -> Posted:
+    """Commit a command. On return this worker has applied it. Raises Problem as a post does."""
+    outcome = await outcome_of(services.link.propose_alone, services.pack(*command), on_commit)
+    if isinstance(outcome, Failure):
+        raise failed_change(outcome)
+    return outcome
+
+
+async def commit_account_change(services: Services, session: Session | None, command: Command) -> int:
+    """Commit and apply a command about accounts or private rooms, and return its index.
+
+    The command has no effect if `session` has ended when it is applied. Raises Problem as a post does, or with the
+    reason why the state refused it: `token_invalid`, `name_taken`, `last_admin`, `admin_only`, …
+    """
+    if session is not None:
+        command = asked_in(command, session.account.id, session.id)
+    refusal: str | None = None
+
+    def read_refusal(posted: Posted) -> None:
+        # This cannot wait: the state keeps only the latest refusals.
+        nonlocal refusal
+        refusal = services.replica.state.accounts.refusal(posted.id)
+
+    posted = await commit_change(services, command, read_refusal)
+    if refusal is not None:
+        raise void_change(refusal)
+    return posted.id

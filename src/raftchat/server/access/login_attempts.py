@@ -1,0 +1,73 @@
+"""Limits password attempts by asking the Raft process, which counts them together with the other nodes.
+
+Only digests of names and addresses leave the worker. Does not know passwords or accounts: a name without an account is
+counted like any other.
+"""
+
+from __future__ import annotations
+
+import math
+from dataclasses import dataclass
+from hashlib import blake2b
+
+from starlette.types import Scope
+
+from raftchat.chat.errors import Refused
+from raftchat.chat.names import alike
+from raftchat.ipc.frames import WHO_SIZE_BYTES
+from raftchat.server.http.limits import is_near, who
+from raftchat.server.http.problems import Problem, no_leader
+from raftchat.server.services.services import Services
+
+
+@dataclass(frozen=True, slots=True)
+class Attempt:
+    """A password attempt. It counts as failed until `succeeded` is called."""
+
+    services: Services
+    account: bytes
+    address: bytes
+    near: bool
+
+    def succeeded(self) -> None:
+        self.services.link.send_right(self.account, self.address, near=self.near)
+
+    def failed(self) -> Problem:
+        """Count the failure and return its answer, which is the same for a wrong name and a wrong password."""
+        self.services.counters.passwords_wrong += 1
+        return Problem("login_failed", "There is no account of that name with that password.")
+
+
+async def begin_attempt(services: Services, name: str, scope: Scope) -> Attempt:
+    """To be called before a password is compared. Raises Problem: `too_many_logins`, `passwords_busy`, `no_leader`."""
+    services.passwords.require_room()
+    client = scope.get("client")
+    host = str(client[0]) if client is not None else ""
+    attempt = Attempt(services, _account(name), _digest(who(host)), is_near(host))
+    try:
+        wait_ms = await services.link.attempt(
+            attempt.account, attempt.address, near=attempt.near, timeout_ms=services.config.request_timeout_ms
+        )
+    except (ConnectionError, TimeoutError):
+        raise no_leader() from None
+    if wait_ms:
+        services.counters.logins_refused += 1
+        seconds = math.ceil(wait_ms / 1000)
+        raise Problem(
+            "too_many_logins",
+            f"Too many wrong passwords; try again in {seconds} s.",
+            headers=[(b"retry-after", b"%d" % seconds)],
+        )
+    return attempt
+
+
+def _account(name: str) -> bytes:
+    """All spellings of a name share one counter. A text that is too long for a name is counted as it is."""
+    try:
+        return _digest(alike(name))
+    except Refused:
+        return _digest(name)
+
+
+def _digest(text: str) -> bytes:
+    return blake2b(text.encode(errors="replace"), digest_size=WHO_SIZE_BYTES).digest()

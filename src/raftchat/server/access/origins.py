@@ -1,0 +1,141 @@
+"""CORS and CSRF rules: which web origins may read answers, make changes, or open a WebSocket.
+
+While nobody can log in, a foreign page can do no more than its user could, so any origin may make simple requests.
+Login is on once a token is required or an account exists. Then only the node's own pages and those of `--public-urls`
+and `--allow-origins` are allowed. Knows request headers. Does not know what a session may do.
+
+Browsers send cookies automatically, unlike a token in a header. So a change with a cookie must come from an allowed
+page, and as JSON, which no form can send (OWASP, Cross-Site Request Forgery Prevention).
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from starlette.types import Message, Scope, Send
+
+from raftchat.server.access.identity import credential_in
+from raftchat.server.http.problems import Problem
+from raftchat.server.http.security import Headers
+from raftchat.server.services.services import Services
+
+SAFE_METHODS = frozenset(("GET", "HEAD", "OPTIONS"))
+"""RFC 9110 section 9.2.1."""
+_UPLOADS = frozenset((b"/files", b"/me/avatar", b"/team/logo"))
+"""These cannot be JSON. With a cookie, they are taken from the node's own origin only."""
+_PORTS = {b"http": b":80", b"https": b":443"}
+_ALLOW = b"access-control-allow-origin"
+_CROSS_ORIGIN = frozenset((_ALLOW, b"access-control-expose-headers"))
+
+
+def login_is_on(services: Services) -> bool:
+    auth = services.config.auth
+    return auth == "required" or (auth == "optional" and len(services.replica.state.accounts) > 0)
+
+
+def header_of(scope: Scope, wanted: bytes) -> bytes | None:
+    headers: Iterable[tuple[bytes, bytes]] = scope["headers"]
+    return next((value for name, value in headers if name == wanted), None)
+
+
+def is_own(scope: Scope, origin: bytes) -> bool:
+    """Whether the origin matches the request's Host. The scheme is ignored, because a proxy may change it."""
+    scheme, _, place = origin.partition(b"://")
+    host = (header_of(scope, b"host") or b"?").lower()
+    # Browsers omit a scheme's default port; proxies may add it.
+    return place in (host, host.removesuffix(_PORTS.get(scheme, b"")))
+
+
+def is_own_page(scope: Scope) -> bool:
+    """Whether the browser reports a same-origin request. Other programs can forge this. Behind a proxy that changes
+    Host it needs `Sec-Fetch-Site`, which browsers send only over TLS."""
+    return header_of(scope, b"sec-fetch-site") == b"same-origin" or is_own(scope, header_of(scope, b"origin") or b"")
+
+
+def is_allowed(services: Services, scope: Scope, origin: bytes) -> bool:
+    config = services.config
+    return is_own(scope, origin) or origin.decode("latin-1") in (*config.public_urls, *config.allow_origins)
+
+
+def require_origin(services: Services, scope: Scope) -> None:
+    """Check the origin of a write or a WebSocket handshake. Raises Problem `origin_forbidden`, `json_required`."""
+    origin = header_of(scope, b"origin")
+    with_cookie = False
+    if scope["type"] == "http":
+        credential = credential_in(services, scope)
+        with_cookie = credential is not None and credential.is_cookie
+    # Administrators have cookies even with --auth open.
+    if origin is not None and (with_cookie or login_is_on(services)) and not is_allowed(services, scope, origin):
+        host = (header_of(scope, b"host") or b"none")[:100].decode("latin-1")
+        raise Problem(
+            "origin_forbidden",
+            f"Pages of {origin[:100].decode('latin-1')} may not do this: the request has a different Host, {host}. "
+            "A proxy has to pass Host on unchanged (nginx: proxy_set_header Host $host). To allow other pages, use "
+            "--allow-origins.",
+        )
+    if not with_cookie:
+        return
+    if origin is None and header_of(scope, b"sec-fetch-site") != b"same-origin":
+        raise Problem("origin_forbidden", "With a cookie this needs an Origin; programs send the token in a header.")
+    if header_of(scope, b"content-length") in (None, b"0") and header_of(scope, b"transfer-encoding") is None:
+        return
+    media_type = (header_of(scope, b"content-type") or b"").partition(b";")[0].strip().lower()
+    if media_type != b"application/json" and not (_is_upload(scope["raw_path"], media_type) and is_own_page(scope)):
+        raise Problem("json_required", "With a cookie the body has to be sent as application/json.")
+
+
+def _is_upload(path: bytes, media_type: bytes) -> bool:
+    return path in _UPLOADS or (_is_room(path) and media_type == b"multipart/form-data")
+
+
+def _is_room(path: bytes) -> bool:
+    return path.startswith(b"/rooms/") and b"/" not in path[7:]
+
+
+def preflight_headers(services: Services, scope: Scope) -> Headers:
+    """The headers that grant a CORS preflight (Fetch standard, section 3.2.2); empty if it is refused.
+
+    Pages of this cluster's other nodes and of allowed origins may do all that a token allows. Until login is on, all
+    other pages may post to a room as JSON and with an Idempotency-Key. They gain no right by that: a simple request can
+    post the same, and a WebSocket takes keys. `require_origin` checks each post again. Browsers send no cookie with it,
+    because the preflight does not allow credentials.
+    """
+    origin = header_of(scope, b"origin") or b""
+    config = services.config
+    if origin.decode("latin-1") in (*config.public_urls, *config.allow_origins):
+        methods, headers = b"GET, POST, PUT, PATCH, DELETE", b"Authorization, Content-Type, Idempotency-Key"
+    elif _is_post_or_upload(scope) and not login_is_on(services):
+        origin, methods, headers = b"*", b"POST", b"Content-Type, Idempotency-Key"
+    else:
+        return []
+    return [
+        (b"access-control-allow-origin", origin),
+        (b"access-control-allow-methods", methods),
+        (b"access-control-allow-headers", headers),
+        (b"access-control-max-age", b"600"),
+        (b"vary", b"Origin"),
+    ]
+
+
+def _is_post_or_upload(scope: Scope) -> bool:
+    path: bytes = scope["raw_path"]
+    return (_is_room(path) or path == b"/files") and header_of(scope, b"access-control-request-method") == b"POST"
+
+
+def with_cors(services: Services, scope: Scope, send: Send) -> Send:
+    """Wrap `send` so that, once login is on, only allowed origins get CORS headers (Fetch standard, section 3.2)."""
+    origin = header_of(scope, b"origin")
+    if origin is None:
+        return send
+    shared = is_allowed(services, scope, origin) and not is_own(scope, origin)
+
+    async def shared_send(message: Message) -> None:
+        # Checked this late because the first account may have been created while the request waited.
+        if message["type"] == "http.response.start" and login_is_on(services):
+            headers = [header for header in message["headers"] if header[0] not in _CROSS_ORIGIN or shared]
+            if shared:
+                headers = [(b"access-control-allow-origin", origin) if h[0] == _ALLOW else h for h in headers]
+            message = {**message, "headers": [*headers, (b"vary", b"Origin")]}
+        await send(message)
+
+    return shared_send

@@ -1,0 +1,88 @@
+"""Authorization: what a session or a guest may do. Knows accounts and `--auth`. Does not know requests."""
+
+from __future__ import annotations
+
+from raftchat.chat.account_commands import SessionKind
+from raftchat.chat.accounts import Session
+from raftchat.server.access.identity import require_current
+from raftchat.server.http.problems import Problem
+from raftchat.server.services.page_logins import login_of
+from raftchat.server.services.services import Services
+
+
+def refuse_api_token(session: Session | None) -> None:
+    """Guards actions that would let a token extend its own life or rights. Raises Problem `api_token`."""
+    if session is not None and (session.kind is not SessionKind.LOGIN or login_of(session) is not session):
+        raise Problem(
+            "api_token",
+            "This needs a login with a password. An API token or page token cannot create or revoke other tokens, "
+            "set passwords that it could log in with, or create administrators.",
+        )
+
+
+def require_login(services: Services, session: Session | None) -> None:
+    """Raises Problem `login_required` for a guest under `--auth required`."""
+    if session is None and services.config.auth == "required":
+        raise login_required()
+
+
+def auth_open() -> Problem:
+    return Problem(
+        "auth_open",
+        "These nodes run with --auth open, where names are not verified: nobody may do this, logged in or not.",
+    )
+
+
+def login_required(whose: str = "") -> Problem:
+    """`whose`: the end of "This needs a token …", if not every account's token is enough."""
+    token = f"a token {whose}" if whose else "a token"
+    return Problem("login_required", f"This needs {token}: Authorization: Bearer …, which POST /login gives.")
+
+
+def require_room(session: Session | None, key: bytes) -> None:
+    """Raises Problem `room_forbidden` if the token is limited to other rooms than the one with this key."""
+    if session is not None and session.rooms is not None and key not in session.rooms:
+        raise Problem("room_forbidden", "This token is for other rooms.")
+
+
+def require_all_rooms(session: Session | None) -> None:
+    """Raises Problem `room_forbidden` if the token is limited to certain rooms."""
+    if session is not None and session.rooms is not None:
+        raise Problem("room_forbidden", "This token is limited to certain rooms.")
+
+
+def require_seen(services: Services, session: Session | None, key: bytes) -> None:
+    """Raises Problem `room_private` if the room is private and the poster is not a member."""
+    if services.visibility.is_hidden(session, key):
+        raise Problem("room_private", "This is a private room: only its members may post there.")
+
+
+async def seen_or_settled(services: Services, session: Session | None, key: bytes) -> None:
+    """Catch up before a post to a private room is refused: the poster may just have become a member.
+
+    Raises Problem `token_invalid`, and those of `settle`.
+    """
+    if services.visibility.is_hidden(session, key):
+        await services.settle(local=False, min_index=0)
+        require_current(services, session)
+
+
+def require_rooms(session: Session | None, rooms: frozenset[bytes] | None) -> None:
+    """Raises Problem `room_forbidden` unless the token covers these room keys. None means all rooms."""
+    if rooms is None:
+        require_all_rooms(session)
+    for key in rooms or ():
+        require_room(session, key)
+
+
+def require_name(services: Services, name: str, session: Session | None) -> None:
+    """Raises Problem `user_not_yours` or `name_registered` if the client may not post under this name."""
+    if services.config.auth == "open":
+        return
+    if session is not None:
+        if name != session.account.name:
+            raise Problem("user_not_yours", "User must be the name of your account, or be left out.")
+    elif services.replica.state.accounts.guards(name) is not None:
+        raise Problem(
+            "name_registered", "This name, or one that looks like it, belongs to an account: log in, or choose another."
+        )

@@ -1,0 +1,160 @@
+"""The base class of requests that bypass ASGI and are answered with one write.
+
+A `FastCycle` replaces uvicorn's `RequestResponseCycle` for one request. It has the same attributes, so body collection,
+pipelining, keep-alive, deadlines and shutdown work unchanged. `selection.py` decides which requests get one.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+from collections.abc import Callable
+from http import HTTPStatus
+from typing import Any, Protocol
+
+from raftchat.chat.accounts import Session
+from raftchat.server.access.identity import Credential, known, visitor
+from raftchat.server.access.respond import Headers
+from raftchat.server.access.rights import require_login
+from raftchat.server.http.problems import Problem, internal_error
+from raftchat.server.http.security import API_HEADERS
+from raftchat.server.services.services import Services
+
+log = logging.getLogger(__name__)
+
+
+def status_line(code: int) -> bytes:
+    return b"HTTP/1.1 %d %b\r\n" % (code, HTTPStatus(code).phrase.encode())
+
+
+class Connection(Protocol):
+    """The part of `HttpProtocol` that is needed here. What uvicorn sets is `Any`, as there."""
+
+    client: Any
+    headers: Any
+    parser: Any
+    scheme: Any
+    transport: Any
+    url: Any
+
+    @property
+    def default_lines(self) -> bytes: ...
+    def on_response_complete(self) -> None: ...
+
+
+def lines(headers: Headers) -> bytes:
+    return b"".join([b"%b: %b\r\n" % header for header in headers])
+
+
+class _NoEvent:
+    """A no-op replacement for the event that wakes an ASGI application."""
+
+    __slots__ = ()
+
+    def set(self) -> None:
+        pass
+
+
+NO_EVENT = _NoEvent()
+
+ANSWER = b"%b%b%bx-raft-index: %d\r\ncontent-length: %d\r\n%b\r\n%b"
+"""Status line, default headers, other headers, applied index, body size, `connection: close` or nothing, body."""
+
+
+class FastCycle:
+    """One request, from its head to its answer."""
+
+    message_event = NO_EVENT
+    # Class-level defaults save assignments for each request.
+    body = b""
+    more_body = True
+    disconnected = False
+    response_started = False
+    response_complete = False
+    changes = False
+    """Whether the request writes."""
+
+    def __init__(
+        self,
+        services: Services,
+        segment: bytes,
+        keep_alive: bool,
+        credential: Credential | None,
+        protocol: Connection,
+    ) -> None:
+        """`segment`: the raw path segment that names the room. `credential`: None for guests."""
+        self._services = services
+        self._segment = segment
+        self.keep_alive = keep_alive
+        self._credential = credential
+        self._protocol = protocol
+
+    def run(self) -> None:
+        """Handle the complete request. It is answered exactly once, now or later."""
+        try:
+            credential = self._credential
+            session = None if credential is None else known(self._services, credential)
+            if (credential is not None and session is None) or (self.changes and not self._services.replica.caught_up):
+                # The loop keeps only a weak reference to the task.
+                self._identifying = asyncio.get_running_loop().create_task(self._identify(credential))
+            else:
+                self._run(session)
+        except Exception as error:
+            self._fail(error)
+
+    async def _identify(self, credential: Credential | None) -> None:
+        try:
+            await self._services.wait_started(to_change=self.changes)
+            session = await visitor(self._services, credential)
+            require_login(self._services, session)
+            self._run(session)
+        except Exception as error:
+            self._fail(error)
+
+    def _fail(self, error: Exception) -> None:
+        if not isinstance(error, Problem):
+            log.error("A request failed", exc_info=error)
+            error = internal_error()
+        self._refuse(error)
+
+    def _run(self, session: Session | None) -> None:
+        """`session`: None for a guest. Raises Problem."""
+        raise NotImplementedError
+
+    def _refuse(self, problem: Problem) -> None:
+        if problem.status < 500:
+            self._services.counters.requests_refused += 1
+        self._answer(status_line(problem.status), lines([*problem.headers(), *API_HEADERS]), problem.body())
+
+    def _answer(self, status_line: bytes, header_lines: bytes, body: bytes) -> None:
+        self._send(
+            ANSWER
+            % (
+                status_line,
+                self._protocol.default_lines,
+                header_lines,
+                self._services.replica.applied_index,
+                len(body),
+                b"" if self.keep_alive else b"connection: close\r\n",
+                body,
+            )
+        )
+
+    def _send(self, answer: bytes) -> None:
+        """Write a whole response, including its status line."""
+        protocol = self._protocol
+        transport = protocol.transport
+        # Of pipelined requests, only the last is told that the client is gone.
+        if self.disconnected or transport.is_closing():
+            return
+        self.response_started = True
+        self.response_complete = True
+        transport.write(answer)
+        if not self.keep_alive:
+            transport.close()
+        protocol.on_response_complete()
+
+
+MakeCycle = Callable[[Connection], FastCycle]
+CycleSelector = Callable[[Connection], MakeCycle | None]
+"""Returns the cycle factory for a request whose head is complete, or None if it must go through ASGI."""

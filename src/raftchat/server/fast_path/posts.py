@@ -1,0 +1,126 @@
+"""The fast path for `POST /rooms/{room}`. `server/routes/post.py` validates and encodes the post."""
+
+from __future__ import annotations
+
+import asyncio
+from functools import partial
+from typing import Any
+
+from raftchat.chat.accounts import Session
+from raftchat.chat.commands import KIND_POST, Refused
+from raftchat.chat.text import check_user
+from raftchat.ipc.outcome import Failure, Outcome
+from raftchat.server.access.identity import Credential, known
+from raftchat.server.access.rights import require_name, require_room, require_seen
+from raftchat.server.fast_path.cycle import NO_EVENT, Connection, FastCycle, lines
+from raftchat.server.fast_path.request_head_cache import RequestHeadCache
+from raftchat.server.http.json_body import json_of
+from raftchat.server.http.problems import Problem
+from raftchat.server.routes.post import CREATED, command_of_post, created, failed, value_of_post
+from raftchat.server.routes.post_members import needs_preparing
+from raftchat.server.services._fast_posts import FastPosts, PostHead
+from raftchat.server.services.services import Services
+
+_CREATED = (
+    b"HTTP/1.1 201 Created\r\n%b"
+    + lines(CREATED)
+    + b"location: %b\r\nx-raft-index: %d\r\ncontent-length: %d\r\n%b\r\n%b"
+)
+_CLOSE = b"connection: close\r\n"
+
+
+class PostCycle(FastCycle):
+    changes = True
+
+    def _run(self, session: Session | None) -> None:
+        services = self._services
+        self._began_s = services.clock_s()
+        services.post_limit.check(self._protocol.client, session)
+        key, body = services.room_of_segment(self._segment), json_of(self.body)
+        if needs_preparing(body) or services.visibility.is_hidden(session, key):
+            # The loop keeps only a weak reference to the task.
+            self._settling = asyncio.get_running_loop().create_task(self._settle(key, body, session))
+        else:
+            value = value_of_post(services, key, body, session)
+            services.link.propose(services.pack(KIND_POST, key, value), self._decided)
+
+    async def _settle(self, key: bytes, body: Any, session: Session | None) -> None:
+        """Propose a post that must wait for this worker to catch up with the leader."""
+        services = self._services
+        try:
+            record = services.pack(*await command_of_post(services, key, body, session))
+        except Exception as error:
+            self._fail(error)
+        else:
+            services.link.propose(record, self._decided)
+
+    def end(self, outcome: Outcome, began_s: float) -> None:
+        """Answer a post that `FastPosts` proposed at `began_s`."""
+        self._began_s = began_s
+        self._decided(outcome)
+
+    def _decided(self, outcome: Outcome) -> None:
+        services = self._services
+        if isinstance(outcome, Failure):
+            self._refuse(failed(services, outcome))
+            return
+        services.counters.observe_post(services.clock_s() - self._began_s)
+        answer, location = created(self._segment, outcome)
+        self._send(
+            _CREATED
+            % (
+                self._protocol.default_lines,
+                location,
+                services.replica.state.applied_index,
+                len(answer),
+                b"" if self.keep_alive else _CLOSE,
+                answer,
+            )
+        )
+
+
+def post_head(services: Services, segment: bytes, keep_alive: bool, credential: Credential | None) -> PostHead:
+    """The cycle factory for posts with this head."""
+    try:
+        key = services.room_of_segment(segment)
+    except Problem:
+        key = None
+    return PostHead(segment, keep_alive, credential, key, partial(PostCycle, services))
+
+
+def fast_posts(services: Services, head_cache: RequestHeadCache) -> FastPosts:
+    """Create the C fast path. Its callbacks use the same rule functions as `PostCycle`."""
+    config = services.config
+
+    def may_post(session: Session | None, key: bytes, name: bytes) -> bool:
+        # Only `PostCycle` applies the rate limit.
+        if config.post_rate_per_s:
+            return False
+        try:
+            user = name.decode()
+            check_user(user, config)
+            require_room(session, key)
+            require_seen(services, session, key)
+            require_name(services, user, session)
+        except (UnicodeDecodeError, Refused, Problem):
+            return False
+        if session is not None:
+            services.own_rooms.join_to_post(session, key)
+        return True
+
+    def end(head: PostHead, keep_alive: bool, protocol: Connection, began_s: float, outcome: Outcome) -> None:
+        PostCycle(services, head.segment, keep_alive, head.credential, protocol).end(outcome, began_s)
+
+    return FastPosts(
+        head_cache.find,
+        services.link,
+        partial(known, services),
+        may_post,
+        end,
+        services.counters.observe_posts,
+        services.clock_s,
+        services.replica,
+        NO_EVENT,
+        config.message_size_max_bytes,
+        lines(CREATED),
+    )

@@ -1,0 +1,77 @@
+"""Selects the requests for the fast path: only those for which it is certain to behave like ASGI."""
+
+from __future__ import annotations
+
+from uvicorn.protocols.http.flow_control import HIGH_WATER_LIMIT
+
+from raftchat.server.access.identity import Credential, credential_of
+from raftchat.server.fast_path.cycle import Connection, CycleSelector, MakeCycle
+from raftchat.server.fast_path.pages import page_head
+from raftchat.server.fast_path.posts import post_head
+from raftchat.server.http.arrival import is_tls, tls_before
+from raftchat.server.http.query import whole_number
+from raftchat.server.routes.messages import Pages
+from raftchat.server.services.services import Services
+
+_ROOM = b"/rooms/"
+_CREDENTIALS = frozenset((b"authorization", b"cookie"))
+_UNUSUAL = frozenset((b"content-encoding", b"expect", b"idempotency-key", b"transfer-encoding", b"x-forwarded-prefix"))
+
+
+def cycle_selector(services: Services) -> CycleSelector:
+    """Build the function that picks a request's cycle factory.
+
+    The choice depends only on the bytes of the head, so it can be cached. Until the worker's state is ready, requests
+    go through ASGI and wait there. The caller ensures that all earlier requests of the connection are answered and that
+    the client is reading: only an ASGI task can wait for a slow client.
+    """
+    pages = Pages(services)
+    config, replica = services.config, services.replica
+    # Above the high-water mark, uvicorn stops reading until an application asks for more. The fast path never asks.
+    size_max_bytes = min(config.body_size_max_bytes, HIGH_WATER_LIMIT)
+
+    required = config.auth == "required"
+    # Whether a page of another origin may do this depends on more than the head.
+    unusual = _UNUSUAL if config.auth == "open" else _UNUSUAL | {b"origin"}
+
+    def credential_in(protocol: Connection, *, near: bool) -> Credential | None:
+        headers = protocol.headers
+        https = is_tls(protocol.scheme) or tls_before(config, headers, near=near)
+        return credential_of(headers, https=https, cluster_id=replica.cluster_id)
+
+    def select_cycle(protocol: Connection) -> MakeCycle | None:
+        url = protocol.url
+        if not url.startswith(_ROOM):
+            return None
+        segment, question, query = url[len(_ROOM) :].partition(b"?")
+        if not segment or b"/" in segment or b"#" in url:
+            return None
+        size_bytes = None
+        has_credential = False
+        for name, value in protocol.headers:
+            if name == b"content-length":
+                size_bytes = whole_number(value.strip())
+                if size_bytes is None:
+                    return None
+            elif name in _CREDENTIALS:
+                has_credential = True
+            elif name in unusual or (name == b"content-type" and value.lower().startswith(b"multipart/")):
+                return None
+        credential = credential_in(protocol, near=False) if has_credential else None
+        # Whether a proxy is trusted depends on more than the head.
+        if has_credential and credential != credential_in(protocol, near=True):
+            return None
+        if credential is None and required:
+            return None
+        parser = protocol.parser
+        method = parser.get_method()
+        keep_alive = parser.get_http_version() != "1.0" and parser.should_keep_alive()
+        if method == b"POST" and not question and size_bytes is not None and size_bytes <= size_max_bytes:
+            if not replica.caught_up or (credential is not None and credential.is_cookie):
+                return None  # Browsers send cookies automatically, so these posts need the cross-site checks.
+            return post_head(services, segment, keep_alive, credential)
+        if method == b"GET" and size_bytes is None and replica.replayed:
+            return page_head(pages, query, services, segment, keep_alive, credential)
+        return None
+
+    return select_cycle

@@ -1,0 +1,59 @@
+"""Finds a file for a client. A digest alone opens nothing: it takes a message that the client sees, or its upload."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from itertools import islice
+
+from raftchat.chat.accounts import Session
+from raftchat.chat.files.attachments import BINARY, Attachment
+from raftchat.chat.files.uploads import GUESTS
+from raftchat.server.http.problems import unreadable
+from raftchat.server.services.services import Services
+
+_EXAMINED_MAX = 8
+"""Messages that are read to find the one that has the file under a given name."""
+
+
+def uploader_of(services: Services, session: Session | None) -> Session | None:
+    """With `--auth open` a post's name tells no account, so all uploads are those of guests."""
+    return None if services.config.auth == "open" else session
+
+
+def own_upload(services: Services, session: Session | None, digest: str, *, posted_too: bool) -> Attachment | None:
+    replica, session = services.replica, uploader_of(services, session)
+    account = GUESTS if session is None else session.account.id
+    upload = replica.state.files.uploads.find(digest, account, replica.log_time_ms, posted_too=posted_too)
+    if upload is None or (session is not None and session.rooms is not None and upload.session != session.id):
+        return None  # A token for certain rooms must not reach what its account uploaded for others.
+    return {"Hash": digest, "Name": upload.name, "Type": upload.media_type, "Size": upload.size_bytes}
+
+
+def readable(services: Services, session: Session | None, digest: str, name: str | None = None) -> Attachment | None:
+    """A file that the client may download, as it was posted under `name` if it was. Raises Problem `unreadable`."""
+    found = None
+    for file in islice(_in_messages(services, session, digest), _EXAMINED_MAX):
+        if name in (None, file["Name"]):
+            return file
+        found = found or file
+    if found is None and (size_bytes := services.replica.state.files.picture_size(digest)) is not None:
+        return {"Hash": digest, "Name": "picture", "Type": BINARY, "Size": size_bytes}
+    if found is None and uploader_of(services, session) is not None:
+        # Not for guests: they could publish files that no moderator sees.
+        return own_upload(services, session, digest, posted_too=False)
+    return found
+
+
+def _in_messages(services: Services, session: Session | None, digest: str) -> Iterator[Attachment]:
+    references = services.replica.state.files.references
+    for key in references.rooms_of(digest):
+        for message_id in references.messages_of(key, digest) if services.visibility.sees(session, key) else ():
+            try:
+                said = services.replica.said(key, message_id) or {}
+            except Exception as error:
+                raise unreadable() from error
+            for file in said.get("Files", ()):
+                if file["Hash"] == digest:
+                    yield {name: file[name] for name in ("Hash", "Name", "Type", "Size")}
+                elif file.get("Preview") == digest:
+                    yield {"Hash": digest, "Name": "preview", "Type": BINARY, "Size": file["PreviewSize"]}

@@ -1,0 +1,89 @@
+"""Resolves the `Files` of a post, checks the quotas, and waits until a majority stores the bytes."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from typing import Any
+
+from raftchat.chat.accounts import Session
+from raftchat.chat.errors import Refused
+from raftchat.chat.files.attachments import ATTACHMENTS_MAX, Attachment, chosen_by_client, is_digest, sizes_of
+from raftchat.chat.files.commands import LEVEL
+from raftchat.chat.files.references import REFERENCES_MAX
+from raftchat.chat.files.uploads import GUESTS
+from raftchat.ipc.file_requests import Holding
+from raftchat.server.files.receiving import IncomingFile
+from raftchat.server.files.rights import own_upload, readable
+from raftchat.server.http.problems import Problem, refused_body, void_change
+from raftchat.server.services.services import Services
+from raftchat.units import format_size
+
+
+def names_files(body: dict[str, Any]) -> bool:
+    """A `Files` without any digest is some program's own member. It is ignored like all unknown ones."""
+    files = body.get("Files")
+    return type(files) is list and any(is_digest(each.get("Hash") if type(each) is dict else each) for each in files)
+
+
+async def named_files(services: Services, session: Session | None, key: bytes, given: list[Any]) -> list[Attachment]:
+    """The `Files` of a post to the room `key`, once a majority has promised to keep them. Raises Problem."""
+    if len(given) > ATTACHMENTS_MAX:
+        raise Problem("files_too_many", f"A message has at most {ATTACHMENTS_MAX} files.", kind="invalid_body")
+    await services.require_level(LEVEL)
+    try:
+        files = [_resolved(services, session, chosen_by_client(each)) for each in given]
+    except Refused as refused:
+        raise refused_body(refused) from None
+    require_allowance(services, key, files)
+    await store_on_majority(services, named=sizes_of(files))
+    return files
+
+
+def _resolved(services: Services, session: Session | None, chosen: Attachment) -> Attachment:
+    def find(digest: str) -> Attachment:
+        file = own_upload(services, session, digest, posted_too=True)
+        if (file := file or readable(services, session, digest, chosen.get("Name"))) is None:
+            raise void_change("file_unknown")
+        return file
+
+    preview = {"PreviewSize": find(chosen["Preview"])["Size"]} if "Preview" in chosen else {}
+    return find(chosen["Hash"]) | chosen | preview
+
+
+def require_allowance(services: Services, key: bytes, files: list[Attachment]) -> None:
+    """Raises Problem `too_many_files`, or `file_too_large` if retention would remove these files at once."""
+    state, sizes = services.replica.state, sizes_of(files)
+    if sizes and len(state.files.references) + len(sizes) > REFERENCES_MAX:
+        raise void_change("too_many_files")
+    for policy in (state.policies.rooms.get(key), state.policies.cluster):
+        if policy is not None and policy.max_file_bytes is not None and sum(sizes.values()) > policy.max_file_bytes:
+            raise Problem("file_too_large", f"Retention keeps only {format_size(policy.max_file_bytes)} of files here.")
+
+
+def require_quota(services: Services, uploader: Session | None, size_bytes: int) -> None:
+    """Raises Problem `too_many_uploads` if the account has too much that it has not posted."""
+    config, now_ms = services.config, services.replica.log_time_ms
+    account = GUESTS if uploader is None else uploader.account.id
+    waiting = services.replica.state.files.uploads.waiting.values()
+    sizes = [upload.size_bytes for upload in waiting if upload.account == account and upload.expires_ms > now_ms]
+    total_bytes = sum(sizes) + min(size_bytes, config.upload_max_bytes)
+    if len(sizes) >= config.unposted_max or total_bytes > max(config.unposted_max_bytes, config.upload_max_bytes):
+        raise void_change("too_many_uploads")
+
+
+async def store_on_majority(services: Services, new: Sequence[IncomingFile] = (), named: Iterable[str] = ()) -> None:
+    """Propose the entry that refers to the files right afterwards: the promises are short. Raises Problem."""
+    paths = {file.digest: file.path for file in new}
+    holding, _ = await services.link.files({"Want": "keep", "Hashes": [*paths, *named], "New": paths})
+    if holding is Holding.DISK_FULL:
+        raise Problem("disk_full", "The disks of a majority of the nodes have no space for this file.")
+    if holding is not Holding.STORED:
+        raise void_change("file_unknown" if holding is Holding.NOWHERE and not new else "file_not_stored")
+
+
+async def require_copied(services: Services, leaving: int) -> None:
+    """Raises Problem `files_not_copied` if removing this member could lose files."""
+    if services.replica.state.files:
+        holding, _ = await services.link.files({"Want": "spare", "Node": leaving})
+        if holding is Holding.FETCHING:
+            raise void_change("files_not_copied")

@@ -1,0 +1,163 @@
+"""`POST /hooks/{id}/{secret}`: posts what a program would send to an incoming webhook of Slack."""
+
+from __future__ import annotations
+
+import hmac
+import re
+from itertools import chain, count
+from typing import Any
+from urllib.parse import unquote_to_bytes
+
+from starlette.requests import Request
+from starlette.responses import Response
+from starlette.routing import Route
+
+from raftchat.chat.commands import KIND_POST, Command, Refused
+from raftchat.chat.hooks.addresses import URL_SIZE_MAX
+from raftchat.chat.hooks.emoji_names import emoji_of
+from raftchat.chat.hooks.registry import Hook
+from raftchat.chat.hooks.slack import markdown_of, string_of
+from raftchat.chat.message import post_value
+from raftchat.chat.text import check_user
+from raftchat.config import Config
+from raftchat.server.access.identity import digest_of
+from raftchat.server.access.respond import api_headers, text_headers
+from raftchat.server.hooks.status import session_for, status_of
+from raftchat.server.http.body import read_body
+from raftchat.server.http.description import ID, INDEX, Described, Json, answer, json_body, operation
+from raftchat.server.http.json_body import json_of
+from raftchat.server.http.problems import Problem, refused_body, void_change
+from raftchat.server.http.query import whole_number
+from raftchat.server.routes.idempotency import key_parameter
+from raftchat.server.routes.post import commit_post, idempotency_key
+from raftchat.server.routes.post_members import talk_members
+from raftchat.server.services.services import Services
+
+HOOK_ID: Json = {"name": "id", "in": "path", "required": True, "schema": INDEX | ID}
+
+_PATH = "/hooks/{id}/{secret}"
+_FORM = re.compile(rb"(?:\w+=[^&]*&)*?payload=")
+_NAME_SIZE_MAX_BYTES = 100
+_CUT = "\n… (shortened)"
+
+
+def is_hook_url(path: bytes) -> bool:
+    """Such a path is its own credential, so tokens, cookies and origins do not matter."""
+    return path.startswith(b"/hooks/") and path.count(b"/") == _PATH.count("/")
+
+
+def routes(services: Services) -> list[Route]:
+    async def receive(request: Request) -> Response:
+        request.scope["path"] = _PATH  # A fault logs the path, which must not reveal the secret.
+        await _post(services, request)
+        # Senders compare the body with exactly these two bytes.
+        return Response(b"ok", media_type="text/plain", headers=text_headers(api_headers(services)))
+
+    return [Route(_PATH, receive, methods=["POST"])]
+
+
+def described(config: Config) -> Described:
+    post = operation(
+        "postToHook",
+        "Post through an incoming hook, as to Slack",
+        answer({"const": "ok"}, "Committed", media_type="text/plain"),
+        (400, 403, 404, 408, 409, 413, 415, 422, 429, 503, 507),
+        description=(
+            "Needs no token. The body is JSON, or a form with the JSON as `payload`. It becomes one message in"
+            " Markdown, shortened if it is too long. A payload with nothing to read: 422 `message_empty`."
+        ),
+        parameters=[key_parameter(config)],
+        body=json_body("SlackMessage"),
+    )
+    members = {
+        "text": "Slack's mrkdwn. Not shown beside `blocks`.",
+        "blocks": "Block Kit. Pictures and buttons become links.",
+        "attachments": "Each becomes a quote, and its colour a dot.",
+        "username": "Missing: the hook's label. A name like an account's gets ` (hook)` appended.",
+        "icon_emoji": "Becomes `Hook.Icon`.",
+        "icon_url": "Becomes `Hook.IconURL`. The web client does not load it.",
+        "thread_ts": "The ID of the message to reply to.",
+        "channel": "Ignored: a hook posts only to its room.",
+    }
+    secret = {"name": "secret", "in": "path", "required": True, "schema": {"type": "string"}}
+    secret["description"] = "Shown once, when the hook is created."
+    properties = {name: {"description": text} for name, text in members.items()}
+    return Described(
+        {_PATH: {"parameters": [HOOK_ID, secret], "post": post}},
+        {"SlackMessage": {"type": "object", "properties": properties}},
+    )
+
+
+async def _post(services: Services, request: Request) -> None:
+    config = services.config
+    key = idempotency_key(request.scope["headers"], config.key_size_max_bytes)
+    payload = _payload(await read_body(request.scope, request.receive, config.body_size_max_bytes))
+    # The hook may just have been created or removed through another node.
+    await services.settle(local=False, min_index=0)
+    hook = services.replica.state.hooks.by_id.get(whole_number(request.path_params["id"]) or 0)
+    digest = digest_of(request.path_params["secret"].encode("latin-1")).hex()
+    if hook is None or hook.url or not hmac.compare_digest(hook.secret, digest):
+        raise void_change("hook_not_found")
+    if hook.stopped:
+        advice = "An administrator can turn hooks on with `raft-chat hook outgoing --on`."
+        raise Problem("hook_off", f"This hook is off, because the chat was restored from a backup. {advice}")
+    if status_of(services, hook) != "active":
+        raise Problem("account_disabled", "The account that created this hook is disabled, or cannot see its room.")
+    services.post_limit.check(request.scope.get("client"), session_for(services, hook))
+    body = {
+        "User": _author(services, string_of(payload.get("username")), hook.label),
+        "Message": _shortened(markdown_of(payload), config.message_size_max_bytes),
+        "ReplyTo": whole_number(string_of(payload.get("thread_ts")).partition(".")[0]),
+    }
+    if not body["Message"]:
+        raise refused_body(Refused("message_empty", "The payload has no text, blocks or attachments to show."))
+    value = post_value(body, config, talk_members(services, hook.key, body) | {"Hook": _hook_member(hook, payload)})
+    await commit_post(services, None, Command(KIND_POST, hook.key, value), key)
+
+
+def _payload(body: bytes) -> dict[str, Any]:
+    """Content-Type is ignored, because curl calls every body a form. Raises Problem."""
+    if form := _FORM.match(body):
+        body = body[form.end() :]
+        # `curl -d 'payload={"text":"1+1 & more"}'` does not encode the field.
+        if not (b'"' in body and body.rstrip().endswith(b"}")):
+            body = unquote_to_bytes(body.partition(b"&")[0].replace(b"+", b" "))
+    payload = json_of(body)
+    if type(payload) is not dict:
+        raise refused_body(Refused("body_wrong_type", 'The payload must be a JSON object like {"text":"hello"}.'))
+    return payload
+
+
+def _author(services: Services, *wishes: str) -> str:
+    """The first valid name, changed so that nobody mistakes it for an account's."""
+    names = (" ".join(_within(wish, _NAME_SIZE_MAX_BYTES).split()) for wish in wishes)
+    name = next((name for name in names if _is_valid(name, services.config)), "Hook")
+    variants = chain((name, f"{name} (hook)"), (f"{name} (hook {number})" for number in count(2)))
+    return next(variant for variant in variants if services.replica.state.accounts.guards(variant) is None)
+
+
+def _is_valid(name: str, config: Config) -> bool:
+    try:
+        check_user(name, config)
+    except Refused:
+        return False
+    return True
+
+
+def _within(text: str, size_max_bytes: int) -> str:
+    return text.encode()[:size_max_bytes].decode(errors="ignore")
+
+
+def _shortened(text: str, size_max_bytes: int) -> str:
+    """The beginning of a long alert is worth more than a refusal that nobody reads."""
+    text = text.rstrip()
+    return text if len(text.encode()) <= size_max_bytes else _within(text, size_max_bytes - len(_CUT.encode())) + _CUT
+
+
+def _hook_member(hook: Hook, payload: dict[str, Any]) -> dict[str, Any]:
+    member: dict[str, Any] = {"ID": hook.id}
+    if icon := emoji_of(string_of(payload.get("icon_emoji"))):
+        member["Icon"] = icon
+    if (url := string_of(payload.get("icon_url"))).startswith(("https://", "http://")) and len(url) <= URL_SIZE_MAX:
+        member["IconURL"] = url
+    return member

@@ -1,0 +1,110 @@
+"""`/hooks/outgoing`: administrators decide whether outgoing hooks send, and where to."""
+
+from __future__ import annotations
+
+from starlette.requests import Request
+from starlette.responses import Response
+from starlette.routing import Route
+
+from raftchat.chat.commands import Refused
+from raftchat.chat.hooks.addresses import ALLOWED_MAX, allow_list
+from raftchat.chat.hooks.commands import LEVEL, OFF, allow_targets, switch_outgoing
+from raftchat.config import Config
+from raftchat.server.access.administration import cluster_manager, settled_administrator
+from raftchat.server.access.commits import commit_account_change
+from raftchat.server.access.respond import json_response
+from raftchat.server.http.body import read_object
+from raftchat.server.http.description import (
+    ADMINISTRATORS,
+    Described,
+    Json,
+    answer,
+    consistency,
+    json_body,
+    operation,
+    ref,
+    shape,
+)
+from raftchat.server.http.problems import Problem, refused_body
+from raftchat.server.http.query import Query
+from raftchat.server.services.services import Services
+
+_PATH = "/hooks/outgoing"
+_AUDITED_MAX = 500
+"""Characters of a change in the audit log, which is held in memory."""
+
+
+def routes(services: Services) -> list[Route]:
+    async def get(request: Request) -> Response:
+        await settled_administrator(services, request.scope, Query(request.scope["query_string"], services.config))
+        return _shown(services)
+
+    async def put(request: Request) -> Response:
+        await _change(services, request)
+        return _shown(services)
+
+    return [Route(_PATH, get), Route(_PATH, put, methods=["PUT"])]
+
+
+def described(config: Config) -> Described:
+    members: Json = {
+        "Allowed": {
+            "type": "array",
+            "items": {"type": "string"},
+            "maxItems": ALLOWED_MAX,
+            "description": (
+                "Origins of receivers (`https://bot.example.org`), at first none. A name that leads to an internal"
+                " address also needs that address or its network (10.0.0.0/24)."
+            ),
+        },
+        "Enabled": {
+            "type": "boolean",
+            "description": "False after a restore. Turning it on skips unsent messages, and resumes incoming hooks.",
+        },
+    }
+    get = operation(
+        "getHookPolicy",
+        "Whether outgoing hooks send, and where they may",
+        answer(ref("HookPolicy")),
+        (400, 401, 403, 503),
+        description=ADMINISTRATORS,
+        parameters=consistency(),
+    )
+    put = operation(
+        "putHookPolicy",
+        "Replace the allow list, or turn outgoing hooks on or off",
+        answer(ref("HookPolicy"), "Committed"),
+        (400, 401, 403, 408, 409, 413, 415, 422, 503, 507),
+        description=f"{ADMINISTRATORS} Missing members stay as they are.",
+        body=json_body("HookPolicyChange"),
+    )
+    schemas = {"HookPolicy": shape(members), "HookPolicyChange": shape({}, **members)}
+    return Described({_PATH: {"get": get, "put": put}}, schemas)
+
+
+def _shown(services: Services) -> Response:
+    hooks = services.replica.state.hooks
+    return json_response(services, {"Allowed": hooks.allowed, "Enabled": hooks.epoch in (None, services.replica.epoch)})
+
+
+async def _change(services: Services, request: Request) -> None:
+    manager = cluster_manager(services, request.scope)
+    body = await read_object(request, services.config, "Allowed", "Enabled")
+    if type(enabled := body.get("Enabled", True)) is not bool:
+        raise Problem("enabled_wrong_type", "Enabled must be true or false.", kind="invalid_body")
+    try:
+        allowed = allow_list(body.get("Allowed", []))
+    except Refused as refused:
+        raise refused_body(refused) from None
+    await services.settle(local=False, min_index=0)
+    await services.require_level(LEVEL)
+    hooks, by = services.replica.state.hooks, manager.by.account
+    epoch = services.replica.epoch if enabled else OFF
+    # The first change ties the hooks to this epoch.
+    if ("Enabled" in body or hooks.epoch is None) and epoch != hooks.epoch:
+        await manager.audit(services, "turn outgoing hooks", "on" if enabled else "off")
+        await commit_account_change(services, manager.session, switch_outgoing(by, epoch))
+    if "Allowed" in body and allowed != hooks.allowed:
+        changes = (("+" if entry in allowed else "-") + entry for entry in sorted({*allowed} ^ {*hooks.allowed}))
+        await manager.audit(services, "allow hook receivers", " ".join(changes)[:_AUDITED_MAX])
+        await commit_account_change(services, manager.session, allow_targets(by, allowed))

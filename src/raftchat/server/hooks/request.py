@@ -1,0 +1,137 @@
+"""One signed POST to the receiver of an outgoing hook, as the Standard Webhooks specification has it.
+
+The name is resolved once, and the connection goes to the very address that was checked. Redirects are not followed. The
+answer's body is not read, so a hook cannot show its creator what an internal service says.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import base64
+import hmac
+import os
+import socket
+import ssl
+from collections.abc import Sequence
+from functools import cache
+from http.client import responses
+from typing import NamedTuple
+
+import h11
+
+from raftchat import __version__
+from raftchat.chat.hooks.addresses import Target, may_connect
+from raftchat.server.http.query import whole_number
+
+SECRET_PREFIX = "whsec_"
+TIMEOUT_S = 15
+"""For everything from resolving the name to the head of the answer."""
+_CONNECT_TIMEOUT_S = 5
+"""For each address of the name."""
+_ANSWER_SIZE_MAX_BYTES = 65536
+
+Headers = list[tuple[str, str]]
+
+
+class Answer(NamedTuple):
+    status: int
+    """0: there was none."""
+    error: str
+    """For people. Empty if the receiver took the message."""
+    retry_after_s: int = 0
+
+
+def signed(secret: str, webhook_id: str, time_s: int, body: bytes) -> Headers:
+    key = base64.b64decode(secret.removeprefix(SECRET_PREFIX))
+    signature = base64.b64encode(hmac.digest(key, f"{webhook_id}.{time_s}.".encode() + body, "sha256")).decode()
+    return [("webhook-id", webhook_id), ("webhook-timestamp", str(time_s)), ("webhook-signature", f"v1,{signature}")]
+
+
+async def post(target: Target, allowed: Sequence[str], headers: Headers, body: bytes) -> Answer:
+    try:
+        async with asyncio.timeout(TIMEOUT_S):
+            found = await _resolve(target)
+            addresses = [address for address in found if may_connect(allowed, target, address)]
+            if not addresses:
+                return Answer(0, f"The name leads to {found[0]}. An administrator has to allow this internal address.")
+            reader, writer = await _connect(target, addresses)
+            try:
+                return _judged(await _exchange(reader, writer, target, headers, body))
+            finally:
+                writer.transport.abort()
+    except TimeoutError:
+        return Answer(0, "The receiver did not answer in time.")
+    except (socket.gaierror, UnicodeError):
+        return Answer(0, "The receiver's name cannot be resolved.")
+    except ssl.SSLCertVerificationError as error:
+        return Answer(0, f"The receiver's certificate is not accepted: {error.verify_message[:100].rstrip('.')}.")
+    except ssl.SSLError:
+        return Answer(0, "The TLS handshake failed. Does the receiver speak HTTPS?")
+    except OSError as error:
+        return Answer(0, f"The connection failed: {os.strerror(error.errno) if error.errno else 'it was closed'}.")
+    except h11.RemoteProtocolError:
+        return Answer(0, "The receiver sent no HTTP answer.")
+
+
+async def _resolve(target: Target) -> list[str]:
+    found = await asyncio.get_running_loop().getaddrinfo(target.host, target.port, type=socket.SOCK_STREAM)
+    return list(dict.fromkeys(str(address[0]) for *_, address in found))
+
+
+@cache
+def _tls() -> ssl.SSLContext:
+    return ssl.create_default_context()
+
+
+async def _connect(target: Target, addresses: list[str]) -> tuple[asyncio.StreamReader, asyncio.StreamWriter]:
+    # Reading the system's authorities would hold up the worker's other clients.
+    tls = await asyncio.to_thread(_tls) if target.scheme == "https" else None
+    errors = []
+    for address in addresses:
+        try:
+            async with asyncio.timeout(_CONNECT_TIMEOUT_S):
+                name = target.host if tls else None
+                return await asyncio.open_connection(address, target.port, ssl=tls, server_hostname=name)
+        except ssl.SSLError:
+            raise
+        except OSError as error:
+            errors.append(error)
+    raise errors[0]
+
+
+async def _exchange(
+    reader: asyncio.StreamReader, writer: asyncio.StreamWriter, target: Target, headers: Headers, body: bytes
+) -> h11.Response:
+    head = [
+        ("Host", target.authority),
+        ("User-Agent", f"raft-chat/{__version__}"),
+        # Services that trust loopback clients, as our nodes do, must see that this request is made for somebody else.
+        ("Via", "1.1 raft-chat"),
+        ("Content-Type", "application/json"),
+        ("Content-Length", str(len(body))),
+        ("Connection", "close"),
+        *headers,
+    ]
+    http = h11.Connection(h11.CLIENT)
+    events = (h11.Request(method="POST", target=target.path, headers=head), h11.Data(body), h11.EndOfMessage())
+    writer.write(b"".join(http.send(event) or b"" for event in events))
+    left_bytes = _ANSWER_SIZE_MAX_BYTES
+    while not isinstance(event := http.next_event(), h11.Response):
+        if event is h11.NEED_DATA:
+            # At the limit this reads nothing, which h11 takes for a closed connection.
+            data = await reader.read(left_bytes)
+            left_bytes -= len(data)
+            http.receive_data(data)
+        elif not isinstance(event, h11.InformationalResponse):
+            raise h11.RemoteProtocolError("no answer")
+    return event
+
+
+def _judged(response: h11.Response) -> Answer:
+    status = response.status_code
+    if status // 100 == 2:
+        return Answer(status, "")
+    error = f"The receiver answered {status} {responses.get(status, '')}".rstrip() + "."
+    if status // 100 == 3:
+        error += " Redirects are not followed."
+    return Answer(status, error, whole_number(dict(response.headers).get(b"retry-after", b"")) or 0)

@@ -1,0 +1,108 @@
+"""Reads a request body as bytes or as a JSON object, and checks its size before buffering it."""
+
+from __future__ import annotations
+
+from difflib import SequenceMatcher
+from itertools import islice
+from typing import Any
+
+from starlette.requests import Request
+from starlette.types import Receive, Scope
+
+from raftchat.config import Config
+from raftchat.server.http.json_body import json_of
+from raftchat.server.http.problems import Problem
+from raftchat.server.http.query import whole_number
+from raftchat.server.http.security import Headers
+
+IS_UPLOAD = "raftchat.is_upload"
+"""Key in the scope, set by a route: the body may take any time, as long as it keeps arriving."""
+TRANSPORT = "raftchat.transport"
+"""Key in the scope: the connection, for a response that may have to be broken off."""
+_CODED_BY = frozenset((b"content-encoding", b"transfer-encoding"))
+_CODINGS = frozenset((b"br", b"compress", b"deflate", b"gzip", b"x-compress", b"x-gzip", b"zstd"))
+"""Other values are ignored: many programs put a charset into Content-Encoding by mistake."""
+_ALIKE_MIN = 0.7
+"""Similarity above which a name counts as a typo. ExpiresAt and ExpiresIn are similar, User and Role are not."""
+_CHECKED_MEMBERS_MAX = 20
+
+
+class ClientGone(Exception):
+    """The client disconnected before its request was complete."""
+
+
+async def read_body(scope: Scope, receive: Receive, size_max_bytes: int) -> bytes:
+    """The whole body. Raises Problem `body_encoded`, `body_too_large`, ClientGone."""
+    for name, value in scope["headers"]:
+        if name == b"content-length":
+            declared_bytes = whole_number(value.strip())
+            if declared_bytes is None or declared_bytes > size_max_bytes:
+                raise _too_large(scope, size_max_bytes)
+        elif name in _CODED_BY:
+            require_unencoded(scope, name, value)
+    parts: list[bytes] = []
+    size_bytes = 0
+    more = True
+    while more:
+        message = await receive()
+        if message["type"] == "http.disconnect":
+            raise ClientGone
+        parts.append(message["body"])
+        size_bytes += len(parts[-1])
+        if size_bytes > size_max_bytes:
+            raise _too_large(scope, size_max_bytes)
+        more = message["more_body"]
+    return b"".join(parts)
+
+
+def require_unencoded(scope: Scope, name: bytes, value: bytes) -> None:
+    """Raises Problem `body_encoded` if this header says that the body is compressed."""
+    if name in _CODED_BY and not _CODINGS.isdisjoint(value.lower().replace(b" ", b"").split(b",")):
+        raise Problem(
+            "body_encoded",
+            f"The body is encoded ({value[:40].decode('latin-1')}); send it as it is, without {name.decode()}.",
+            headers=[(b"accept-encoding", b"identity"), *closing_headers(scope)],
+        )
+
+
+async def read_object(request: Request, config: Config, *optional: str) -> dict[str, Any]:
+    """The body as a JSON object, whatever its Content-Type says. Raises Problem, ClientGone.
+
+    `optional`: members that restrict something. A misspelt one is refused, because ignoring it would allow more than
+    the client meant. All other unknown members are ignored.
+    """
+    value = json_of(await read_body(request.scope, request.receive, config.body_size_max_bytes))
+    if type(value) is not dict:
+        raise Problem("body_wrong_type", "The body must be a JSON object.", kind="invalid_body")
+    for member in islice(value.keys() - set(optional), _CHECKED_MEMBERS_MAX if optional else 0):
+        for meant in optional:
+            if meant not in value and _alike(member, meant):
+                detail = f"The body has the unknown member {member[:40]!r}. Did you mean {meant}?"
+                raise Problem("body_unknown_member", detail, kind="invalid_body")
+    return value
+
+
+def _alike(one: str, other: str) -> bool:
+    plain, meant = (name[:40].replace("_", "").replace("-", "").casefold() for name in (one, other))
+    return SequenceMatcher(None, plain, meant).ratio() > _ALIKE_MIN
+
+
+def text_of(body: dict[str, Any], member: str, default: str | None = None) -> str:
+    """A member that is a string. Raises Problem `…_missing`, `…_wrong_type`."""
+    value = body.get(member, default)
+    if isinstance(value, str):
+        return value
+    what = member.lower()
+    if member not in body:
+        raise Problem(f"{what}_missing", f"The body has no member {member}.", kind="invalid_body")
+    raise Problem(f"{what}_wrong_type", f"{member} must be a string.", kind="invalid_body")
+
+
+def _too_large(scope: Scope, size_max_bytes: int) -> Problem:
+    return Problem("body_too_large", f"The body is larger than {size_max_bytes} bytes.", headers=closing_headers(scope))
+
+
+def closing_headers(scope: Scope) -> Headers:
+    # A client that waits for "100 Continue" may or may not send the body after a refusal (RFC 9110 section 10.1.1):
+    # only closing makes clear where the next request begins. Other bodies are read and dropped by the protocol.
+    return [(b"connection", b"close")] if any(name == b"expect" for name, _ in scope["headers"]) else []

@@ -1,0 +1,252 @@
+"""`/openapi.json`: the OpenAPI 3.1 document, collected from the route modules.
+
+Describes only what holds for every request. Each route is described beside its handler.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+import orjson
+from starlette.requests import Request
+from starlette.responses import Response
+from starlette.routing import Route
+
+import raftchat
+from raftchat.config import Config
+from raftchat.server.access.respond import text_headers
+from raftchat.server.http.description import ROOM, Described, Json, answer, operation, ref, room_shape, shape
+from raftchat.server.http.security import API_HEADERS
+from raftchat.server.route_table import DESCRIBED
+from raftchat.units import format_duration
+
+
+def routes(config: Config) -> list[Route]:
+    body = orjson.dumps(document(config), option=orjson.OPT_INDENT_2)
+    headers = text_headers(API_HEADERS) | {"Cache-Control": "no-cache"}
+
+    async def openapi(request: Request) -> Response:
+        return Response(body, media_type="application/json", headers=headers)
+
+    return [Route("/openapi.json", openapi)]
+
+
+def described(config: Config) -> Described:
+    get = operation("openapi", "This document", answer({"type": "object"}, "OK", headers={}), ())
+    return Described({"/openapi.json": {"get": get}}, {"Problem": _problem()})
+
+
+def document(config: Config) -> Json:
+    paths: dict[str, Json] = {"/rooms/{room}": {"parameters": [ROOM]}}
+    schemas: Json = {}
+    for part in (*(module.described(config) for module in DESCRIBED), described(config)):
+        for path, methods in part.paths.items():
+            paths[path] = paths.get(path, {}) | methods
+        schemas |= part.schemas
+    return {
+        "openapi": "3.1.0",
+        "info": {
+            "title": "raft-chat",
+            "version": raftchat.__version__,
+            "summary": "A highly-available chat server that needs no database.",
+            "description": "\n".join(f"- **{subject}**: {facts}" for subject, facts in _every_request(config).items()),
+            "license": {"name": "MIT", "identifier": "MIT"},
+        },
+        "servers": [{"url": "."}],
+        "paths": paths,
+        "security": [{}, {"bearer": []}, {"cookie": []}, {"cookieByTls": []}],
+        "components": {
+            "schemas": schemas,
+            "parameters": {"Room": {"name": "room", "in": "path", "required": True, "schema": room_shape(config)}},
+            "headers": _HEADERS,
+            "responses": {str(status): _refusal(status, text) for status, text in _STATUSES.items()},
+            "securitySchemes": _SECURITY,
+        },
+    }
+
+
+def query_parameters(config: Config) -> dict[tuple[str, str], list[str]]:
+    """(method, path) → the names of its query parameters."""
+    return {
+        (method.upper(), path): [one["name"] for one in item[method].get("parameters", ()) if one.get("in") == "query"]
+        for path, item in document(config)["paths"].items()
+        for method in item.keys() - {"parameters"}
+    }
+
+
+def _every_request(config: Config) -> dict[str, str]:
+    return {
+        "HTTP": (
+            "HTTP/1.1. An offer to upgrade to HTTP/2 is ignored. `Host` must be there once. `HEAD` works wherever"
+            " `GET` does."
+        ),
+        "JSON": (
+            "Names are PascalCase, except in errors. A body is parsed as JSON in UTF-8 whatever its `Content-Type`"
+            " says; a byte order mark is allowed. Forms and other encodings: 400 `invalid_json`. A compressed body"
+            " (`Content-Encoding: gzip`): 415 `body_encoded`. Unknown members are ignored, except those of an API token"
+            " that look like `Rooms` or `ExpiresIn`: 422 `body_unknown_member`. Only posts and uploads may be"
+            " `multipart/form-data`."
+        ),
+        "Names of rooms and users": (
+            f"1 to {config.name_size_max_bytes} bytes of UTF-8, not only white space, no control characters, no"
+            " characters that are invisible or reorder text (zero width space, bidirectional controls; joiners are"
+            " allowed where they shape letters or emoji). A room also has no `/` and is not `.` or `..`. Names are"
+            " kept byte for byte, without normalisation. In paths they are percent-encoded."
+        ),
+        "Paths": (
+            "Extra slashes are ignored in paths of rooms, messages and web files, unless a name may be missing there."
+            " DELETE allows no trailing slash. Every other route has exactly one path, so that a proxy can block it:"
+            " `/metrics/` is 404."
+        ),
+        "`Link`, `Location`": "Paths on the same host. They begin with `X-Forwarded-Prefix`, if a proxy sends it.",
+        "Unknown query parameters": (
+            "PUT, DELETE and `POST /raft/{id}` refuse them with 400 `invalid_query`, because a misspelt `dry_run` would"
+            " remove for real. Other requests ignore them. In reads, an empty `limit`, `prefix` or flag counts as"
+            " missing. An empty position (`since`, `before`, `min_index`) is refused, as is every empty parameter of a"
+            " change."
+        ),
+        "Waiting for a leader": (
+            f"Posts and linearizable reads wait up to {format_duration(config.leader_wait_max_ms)} for a leader, then"
+            f" 503 `no_leader`. The whole answer takes at most {format_duration(config.request_timeout_ms)}: see"
+            " `--request-timeout`. With a long election timeout, these are three and six election timeouts."
+        ),
+        "A node that starts": (
+            "Requests about rooms and accounts wait until it has read its log, then 503 `not_ready`. `/`, `/web/…`,"
+            " `/livez`, `/readyz`, `/metrics` and `/openapi.json` are answered."
+        ),
+        "Administrators": (
+            "Accounts with the role `admin` and a token that is not limited to rooms. Others: 403 `admin_only`, guests"
+            " 401 `login_required`."
+        ),
+        "Before the first administrator": (
+            "Clients at a loopback address of the node administer. Others get 403 `loopback_only`: also the machine's"
+            " other addresses (forwarded ports of containers come from there), requests with `Forwarded`,"
+            " `X-Forwarded-…`, `X-Real-IP` or `Via`, pages of other origins than `localhost`, and GET over plain HTTP"
+            " with another `Host` than `localhost` or a loopback address. With `--auth required`, rooms still need a"
+            " token."
+        ),
+        "TLS": (
+            "A request counts as TLS by the node's own TLS; by `X-Forwarded-Proto` or `proto=` of `Forwarded` from a"
+            " proxy on the node's machine; by a `Host` that `--public-urls` has with `https://`."
+        ),
+        "Other origins, without accounts": (
+            "While nobody can log in (`--auth open`, or no account), responses have `Access-Control-Allow-Origin: *`,"
+            " and scripts may read `Link`, `Location`, `Retry-After` and `X-Raft-Index`. A preflight allows posts to"
+            " rooms, as JSON and with a key."
+        ),
+        "Other origins, with accounts": (
+            "Pages of other origins may neither read answers nor change anything nor open a WebSocket: 403"
+            " `origin_forbidden`. `--public-urls` and `--allow-origins` make exceptions, whose preflights allow a"
+            " token, JSON and an `Idempotency-Key`. A change with the cookie must come from an allowed page (`Origin`,"
+            " or `Sec-Fetch-Site: same-origin`) as JSON (415 `json_required`). Programs with a token in the header are"
+            " not affected. Uploads need not be JSON, but must come from the node's own origin."
+        ),
+        "Errors": (
+            "Problem details of RFC 9457. `code` is stable, `detail` is for people. 401 has `WWW-Authenticate: Bearer`."
+            " `retryable`: the same request may succeed later and is safe. Retryable answers of 429, 503 and 507 have"
+            " `Retry-After`, others do not. But `curl --retry`, many HTTP libraries and some proxies repeat every 503:"
+            " give each post an `Idempotency-Key`."
+        ),
+    }
+
+
+_OWN_COPY = "Login also sets a copy whose name ends in `-CLUSTERID` (`ClusterID` of `GET /raft`)."
+_SECURITY = {
+    "bearer": {
+        "type": "http",
+        "scheme": "bearer",
+        "description": (
+            "`rct_…`: the token of `POST /login`, or an API token. It has priority over the cookie. An unknown, expired"
+            " or revoked token is refused with 401 `token_invalid` on every route. A revoked token is refused on all"
+            " nodes within a second. A node that is cut off learns it later and until then answers local reads only. A"
+            " request is not carried out if its token ends before the body has arrived or before the change is"
+            " committed. API tokens cannot change the password of their account, or create or end its other tokens."
+            " An administrator's API token can manage members' accounts. It cannot create tokens for others, nor"
+            " create, reset or delete administrators: 403 `api_token`. A token that is limited to rooms may post, read"
+            " and watch there, edit and delete its account's messages, see members, create these rooms, and use"
+            " `/me/rooms` and `GET /me`; all else is 403 `room_forbidden`."
+            " A restored backup has the accounts but no tokens."
+        ),
+    },
+    "cookie": {
+        "type": "apiKey",
+        "in": "cookie",
+        "name": "raftchat",
+        "description": (
+            "The cookie of a login over plain HTTP: `HttpOnly`, `SameSite=Strict`, `Path=/`, no older than the login."
+            " Over TLS it is ignored. If `__Host-raftchat` comes as well, that counts. Logout and `token_invalid`"
+            f" delete the cookies of the login that ended. {_OWN_COPY} Browsers send the cookies of a host to all its"
+            " ports; so clusters on one host do not log each other out. The second cookie counts where the first has no"
+            " token of the cluster; `guest` in it says that there is no login. Clusters with the same `--cluster` URLs"
+            " have the same ID and need hosts of different names."
+        ),
+    },
+    "cookieByTls": {
+        "type": "apiKey",
+        "in": "cookie",
+        "name": "__Host-raftchat",
+        "description": (
+            f"The cookie of a login over TLS (RFC 6265bis, section 4.1.3.2): as `raftchat`, and `Secure`. {_OWN_COPY}"
+        ),
+    },
+}
+_HEADERS = {
+    "RaftIndex": {
+        "schema": {"type": "integer", "minimum": 0},
+        "description": (
+            "The last entry that this node has applied, in answers about rooms and members. Pass it as `min_index` to"
+            " read your own writes."
+        ),
+    },
+    "Link": {
+        "schema": {"type": "string"},
+        "description": 'RFC 8288: `rel="prev"` has older, `rel="next"` newer messages or the next names.',
+    },
+    "RetryAfter": {
+        "schema": {"type": "integer"},
+        "description": (
+            "Seconds. Only if the problem is retryable: with `outcome_unknown` only if the request had an"
+            " `Idempotency-Key`."
+        ),
+    },
+}
+_STATUSES = {
+    400: "Malformed HTTP, JSON, percent-encoding or query",
+    401: "No token, or an invalid one; or a wrong name or password",
+    403: "Forbidden for this address, origin or account",
+    404: "Not found",
+    408: "The request did not arrive in time",
+    409: "The idempotency key belongs to another message, or the request conflicts with the current state",
+    413: "The body is too large; refused before it was read",
+    415: "With a cookie, the body has to be application/json; no body may have a `Content-Encoding`",
+    416: "The `Range` begins after the end of the file",
+    422: "Valid JSON with invalid content, or a name that is not allowed",
+    426: "Only a WebSocket is served here",
+    429: "Above the limit for posts, connections, accounts or wrong passwords",
+    503: "No leader, no quorum, or not in time; `code` and `retryable` say which",
+    507: "The disk of this node is full, or those of a majority",
+}
+
+
+def _refusal(status: int, text: str) -> Json:
+    headers: dict[str, Any] = {}
+    if status == 401:
+        headers["WWW-Authenticate"] = {"schema": {"const": "Bearer"}}
+    if status in (429, 503, 507):
+        headers["Retry-After"] = {"$ref": "#/components/headers/RetryAfter"}
+    described: Json = {"description": text, "content": {"application/problem+json": {"schema": ref("Problem")}}}
+    return described | ({"headers": headers} if headers else {})
+
+
+def _problem() -> Json:
+    text = {"type": "string"}
+    return shape(
+        {
+            "type": text,
+            "title": text,
+            "status": {"type": "integer"},
+            "detail": text | {"description": "For people."},
+            "code": text | {"description": "Stable; for programs."},
+            "retryable": {"type": "boolean", "description": "Whether the same request may safely be repeated."},
+        }
+    )

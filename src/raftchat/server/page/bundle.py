@@ -1,0 +1,86 @@
+"""Rewrites `index.html` to load one script, one stylesheet and its images, each named by a hash of its content.
+
+Adds the node's settings, and the files of `web/loading/`, which take over when the script or the styles do not arrive.
+Only the page holds settings, so all nodes of one version make the same assets.
+"""
+
+from __future__ import annotations
+
+import html
+import posixpath
+import re
+from collections.abc import Mapping
+from hashlib import sha256
+
+from raftchat.server.page.linker import LinkError, link, resolve
+
+PAGE = "index.html"
+ASSETS = "assets/"
+
+_STYLESHEET = r'\s*<link rel="stylesheet" href="web/([^"]+)" />'
+_SCRIPT = r'\s*<script type="module" src="web/([^"]+)"></script>'
+_IMAGE = r'"web/([\w/.-]+\.(?:svg|png))"'
+_CSS_REFERENCE = r"""@import\b|url\(["']?([^"')#]+)["']?\)"""
+
+_HEAD = """\
+  <meta name="settings" content="{settings}" />
+    <link rel="modulepreload" href="web/{script}" />
+    <link rel="stylesheet" href="web/{styles}" />
+    <script type="module" src="web/{script}"></script>
+    <script type="module" src="web/{retry}"></script>
+  </head>"""
+
+
+def bundle(files: Mapping[str, bytes]) -> dict[str, bytes]:
+    """`PAGE` and the files below `ASSETS`. All names are relative to `web/`. Raises LinkError."""
+    return _Bundler(files).run()
+
+
+class _Bundler:
+    def __init__(self, files: Mapping[str, bytes]) -> None:
+        self._files = files
+        self._page = files[PAGE].decode()
+        self._assets: dict[str, bytes] = {}
+
+    def run(self) -> dict[str, bytes]:
+        script = link(self._files, [*self._named(_SCRIPT), "loading/started.js"])
+        styles = "\n".join(map(self._stylesheet, [*self._named(_STYLESHEET), "loading/notice.css"]))
+        head = _HEAD.format(
+            settings=html.escape(self._files["settings.json"].decode()),
+            script=self._add("main.js", self._with_images(script).encode()),
+            styles=self._add("style.css", styles.encode()),
+            retry=self._copy("loading/retry.js"),
+        )
+        page = self._with_images(re.sub(f"{_SCRIPT}|{_STYLESHEET}", "", self._page))
+        notice = self._files["loading/notice.html"].decode()
+        page = re.sub(r"<body[^>]*>\s*", lambda body: body[0] + notice, page.replace("</head>", head))
+        return {PAGE: page.encode(), **self._assets}
+
+    def _add(self, name: str, body: bytes) -> str:
+        stem, suffix = posixpath.splitext(posixpath.basename(name))
+        versioned = f"{ASSETS}{stem}.{sha256(body).hexdigest()[:16]}{suffix}"
+        self._assets[versioned] = body
+        return versioned
+
+    def _copy(self, name: str) -> str:
+        return self._add(name, self._files[name])
+
+    def _named(self, pattern: str) -> list[str]:
+        tags = list(re.finditer(pattern, self._page))
+        for tag in tags:
+            if tag[1] not in self._files:
+                raise LinkError(PAGE, self._page, tag.start(1), f"there is no file {tag[1]}")
+        return [tag[1] for tag in tags]
+
+    def _with_images(self, text: str) -> str:
+        return re.sub(_IMAGE, lambda url: f'"web/{self._copy(url[1])}"' if url[1] in self._files else url[0], text)
+
+    def _stylesheet(self, name: str) -> str:
+        source = self._files[name].decode()
+
+        def versioned(reference: re.Match[str]) -> str:
+            if not reference[1] or (target := resolve(name, reference[1])) not in self._files:
+                raise LinkError(name, source, reference.start(), f"cannot link '{reference[0]}'")
+            return f'url("{self._copy(target).removeprefix(ASSETS)}")'
+
+        return re.sub(_CSS_REFERENCE, versioned, source)

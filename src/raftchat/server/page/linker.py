@@ -1,0 +1,165 @@
+"""Links JavaScript modules into one script. Each becomes a function that runs once, in the order a browser would use.
+
+It takes these forms, at the start of a line, and rejects other module syntax with file and line:
+
+    import { a, b as c } from "./x.js";
+    export const | function | async function | class NAME
+    export { a, b as c };
+
+Exports are copied, not bound, so there is no `export let` and there are no cycles. All other code is left as written.
+"""
+
+from __future__ import annotations
+
+import posixpath
+import re
+from collections.abc import Iterable, Mapping
+
+# Patterns are compiled at first use, not while a worker starts.
+_NAME = r"[\w$]+"
+_IMPORT = r'import \{([^{}]*)\} from "(\.\.?/[^"\n]+)";'
+_EXPORT_LIST = r"export \{([^{}]*)\};"
+_EXPORT = rf"export (?=(?:const|class|(?:async )?function\*?) ({_NAME}))"
+_KEYWORD = r"(?:import|export)(?<![\w$.#]......)(?![\w$:])"
+_TOP_LEVEL_AWAIT = r"(?m)^(?=\S)(?:(?!\basync\b).)*?(?<![\w$.])await\b"
+# No possessive repeats: Debian 12's Python 3.11.2 gets them wrong. The alternatives exclude each other instead.
+_TOKEN = r"""//.*|/\*[\s\S]*?\*/|"(?:[^"\\\n]|\\.)*"|'(?:[^'\\\n]|\\.)*'|/|`|\{|\}"""
+_TEMPLATE_TEXT = r"(?s)(?:[^`\\$]|\\.|\$(?!\{))*(`|\$\{)"
+_REGEX_TEXT = r"(?:[^/\\\[\n]|\\.|\[(?:[^\]\\\n]|\\.)*\])+/"
+_BEFORE_REGEX = (*"(,=:[!&|?{;>", "return", "case")
+"""After anything else, a slash divides."""
+
+
+class LinkError(Exception):
+    def __init__(self, file: str, source: str, offset: int, reason: str) -> None:
+        line = source.count("\n", 0, offset) + 1
+        super().__init__(f"web/{file}:{line}: {reason}")
+
+
+def link(files: Mapping[str, bytes], entries: Iterable[str]) -> str:
+    """One script that runs `entries` in order, each after the modules it imports. Raises LinkError."""
+    linker = _Linker(files)
+    for entry in entries:
+        linker.add(entry, ())
+    return "".join(linker.output)
+
+
+def resolve(file: str, reference: str) -> str:
+    """The name of the file that a relative `reference` inside `file` means."""
+    return posixpath.normpath(posixpath.join(posixpath.dirname(file), reference))
+
+
+class _Module:
+    def __init__(self, name: str, source: str) -> None:
+        self.name = name
+        self.source = source
+        self.code = self._without_text()
+        self.exports: dict[str, str] = {}
+        """Exported name → local name."""
+
+    def error(self, offset: int, reason: str) -> LinkError:
+        return LinkError(self.name, self.source, offset, reason)
+
+    def names(self, statement: re.Match[str]) -> list[tuple[str, str]]:
+        """`{ a, b as c }` → [(a, a), (b, c)]."""
+        pairs = []
+        for item in filter(str.strip, self.code[statement.start(1) : statement.end(1)].split(",")):
+            found = re.fullmatch(rf"({_NAME})(?: as ({_NAME}))?", item.strip())
+            if not found or "default" in found.groups():
+                raise self.error(statement.start(), f"cannot link the name '{item.strip()}'")
+            pairs.append((found[1], found[2] or found[1]))
+        return pairs
+
+    def _without_text(self) -> str:
+        """The source with spaces in place of comments, strings, template text and regular expressions."""
+        source = self.source
+        tokens, template_text, regex_text = map(re.compile, (_TOKEN, _TEMPLATE_TEXT, _REGEX_TEXT))
+        parts: list[str] = []
+        braces: list[str] = []
+        position = copied = 0
+        while token := tokens.search(source, position):
+            (start, position), text = token.span(), token[0]
+            if text == "{":
+                braces.append(text)
+            elif text == "`" or (text == "}" and braces and braces.pop() == "${"):
+                rest = template_text.match(source, position)
+                if not rest:
+                    raise self.error(start, "this template literal does not end")
+                if rest[1] == "${":
+                    braces.append(rest[1])
+                position = rest.end()
+            elif text == "/":
+                before = source[source.rfind("\n", 0, start) + 1 : start].rstrip()
+                if (not before or before.endswith(_BEFORE_REGEX)) and (rest := regex_text.match(source, position)):
+                    position = rest.end()
+            if position - start > 1:
+                parts += source[copied:start], " " * (position - start)
+                copied = position
+        return "".join(parts) + source[copied:]
+
+
+class _Linker:
+    def __init__(self, files: Mapping[str, bytes]) -> None:
+        self._files = files
+        self._linked: dict[str, _Module] = {}
+        self.output = ["const $modules = {};\n"]
+
+    def add(self, name: str, importers: tuple[str, ...]) -> _Module:
+        if name in self._linked:
+            return self._linked[name]
+        module = _Module(name, self._files[name].decode())
+        source = module.source
+        # Only on lines without indentation. Elsewhere the browser reports it, as a syntax error.
+        if found := re.search(_TOP_LEVEL_AWAIT, module.code):
+            raise module.error(found.end(), "cannot link top-level await")
+        imports, body, copied = [], [], 0
+        for keyword in re.finditer(_KEYWORD, module.code):
+            start = keyword.start()
+            if statement := _statement(_IMPORT, source, start):
+                imports.append(self._import(module, statement, (*importers, name)))
+            else:
+                statement = _export(module, start)
+            body.append(source[copied:start] + "\n" * statement[0].count("\n"))
+            copied = statement.end()
+        exports = ", ".join(_property(public, local) for public, local in module.exports.items())
+        # Line n of the file is n lines below this first one.
+        self.output += f'$modules["{name}"] = (() => {{', *imports, "\n", *body, source[copied:]
+        self.output.append(f"\nreturn {{ {exports} }};\n}})();\n")
+        self._linked[name] = module
+        return module
+
+    def _import(self, module: _Module, statement: re.Match[str], importers: tuple[str, ...]) -> str:
+        target = resolve(module.name, statement[2])
+        if target not in self._files:
+            raise module.error(statement.start(), f"there is no file {target}")
+        if target in importers:
+            cycle = " -> ".join((*importers[importers.index(target) :], target))
+            raise module.error(statement.start(), f"cannot link the import cycle {cycle}")
+        exports = self.add(target, importers).exports
+        names = module.names(statement)
+        for public, _ in names:
+            if public not in exports:
+                raise module.error(statement.start(), f"{target} does not export {public}")
+        return f' const {{ {", ".join(_property(*pair) for pair in names)} }} = $modules["{target}"];'
+
+
+def _export(module: _Module, start: int) -> re.Match[str]:
+    """Record the export at `start`. Returns the part of the source to drop."""
+    if statement := _statement(_EXPORT, module.source, start):
+        module.exports[statement[1]] = statement[1]
+    elif statement := _statement(_EXPORT_LIST, module.source, start):
+        for local, public in module.names(statement):
+            if re.search(rf"(?m)^(?:let|var) (?:.*[,{{\[] ?)?{re.escape(local)}(?![\w$])", module.code):
+                raise module.error(start, f"cannot export the variable {local}: importers would miss its changes")
+            module.exports[public] = local
+    else:
+        raise module.error(start, f"cannot link '{module.source[start:].splitlines()[0]}'")
+    return statement
+
+
+def _statement(pattern: str, source: str, start: int) -> re.Match[str] | None:
+    return re.compile(f"(?m)^{pattern}").match(source, start)
+
+
+def _property(key: str, value: str) -> str:
+    return key if key == value else f"{key}: {value}"

@@ -1,0 +1,355 @@
+"""The cluster's members: `/raft` and the paths under it show their status, and let administrators change them.
+
+Does not know Raft: it relays the reports and results of the Raft process (`node/`). The counters in a report are left
+to `/metrics`.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from starlette.requests import Request
+from starlette.responses import Response
+from starlette.routing import Route
+
+from raftchat.config import Config
+from raftchat.ipc.membership_requests import NODE_LIMIT, URL_SIZE_MAX_BYTES, Action, Change
+from raftchat.ipc.outcome import Failure
+from raftchat.server.access.administration import administrator, cluster_manager, require_administrator_if_any
+from raftchat.server.access.respond import json_response, no_content
+from raftchat.server.files.storing import require_copied
+from raftchat.server.http.body import read_body
+from raftchat.server.http.description import ADMINISTRATORS, Described, Json, answer, committed, operation, query, ref
+from raftchat.server.http.json_body import json_of, why_not_utf8, without_mark
+from raftchat.server.http.problems import KINDS, Problem, failed_change
+from raftchat.server.http.query import Query, whole_number
+from raftchat.server.services.services import Services
+from raftchat.units import format_duration, parse_peer_url
+
+
+async def status_of(services: Services, timeout_ms: int, code: str, *, view: bool = False) -> dict[str, Any]:
+    """The Raft process's status report; for `view` see `RaftLink.status`. Raises Problem `code` if none arrives."""
+    try:
+        return await services.link.status(timeout_ms, view=view)
+    except (TimeoutError, ConnectionError):
+        raise Problem(code, "The Raft process of this node does not answer.") from None
+
+
+def routes(services: Services) -> list[Route]:
+    raft = _Raft(services)
+    return [
+        Route("/raft", raft.status),
+        Route("/raft/transfer", raft.transfer, methods=["POST"]),
+        Route("/raft/{id}", raft.member, methods=["DELETE", "GET", "POST"]),
+        Route("/raft/{id}/promote", raft.promote, methods=["POST"]),
+        Route("/raft/{id}/demote", raft.demote, methods=["POST"]),
+    ]
+
+
+_NODE: Json = {"type": "integer", "minimum": 1, "maximum": NODE_LIMIT - 1}
+_FILES: Json = {
+    "type": "object",
+    "description": "Uploaded files.",
+    "properties": {
+        "Count": {"type": "integer", "description": "Different files that messages show."},
+        "Bytes": {"type": "integer", "description": "Their size."},
+        "Missing": {"type": ["integer", "null"], "description": "Files that this node lacks; null: not known yet."},
+        "Unused": {"type": "integer", "description": "Files here that wait for their post, or for deletion."},
+        "CheckedIndex": {"type": "integer", "description": "The numbers hold as of this entry."},
+        "FetchedBytes": {"type": "integer", "description": "Fetched from other members since the start."},
+    },
+}
+_PEER_URL: Json = {
+    "type": "string",
+    "pattern": r"^https?://([A-Za-z0-9.-]+|\[[0-9A-Fa-f:.]+\]):[0-9]{1,5}/?$",
+    "examples": ["http://10.0.0.4:42379"],
+}
+
+
+def described(config: Config) -> Described:
+    number = {"name": "id", "in": "path", "required": True, "schema": _NODE, "description": "The member's number."}
+    status = operation(
+        "raft",
+        "The members, and what this node knows of them",
+        answer(ref("Status"), "OK", headers={}),
+        (401, 403, 503),
+        description=_view(config),
+    )
+    return Described(
+        {
+            "/raft": {"get": status},
+            "/raft/{id}": {"parameters": [number], **_member(config)},
+            "/raft/{id}/promote": {"parameters": [number], "post": _step("promote", "A learner becomes a voter")},
+            "/raft/{id}/demote": {
+                "parameters": [number],
+                "post": _step("demote", "A voter becomes a learner", " A leader hands over first."),
+            },
+            "/raft/transfer": {"post": _transfer()},
+        },
+        {"Member": _member_shape(), "Status": _status_shape()},
+    )
+
+
+def _view(config: Config) -> str:
+    return (
+        "Open until there is an administrator, then for administrators. A follower asks the leader, for at most"
+        f" {format_duration(config.view_timeout_ms)}, for what only the leader knows."
+    )
+
+
+def _changed(*statuses: int) -> tuple[Json, tuple[int, ...]]:
+    return committed(), (401, 403, 503, 507, *statuses)
+
+
+def _member(config: Config) -> Json:
+    url = {
+        "required": True,
+        "description": "The new member's peer URL, as it is, whatever the `Content-Type` says.",
+        "content": {"text/plain": {"schema": _PEER_URL}},
+    }
+    return {
+        "get": operation(
+            "member",
+            "One member",
+            answer(ref("Member"), "OK", headers={}),
+            (401, 403, 404, 503),
+            description=_view(config),
+        ),
+        "post": operation(
+            "addMember",
+            "Add a member",
+            *_changed(400, 404, 409, 413, 415, 422),
+            description=(
+                f"{ADMINISTRATORS} Then start the node with `--join`. It is a learner until a round of catching up"
+                " takes less than an election timeout; then it becomes a voter."
+            ),
+            parameters=[
+                query("role", {"enum": ["voter", "learner"], "default": "voter"}, "`learner`: it stays a learner.")
+            ],
+            body=url,
+        ),
+        "delete": operation(
+            "removeMember",
+            "Remove a member",
+            *_changed(400, 404, 409),
+            description=(
+                f"{ADMINISTRATORS} The node ends with exit code 0, and does not start again as that member. A leader"
+                " hands over first."
+            ),
+        ),
+    }
+
+
+def _step(step: str, summary: str, more: str = "") -> Json:
+    return operation(f"{step}Member", summary, *_changed(404, 409), description=f"{ADMINISTRATORS}{more}")
+
+
+def _transfer() -> Json:
+    to: Json = {"type": "object", "properties": {"To": _NODE | {"minimum": 0}}}
+    to["anyOf"] = [{"required": ["To"]}, {"maxProperties": 0}]
+    return operation(
+        "transferLeadership",
+        "Hand leadership over",
+        *_changed(400, 404, 409, 413, 415, 422),
+        description=(
+            f'{ADMINISTRATORS} `{{"To":2}}` names the voter. With `{{}}`, or without a body, it is the'
+            " most up-to-date voter."
+        ),
+        body={"required": False, "content": {"application/json": {"schema": to}}},
+    )
+
+
+def _member_shape() -> Json:
+    number, yes_no = {"type": "integer"}, {"type": "boolean"}
+    sent = {"SentBytes": number, "TotalBytes": number}
+    return {
+        "type": "object",
+        "required": ["ID", "Role"],
+        "properties": {
+            "ID": number | {"minimum": 1},
+            "URL": {"type": "string"},
+            "Role": {"enum": ["voter", "learner"]},
+            "Promoting": yes_no | {"description": "A learner that becomes a voter by itself."},
+            "Leader": yes_no,
+            "Connected": yes_no | {"description": "Whether it is connected to the node that answers."},
+            "MatchIndex": number | {"description": "Last entry on the member's disk; known to the leader."},
+            "Lag": number | {"description": "Entries behind the leader; known to the leader."},
+            "LastContactMs": {
+                "type": ["integer", "null"],
+                "description": "Time since the leader heard from it; null: never.",
+            },
+            "CaughtUp": yes_no | {"description": "Whether a learner has caught up; known to the leader."},
+            "Rounds": number | {"description": "Finished rounds of replication to a learner."},
+            "Recovering": yes_no | {"description": "It counts in no majority; known to the leader."},
+            "DiskFull": yes_no | {"description": "It has no space for posts; known to the leader."},
+            "Waiting": {"type": "string", "description": "Why it cannot vote yet."},
+            "Contradicts": {
+                "type": "string",
+                "description": "A claim of the member that contradicts this node's state.",
+            },
+            "RemovalHeldBack": ref("RemovalHeldBack"),
+            "Snapshot": {
+                "type": "object",
+                "description": "Only while the leader sends it a snapshot: how much has arrived.",
+                "properties": sent,
+            },
+        },
+    }
+
+
+def _status_shape() -> Json:
+    number, maybe = {"type": "integer"}, {"type": ["integer", "null"]}
+    recovery = {"Reason": {"type": "string"}, "Waiting": {"type": "string"}}
+    catch_up = {"From": number, "ReceivedBytes": number, "TotalBytes": number | {"description": "0: not known yet."}}
+    store = {
+        "SnapshotIndex": number | {"description": "0: there is no snapshot yet."},
+        "AppliedIndex": number,
+        "Lag": number | {"description": "Committed entries that are not applied."},
+        "SearchLag": number | {"description": "Committed entries without a term index. Searches scan them."},
+        "LiveBytes": number | {"description": "The size of all messages."},
+        "RetiredBytes": number | {"description": "Files that are kept only for `--delete-grace`."},
+    }
+    return {
+        "type": "object",
+        "required": ["ID", "Role", "Term", "Leader", "CommitIndex", "Members"],
+        "properties": {
+            "ID": number,
+            "Role": {"enum": ["follower", "precandidate", "candidate", "leader", "learner"]},
+            "Term": number,
+            "Leader": number | {"description": "0: none known."},
+            "CommitIndex": number,
+            "LeaderContactMs": (
+                maybe | {"description": "Time since this node heard from its leader; null: it leads, or knows none."}
+            ),
+            "ProgressFrom": (
+                maybe | {"description": "The leader that reported the members' progress; null: none answered."}
+            ),
+            "DiskFull": {"type": "boolean", "description": "This node has no space for posts."},
+            "Members": {"type": "array", "items": ref("Member")},
+            "ClusterID": {"type": "string"},
+            "Incarnation": {"type": "string", "description": "Random; changes when this node may have lost data."},
+            "Recovery": {
+                "type": ["object", "null"],
+                "description": "Why this node neither votes nor counts, and what it waits for.",
+                "properties": recovery,
+            },
+            "Log": {"type": "object", "properties": {"Segments": number, "Bytes": number}},
+            "Files": _FILES,
+            "CatchUp": {
+                "type": ["object", "null"],
+                "description": "The snapshot that this node is receiving to catch up.",
+                "properties": catch_up,
+            },
+            "Store": {
+                "type": "object",
+                "description": "The progress of snapshots and compaction.",
+                "properties": store,
+            },
+        },
+    }
+
+
+class _Raft:
+    def __init__(self, services: Services) -> None:
+        self._services = services
+
+    async def _status(self, request: Request) -> dict[str, Any]:
+        services = self._services
+        require_administrator_if_any(services, request.scope)
+        # The Raft process answers at once or hangs, so a longer timeout would not help.
+        return await status_of(services, services.config.status_timeout_ms, "raft_process_silent", view=True)
+
+    async def status(self, request: Request) -> Response:
+        status = await self._status(request)
+        status.pop("Counters", None)
+        return json_response(self._services, status)
+
+    async def member(self, request: Request) -> Response:
+        if request.path_params["id"] == "transfer":
+            raise Problem("method_not_allowed", "This path takes POST.", headers=[(b"allow", b"POST")])
+        node = _node(request)
+        match request.method:
+            case "POST":
+                return await self._add(request, node)
+            case "DELETE":
+                administrator(self._services, request.scope)
+                await require_copied(self._services, node)
+                return await self._change(request, Change(Action.REMOVE, node))
+        status = await self._status(request)
+        for member in status["Members"]:
+            if member["ID"] == node:
+                return json_response(self._services, member)
+        raise Problem("member_not_found", f"There is no member {node}.")
+
+    async def _add(self, request: Request, node: int) -> Response:
+        administrator(self._services, request.scope)
+        query = Query(request.scope["query_string"], self._services.config)
+        query.require_known("role")
+        role = query.text("role", strict=True)
+        if role not in (None, "learner", "voter"):
+            raise Problem("invalid_query", "role must be learner or voter.")
+        body = await read_body(request.scope, request.receive, self._services.config.body_size_max_bytes)
+        body = without_mark(body)
+        if not body.strip() or len(body) > URL_SIZE_MAX_BYTES or not body.isascii() or b"\0" in body:
+            foreign = why_not_utf8(body)
+            hint = "The body is the new member's peer URL, as http://10.0.0.4:12379"
+            raise Problem("url_invalid", f"{hint}. {foreign}." if foreign else f"{hint}.")
+        try:
+            url = parse_peer_url(body.decode("ascii"))
+        except ValueError as error:
+            raise Problem("url_invalid", f"{error}.") from None
+        return await self._change(request, Change(Action.ADD, node, url, role == "learner"))
+
+    async def promote(self, request: Request) -> Response:
+        return await self._change(request, Change(Action.PROMOTE, _node(request)))
+
+    async def demote(self, request: Request) -> Response:
+        return await self._change(request, Change(Action.DEMOTE, _node(request)))
+
+    async def transfer(self, request: Request) -> Response:
+        administrator(self._services, request.scope)
+        body = await read_body(request.scope, request.receive, self._services.config.body_size_max_bytes)
+        return await self._change(request, Change(Action.TRANSFER, _transfer_to(body)))
+
+    async def _change(self, request: Request, change: Change) -> Response:
+        of = f"{change.node} {change.url}".strip() if change.node else ""
+        what = f"{change.action} member" if change.node else str(change.action)
+        await cluster_manager(self._services, request.scope).audit(self._services, what, of)
+        config = self._services.config
+        # A little longer than the Raft process waits for a leader and a decision, because its answer is more precise.
+        timeout_ms = config.request_timeout_ms + config.leader_wait_max_ms + 3 * config.election_timeout_ms
+        try:
+            ended = await self._services.link.change(change, timeout_ms)
+        except TimeoutError:
+            raise failed_change(Failure.UNKNOWN) from None
+        except ConnectionError:
+            raise failed_change(Failure.NO_LEADER) from None
+        if ended.code in KINDS:
+            raise Problem(ended.code, ended.detail)
+        if ended.code:
+            raise Problem("change_refused", ended.detail)  # An unknown code, from a leader of a newer version.
+        return no_content(self._services)
+
+
+def _node(request: Request) -> int:
+    node = whole_number(request.path_params["id"])
+    if node is None or not 0 < node < NODE_LIMIT:
+        raise Problem("not_found", "Members are named by their number, from 1: /raft/1.")
+    return node
+
+
+def _transfer_to(body: bytes) -> int:
+    """The member that the body names; 0 lets the leader choose."""
+    if not body.strip():
+        return 0
+    value = json_of(body)
+    # A body without To must be empty: a misspelt To must not hand leadership to another member.
+    to = value.get("To", None if value else 0) if isinstance(value, dict) else None
+    if isinstance(to, float) and to.is_integer():
+        to = int(to)  # JSON does not tell 2.0 from 2.
+    if type(to) is not int or not 0 <= to < NODE_LIMIT:
+        raise Problem(
+            "transfer_invalid",
+            'The body is {"To":2} with a member\'s number. Send no body to choose the most up-to-date voter.',
+        )
+    return to

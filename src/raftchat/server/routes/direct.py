@@ -1,0 +1,86 @@
+"""`POST /direct`: finds or opens the room of exactly these people. From then on it is used like any private room."""
+
+from __future__ import annotations
+
+from functools import partial
+from typing import Any
+
+from starlette.requests import Request
+from starlette.responses import Response
+from starlette.routing import Route
+
+from raftchat.chat.accounts import Account
+from raftchat.chat.social.direct import LEVEL, OPENED_MAX, PEOPLE_MAX, PEOPLE_MIN, new_key, open_direct
+from raftchat.config import Config
+from raftchat.server.access.commits import commit_account_change
+from raftchat.server.access.respond import json_response
+from raftchat.server.access.rights import auth_open, require_all_rooms
+from raftchat.server.http.body import read_object
+from raftchat.server.http.description import Described, answer, json_body, operation, ref, shape
+from raftchat.server.http.problems import Problem
+from raftchat.server.routes.own_account import own_session
+from raftchat.server.services.services import Services
+
+
+def routes(services: Services) -> list[Route]:
+    return [Route("/direct", partial(_open, services), methods=["POST"])]
+
+
+def described(config: Config) -> Described:
+    names = {"type": "array", "items": {"type": "string"}, "maxItems": PEOPLE_MAX}
+    post = operation(
+        "openDirect",
+        "Find or open the room for direct messages with these people",
+        answer(ref("DirectRoom"), "The same room each time, whoever asks"),
+        (400, 401, 403, 404, 408, 409, 413, 415, 422, 429, 503, 507),
+        description=(
+            f"For {PEOPLE_MIN} to {PEOPLE_MAX} people, you included. It is a private room without an owner. Nobody"
+            " joins or leaves it, and it never becomes public (403 `room_direct`). Administrators can list it, remove"
+            f" it and set its retention, but not read it. One account can open {OPENED_MAX:,} (409"
+            " `too_many_private_rooms`)."
+        ),
+        body=json_body("DirectPeople"),
+    )
+    return Described(
+        {"/direct": {"post": post}},
+        {
+            "DirectPeople": shape({"Users": names | {"minItems": 1, "description": "With or without your own name."}}),
+            "DirectRoom": shape({"Name": {"type": "string"}, "Direct": names | {"description": "You included."}}),
+        },
+    )
+
+
+async def _open(services: Services, request: Request) -> Response:
+    session = own_session(request)
+    require_all_rooms(session)
+    if services.config.auth == "open":
+        raise auth_open()
+    services.post_limit.check(request.scope.get("client"), session)
+    names = (await read_object(request, services.config)).get("Users")
+    await services.settle(local=False, min_index=0)
+    await services.require_level(LEVEL)
+    state, people = services.replica.state, _people(services, session.account, names)
+    key = state.directs.key_of(people)
+    if key is None or state.access.is_vacant(key):
+        for account in people.values():
+            if account.disabled:
+                raise Problem("account_disabled", f"The account {account.name!r} is disabled.")
+        await commit_account_change(services, session, open_direct(key or new_key(services.random_bytes), people))
+        key = state.directs.key_of(people)
+        assert key is not None
+    return json_response(services, {"Name": key.decode(), "Direct": state.directs.names(key, state.accounts)})
+
+
+def _people(services: Services, me: Account, names: Any) -> dict[int, Account]:
+    """By ID. Raises Problem `users_invalid`, `account_not_found`."""
+    invalid = Problem("users_invalid", f"Users must list 1 to {PEOPLE_MAX - 1} other people.", kind="invalid_body")
+    if type(names) is not list or len(names) > PEOPLE_MAX or any(type(name) is not str for name in names):
+        raise invalid
+    people = {me.id: me}
+    for name in names:
+        if (account := services.replica.state.accounts.meant(name)) is None:
+            raise Problem("account_not_found", f"There is no account {name[:80]!r}.")
+        people[account.id] = account
+    if not PEOPLE_MIN <= len(people) <= PEOPLE_MAX:
+        raise invalid
+    return people

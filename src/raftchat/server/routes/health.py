@@ -1,0 +1,155 @@
+"""Health checks and monitoring: `/livez`, `/readyz` and `/metrics`. Does not know rooms or messages."""
+
+from __future__ import annotations
+
+import asyncio
+from importlib import import_module
+from typing import Any
+
+from starlette.requests import Request
+from starlette.responses import JSONResponse, Response
+from starlette.routing import Route
+
+from raftchat.config import Config
+from raftchat.server.http.description import Described, answer, operation, ref, shape
+from raftchat.server.http.problems import Problem
+from raftchat.server.routes.cluster import status_of
+from raftchat.server.services.services import BEHIND, Services
+
+LAG_MAX = 1000
+"""A node with more committed but unapplied entries than this is not ready: its answers would be late."""
+
+
+def routes(services: Services) -> list[Route]:
+    health = _Health(services)
+    return [
+        Route("/livez", health.livez),
+        Route("/readyz", health.readyz),
+        Route("/metrics", health.metrics),
+    ]
+
+
+def described(config: Config) -> Described:
+    live = answer({"type": "object"}, "OK", headers={})
+    text = answer({"type": "string"}, "OK", headers={}, media_type="text/plain")
+    number = {"type": "integer"}
+    ready = {
+        "Ready": {"const": True},
+        "Leader": number,
+        "Term": number,
+        "CommitIndex": number,
+        "AppliedIndex": number,
+        "DiskFull": {
+            "type": "boolean",
+            "description": "This node leads, because no other node has space either. It takes no posts; reads go on.",
+        },
+    }
+    return Described(
+        {
+            "/livez": {
+                "get": operation(
+                    "livez",
+                    "Whether this process answers",
+                    live,
+                    (),
+                    description="It never depends on a quorum: restarting nodes does not create one.",
+                )
+            },
+            "/readyz": {
+                "get": operation(
+                    "readyz",
+                    "Whether this node serves",
+                    answer(ref("Ready"), "OK", headers={}),
+                    (503,),
+                    description=(
+                        "503 `not_ready` until the log is read, a leader is known and the node has caught up, with the"
+                        " reason in `detail`. The Raft process must answer within an election timeout."
+                    ),
+                )
+            },
+            "/metrics": {
+                "get": operation(
+                    "metrics",
+                    "Metrics in Prometheus' text format",
+                    text,
+                    (),
+                    description=(
+                        "All workers' counters together. `process_cpu_seconds_total` and `process_start_time_seconds`"
+                        " are those of the node, other `process_…` those of the worker that answers. `raftchat_raft_up`"
+                        " is 0 if the Raft process does not answer within an election timeout; then its numbers are"
+                        " missing. No label has the name of a room or user."
+                    ),
+                )
+            },
+        },
+        {"Ready": shape(ready)},
+    )
+
+
+class _Health:
+    def __init__(self, services: Services) -> None:
+        self._services = services
+        self._reading: asyncio.Task[dict[str, Any]] | None = None
+
+    async def livez(self, request: Request) -> Response:
+        """Never depends on a quorum: restarting a node does not create one."""
+        return JSONResponse({"Live": True}, headers={"Cache-Control": "no-store"})
+
+    async def readyz(self, request: Request) -> Response:
+        replica, link = self._services.replica, self._services.link
+        if not link.connected:
+            raise Problem("not_ready", "The Raft process is not connected.")
+        if replica.failed:
+            raise Problem("not_ready", "The log cannot be read.")
+        if not replica.replayed:
+            raise Problem(
+                "not_ready", f"Replaying: {replica.applied_index} of {replica.committed_index} entries are applied."
+            )
+        if not link.leader.node_id:
+            raise Problem("not_ready", "No leader is known.")
+        # `link.leader` is only the Raft process's last report. If the process hangs, its peers elect another leader
+        # after an election timeout. So check that it still answers.
+        status = await status_of(self._services, self._services.config.election_timeout_ms, "not_ready")
+        if link.leader.behind:
+            raise Problem("not_ready", f"This node takes no posts. {BEHIND}")
+        lag = replica.committed_index - replica.applied_index
+        if not link.leader.ready or lag > LAG_MAX:
+            raise Problem("not_ready", "Catching up with the leader, or this node's disk is full.")
+        return JSONResponse(
+            {
+                "Ready": True,
+                "Leader": link.leader.node_id,
+                "Term": link.leader.term,
+                "CommitIndex": replica.committed_index,
+                "AppliedIndex": replica.applied_index,
+                # A node with a full disk leads only if no other can. Sending readers elsewhere would not help.
+                "DiskFull": status.get("DiskFull", False),
+            },
+            # Web clients served by the cluster's other nodes also call this (`server/http/security.py`).
+            headers={"Cache-Control": "no-store", "Access-Control-Allow-Origin": "*"},
+        )
+
+    async def metrics(self, request: Request) -> Response:
+        """Answers even if the Raft process hangs: then without its counters, and with `raftchat_raft_up 0`."""
+        services = self._services
+        status: dict[str, Any] | None
+        try:
+            status = await status_of(services, services.config.election_timeout_ms, "not_ready")
+        except Problem:
+            status = None
+        # This is an eighth of a worker's imports. Loaded late and in a thread, it delays neither start nor requests.
+        await asyncio.to_thread(import_module, "raftchat.server.routes.metrics")
+        from raftchat.server.routes import metrics
+
+        vitals = await self._vitals()
+        services.sums.update(services.counted())
+        counters = {**(status["Counters"] if status is not None else {}), **services.sums.read()}
+        body = metrics.render(status, counters, services.replica.state, vitals)
+        return Response(body, headers={"Cache-Control": "no-store", "Content-Type": metrics.CONTENT_TYPE})
+
+    async def _vitals(self) -> dict[str, Any]:
+        """Empty while the disk hangs. Requests share one reading, so that such a disk holds one thread only."""
+        if self._reading is None or self._reading.done():
+            self._reading = asyncio.create_task(asyncio.to_thread(self._services.read_vitals))
+        done, _ = await asyncio.wait([self._reading], timeout=self._services.config.status_timeout_ms / 1000)
+        return done.pop().result() if done else {}

@@ -1,0 +1,111 @@
+"""Resolves what a post has besides its author and text (`chat.message.MEMBERS`), for REST and WebSockets alike.
+
+Programs may post back what they were served, so members that do not apply are left out, not refused.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from raftchat.chat.accounts import Session
+from raftchat.chat.conversation.mentions import EVERYBODY, MENTIONS_MAX, may_mention, mentions_in
+from raftchat.chat.message import MEMBERS_LEVEL
+from raftchat.chat.state import ChatState
+from raftchat.server.access.identity import require_current
+from raftchat.server.access.rights import require_room, require_seen
+from raftchat.server.files.shapes import GIVEN_FILES
+from raftchat.server.files.storing import named_files, names_files
+from raftchat.server.http.description import ID, Json, ref, shape
+from raftchat.server.http.problems import Problem, unreadable
+from raftchat.server.services.services import Services
+
+_LEVEL_WAIT_MS = 300
+"""A new cluster reaches its level within this time. During an upgrade the post goes without members, as it used to."""
+
+
+def given_shapes() -> dict[str, Json]:
+    """The schemas of the members that a client may post."""
+    return {
+        "ReplyTo": {"description": "The ID of the message that this answers. Left out unless it is in this room."},
+        "Files": GIVEN_FILES,
+    }
+
+
+def served_shapes() -> dict[str, Json]:
+    """The schemas of the members as they are served."""
+    mentions = (
+        "`here`, `all`, and the accounts that could read the room, if the text has them after `@`, in any case,"
+        f" outside code and links. The first {MENTIONS_MAX} `@` count."
+    )
+    return {
+        "ReplyTo": ID | {"description": "The message that this answers. It may be gone by now."},
+        "Thread": ID | {"description": "Of a reply: the first message of its thread."},
+        "Mentions": {"type": "array", "items": {"type": "string"}, "description": mentions},
+        "Hook": shape({"ID": ID | {"minimum": 0}}, Icon={"type": "string"}, IconURL={"type": "string"})
+        | {"description": "An incoming hook posted the message. `Icon` is an emoji. `ID` is 0 after an import."},
+        "Files": {"type": "array", "items": ref("File"), "description": "They stay listed after `MaxFileBytes`."},
+    }
+
+
+def needs_preparing(body: Any) -> bool:
+    """Whether this decoded body refers to something that may just have been made through another node.
+
+    Then the worker must catch up with the leader and call `prepared`.
+    """
+    if type(body) is not dict:
+        return False
+    return "ReplyTo" in body or names_files(body) or (type(text := body.get("Message")) is str and may_mention(text))
+
+
+async def prepared(services: Services, key: bytes, body: dict[str, Any], session: Session | None) -> dict[str, Any]:
+    """Do all that a post must wait for. Returns the members that result from it. Raises Problem."""
+    require_room(session, key)
+    require_seen(services, session, key)
+    members: dict[str, Any] = {}
+    if not services.replica.level_overdue:
+        try:
+            await services.require_level(MEMBERS_LEVEL, _LEVEL_WAIT_MS)
+        except Problem:
+            services.replica.level_overdue = True
+    if names_files(body):
+        members["Files"] = await named_files(services, session, key, body["Files"])
+    require_current(services, session)
+    return members
+
+
+def talk_members(services: Services, key: bytes, body: dict[str, Any]) -> dict[str, Any]:
+    """`ReplyTo`, `Thread` and `Mentions` of a post to the room `key`. Raises Problem `unreadable`."""
+    state = services.replica.state
+    members: dict[str, Any] = {}
+    if state.level < MEMBERS_LEVEL:
+        return members
+    if type(parent := body.get("ReplyTo")) is int and (said := find_message(services, key, parent)) is not None:
+        root = said.get("Thread", parent)
+        # A thread ends when retention removes its first message.
+        members = {"ReplyTo": parent, "Thread": root if root >= state.rooms[key].floor else parent}
+    if type(text := body.get("Message")) is str and "@" in text:
+        members["Mentions"] = mentioned(state, key, text)
+    return members
+
+
+def mentioned(state: ChatState, key: bytes, text: str) -> list[str]:
+    """The `Mentions` of a text in the room `key`."""
+    readers: set[str] = set(EVERYBODY)
+
+    def name_of(typed: str) -> str | None:
+        account = state.accounts.meant(typed)
+        if account is None:
+            return None
+        if state.may_read(account.id, key):
+            readers.add(account.name)
+        return account.name
+
+    return [name for name in mentions_in(text, name_of) if name in readers]
+
+
+def find_message(services: Services, key: bytes, message_id: int) -> dict[str, Any] | None:
+    """`Replica.said`. Raises Problem `unreadable`."""
+    try:
+        return services.replica.said(key, message_id)
+    except Exception as error:
+        raise unreadable() from error

@@ -1,0 +1,140 @@
+"""Serves the web client from memory: the page at `/`, its assets at `/web/assets/…`, and each source file at `/web/…`.
+
+Adds `web/settings.json`, which tells the client the other nodes and `--auth`. `server/page/` makes the page and its
+assets at first use. The client's URLs are relative, so it also works behind a proxy that adds a path prefix.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import importlib.resources
+import mimetypes
+import re
+import zlib
+from collections.abc import Iterator
+from hashlib import sha256
+from importlib.resources.abc import Traversable
+from pathlib import Path
+
+import orjson
+from starlette.requests import Request
+from starlette.responses import Response
+from starlette.routing import Route
+
+from raftchat.config import Config
+from raftchat.server.access.respond import text_headers
+from raftchat.server.http.description import Described, answer, operation
+from raftchat.server.http.problems import Problem
+from raftchat.server.http.security import PAGE_HEADERS, content_security_policy
+from raftchat.server.page.bundle import ASSETS, PAGE, bundle
+from raftchat.server.page.linker import LinkError
+
+_TYPES = {
+    ".css": "text/css",
+    ".html": "text/html",
+    ".js": "text/javascript",
+    ".json": "application/json",
+    ".svg": "image/svg+xml",
+    ".webmanifest": "application/manifest+json",
+}
+"""Types for which `mimetypes` depends on the machine's tables. Browsers refuse modules of a wrong type."""
+
+_IMMUTABLE = "public, max-age=31536000, immutable"
+_GZIP_FORMAT = 16 + zlib.MAX_WBITS
+
+
+class _File:
+    def __init__(self, name: str, body: bytes, *, compress: bool = False) -> None:
+        kind = _TYPES.get(Path(name).suffix) or mimetypes.guess_type(name)[0] or "application/octet-stream"
+        self.content_type = f"{kind}; charset=utf-8" if kind.startswith("text/") else kind
+        # Browsers must revalidate a name without a version: a page must not mix files of two versions.
+        self.cache_control = _IMMUTABLE if name.startswith(ASSETS) else "no-cache"
+        self.digest = sha256(body).hexdigest()[:32]
+        self.body = body
+        self.gzipped = zlib.compress(body, wbits=_GZIP_FORMAT) if compress else None
+
+
+def web_directory() -> Traversable:
+    """The web client's directory: inside the installed package, or `web/` at the top of a checkout."""
+    package = importlib.resources.files("raftchat")
+    installed = package / "web"
+    return installed if installed.is_dir() else Path(str(package)).parents[1] / "web"
+
+
+def routes(directory: Traversable, config: Config) -> list[Route]:
+    web = _Web(directory, config)
+    return [Route("/", web.index), Route("/web/{path:path}", web.file)]
+
+
+def described(config: Config) -> Described:
+    page = answer({"type": "string"}, "OK", headers={}, media_type="text/html")
+    return Described({"/": {"get": operation("index", "The web client", page, ())}}, {})
+
+
+def _read(directory: Traversable, prefix: str = "") -> Iterator[tuple[str, bytes]]:
+    for entry in directory.iterdir():
+        if entry.name.startswith((".", "__")):
+            continue
+        if entry.is_dir():
+            yield from _read(entry, f"{prefix}{entry.name}/")
+        else:
+            yield prefix + entry.name, entry.read_bytes()
+
+
+def _accepts_gzip(request: Request) -> bool:
+    """Whether `Accept-Encoding` allows gzip and does not prefer `identity` (RFC 9110, 12.5.3)."""
+    weights = {}
+    for item in ",".join(request.headers.getlist("accept-encoding")).lower().split(","):
+        if found := re.fullmatch(r"(?:x-)?([\w*]+)(?:\s*;\s*q=([01](?:\.[0-9]*)?))?", item.strip()):
+            weights[found[1]] = float(found[2] or 1)
+    weight = weights.get("gzip", weights.get("*", 0))
+    return weight > 0 and weight >= weights.get("identity", 0)
+
+
+class _Web:
+    def __init__(self, directory: Traversable, config: Config) -> None:
+        # Read at start: an upgrade may replace the directory while this process runs.
+        self._sources = dict(_read(directory))
+        self._sources["settings.json"] = orjson.dumps({"Nodes": list(config.public_urls), "Auth": config.auth})
+        self._bundling: asyncio.Future[dict[str, _File]] | None = None
+        self._headers = text_headers(PAGE_HEADERS)
+        self._headers["Content-Security-Policy"] = content_security_policy(config.public_urls)
+
+    async def index(self, request: Request) -> Response:
+        return self._serve(request, (await self._bundled())[PAGE])
+
+    async def file(self, request: Request) -> Response:
+        # Looked up among known names: no path from outside ever reaches the file system.
+        name = request.path_params["path"]
+        if name in self._sources:
+            return self._serve(request, _File(name, self._sources[name]))
+        if name.startswith(ASSETS) and (asset := (await self._bundled()).get(name)):
+            return self._serve(request, asset)
+        # Behind a load balancer, a node of another version may have it. Problems are never cached.
+        raise Problem("not_found", "There is no such file.")
+
+    async def _bundled(self) -> dict[str, _File]:
+        if self._bundling is None:
+            self._bundling = asyncio.get_running_loop().run_in_executor(None, self._bundle)
+        try:
+            return await asyncio.shield(self._bundling)
+        except LinkError as error:
+            self._bundling = None  # An exception that is raised again keeps the frames of every request.
+            raise Problem("internal_error", f"The web client cannot be linked: {error}") from None
+
+    def _bundle(self) -> dict[str, _File]:
+        return {name: _File(name, body, compress=True) for name, body in bundle(self._sources).items()}
+
+    def _serve(self, request: Request, file: _File) -> Response:
+        gzipped = file.gzipped if _accepts_gzip(request) else None
+        etag = f'"{file.digest}-gz"' if gzipped else f'"{file.digest}"'
+        headers = {**self._headers, "ETag": etag, "Cache-Control": file.cache_control}
+        if file.gzipped:
+            headers["Vary"] = "Accept-Encoding"
+        given = {tag.strip().removeprefix("W/") for tag in request.headers.get("if-none-match", "").split(",")}
+        if etag in given or "*" in given:
+            return Response(status_code=304, headers=headers)
+        headers["Content-Type"] = file.content_type
+        if gzipped:
+            headers["Content-Encoding"] = "gzip"
+        return Response(gzipped or file.body, headers=headers)

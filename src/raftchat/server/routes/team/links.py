@@ -1,0 +1,126 @@
+"""Setup and invite links: prints the setup link, checks a link's code, and creates an account with it."""
+
+from __future__ import annotations
+
+import asyncio
+import hmac
+import logging
+from functools import partial
+from typing import Any
+
+from starlette.requests import Request
+from starlette.responses import Response
+from starlette.routing import Route
+from starlette.types import Scope
+
+from raftchat.chat.account_commands import LOOPBACK, Role, register
+from raftchat.chat.team.commands import accept, code_digest
+from raftchat.chat.team.team import Invite
+from raftchat.config import Config
+from raftchat.server.access.administration import by_of
+from raftchat.server.access.commits import commit_account_change
+from raftchat.server.access.respond import json_response
+from raftchat.server.http.body import read_object, text_of
+from raftchat.server.http.description import Described, Json, answer, json_body, operation, ref, shape
+from raftchat.server.http.problems import Problem, void_change
+from raftchat.server.services.services import Services
+
+log = logging.getLogger(__name__)
+log.setLevel(logging.INFO)  # The setup link is the way in, so no --log-level hides it.
+
+CODES: Json = {
+    "Setup": {
+        "type": ["string", "null"],
+        "description": "The end of the setup link. It creates the first administrator.",
+    },
+    "Invite": {"type": ["string", "null"], "description": "The end of an invite link. It creates a member."},
+}
+_POLL_MIN_S, _POLL_MAX_S = 0.02, 1.0
+
+
+def routes(services: Services) -> list[Route]:
+    return [Route("/team/check", partial(_check, services), methods=["POST"])]
+
+
+def described(config: Config) -> Described:
+    check = operation(
+        "checkLink",
+        "Check a setup or invite link without using it",
+        answer(ref("LinkFacts"), "The link is valid"),
+        (400, 401, 403, 413, 415, 422, 503),
+        description="Also for guests with `--auth required`. It refuses a code as `POST /users` would.",
+        body=json_body("LinkCode"),
+    )
+    facts = {"InvitedBy": {"type": "string"}, "Rooms": {"type": "array", "items": {"type": "string"}}}
+    schemas = {"LinkCode": {"type": "object", "properties": CODES}, "LinkFacts": shape(facts)}
+    return Described({"/team/check": {"post": check}}, schemas)
+
+
+async def announce_setup(services: Services, url: str) -> None:
+    """Log the setup link once the cluster has a code, unless it has an administrator. `url`: of this node."""
+    replica, pause_s = services.replica, _POLL_MIN_S
+    while not replica.state.accounts.admins:
+        # A node that is behind may not know of the administrator yet.
+        if replica.state.team.setup_code and await services.keeps_up() and not replica.state.accounts.admins:
+            public = services.config.public_urls
+            link = f"{public[0] if public else url}/#//setup/{replica.state.team.setup_code}"
+            hint = "" if public else ". The link works with any address that reaches a node"
+            log.info("No administrator yet. Open %s to set up your team%s", link, hint)
+            return
+        await asyncio.sleep(pause_s)
+        pause_s = min(pause_s * 1.1, _POLL_MAX_S)
+
+
+def has_code(body: dict[str, Any]) -> bool:
+    return any(body.get(member) is not None for member in CODES)
+
+
+def inviter(services: Services, invite: Invite) -> str:
+    """Empty for a client on a node's own machine, and for a deleted account."""
+    account = services.replica.state.accounts.by_id.get(invite.by)
+    return "" if account is None else account.name
+
+
+async def _require_valid(services: Services, body: dict[str, Any]) -> Invite | None:
+    """The invite that the body names; None for the setup code. Raises Problem `setup_…`, `invite_…`."""
+    is_setup = body.get("Setup") is not None
+    code = text_of(body, "Setup" if is_setup else "Invite")
+    # The link may just have been created through another node.
+    await services.settle(local=False, min_index=0)
+    state = services.replica.state
+    if is_setup:
+        if state.accounts.admins:
+            raise void_change("setup_done")
+        if not code or not hmac.compare_digest(code.encode(), state.team.setup_code.encode()):
+            raise void_change("setup_invalid")
+        return None
+    invite = state.team.invites.get(code_digest(code))
+    if refusal := "invite_invalid" if invite is None else invite.refusal(state.accounts, services.replica.log_time_ms):
+        raise void_change(refusal)
+    return invite
+
+
+async def _check(services: Services, request: Request) -> Response:
+    invite = await _require_valid(services, await read_object(request, services.config))
+    by, rooms = ("", []) if invite is None else (inviter(services, invite), invite.rooms)
+    return json_response(services, {"InvitedBy": by, "Rooms": rooms})
+
+
+async def register_by_link(services: Services, scope: Scope, body: dict[str, Any], name: str, password: str) -> int:
+    """Create an account and return its ID. Raises Problem.
+
+    `--registrations` does not apply: a whole office may come from one address, and an invite has its own limit.
+    """
+    invite = await _require_valid(services, body)
+    if invite is not None and body.get("Role") == Role.ADMIN:
+        raise Problem("admin_only", "An invite creates a member. An administrator can change the role afterwards.")
+    if services.replica.state.accounts.guards(name) is not None:
+        raise void_change("name_taken")
+    password_hash, by = await services.passwords.hash(password), by_of(scope, LOOPBACK)
+    if invite is not None:
+        return await commit_account_change(services, None, accept(body["Invite"], name, password_hash, by.address))
+    try:
+        # LOOPBACK loses its right with the first administrator, so only one of several requests succeeds.
+        return await commit_account_change(services, None, register(name, password_hash, Role.ADMIN, by))
+    except Problem as problem:
+        raise void_change("setup_done") if problem.code == "admin_only" else problem from None

@@ -1,0 +1,398 @@
+"""The life cycle of a worker: builds and connects its services, runs uvicorn, and shuts down in order."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import logging
+import os
+import signal
+import socket
+import ssl
+import threading
+import time
+from collections.abc import Callable, Iterator
+from datetime import UTC, datetime
+from functools import partial
+from importlib.resources.abc import Traversable
+from itertools import takewhile
+from typing import Any
+
+import orjson
+import uvicorn
+
+from raftchat.certificates import BadCertificate, Renewable, renewed_server_context, server_context
+from raftchat.chat.accounts import Record
+from raftchat.chat.state import ChatState
+from raftchat.config import Config
+from raftchat.datadir.ownership import snapshots_directory
+from raftchat.datadir.snapshot import NewestRows
+from raftchat.ipc.adopt import adopt
+from raftchat.ipc.child import GONE_FOR_GOOD
+from raftchat.ipc.frames import Hello
+from raftchat.server.app import App
+from raftchat.server.fast_path.cycle import CycleSelector
+from raftchat.server.fast_path.http_protocol import HttpProtocol
+from raftchat.server.fast_path.posts import fast_posts
+from raftchat.server.fast_path.request_head_cache import RequestHeadCache
+from raftchat.server.fast_path.selection import cycle_selector
+from raftchat.server.hooks.sender import Sender
+from raftchat.server.http.limits import Connections, PostLimit, RegistrationLimit
+from raftchat.server.http.passwords import Passwords
+from raftchat.server.http.query import segment_decoder
+from raftchat.server.http.slow_clients import SlowClients
+from raftchat.server.routes.team.links import announce_setup
+from raftchat.server.services.audience import Audience
+from raftchat.server.services.counters import Counters, Sums
+from raftchat.server.services.files import WorkerFiles
+from raftchat.server.services.hub import Hub
+from raftchat.server.services.link import RaftLink
+from raftchat.server.services.own_rooms import OwnRooms
+from raftchat.server.services.page_cache import PageCache
+from raftchat.server.services.pending import PendingPosts
+from raftchat.server.services.replica import Reader, Replica
+from raftchat.server.services.search import Searches
+from raftchat.server.services.services import Services
+from raftchat.server.services.social.social import Social
+from raftchat.server.services.socket_login import SocketLogins
+from raftchat.server.services.visibility import RoomVisibility
+from raftchat.server.websocket.protocol import SocketProtocol, socket_protocol
+
+log = logging.getLogger(__name__)
+
+_SWEEP_INTERVAL_S = 1.0
+
+
+class _Server(uvicorn.Server):
+    """Exits with code 0 when asked to stop. uvicorn's own server would re-raise the signal."""
+
+    def __init__(
+        self,
+        config: uvicorn.Config,
+        on_started: Callable[[], None],
+        tls: ssl.SSLContext | None,
+        handshake_timeout_s: float,
+    ) -> None:
+        super().__init__(config)
+        self._on_started = on_started
+        self._tls = tls
+        self._handshake_timeout_s = handshake_timeout_s if tls is not None else None
+
+    async def startup(self, sockets: list[socket.socket] | None = None) -> None:
+        """Like uvicorn's startup on existing sockets, but with our TLS handshake timeout instead of one minute."""
+        assert sockets is not None
+        loop, config = asyncio.get_running_loop(), self.config
+        assert isinstance(config.http, type)
+        assert issubclass(config.http, HttpProtocol)
+        protocol = partial(config.http, config=config, server_state=self.server_state, app_state={}, _loop=loop)
+        self.servers = [
+            await loop.create_server(
+                protocol,
+                sock=sock,
+                ssl=self._tls,
+                backlog=config.backlog,
+                ssl_handshake_timeout=self._handshake_timeout_s,
+            )
+            for sock in sockets
+        ]
+        self.started = True
+        self._on_started()
+
+    @contextlib.contextmanager
+    def capture_signals(self) -> Iterator[None]:
+        if threading.current_thread() is not threading.main_thread():
+            yield  # Only the main thread can handle signals. Other callers use `stop`.
+            return
+        loop = asyncio.get_running_loop()
+        for number in (signal.SIGTERM, signal.SIGINT):
+            loop.add_signal_handler(number, self.stop)
+        loop.add_signal_handler(GONE_FOR_GOOD, self.stop_for_good)
+        try:
+            yield
+        finally:
+            for number in (signal.SIGTERM, signal.SIGINT, GONE_FOR_GOOD):
+                loop.remove_signal_handler(number)
+
+    def stop(self) -> None:
+        self.should_exit = True
+
+    def stop_for_good(self) -> None:
+        sockets = self.config.ws
+        assert isinstance(sockets, type)
+        assert issubclass(sockets, SocketProtocol)
+        sockets.may_restart = False
+        self.stop()
+
+
+class WorkerServer:
+    def __init__(
+        self,
+        config: Config,
+        *,
+        open_reader: Callable[[str], Reader],
+        load_state: Callable[[str], ChatState],
+        pack: Callable[..., bytes],
+        web: Traversable,
+        clock_s: Callable[[], float] = time.monotonic,
+        time_ms: Callable[[], int] = lambda: time.time_ns() // 1_000_000,
+        random_bytes: Callable[[int], bytes] = os.urandom,
+        tls: tuple[str, str] | None = None,
+        logs_audit: bool = True,
+        sums: Sums | None = None,
+        read_vitals: Callable[[], dict[str, Any]] = dict,
+    ) -> None:
+        """Must be called in the event loop that will run the worker. Raises BadCertificate.
+
+        `open_reader(log directory)` and `pack` come from `_log`. `load_state(path)` reads a snapshot. `tls`: paths of
+        certificate and key, or None for plain HTTP. `logs_audit`: this is the node's one worker that logs the actions
+        of administrators and owners, and sends outgoing hooks. `sums`: counters shared by all workers, if several.
+        """
+        self._tls = tls
+        self._tls_context = Renewable.of(server_context(*tls)) if tls is not None else None
+        self.error: Exception | None = None
+        self._config = config
+        self._loop = asyncio.get_running_loop()
+        pending = PendingPosts()
+        self._link = RaftLink(config, self._loop, pending)
+        self._hub = Hub()
+        self._replica = Replica(
+            config, self._loop, clock_s, open_reader, load_state, pending, self._hub, self._fail, self._announce
+        )
+        self._connect_callbacks()
+        self._sent: dict[str, int | float] = {}
+        self._reported_indexes: set[int] = set()
+        visibility = RoomVisibility(self._replica, config.auth)
+        self._audience = Audience(self._hub, self._replica, visibility)
+        self._services = services = Services(
+            config=config,
+            link=self._link,
+            replica=self._replica,
+            hub=self._hub,
+            audience=self._audience,
+            visibility=visibility,
+            own_rooms=OwnRooms(self._replica, self._link, pack),
+            social=Social(self._link, self._replica, visibility, clock_s),
+            search=Searches(config, clock_s),
+            files=WorkerFiles(config, self._replica),
+            counters=Counters(),
+            sums=sums or Sums(),
+            read_vitals=read_vitals,
+            page_cache=PageCache(config.known_pages_max_bytes),
+            passwords=Passwords(config),
+            logins=SocketLogins(self._replica),
+            post_limit=PostLimit(config, clock_s),
+            registration_limit=RegistrationLimit(config, clock_s),
+            slow_clients=SlowClients(config),
+            pack=pack,
+            room_of_segment=segment_decoder(config),
+            clock_s=clock_s,
+            time_ms=time_ms,
+            random_bytes=random_bytes,
+        )
+        self._hook_sender = Sender(services)
+        self._logs_audit = logs_audit
+        self._audited: dict[str, int] = {}
+        """The ID of the last record seen in each audit trail."""
+        settings = self._uvicorn(App(services, web), cycle_selector(services))
+        self._server = _Server(settings, self._announce, self._tls_context, config.tls_handshake_timeout_ms / 1000)
+        self._stopping = False
+        self._newest_rows: NewestRows | None = None
+
+    async def serve(self, http: list[socket.socket], ipc: socket.socket, url: str = "") -> None:
+        """Serve until SIGTERM, or until the Raft process ends or the log is unreadable. The last two set `error`.
+
+        `url`: the node's address, given to the one worker that logs the setup link.
+        """
+        await adopt(lambda: self._link, ipc)
+        tasks = [self._loop.create_task(each) for each in (self._sweep(), self._send_heartbeats())]
+        if self._logs_audit:  # One worker of each node.
+            tasks.append(self._loop.create_task(self._hook_sender.run()))
+        if url:
+            tasks.append(self._loop.create_task(announce_setup(self._services, url)))
+        try:
+            await self._server.serve(sockets=http)
+        finally:
+            self._stopping = True
+            for task in tasks:
+                task.cancel()
+            self._send_counters()
+            self._services.passwords.close()
+            self._link.close()
+            self._replica.close()
+
+    def stop(self) -> None:
+        """Stop as on SIGTERM."""
+        self._server.stop()
+
+    def stop_for_good(self) -> None:
+        """Stop as on GONE_FOR_GOOD: WebSockets are told that this node will not come back."""
+        self._server.stop_for_good()
+
+    def reload(self) -> None:
+        """Handle SIGHUP: reload the certificate files for new connections."""
+        if self._tls is None or self._tls_context is None:
+            return
+        try:
+            self._tls_context.current = renewed_server_context(*self._tls, datetime.now(UTC))
+        except BadCertificate as error:
+            log.error("The certificate stays as it was: %s", error)
+
+    def _uvicorn(self, app: App, select_cycle: CycleSelector) -> uvicorn.Config:
+        config = self._config
+        connections = Connections(config)
+        head_cache = RequestHeadCache(config)
+        fast = fast_posts(self._services, head_cache)
+        self._link.pending.tell = fast.tell
+        return uvicorn.Config(
+            app,
+            http=type(
+                "HttpProtocol",
+                (HttpProtocol,),
+                {
+                    "limits": config,
+                    "select_cycle": staticmethod(select_cycle),
+                    "head_cache": head_cache,
+                    "fast_posts": fast,
+                    "addresses": connections,
+                    "slow_clients": self._services.slow_clients,
+                },
+            ),
+            ws=socket_protocol(config, connections),
+            ws_max_size=config.socket_frame_max_bytes,
+            ws_ping_interval=config.socket_ping_interval_ms / 1000,
+            ws_ping_timeout=config.socket_ping_timeout_ms / 1000,
+            ws_per_message_deflate=False,
+            workers=1,  # Without this and the next argument, uvicorn reads the environment.
+            forwarded_allow_ips=[],
+            lifespan="off",
+            interface="asgi3",
+            log_config=None,
+            access_log=False,
+            proxy_headers=False,
+            server_header=False,
+            timeout_graceful_shutdown=max(1, config.shutdown_timeout_ms // 1000),
+        )
+
+    # From the link and the replica
+
+    def _connect_callbacks(self) -> None:
+        link, replica = self._link, self._replica
+        link.on_hello = self._on_hello
+        link.on_segment = replica.add_segment
+        link.on_indexed = replica.use_index
+        link.on_dropped = replica.drop_prefix
+        link.on_commit = replica.commit
+        link.on_leader = replica.leader_is
+        link.on_turn = replica.advance
+        link.on_lost = self._on_lost
+        replica.on_applied = self._on_applied
+
+    def _on_hello(self, hello: Hello) -> None:
+        self._replica.open(hello.log_directory, hello.epoch, hello.cluster_id, hello.snapshot)
+        self._services.files.open(hello.log_directory)
+        self._hook_sender.node_id = hello.node_id
+        state = self._replica.state
+        self._newest_rows = NewestRows(snapshots_directory(os.path.dirname(hello.log_directory)))
+        self._replica.on_changed = self._services.page_cache.changed
+        state.access.on_change = self._audience.changed
+        state.my_rooms.on_change = self._services.own_rooms.changed
+        state.topics.on_change = self._services.social.topics.changed
+        for who, acts in (("An administrator", state.accounts.audit), ("An owner", state.access.acts)):
+            # The actions in a snapshot were logged when they happened, perhaps by the cluster that was copied.
+            self._audited[who] = acts[-1].id if acts else 0
+
+    def _on_applied(self) -> None:
+        self._services.logins.changed()
+        self._audience.applied()
+        self._services.own_rooms.applied()
+        self._hook_sender.applied()
+        self._services.social.applied()
+        state = self._replica.state
+        for who, acts in (("An administrator", state.accounts.audit), ("An owner", state.access.acts)):
+            if acts and acts[-1].id > self._audited[who]:
+                seen, self._audited[who] = self._audited[who], acts[-1].id
+                new = list(takewhile(partial(_is_newer, seen), reversed(acts)))
+                # Actions that are replayed at start were logged when they happened.
+                if self._logs_audit and self._replica.replayed:
+                    for act in reversed(new):
+                        log.info("%s acts: %s", who, f"{act.what} {act.of}".strip(), extra=act.said())
+
+    def _announce(self) -> None:
+        """Report that the worker serves, once its sockets are open and the log is replayed."""
+        if self._server.started and self._replica.replayed:
+            log.info("Serving", extra={"applied": self._replica.applied_index, "rooms": len(self._replica.state)})
+            self._link.send_serving()
+
+    def _on_lost(self, error: Exception | None) -> None:
+        if self._stopping:
+            return
+        if error is not None and not isinstance(error, ConnectionError):
+            self._fail(error)
+        elif self.error is None:
+            # The Raft process logs its own reason, which need not be a fault: it also restarts to install a snapshot.
+            log.info("Stopping this worker: the Raft process has ended")
+            self.error = ConnectionError("the Raft process closed the connection")
+            self._server.stop()
+
+    def _fail(self, error: Exception) -> None:
+        if self.error is None:
+            self.error = error
+            log.error("This worker must end: %s", error, extra={"error": type(error).__name__})
+        self._server.stop()
+
+    # Periodic tasks
+
+    async def _sweep(self) -> None:
+        while True:
+            await asyncio.sleep(_SWEEP_INTERVAL_S)
+            now_s = self._loop.time()
+            for connection in list(self._server.server_state.connections):
+                if isinstance(connection, HttpProtocol):
+                    connection.expire(now_s)
+            self._services.logins.sweep()
+            self._services.files.tick()
+            self._services.social.presence.tick()
+            self._send_counters()
+            self._send_bad_indexes()
+            await self._share_rows()
+
+    async def _share_rows(self) -> None:
+        """Free the memory of the reactions, pins and replies that a new snapshot has."""
+        rows, newest = self._replica.state.conversation.rows, self._newest_rows
+        if rows and newest is not None:
+            mapped = await asyncio.to_thread(newest.next, self._replica.applied_index)
+            try:
+                for _ in () if mapped is None else rows.share(mapped):
+                    await asyncio.sleep(0)
+            except RuntimeError as error:
+                self._fail(error)
+
+    async def _send_heartbeats(self) -> None:
+        """Send heartbeats, which assure listening clients that they miss nothing. A node that is cut off from its
+        leader, or whose Raft process hangs, sends none, so its clients move to another node."""
+        due_s = 0.0
+        while True:
+            await asyncio.sleep(due_s or self._config.socket_heartbeat_ms / 1000)
+            if await self._services.keeps_up():
+                due_s = 0.0
+                self._hub.broadcast(orjson.dumps({"Heartbeat": self._replica.applied_index}))
+            else:
+                due_s = _SWEEP_INTERVAL_S
+
+    def _send_bad_indexes(self) -> None:
+        """Report each corrupt segment index once, until it has been replaced."""
+        bad = set(self._replica.bad_indexes())
+        for sequence in bad - self._reported_indexes:
+            self._link.send_bad_index(sequence)
+        self._reported_indexes = bad
+
+    def _send_counters(self) -> None:
+        counters = self._services.counted()
+        if counters != self._sent:
+            self._sent = counters
+            self._services.sums.update(counters)
+            self._link.send_counters(counters)
+
+
+def _is_newer(than: int, act: Record) -> bool:
+    return act.id > than

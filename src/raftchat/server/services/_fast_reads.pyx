@@ -1,0 +1,118 @@
+"""The C fast path for linearizable reads: identical requests in one round share one rendered response.
+
+It takes a read whose head is cached (`server/fast_path/request_head_cache.py`), so that the response depends only on
+the head and the current state. `PageCycle` handles the others. Callbacks check the rights and render the page.
+"""
+
+cimport cython
+
+
+@cython.final
+cdef class Waiting:
+    """The reads for the next round: (deadline in ms, callback for the read index). The list is never replaced."""
+
+    def __init__(self):
+        self.reads = []
+
+
+@cython.final
+cdef class PageHead:
+    """A cached request head of a read. Calling it with the protocol creates the request's `PageCycle`."""
+
+    def __init__(self, make, may_ask, answer, link, message_event):
+        self.make = make
+        self.may_ask = may_ask
+        self.answer = answer
+        self.link = link
+        self.waiting = link.waiting
+        self.message_event = message_event
+
+    def __call__(self, protocol):
+        return self.make(protocol)
+
+    cdef bint join(self, protocol) except -1:
+        """Add a complete request to the next round. False: it needs a `PageCycle`, and nothing was done."""
+        cdef UsualRead read
+        if self.may_ask is not None and not self.may_ask():
+            return False
+        read = UsualRead.__new__(UsualRead)
+        read.message_event = self.message_event
+        read.keep_alive = True
+        read.head = self
+        read.protocol = protocol
+        protocol.cycle = read
+        if self.waiting.deadline_ms:
+            self.waiting.reads.append((self.waiting.deadline_ms, read))
+        else:
+            self.link.read(read)
+        return True
+
+    cdef int answer_all(self, list asking, index) except -1:
+        cdef UsualRead read = asking[0]
+        cdef object loop_s
+        cdef size_t answered = 0
+        answer = self.answer(read.protocol.default_lines, index, len(asking))
+        if answer is None:
+            for read in asking:
+                read.alone(index)
+            return 0
+        server_state, loop_s = read.protocol.server_state, read.protocol.loop.time()
+        for read in asking:
+            protocol = read.protocol
+            transport = protocol.transport
+            if transport.is_closing():
+                continue
+            read.response_started = read.response_complete = True
+            transport.write(answer)
+            answered += 1
+            if protocol.pipeline or protocol.flow.read_paused:
+                protocol.go_on()
+            else:
+                protocol.idle_since_s = loop_s
+        server_state.total_requests += answered
+        return 0
+
+
+@cython.final
+@cython.freelist(64)
+cdef class UsualRead:
+    """One request that waits for its round: to the protocol, a cycle whose body has arrived."""
+    cdef readonly object message_event
+    cdef public bint keep_alive
+    cdef public bint disconnected
+    cdef readonly bint response_started
+    cdef readonly bint response_complete
+    cdef PageHead head
+    cdef object protocol
+
+    more_body = False
+    body = b""
+
+    def __call__(self, index):
+        self.alone(index)
+
+    cdef int alone(self, index) except -1:
+        """Hand the request to a `PageCycle`, together with this round's index."""
+        if self.disconnected:
+            return 0
+        cycle = self.head.make(self.protocol)
+        cycle.keep_alive = self.keep_alive
+        cycle.more_body = False
+        cycle.read_index = index
+        if self.protocol.cycle is self:  # and not that of a request that came after it
+            self.protocol.cycle = cycle
+        cycle.run()
+        return 0
+
+
+def tell(list reads not None, index):
+    """Answer the reads of a round. `index` must be applied first; 0 means that no leader confirmed one."""
+    cdef dict asking = {}
+    for _, resolve in reads:
+        if index and type(resolve) is UsualRead and (<UsualRead>resolve).keep_alive:
+            if not (<UsualRead>resolve).disconnected:
+                asking.setdefault((<UsualRead>resolve).head, []).append(resolve)
+        else:
+            resolve(index)
+    for head, those in asking.items():
+        (<PageHead>head).answer_all(those, index)

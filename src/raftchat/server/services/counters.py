@@ -1,0 +1,109 @@
+"""A worker's counters, and their sums over all workers of the node.
+
+Counters are plain integers, published once a second if they changed. `server/routes/metrics.py` renders them.
+"""
+
+from __future__ import annotations
+
+import mmap
+from bisect import bisect_left
+from collections.abc import Mapping
+
+from raftchat.ipc.child import COUNTED_BYTES
+
+SECONDS_BOUNDS = (0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 2.5, 5.0, 10.0)
+"""Upper bounds of the latency histogram's buckets; one more counts what is slower."""
+
+COUNTERS = {
+    "posts_committed": "Posts answered with 201.",
+    "posts_failed": "Posts that were proposed and certainly not committed.",
+    "posts_unknown": "Posts whose outcome was not known in time.",
+    "pages": "Pages of messages served.",
+    "requests_refused": "Requests answered with a 4xx.",
+    "passwords_wrong": "Logins and changes of passwords refused because the name or the password was wrong.",
+    "logins_refused": "Password attempts refused without a check, after too many wrong ones.",
+    "answers_unread": "Connections cut off because their clients did not read the answers.",
+    "read_rounds": "Rounds of linearizable reads begun; one serves all reads that wait.",
+    "upload_bytes": "Bytes of uploads that arrived completely.",
+    "download_bytes": "Bytes of files sent to clients.",
+    "sockets_opened": "WebSockets accepted.",
+    "sockets_lagged": "WebSockets closed with 1013 because they read too slowly.",
+    "messages_delivered": "Messages handed to WebSockets.",
+}
+GAUGES = {
+    "sockets_open": "WebSockets open now.",
+    "post_bytes_pending": "Bytes of posts that are proposed and not decided.",
+}
+_BUCKETS = [f"post_seconds_bucket_{number}" for number in range(len(SECONDS_BOUNDS) + 1)]
+_NAMES = (*GAUGES, *COUNTERS, "post_seconds_sum", *_BUCKETS)
+_ITEM_BYTES = 8
+
+
+class Counters:
+    def __init__(self) -> None:
+        self.posts_committed = 0
+        self.posts_failed = 0
+        self.posts_unknown = 0
+        self.pages = 0
+        self.requests_refused = 0
+        self.passwords_wrong = 0
+        self.logins_refused = 0
+        self.upload_bytes = 0
+        self.download_bytes = 0
+        self.sockets_opened = 0
+        self.sockets_lagged = 0
+        self._post_buckets = [0] * len(_BUCKETS)
+        self._post_seconds = 0.0
+
+    def observe_post(self, seconds: float) -> None:
+        """`seconds`: from the complete request to its 201."""
+        self.posts_committed += 1
+        self._post_seconds += seconds
+        self._post_buckets[bisect_left(SECONDS_BOUNDS, seconds)] += 1
+
+    def observe_posts(self, seconds: list[float]) -> None:
+        """`observe_post` for a batch. Posts that are answered together usually fall into one bucket."""
+        if not seconds:
+            return
+        longest, shortest = max(seconds), min(seconds)
+        bucket = bisect_left(SECONDS_BOUNDS, longest)
+        if bisect_left(SECONDS_BOUNDS, shortest) != bucket:
+            for each in seconds:
+                self.observe_post(each)
+            return
+        self.posts_committed += len(seconds)
+        self._post_seconds += sum(seconds)
+        self._post_buckets[bucket] += len(seconds)
+
+    def snapshot(self, **others: int) -> dict[str, int | float]:
+        """All values by name. `others`: those that other services count. Buckets are not cumulative."""
+        return {
+            **{name: others[name] if name in others else getattr(self, name) for name in (*COUNTERS, *GAUGES)},
+            "post_seconds_sum": self._post_seconds,
+            **dict(zip(_BUCKETS, self._post_buckets, strict=True)),
+        }
+
+
+class Sums:
+    """The counters of all workers in shared memory, so any worker can report the totals, even if another hangs.
+
+    Each worker writes only its own row. A restarted worker continues from its predecessor's row: Prometheus would take
+    a falling sum for a reset, and count all of it again.
+    """
+
+    def __init__(self, fd: int = -1, number: int = 1) -> None:
+        """`fd`: memory with a row of COUNTED_BYTES per worker, or -1 for a single worker. `number` starts at 1."""
+        assert len(_NAMES) * _ITEM_BYTES <= COUNTED_BYTES
+        memory = memoryview(mmap.mmap(fd, 0 if fd >= 0 else COUNTED_BYTES)).cast("d")
+        size = COUNTED_BYTES // _ITEM_BYTES
+        self._rows = [memory[start : start + len(_NAMES)] for start in range(0, len(memory), size)]
+        self._own = self._rows[number - 1]
+        self._inherited = [0.0 if name in GAUGES else value for name, value in zip(_NAMES, self._own, strict=True)]
+
+    def update(self, counted: Mapping[str, int | float]) -> None:
+        """`counted`: this worker's values since it started."""
+        for place, name in enumerate(_NAMES):
+            self._own[place] = self._inherited[place] + counted[name]
+
+    def read(self) -> dict[str, float]:
+        return {name: sum(row[place] for row in self._rows) for place, name in enumerate(_NAMES)}

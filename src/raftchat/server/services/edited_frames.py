@@ -1,0 +1,66 @@
+"""Renders the WebSocket frames of edited and deleted messages. The log renders those between them, in C."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping, Sequence
+from typing import Protocol
+
+import orjson
+
+from raftchat.chat.conversation import served
+from raftchat.chat.conversation.served import edited
+from raftchat.chat.message_edits import Changes
+from raftchat.server.services.hub import FloorOf, FrameSource
+
+
+class Reader(FrameSource, served.Reader, Protocol):
+    """The part of `_log.LogReader` that is needed."""
+
+
+class ChangedFrames:
+    """A FrameSource that shows messages in their current form, and adds a frame for each message's last change."""
+
+    def __init__(self, changes: Changes, reader: Reader, messages: Callable[[bytes, Sequence[int]], bytes]) -> None:
+        """`messages`: `Replica.messages`."""
+        self._messages = messages
+        self._changes = changes
+        self._reader = reader
+
+    def frames(
+        self, first_index: int, last_index: int, names: Mapping[bytes, bytes] | None, floor_of: FloorOf | None = None
+    ) -> list[tuple[bytes, bytes]]:
+        changes = self._changes
+        places = {*changes.ids_between(first_index, last_index), *changes.latest_between(first_index, last_index)}
+        found: list[tuple[bytes, bytes]] = []
+        index = first_index
+        for place in sorted(places):
+            if place > index:
+                found += self._reader.frames(index, place - 1, names, floor_of)
+            found += self._at(place, names, floor_of)
+            index = place + 1
+        if index <= last_index:
+            found += self._reader.frames(index, last_index, names, floor_of)
+        return found
+
+    def _at(
+        self, place: int, names: Mapping[bytes, bytes] | None, floor_of: FloorOf | None
+    ) -> list[tuple[bytes, bytes]]:
+        """The frame of a message that was changed, or of a change."""
+        number = self._changes.entries.get(place, place)
+        change = self._changes.of[number]
+        if floor_of is not None and floor_of(change.key) is None:
+            return []
+        if names is None:
+            name = orjson.dumps(change.key.decode())
+        elif change.key in names:
+            name = names[change.key]
+        else:
+            return []
+        if number == place:
+            if change.deleted:
+                return []
+            return [(change.key, b'{"RoomName":%b,"Post":%b}' % (name, edited(self._reader, number, change)))]
+        if change.deleted:
+            return [(change.key, b'{"RoomName":%b,"Deleted":{"ID":%d},"Index":%d}' % (name, number, place))]
+        message = self._messages(change.key, [number])[1:-1]
+        return [(change.key, b'{"RoomName":%b,"Edited":%b,"Index":%d}' % (name, message, place))]

@@ -1,0 +1,208 @@
+"""Fan-out to WebSockets: each message is rendered once, and sockets with the same filter get the same bytes.
+
+Groups of sockets are indexed by room, so a message causes work only for its subscribers. Each slice of the log becomes
+one write per socket.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Container, Iterable, Mapping
+from struct import Struct
+from typing import Protocol
+
+import orjson
+
+_TEXT_FINAL = 0x81  # RFC 6455 section 5.2: FIN, opcode 1
+_LENGTH_U16 = Struct(">BBH")
+_LENGTH_U64 = Struct(">BBQ")
+_SHORT_HEADS = [bytes((_TEXT_FINAL, size)) for size in range(126)]
+
+
+FloorOf = Callable[[bytes], int | None]
+"""The lowest ID that a message of a room (key) can have; None: there is no such room."""
+
+
+class FrameSource(Protocol):
+    """Where messages are rendered: `_log.LogReader`."""
+
+    def frames(
+        self, first_index: int, last_index: int, names: Mapping[bytes, bytes] | None, floor_of: FloorOf | None = None
+    ) -> list[tuple[bytes, bytes]]: ...
+
+
+class Sink(Protocol):
+    """One socket."""
+
+    def write(self, data: bytes) -> None:
+        """Send whole frames, or close the socket if its backlog is too large. Never blocks or raises."""
+
+
+Rooms = frozenset[bytes] | None
+"""Keys of the rooms that a socket wants; None: all of them."""
+NONE: frozenset[bytes] = frozenset()
+
+
+def frame_head(size: int) -> bytes:
+    """Head of an unmasked, final text frame with `size` bytes of payload (RFC 6455 section 5.2)."""
+    if size < 126:
+        return _SHORT_HEADS[size]
+    if size < 65536:
+        return _LENGTH_U16.pack(_TEXT_FINAL, 126, size)
+    return _LENGTH_U64.pack(_TEXT_FINAL, 127, size)
+
+
+def text_frame(payload: bytes) -> bytes:
+    return frame_head(len(payload)) + payload
+
+
+class _Group:
+    """Sockets with the same filter."""
+
+    __slots__ = ("conversation", "parts", "private", "sinks")
+
+    def __init__(self, private: frozenset[bytes], conversation: bool) -> None:
+        self.conversation = conversation
+        self.private = private
+        self.sinks: dict[Sink, None] = {}
+        self.parts: list[bytes] = []
+
+
+class Hub:
+    def __init__(self) -> None:
+        self.delivered = 0
+        """Messages handed to sockets."""
+        self._groups: dict[tuple[Rooms, frozenset[bytes], bool], _Group] = {}
+        self._everything: list[_Group] = []
+        """The groups that subscribed to all rooms."""
+        self._by_private: dict[bytes, list[_Group]] = {}
+        """For each private room, the groups in `_everything` that may read it."""
+        self._by_room: dict[bytes, list[_Group]] = {}
+        self._names: dict[bytes, bytes] = {}
+        """JSON strings of the rooms in `_by_room`."""
+
+    def __len__(self) -> int:
+        return sum(len(group.sinks) for group in self._groups.values())
+
+    @property
+    def watched(self) -> bool:
+        """Whether there is any socket."""
+        return bool(self._groups)
+
+    def subscribe(self, sink: Sink, rooms: Rooms, private: frozenset[bytes] = NONE, conversation: bool = False) -> None:
+        """Named `rooms` are delivered even if private. With None, all public rooms and those in `private` are."""
+        group = self._groups.get((rooms, private, conversation))
+        if group is None:
+            group = self._groups[rooms, private, conversation] = _Group(private, conversation)
+            if rooms is None:
+                self._everything.append(group)
+            for room in private:
+                self._by_private.setdefault(room, []).append(group)
+            for room in rooms or ():
+                self._by_room.setdefault(room, []).append(group)
+                self._names[room] = orjson.dumps(room.decode())
+        group.sinks[sink] = None
+
+    def unsubscribe(
+        self, sink: Sink, rooms: Rooms, private: frozenset[bytes] = NONE, conversation: bool = False
+    ) -> None:
+        group = self._groups.get((rooms, private, conversation))
+        if group is None or sink not in group.sinks:
+            return
+        del group.sinks[sink]
+        if group.sinks:
+            return
+        del self._groups[rooms, private, conversation]
+        if rooms is None:
+            self._everything.remove(group)
+        for room in private:
+            self._by_private[room].remove(group)
+            if not self._by_private[room]:
+                del self._by_private[room]
+        for room in rooms or ():
+            groups = self._by_room[room]
+            groups.remove(group)
+            if not groups:
+                del self._by_room[room]
+                del self._names[room]
+
+    def publish(
+        self,
+        source: FrameSource,
+        first_index: int,
+        last_index: int,
+        private: Container[bytes] = NONE,
+        conversation: FrameSource | None = None,
+    ) -> None:
+        """Send the messages of these entries to their subscribers, in order. `private`: keys of all private rooms.
+
+        `conversation` replaces `source` for the sockets that subscribed with it.
+        """
+        if not self._groups:
+            return
+        names = None if self._everything else self._names
+        if conversation is None or not any(group.conversation for group in self._groups.values()):
+            self._publish(source.frames(first_index, last_index, names), private, None)
+        else:
+            self._publish(source.frames(first_index, last_index, names), private, True)
+            self._publish(conversation.frames(first_index, last_index, names), private, False)
+
+    def _publish(self, messages: list[tuple[bytes, bytes]], private: Container[bytes], skipped: bool | None) -> None:
+        """Groups whose `conversation` is `skipped` get nothing."""
+        everything = [group for group in self._everything if group.conversation is not skipped]
+        touched: dict[_Group, None] = {}
+        public: list[bytes] = []
+        insiders: dict[_Group, None] = {}
+        for key, payload in messages:
+            head = frame_head(len(payload))
+            if key not in private:
+                if everything:
+                    public += (head, payload)
+            else:
+                insiders.update(dict.fromkeys(self._by_private.get(key, ())))
+            for group in self._by_room.get(key, ()):
+                group.parts += (head, payload)
+                touched[group] = None
+        for group in touched:
+            if group.conversation is not skipped:
+                self._flush(group.sinks, group.parts)
+            group.parts.clear()
+        if everything:
+            self._publish_all(everything, messages, public, insiders, private)
+
+    def _publish_all(
+        self,
+        groups: list[_Group],
+        messages: Iterable[tuple[bytes, bytes]],
+        public: list[bytes],
+        insiders: Container[_Group],
+        private: Container[bytes],
+    ) -> None:
+        """Publish to the subscribers of all rooms. They share one buffer, except for the `insiders`, who may read a
+        private message in this slice."""
+        data = b"".join(public)
+        for group in groups:
+            if group in insiders:
+                parts: list[bytes] = []
+                for key, payload in messages:
+                    if key not in private or key in group.private:
+                        parts += (frame_head(len(payload)), payload)
+                self._flush(group.sinks, parts)
+            elif data:
+                self.delivered += len(public) // 2 * len(group.sinks)
+                self._write(group.sinks, data)
+
+    def _flush(self, sinks: Mapping[Sink, None], parts: list[bytes]) -> None:
+        self.delivered += len(parts) // 2 * len(sinks)
+        self._write(sinks, b"".join(parts))
+
+    def broadcast(self, payload: bytes) -> None:
+        """One text frame to every socket."""
+        data = text_frame(payload)
+        for group in list(self._groups.values()):
+            self._write(group.sinks, data)
+
+    @staticmethod
+    def _write(sinks: Iterable[Sink], data: bytes) -> None:
+        # A sink that ends may unsubscribe at once.
+        for sink in list(sinks):
+            sink.write(data)

@@ -1,0 +1,397 @@
+"""The worker's end of the IPC socket: sends requests to the Raft process and dispatches its answers.
+
+Proposals are sent in batches (`batch_timer.py`), and reads share rounds (`rounds.py`).
+"""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+from collections.abc import Callable, Iterator
+from math import inf
+from typing import Any, NamedTuple, TypeVar, cast
+
+import orjson
+
+from raftchat.config import Config
+from raftchat.ipc import file_requests, frames
+from raftchat.ipc.file_requests import Holding
+from raftchat.ipc.frames import FrameType, Hello, Leader, Refusal
+from raftchat.ipc.keyed_proposals import encode_propose_keyed
+from raftchat.ipc.membership_requests import Change, Ended
+from raftchat.ipc.outcome import Failure, Outcome
+from raftchat.server.services._fast_posts import Outbox
+from raftchat.server.services.batch_timer import BatchTimer
+from raftchat.server.services.pending import PendingPosts
+from raftchat.server.services.rounds import ReadRounds
+
+_log = logging.getLogger(__name__)
+
+_EXPIRE_INTERVAL_MS = 250
+
+T = TypeVar("T")
+
+
+class KeyedRecord(NamedTuple):
+    record: bytes
+    other: bytes
+    """Digest of its key's other form (`chat.keys.other_form`)."""
+
+
+class RaftLink(asyncio.Protocol):
+    """The `on_…` callbacks run as their frames arrive. `on_turn` runs once after all frames that arrived together, and
+    `on_lost` when the connection has ended."""
+
+    def __init__(self, config: Config, loop: asyncio.AbstractEventLoop, pending: PendingPosts) -> None:
+        self.leader = Leader(0, 0, False)
+        self.pending = pending
+        self.on_hello: Callable[[Hello], None] = lambda hello: None
+        self.on_segment: Callable[[int, int, int], None] = lambda sequence, base_index, revision: None
+        self.on_indexed: Callable[[int], None] = lambda sequence: None
+        self.on_dropped: Callable[[int], None] = lambda first_index: None
+        self.on_leader: Callable[[Leader], None] = lambda leader: None
+        self.on_commit: Callable[[int], None] = lambda index: None
+        self.on_signal: Callable[[bytes], None] = lambda payload: None
+        self.on_turn: Callable[[], None] = lambda: None
+        self.on_lost: Callable[[Exception | None], None] = lambda error: None
+        self.connected = False
+        self._config = config
+        self._loop = loop
+        self._reader = frames.FrameReader(config.ipc_frame_max_bytes)
+        self._transport: asyncio.Transport | None = None
+        self._batch = 0
+        self.outbox = Outbox()
+        """The proposals for the next batch."""
+        self._batch_timer = BatchTimer(config, loop, self._send_outbox)
+        self._keyed: list[tuple[KeyedRecord, Callable[[Outcome], None]]] = []
+        self._keyed_batches: dict[int, list[KeyedRecord]] = {}
+        """The records of each keyed batch, until it is accepted or refused."""
+        self._flushing = False
+        self._write_paused = False
+        """The Raft process is not reading. Timed-out proposals are no longer pending, but still fill the buffer."""
+        self._rounds = ReadRounds(
+            lambda context: self._send(frames.encode_read(context)),
+            BatchTimer(config, loop, lambda: self._rounds.leave(), config.read_return_max_ms),
+        )
+        self.waiting = self._rounds.waiting
+        """Reads for the next round."""
+        self._answered: tuple[int, int] | None = None
+        """(context, index) of a read round that was answered in the frames being processed."""
+        self._context = 0
+        """The number of the last request made by `_ask`."""
+        self._status: dict[int, asyncio.Future[bytes]] = {}
+        self._changes: dict[int, asyncio.Future[Ended]] = {}
+        self._attempts: dict[int, asyncio.Future[int]] = {}
+        self._files: dict[int, asyncio.Future[tuple[Holding, bytes]]] = {}
+        self._handlers: dict[int, Callable[[memoryview], None]] = {
+            FrameType.HELLO: lambda body: self.on_hello(frames.decode_hello(body)),
+            FrameType.SEGMENT: lambda body: self.on_segment(*frames.decode_segment(body)),
+            FrameType.INDEXED: lambda body: self.on_indexed(frames.decode_u64(body)),
+            FrameType.DROPPED: lambda body: self.on_dropped(frames.decode_u64(body)),
+            FrameType.COMMIT: lambda body: self.on_commit(frames.decode_u64(body)),
+            FrameType.SIGNAL: lambda body: self.on_signal(frames.decode_signal(body)[1]),
+            FrameType.LEADER: self._on_leader,
+            FrameType.ACCEPTED: self._on_accepted,
+            FrameType.REFUSED: self._on_refused,
+            FrameType.READ_AT: self._on_read_at,
+            FrameType.STATUS_IS: self._on_status,
+            FrameType.CHANGED: lambda body: _resolve(self._changes, *frames.decode_changed(body)),
+            FrameType.FILES_ARE: lambda body: _resolve(self._files, *file_requests.decode_answer(body)),
+            FrameType.ATTEMPTED: lambda body: _resolve(self._attempts, *frames.decode_attempted(body)),
+        }
+
+    @property
+    def rounds(self) -> int:
+        """Rounds of linearizable reads begun so far."""
+        return self._rounds.rounds
+
+    # What the routes ask for
+
+    def propose(self, record: bytes, resolve: Callable[[Outcome], None]) -> None:
+        """Propose an unstamped record. `resolve` is called exactly once, at the latest on timeout."""
+        if self._can_propose(resolve):
+            self.outbox.add(record, resolve)
+            self._flush_soon()
+            # For the rest of this loop turn, the fast path may add posts to the outbox directly.
+            self.outbox.open_bytes = self._config.uncommitted_max_bytes - self.pending.size_bytes
+
+    def propose_alone(self, record: bytes, resolve: Callable[[Outcome], None]) -> None:
+        """Propose a command at once, in its own batch: a full disk refuses every batch that contains a post."""
+        if self._can_propose(resolve):
+            self._propose([record], [resolve], len(record), self._deadline_ms())
+
+    def propose_keyed(self, record: KeyedRecord, resolve: Callable[[Outcome], None]) -> None:
+        """Propose a record with an idempotency key. These are batched separately, as they may have to be resent."""
+        if self._can_propose(resolve):
+            self._keyed.append((record, resolve))
+            self._flush_soon()
+
+    def _can_propose(self, resolve: Callable[[Outcome], None]) -> bool:
+        """Whether a proposal can be sent. If not, `resolve` has been called with the failure."""
+        if not self.connected:
+            resolve(Failure.NO_LEADER)
+        elif (
+            self._write_paused or self.pending.size_bytes + self.outbox.size_bytes > self._config.uncommitted_max_bytes
+        ):
+            resolve(Failure.OVERLOADED)
+        else:
+            return True
+        return False
+
+    def read(self, resolve: Callable[[int], None]) -> None:
+        """Call `resolve` once with the index to apply before a linearizable read; 0: no leader confirms one in time."""
+        if not self.connected:
+            resolve(0)
+            return
+        deadline_ms = self._deadline_ms()
+        self._rounds.join(deadline_ms, resolve)
+        self._flush_soon()
+        # For the rest of this loop turn, the fast path may add reads directly.
+        self.waiting.deadline_ms = deadline_ms
+
+    def read_index(self) -> asyncio.Future[int]:
+        """`read` as a future."""
+        future: asyncio.Future[int] = self._loop.create_future()
+
+        def resolve(index: int) -> None:
+            if not future.done():
+                future.set_result(index)
+
+        self.read(resolve)
+        return future
+
+    async def status(self, timeout_ms: int, *, view: bool = False) -> dict[str, Any]:
+        """The Raft process's status. `view` adds the leader's view of the members, if the leader can be reached.
+
+        Raises TimeoutError or ConnectionError if there is no answer.
+        """
+        answer = await self._ask(self._status, lambda context: frames.encode_status(context, view=view), timeout_ms)
+        status: dict[str, Any] = orjson.loads(answer)
+        return status
+
+    async def change(self, change: Change, timeout_ms: int) -> Ended:
+        """Request a membership change and return its outcome.
+
+        Raises TimeoutError if the outcome is unknown, and ConnectionError if the request was certainly not sent.
+        """
+        return await self._ask(self._changes, lambda context: frames.encode_change(context, change), timeout_ms)
+
+    async def attempt(self, account: bytes, address: bytes, *, near: bool, timeout_ms: int) -> int:
+        """Ask to try a password. Returns the milliseconds to wait, or 0 if the attempt is allowed and was counted.
+
+        Raises TimeoutError or ConnectionError if there is no answer.
+        """
+        return await self._ask(
+            self._attempts, lambda context: frames.encode_attempt(context, account, address, near=near), timeout_ms
+        )
+
+    async def files(self, request: dict[str, Any]) -> tuple[Holding, bytes]:
+        """Send a request of `ipc/file_requests.py`. FAILED if there is no answer."""
+        timeout_ms = self._config.file_request_timeout_ms
+        try:
+            return await self._ask(
+                self._files, lambda number: file_requests.encode_request(number, request), timeout_ms
+            )
+        except (TimeoutError, ConnectionError):
+            return Holding.FAILED, b""
+
+    async def _ask(self, futures: dict[int, asyncio.Future[T]], encode: Callable[[int], bytes], timeout_ms: int) -> T:
+        """Send the frame `encode(context)` and wait for the answer with the same context."""
+        if not self.connected or self._write_paused:
+            raise ConnectionError("the Raft process is not connected, or does not read")
+        self._context += 1
+        context = self._context
+        futures[context] = self._loop.create_future()
+        try:
+            self._send(encode(context))
+            async with asyncio.timeout(timeout_ms / 1000):
+                return await futures[context]
+        finally:
+            del futures[context]
+
+    def send_right(self, account: bytes, address: bytes, *, near: bool) -> None:
+        """Report that the password of an attempt was correct."""
+        self._send(frames.encode_attempt(0, account, address, near=near, right=True))
+
+    def send_signal(self, payload: bytes, *, ordered: bool) -> None:
+        if not self._write_paused:
+            self._send(frames.encode_signal(payload, ordered=ordered))
+
+    def send_counters(self, counters: dict[str, int | float]) -> None:
+        self._send(frames.encode_counters(counters))
+
+    def send_bad_index(self, sequence: int) -> None:
+        self._send(frames.encode_bad_index(sequence))
+
+    def send_serving(self) -> None:
+        self._send(frames.encode_serving())
+
+    # asyncio.Protocol
+
+    def connection_made(self, transport: asyncio.BaseTransport) -> None:
+        self._transport = cast("asyncio.Transport", transport)
+        self._transport.set_write_buffer_limits(high=self._config.uncommitted_max_bytes)
+        self.connected = True
+        self._send(frames.encode_begin())
+        self._expire()
+
+    def pause_writing(self) -> None:
+        self._write_paused = True
+        self.outbox.open_bytes = 0
+
+    def resume_writing(self) -> None:
+        self._write_paused = False
+
+    def connection_lost(self, exc: Exception | None) -> None:
+        self.connected = False
+        self.leader = Leader(0, 0, False)
+        _, waiting = self.outbox.empty()
+        self._batch_timer.stop()
+        keyed, self._keyed = self._keyed, []
+        for resolve in [*waiting, *(resolve for _, resolve in keyed)]:
+            resolve(Failure.NO_LEADER)
+        self._keyed_batches.clear()
+        self.pending.abandon()
+        self.waiting.deadline_ms = 0
+        self._rounds.expire(inf)
+        for future in self._status.values():
+            if not future.done():
+                future.set_exception(ConnectionError("the Raft process is gone"))
+        for attempted in self._attempts.values():
+            if not attempted.done():
+                attempted.set_exception(ConnectionError("the Raft process is gone"))
+        for changed in self._changes.values():
+            if not changed.done():
+                changed.set_exception(TimeoutError("the Raft process is gone"))
+        for context in self._files:
+            _resolve(self._files, context, (Holding.FAILED, b""))
+        self.on_lost(exc)
+
+    def data_received(self, data: bytes) -> None:
+        under_way = self.pending.posts
+        try:
+            for frame_type, body in self._reader.feed(data):
+                handler = self._handlers.get(frame_type)
+                if handler is None:
+                    raise frames.BadFrame(f"unknown type {frame_type}")
+                handler(body)
+        except frames.BadFrame:
+            _log.exception("The Raft process sent an invalid frame")
+            self.close()
+            return
+        self.on_turn()
+        if self._answered is not None:
+            # Answer after `on_turn`, which may have applied the entries that these reads need.
+            answered, self._answered = self._answered, None
+            self._rounds.answer(*answered)
+        if self.pending.posts < under_way:
+            self._batch_timer.decided(under_way - self.pending.posts)
+            if self.outbox:
+                # Deferred, so that posts already waiting in socket buffers join the batch.
+                self._flush_soon()
+
+    def close(self) -> None:
+        if self._transport is not None:
+            self._transport.close()
+
+    def _on_accepted(self, body: memoryview) -> None:
+        accepted = frames.decode_accepted(body)
+        if self._keyed_batches:
+            self._keyed_batches.pop(accepted.batch, None)
+        self.pending.accept(accepted)
+
+    def _on_refused(self, body: memoryview) -> None:
+        batch, reason = frames.decode_refused(body)
+        records = self._keyed_batches.pop(batch, [])
+        if reason is not Refusal.ONE_BY_ONE:
+            self.pending.refuse(batch, reason)
+            return
+        for record, resolve in zip(records, self.pending.take_back(batch), strict=False):
+            self._propose_keyed([record], [resolve], len(record.record))
+
+    def _on_read_at(self, body: memoryview) -> None:
+        if self._answered is not None:
+            self._rounds.answer(*self._answered)
+        self._answered = frames.decode_read_at(body)
+
+    def _on_leader(self, body: memoryview) -> None:
+        self.leader = frames.decode_leader(body)
+        self.on_leader(self.leader)
+
+    def _on_status(self, body: memoryview) -> None:
+        context, status = frames.decode_status_is(body)
+        _resolve(self._status, context, bytes(status))
+
+    def _send(self, frame: bytes) -> None:
+        if self.connected and self._transport is not None:
+            self._transport.write(frame)
+
+    def _deadline_ms(self) -> float:
+        return self._loop.time() * 1000 + self._config.request_timeout_ms
+
+    def _flush_soon(self) -> None:
+        if not self._flushing:
+            self._flushing = True
+            self._loop.call_soon(self._flush)
+
+    def _flush(self) -> None:
+        self._flushing = False
+        self.outbox.open_bytes = 0
+        self.waiting.deadline_ms = 0
+        if self.outbox and not self._batch_timer.holds(len(self.outbox), self.pending.posts):
+            self._send_outbox()
+        if self._keyed and self.connected:
+            keyed, self._keyed = self._keyed, []
+            records, waiting = [record for record, _ in keyed], [resolve for _, resolve in keyed]
+            for part, size_bytes in self._parts([record for record, _ in records]):
+                self._propose_keyed(records[part], waiting[part], size_bytes)
+        self._rounds.begin()
+
+    def _send_outbox(self) -> None:
+        if self.outbox and self.connected:
+            deadline_ms = self._deadline_ms()
+            records, waiting = self.outbox.empty()
+            for part, size_bytes in self._parts(records):
+                self._propose(records[part], waiting[part], size_bytes, deadline_ms)
+
+    def _propose(
+        self, records: list[bytes], waiting: list[Callable[[Outcome], None]], size_bytes: int, deadline_ms: float
+    ) -> None:
+        self._remember(waiting, size_bytes, deadline_ms)
+        self._send(frames.encode_propose(self._batch, records))
+
+    def _remember(self, waiting: list[Callable[[Outcome], None]], size_bytes: int, deadline_ms: float) -> None:
+        """Register a new batch as pending. Afterwards `_batch` is its number."""
+        self._batch += 1
+        self.pending.propose(self._batch, waiting, size_bytes, deadline_ms)
+
+    def _parts(self, records: list[bytes]) -> Iterator[tuple[slice, int]]:
+        """Split records into batches within the size limit. Yields each batch's slice and size in bytes."""
+        start = size_bytes = 0
+        for stop, record in enumerate(records):
+            if stop > start and size_bytes + len(record) > self._config.proposal_batch_max_bytes:
+                yield slice(start, stop), size_bytes
+                start, size_bytes = stop, 0
+            size_bytes += len(record)
+        yield slice(start, len(records)), size_bytes
+
+    def _propose_keyed(
+        self, records: list[KeyedRecord], waiting: list[Callable[[Outcome], None]], size_bytes: int
+    ) -> None:
+        self._remember(waiting, size_bytes, self._deadline_ms())
+        self._keyed_batches[self._batch] = records
+        packed, others = zip(*records, strict=True)
+        self._send(encode_propose_keyed(self._batch, packed, others))
+
+    def _expire(self) -> None:
+        if self.connected:
+            now_ms = self._loop.time() * 1000
+            self.pending.expire(now_ms)
+            self._rounds.expire(now_ms)
+            self._loop.call_later(_EXPIRE_INTERVAL_MS / 1000, self._expire)
+
+
+def _resolve(futures: dict[int, asyncio.Future[T]], context: int, answer: T) -> None:
+    future = futures.get(context)
+    if future is not None and not future.done():
+        future.set_result(answer)

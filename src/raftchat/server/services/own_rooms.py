@@ -1,0 +1,68 @@
+"""Keeps accounts' own rooms current: joins the room somebody writes in, and wakes sockets when a record changes."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable
+
+from raftchat.chat.accounts import Session
+from raftchat.chat.my_rooms import Mark, set_marks
+from raftchat.server.services.link import RaftLink
+from raftchat.server.services.replica import Replica
+
+
+class Watcher:
+    """What one socket has not been told yet."""
+
+    def __init__(self, account: int) -> None:
+        self.account = account
+        self.rooms: set[bytes] = set()
+        self.woken = asyncio.Event()
+
+
+class OwnRooms:
+    def __init__(self, replica: Replica, link: RaftLink, pack: Callable[..., bytes]) -> None:
+        self._replica = replica
+        self._link = link
+        self._pack = pack
+        self._joining: set[tuple[int, bytes]] = set()
+        self._watchers: dict[int, set[Watcher]] = {}
+        self._revision = 0
+
+    def join_to_post(self, session: Session, key: bytes) -> None:
+        """Call before a post is proposed. The join goes ahead of it in the log, so no crash can come between them."""
+        state, account = self._replica.state, session.account.id
+        mine = state.my_rooms
+        # Below the feature level, nobody has records.
+        if account not in mine.records or key in state.access.rooms:
+            return
+        if mine.record(account, key).joined and state.is_listed(key):
+            return
+        if (account, key) not in self._joining and mine.has_space(account, key):
+            self._joining.add((account, key))
+            command = set_marks([Mark(account, session.id, key.decode(), joined=True, posting=True)])
+            self._link.propose_alone(self._pack(*command), lambda _: self._joining.discard((account, key)))
+
+    def watch(self, watcher: Watcher) -> None:
+        self._watchers.setdefault(watcher.account, set()).add(watcher)
+
+    def unwatch(self, watcher: Watcher) -> None:
+        self._watchers[watcher.account].remove(watcher)
+        if not self._watchers[watcher.account]:
+            del self._watchers[watcher.account]
+
+    def changed(self, key: bytes, account: int | None) -> None:
+        """The callback for `MyRooms.on_change`."""
+        for each in self._watchers if account is None else (account,):
+            for watcher in self._watchers.get(each, ()):
+                watcher.rooms.add(key)
+                watcher.woken.set()
+
+    def applied(self) -> None:
+        """Wake all watchers if a role may have changed. Called after each applied slice."""
+        revision = self._replica.state.accounts.revision
+        if revision != self._revision:
+            self._revision = revision
+            for watchers in self._watchers.values():
+                for watcher in watchers:
+                    watcher.woken.set()

@@ -1,0 +1,45 @@
+"""Page sessions: the web client logs in to other nodes with them, because those never get its cookie.
+
+A page session belongs to a login. It is not listed, and it is valid only while that login exists.
+`server/routes/sessions.py` creates it. Older versions see an ordinary login whose label names the parent. No other
+login can have such a label: theirs are printable, and a no-break space is not.
+"""
+
+from __future__ import annotations
+
+from raftchat.chat.account_commands import SessionKind
+from raftchat.chat.accounts import Account, Session
+from raftchat.server.services.replica import Replica
+
+_LABEL = "page of login\u00a0"
+
+
+def label_of(login: Session) -> str:
+    """The label of this login's page sessions."""
+    return f"{_LABEL}{login.id}"
+
+
+def login_of(session: Session) -> Session | None:
+    """The parent login of a page session, or None if that has ended. For other sessions, the session itself."""
+    if session.kind is not SessionKind.LOGIN or not session.label.startswith(_LABEL):
+        return session
+    return session.account.sessions.get(int(session.label.removeprefix(_LABEL)))
+
+
+def listed(account: Account) -> list[Session]:
+    """The account's sessions, without page sessions."""
+    return [session for session in account.sessions.values() if login_of(session) is session]
+
+
+def together(session: Session) -> list[int]:
+    """The IDs of a session and its page sessions, which end together."""
+    return [session.id, *(other.id for other in session.account.sessions.values() if login_of(other) is session)]
+
+
+def is_alive(replica: Replica, session: Session) -> bool:
+    """Whether the session has neither expired nor been revoked."""
+    return (
+        session.expires_ms > replica.log_time_ms
+        and replica.state.accounts.is_here(session)
+        and login_of(session) is not None
+    )

@@ -1,0 +1,350 @@
+"""The worker's copy of the chat state: starts from a snapshot and applies committed entries in slices.
+
+Each slice first updates the state, then resolves posts, then feeds sockets, then wakes reads. Messages are not kept in
+memory: the log reader finds them.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import heapq
+import logging
+from array import array
+from collections.abc import Callable, Sequence
+from functools import lru_cache
+from typing import Any, Protocol
+
+import orjson
+
+from raftchat._log import Entry, Mapped
+from raftchat.chat import apply, retention
+from raftchat.chat.access_commands import KIND_ACCESS
+from raftchat.chat.commands import KIND_POST
+from raftchat.chat.conversation.served import name_json, served
+from raftchat.chat.conversation.store import Changed
+from raftchat.chat.message import fields_of
+from raftchat.chat.state import ChatState
+from raftchat.config import Config
+from raftchat.ipc.frames import Leader
+from raftchat.server.services.conversation_frames import ConversationFrames
+from raftchat.server.services.edited_frames import ChangedFrames
+from raftchat.server.services.hub import FrameSource, Hub
+from raftchat.server.services.pending import PendingPosts
+
+log = logging.getLogger(__name__)
+
+_SLICE_MIN = 256
+_SLICE_MAX = 65_536
+_SLICE_TIME_MAX_S = 0.005
+_UNMAP_INTERVAL_S = 0.01
+_APART = frozenset((KIND_ACCESS,))
+"""Commands that change who may read a room. Earlier messages are published first, under the old rights."""
+
+
+class Reader(FrameSource, apply.Source, retention.Source, Protocol):
+    """The part of `_log.LogReader` that a worker uses."""
+
+    def add_segment(self, sequence: int, base_index: int, revision: int = 0) -> list[object]: ...
+    def drop_prefix(self, first_index: int) -> list[object]: ...
+    def use_index(self, sequence: int) -> bool: ...
+    def bad_indexes(self) -> list[int]: ...
+    def mapped(self, last_index: int) -> list[Mapped]: ...
+    def entries(self, first_index: int, last_index: int, max_bytes: int = ...) -> Sequence[Entry]: ...
+    def term_at(self, index: int) -> int: ...
+    def below(self, key: bytes, index: int, limit: int, floor: int) -> array[int]: ...
+    def above(self, key: bytes, index: int, limit: int, last_index: int) -> array[int]: ...
+    def page(self, indexes: Sequence[int]) -> bytes: ...
+    def close(self) -> None: ...
+
+
+class NotApplied(Exception):
+    """The entry that was waited for was not applied in time, or will not be."""
+
+
+class CannotBegin(Exception):
+    """The snapshot is damaged, or a newer one has replaced it. The restarted worker is given another one."""
+
+
+class Replica:
+    """`on_fatal(error)` is called once if the snapshot or a committed entry is unusable. Nothing is applied after that.
+    `on_replayed()` is called once, when the entries committed before the worker started are applied."""
+
+    def __init__(
+        self,
+        config: Config,
+        loop: asyncio.AbstractEventLoop,
+        clock_s: Callable[[], float],
+        open_reader: Callable[[str], Reader],
+        load_state: Callable[[str], ChatState],
+        pending: PendingPosts,
+        hub: Hub,
+        on_fatal: Callable[[Exception], None],
+        on_replayed: Callable[[], None],
+    ) -> None:
+        self.state = ChatState()
+        self.epoch = 0
+        """Changes with each restore. IDs are valid within one epoch only. Set, like `cluster_id`, before serving."""
+        self.cluster_id = ""
+        self.committed_index = 0
+        self.replayed = False
+        """All entries that the node knew to be committed when this worker started are applied."""
+        self.caught_up = False
+        """A leader's commit index is applied too, and the node has had a leader since. Otherwise names, rights and
+        sessions may be long out of date. Set by `Services.settle`."""
+        self.level_overdue = False
+        """A post has waited in vain for a feature level. An upgrade can take days, so later posts do not wait."""
+        self.failed = False
+        self.behind = False
+        """Entries after `committed_index` will not arrive for a while."""
+        self._config = config
+        self._loop = loop
+        self._clock_s = clock_s
+        self._open_reader = open_reader
+        self._load_state = load_state
+        self._pending = pending
+        self._hub = hub
+        self._on_fatal = on_fatal
+        self._on_replayed = on_replayed
+        self._reader: Reader | None = None
+        self._replay_index: int | None = None
+        self._has_replayed = asyncio.Event()
+        self._slice = _SLICE_MIN
+        self._scheduled = False
+        self._waiting: list[tuple[int, int, asyncio.Future[None]]] = []
+        self._tickets = 0
+        self._time_known_s = clock_s()
+        """The clock's value when the state's log time last changed."""
+        self._time_floor_ms = 0.0
+        """The log time estimated at that moment from earlier entries. It is the larger one if the entry was delayed."""
+        self.on_applied: Callable[[], None] = lambda: None
+        """Called for each slice, after its posts are resolved and before its messages go to sockets."""
+        self.on_changed: Callable[[bytes, int | None], None] = lambda key, message_id: None
+        """`PageCache.changed`."""
+        self._changed: set[Changed] = set()
+        """By the slice that is being applied."""
+        # Names never change, and IDs are not used again.
+        self._name_of = lru_cache(maxsize=4096)(lambda account: name_json(self.state, account))
+
+    @property
+    def log_time_ms(self) -> float:
+        """The estimated current log time. It never decreases, so an expired token stays expired."""
+        estimate_ms = self.state.applied_time_ms + (self._clock_s() - self._time_known_s) * 1000
+        return max(self._time_floor_ms, estimate_ms)
+
+    @property
+    def applied_index(self) -> int:
+        return self.state.applied_index
+
+    @property
+    def reader(self) -> Reader:
+        """Available after `open`."""
+        assert self._reader is not None
+        return self._reader
+
+    # From the Raft process
+
+    def open(self, log_directory: str, epoch: int, cluster_id: str, snapshot: str | None) -> None:
+        """Start from the snapshot at that path, or with an empty state at the first entry."""
+        assert self._reader is None, "a second HELLO"
+        self.epoch, self.cluster_id = epoch, cluster_id
+        self._reader = self._open_reader(log_directory)
+        if snapshot is not None:
+            try:
+                self.state = self._load_state(snapshot)
+            except Exception as error:
+                self._fail(CannotBegin(f"the snapshot {snapshot} cannot be used: {error}"))
+            else:
+                self.committed_index = self.state.applied_index
+
+    def add_segment(self, sequence: int, base_index: int, revision: int) -> None:
+        self._unmap(self.reader.add_segment(sequence, base_index, revision))
+
+    def drop_prefix(self, first_index: int) -> None:
+        self._unmap(self.reader.drop_prefix(first_index))
+
+    def _unmap(self, segments: list[object]) -> None:
+        """Unmap segments one at a time: a compaction replaces many, and each blocks the loop for 2 ms."""
+        if segments:
+            segments.pop()
+            self._loop.call_later(_UNMAP_INTERVAL_S, self._unmap, segments)
+
+    def bad_indexes(self) -> list[int]:
+        """Sequence numbers of the segments whose index is corrupt. Lookups work without it."""
+        return self._reader.bad_indexes() if self._reader is not None else []
+
+    def use_index(self, sequence: int) -> None:
+        # If it cannot be used, the reader makes its own, in memory.
+        self.reader.use_index(sequence)
+
+    def commit(self, index: int) -> None:
+        """Entries up to `index` are committed. They are applied by `advance`."""
+        assert index >= self.committed_index, (index, self.committed_index)
+        self.committed_index = index
+        if self._replay_index is None:
+            self._replay_index = index
+
+    def leader_is(self, leader: Leader) -> None:
+        """Take the new leader status. If this node is behind, waiting reads fail at once, to be tried elsewhere."""
+        self.caught_up &= leader.ready
+        self.behind = leader.behind
+        if leader.behind:
+            for index, _, future in self._waiting:
+                if index > self.committed_index and not future.done():
+                    future.set_exception(NotApplied())
+
+    def advance(self) -> None:
+        """Apply the next slice. The rest follows in later loop turns, so that a long replay does not block the loop."""
+        if self.failed or self._scheduled:
+            return
+        first = self.applied_index + 1
+        last = min(self.committed_index, self.applied_index + self._slice_size())
+        if last >= first:
+            began = self._clock_s()
+            try:
+                self._apply(first, last)
+            except Exception as error:
+                # A retry would fail again, and skipping the entry would corrupt the state.
+                self._fail(error)
+                return
+            self._adapt(last - first + 1, self._clock_s() - began)
+            if self.applied_index < self.committed_index:
+                self._scheduled = True
+                self._loop.call_soon(self._advance_again)
+        elif self._pending.has_decided(self.applied_index):
+            # A former leader's acceptance arrived after its successor's commit index.
+            self._decide()
+        if not self.replayed and self._replay_index is not None and self.applied_index >= self._replay_index:
+            self.replayed = True
+            self.state.conversation.on_change = self._changed.add
+            self._has_replayed.set()
+            self._on_replayed()
+
+    def _slice_size(self) -> int:
+        """The maximum number of entries to apply in one loop turn."""
+        if not self.replayed:
+            return _SLICE_MAX  # Nothing is served during replay, and large slices are faster overall.
+        # A slice becomes one write per socket, which must fit into the socket's queue.
+        return _SLICE_MIN if self._hub.watched else self._slice
+
+    def _advance_again(self) -> None:
+        self._scheduled = False
+        self.advance()
+
+    def _apply(self, first: int, last: int) -> None:
+        while self.applied_index < last:
+            self._apply_and_tell(self.applied_index + 1, last)
+        while self._waiting and self._waiting[0][0] <= last:
+            future = heapq.heappop(self._waiting)[2]
+            if not future.done():
+                future.set_result(None)
+
+    def _apply_and_tell(self, first: int, last: int) -> None:
+        """Apply and publish up to `last`, or up to the next command in `_APART`."""
+        state = self.state
+        time_ms, clock_s = state.applied_time_ms, self._clock_s()
+        counted_ms = time_ms + (clock_s - self._time_known_s) * 1000
+        apply.advance(state, self.reader, first, last, apart=_APART if self._hub.watched else ())
+        last = state.applied_index
+        if state.applied_time_ms != time_ms:
+            self._time_known_s = clock_s
+            self._time_floor_ms = max(self._time_floor_ms, counted_ms)
+        edits, changed = state.changes.between(first, last), sorted(self._changed)
+        self._changed.clear()
+        for number in map(state.changes.entries.__getitem__, edits):
+            change = state.changes.of[number]
+            self.on_changed(change.key, None if change.deleted else number)
+        for each in changed:
+            self.on_changed(each.key, each.id)
+        self._decide()
+        self.on_applied()
+        source = ChangedFrames(state.changes, self.reader, self.messages) if edits else self.reader
+        conversation = ConversationFrames(source, changed, self._message_if_readable) if changed else None
+        self._hub.publish(source, first, last, state.access.rooms, conversation)
+
+    def _message_if_readable(self, key: bytes, message_id: int) -> bytes | None:
+        """A reaction to an old message that is damaged on this node must not end the worker."""
+        try:
+            return self.message(key, message_id)
+        except Exception as error:
+            log.error("A changed message cannot be read: %s", error, extra={"error": type(error).__name__})
+            return None
+
+    def _decide(self) -> None:
+        try:
+            self._pending.decide(self.applied_index, self.reader.term_at)
+        except IndexError:
+            # The acceptance came so late that the entry has been compacted away.
+            self._pending.abandon()
+
+    def _fail(self, error: Exception) -> None:
+        self.failed = True
+        self._on_fatal(error)
+
+    def _adapt(self, entries: int, took_s: float) -> None:
+        """Adjust the slice size so that a slice takes at most about `_SLICE_TIME_MAX_S`."""
+        if took_s > _SLICE_TIME_MAX_S:
+            self._slice = max(_SLICE_MIN, self._slice // 2)
+        elif entries == self._slice:
+            self._slice = min(_SLICE_MAX, self._slice * 2)
+
+    # From the routes
+
+    def messages(self, key: bytes, ids: Sequence[int]) -> bytes:
+        """A JSON array of these live messages of a room, as they are served. Raises the log's read errors."""
+        return served(self.state, self.reader, key, ids, self._name_of)
+
+    def message(self, key: bytes, message_id: int) -> bytes | None:
+        """One of `messages`; None if the room has no such live message."""
+        return None if self.said(key, message_id) is None else self.messages(key, [message_id])[1:-1]
+
+    def said(self, key: bytes, message_id: int) -> dict[str, Any] | None:
+        """A message's stored members after its last edit; None if the room has no such live message.
+
+        Raises the log's read errors.
+        """
+        room, change = self.state.room(key), self.state.changes.of.get(message_id)
+        if room is None or not max(1, room.floor) <= message_id <= room.last_id or (change and change.deleted):
+            return None
+        try:
+            entries = self.reader.entries(message_id, message_id)
+            if not entries or entries[0].kind != KIND_POST or entries[0].key != key:
+                return None
+            value = b"{%b}" % entries[0].value
+            if change is not None:
+                value = self.reader.entries(change.entry, change.entry)[0].value
+        except IndexError:
+            return None  # The ID is older than the log, so it is no message of this room.
+        return fields_of(orjson.loads(value))
+
+    async def wait_applied(self, index: int) -> None:
+        """Wait until `index` is applied and the replay has finished; before that, the state is empty or stale.
+
+        Raises NotApplied on timeout, or at once if this node is behind and lacks the entry.
+        """
+        try:
+            async with asyncio.timeout(self._config.request_timeout_ms / 1000):
+                if not self.replayed:
+                    await self._has_replayed.wait()
+                if self.applied_index < index:
+                    if self.behind and index > self.committed_index:
+                        raise NotApplied
+                    await self._wait_applied(index)
+        except TimeoutError:
+            raise NotApplied from None
+
+    async def _wait_applied(self, index: int) -> None:
+        self._tickets += 1
+        waiter = (index, self._tickets, self._loop.create_future())
+        heapq.heappush(self._waiting, waiter)
+        try:
+            await waiter[2]
+        except BaseException:
+            # Clients choose the index, so it may never come. Do not leak the waiter.
+            if waiter in self._waiting:
+                self._waiting.remove(waiter)
+                heapq.heapify(self._waiting)
+            raise
+
+    def close(self) -> None:
+        if self._reader is not None:
+            self._reader.close()

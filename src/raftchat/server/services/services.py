@@ -1,0 +1,148 @@
+"""The bundle of services that routes are given, with helpers that wait until the state is recent enough."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable
+from dataclasses import dataclass
+from typing import Any
+
+from raftchat.config import Config
+from raftchat.server.http.limits import PostLimit, RegistrationLimit
+from raftchat.server.http.passwords import Passwords
+from raftchat.server.http.problems import Problem, no_leader, unreadable
+from raftchat.server.http.slow_clients import SlowClients
+from raftchat.server.services.audience import Audience
+from raftchat.server.services.counters import Counters, Sums
+from raftchat.server.services.files import WorkerFiles
+from raftchat.server.services.hub import Hub
+from raftchat.server.services.link import RaftLink
+from raftchat.server.services.own_rooms import OwnRooms
+from raftchat.server.services.page_cache import PageCache
+from raftchat.server.services.replica import NotApplied, Replica
+from raftchat.server.services.search import Searches
+from raftchat.server.services.social.social import Social
+from raftchat.server.services.socket_login import SocketLogins
+from raftchat.server.services.visibility import RoomVisibility
+
+_LEVEL_PAUSE_S = 0.05
+
+BEHIND = "It is behind its leader: its disk is full, or it is too slow."
+
+
+@dataclass(frozen=True, slots=True)
+class Services:
+    config: Config
+    link: RaftLink
+    replica: Replica
+    hub: Hub
+    audience: Audience
+    visibility: RoomVisibility
+    own_rooms: OwnRooms
+    files: WorkerFiles
+    social: Social
+    search: Searches
+    counters: Counters
+    sums: Sums
+    read_vitals: Callable[[], dict[str, Any]]
+    """Disk space and certificates (`server/vitals.py`). Blocks."""
+    page_cache: PageCache
+    passwords: Passwords
+    logins: SocketLogins
+    post_limit: PostLimit
+    registration_limit: RegistrationLimit
+    slow_clients: SlowClients
+    pack: Callable[..., bytes]
+    """`_log.pack`: kind, key, value, and meta if there is any → unstamped record."""
+    room_of_segment: Callable[[bytes], bytes]
+    """`query.segment_decoder`: raw path segment → key of the room. Raises Problem."""
+    clock_s: Callable[[], float]
+    """Monotonic seconds."""
+    time_ms: Callable[[], int]
+    """Time of day, milliseconds since 1970-01-01 UTC."""
+    random_bytes: Callable[[int], bytes]
+    """Cryptographically secure."""
+
+    def counted(self) -> dict[str, int | float]:
+        """All counters of this worker by name."""
+        return self.counters.snapshot(
+            answers_unread=self.slow_clients.cut_off,
+            read_rounds=self.link.rounds,
+            messages_delivered=self.hub.delivered,
+            sockets_open=len(self.hub),
+            post_bytes_pending=self.link.pending.size_bytes,
+        )
+
+    def is_applied(self, index: int) -> bool:
+        """Whether this worker can now answer a request that needs `index`."""
+        replica = self.replica
+        return replica.replayed and replica.applied_index >= index and not replica.failed
+
+    async def wait_applied(self, index: int) -> None:
+        """Raises Problem: `unreadable`, `not_ready`, `not_applied`."""
+        replica = self.replica
+        if replica.failed:
+            raise unreadable()
+        try:
+            await replica.wait_applied(index)
+        except NotApplied:
+            if replica.failed:
+                raise unreadable() from None
+            if not replica.replayed:
+                raise Problem("not_ready", "This node is still reading its log.") from None
+            why = f"{BEHIND} Ask another one." if replica.behind else ""
+            raise Problem(
+                "not_applied", f"This node has applied entry {replica.applied_index}, not {index} yet. {why}".rstrip()
+            ) from None
+
+    async def settle(self, local: bool, min_index: int) -> None:
+        """Wait until this worker may answer a read of the consistency that was asked for.
+
+        Raises Problem: `no_leader`, and those of `wait_applied`.
+        """
+        index = min_index
+        if not local:
+            read_index = await self.link.read_index()
+            if read_index == 0:
+                raise no_leader()
+            index = max(index, read_index)
+        if not self.is_applied(index):
+            await self.wait_applied(index)
+        if not local:
+            self.replica.caught_up = self.link.leader.ready
+
+    @property
+    def is_ready(self) -> bool:
+        """Whether this node has a leader and follows it, as far as it knows."""
+        return self.link.leader.ready and not self.replica.behind and not self.replica.failed
+
+    async def keeps_up(self) -> bool:
+        """Whether a leader confirms that this worker has everything."""
+        try:
+            await self.settle(local=False, min_index=0)
+        except Problem:
+            return False
+        # A failed slice may be partly applied, and that part was not sent to any socket.
+        return not self.replica.failed
+
+    async def require_level(self, level: int, wait_ms: int | None = None) -> None:
+        """Wait until all members support that feature level. Raises Problem `upgrade_pending`."""
+        until_s = self.clock_s() + (wait_ms or self.config.leader_wait_max_ms) / 1000
+        while self.replica.state.level < level:
+            if self.clock_s() >= until_s:
+                raise Problem(
+                    "upgrade_pending",
+                    "Not every node of the cluster runs a version that supports this, or one is unreachable. "
+                    "`raft-chat status` says which.",
+                )
+            await asyncio.sleep(_LEVEL_PAUSE_S)
+
+    async def wait_started(self, *, to_change: bool) -> None:
+        """Wait until the log is replayed, so that names, rooms and rights are known.
+
+        `to_change`: the request writes, so the worker must also catch up with a leader. Raises Problem as `settle`.
+        """
+        if not self.replica.replayed:
+            await self.wait_applied(0)
+        if to_change and not self.replica.caught_up:
+            await self.settle(local=False, min_index=0)

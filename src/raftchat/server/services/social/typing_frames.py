@@ -1,0 +1,77 @@
+"""Tells the sockets of all nodes who is typing in a room that they may see."""
+
+from __future__ import annotations
+
+from collections import OrderedDict
+from collections.abc import Callable
+from typing import NamedTuple
+
+from raftchat.chat.accounts import Session
+from raftchat.server.services.replica import Replica
+from raftchat.server.services.social.listeners import Listeners
+from raftchat.server.services.social.presence import INTERVAL_S
+from raftchat.server.services.social.signals import Signals
+from raftchat.server.services.visibility import RoomVisibility
+
+
+class _Throttle:
+    """Lets each account pass once in `INTERVAL_S`."""
+
+    def __init__(self) -> None:
+        self._passed: OrderedDict[int, float] = OrderedDict()
+
+    def passes(self, account: int, now_s: float) -> bool:
+        while self._passed and next(iter(self._passed.values())) <= now_s - INTERVAL_S:
+            self._passed.popitem(last=False)
+        if account in self._passed:
+            return False
+        self._passed[account] = now_s
+        return True
+
+
+class _Typed(NamedTuple):
+    room: str
+    applied_index: int
+    """Of the sender. Before that entry, this worker may not know that somebody lost the right to see the room."""
+    heard_s: float
+
+
+class TypingFrames:
+    def __init__(
+        self, replica: Replica, visibility: RoomVisibility, signals: Signals, clock_s: Callable[[], float]
+    ) -> None:
+        self.listeners = Listeners(visibility)
+        self._replica = replica
+        self._visibility = visibility
+        self._signals = signals
+        self._clock_s = clock_s
+        # The second one is for an account that types on several workers.
+        self._sent, self._told = _Throttle(), _Throttle()
+        self._waiting: dict[int, _Typed] = {}
+        signals.on("typing", self._heard, int, str, int)
+
+    def types(self, session: Session, key: bytes) -> None:
+        """Does nothing if the session sees no such room, or its account has typed just before."""
+        if self._visibility.sees(session, key) and self._sent.passes(session.account.id, self._clock_s()):
+            self._signals.send("typing", session.account.id, key.decode(), self._replica.applied_index)
+
+    def _heard(self, account: int, room: str, applied_index: int) -> None:
+        self._waiting[account] = _Typed(room, applied_index, self._clock_s())
+        self.applied()
+
+    def applied(self) -> None:
+        """Tell what has waited for entries. Called after each applied slice."""
+        if not self._waiting:
+            return
+        now_s = self._clock_s()
+        for account, typed in list(self._waiting.items()):
+            if typed.heard_s <= now_s - INTERVAL_S:
+                del self._waiting[account]
+            elif typed.applied_index <= self._replica.applied_index:
+                del self._waiting[account]
+                self._tell(account, typed.room, now_s)
+
+    def _tell(self, account_id: int, room: str, now_s: float) -> None:
+        account = self._replica.state.accounts.by_id.get(account_id)
+        if account is not None and self._told.passes(account_id, now_s):
+            self.listeners.tell(room.encode(), {"Typing": {"RoomName": room, "User": account.name}})

@@ -1,0 +1,74 @@
+"""Tracks the session of each WebSocket, and closes the socket when its token is revoked or expires."""
+
+from __future__ import annotations
+
+from typing import Protocol
+
+from raftchat.chat.accounts import Session
+from raftchat.server.services.page_logins import is_alive
+from raftchat.server.services.replica import Replica
+
+POLICY_VIOLATION = 1008
+
+
+class Closing(Protocol):
+    """A socket. `end` neither waits nor raises; with 1008, the reason is the code that a request is refused with."""
+
+    def end(self, code: int, reason: str) -> None: ...
+
+
+class SocketLogin:
+    __slots__ = ("_logins", "over", "session", "socket")
+
+    def __init__(self, logins: SocketLogins, socket: Closing) -> None:
+        self._logins = logins
+        self.socket = socket
+        self.session: Session | None = None
+        """None for a guest."""
+        self.over = False
+        """The session has ended and the socket was closed. Its earlier posts may still be queued."""
+
+    def begin(self, session: Session) -> None:
+        self.session = session
+        self._logins.add(self)
+
+    def forget(self) -> None:
+        """Call when the socket has closed."""
+        self._logins.discard(self)
+
+
+class SocketLogins:
+    """All logged-in sockets of one worker."""
+
+    def __init__(self, replica: Replica) -> None:
+        self._replica = replica
+        self._open: set[SocketLogin] = set()
+        self._revision = 0
+
+    def add(self, login: SocketLogin) -> None:
+        self._open.add(login)
+        # It may have ended since it was looked up.
+        self._check(login)
+
+    def discard(self, login: SocketLogin) -> None:
+        self._open.discard(login)
+
+    def changed(self) -> None:
+        """Close the sockets of revoked sessions. Called after each applied slice."""
+        accounts = self._replica.state.accounts
+        if accounts.revision != self._revision:
+            self._revision = accounts.revision
+            self.sweep()
+
+    def sweep(self) -> None:
+        """Check all sessions. Also called periodically, because tokens expire."""
+        for login in list(self._open):
+            self._check(login)
+
+    def _check(self, login: SocketLogin) -> None:
+        session = login.session
+        assert session is not None
+        if not is_alive(self._replica, session):
+            self._open.discard(login)
+            login.over = True
+            login.socket.end(POLICY_VIOLATION, "token_invalid")

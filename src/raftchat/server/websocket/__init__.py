@@ -1,0 +1,4 @@
+"""The WebSocket endpoint `/ws`: its protocol, resumable streams, and posts over the socket.
+
+Knows frames and their order. Does not know how a message is rendered or committed.
+"""

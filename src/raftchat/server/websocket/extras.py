@@ -1,0 +1,107 @@
+"""The frames that a socket gets only on request: changes of its own account (`me`), and frequent heartbeats.
+
+Both carry an index that clients may resume from, so they begin only after the socket's history was sent.
+"""
+
+from __future__ import annotations
+
+import asyncio
+
+import orjson
+
+from raftchat.chat.account_commands import Role
+from raftchat.chat.accounts import Session
+from raftchat.server.http.problems import Problem
+from raftchat.server.routes.my_rooms import shown_record
+from raftchat.server.routes.own_account import shown_me
+from raftchat.server.services.hub import Rooms, text_frame
+from raftchat.server.services.own_rooms import Watcher
+from raftchat.server.services.services import Services
+from raftchat.server.services.unread import TimeSlices
+from raftchat.server.websocket.protocol import INTERNAL_ERROR, SocketProtocol
+
+
+class Extras:
+    def __init__(
+        self, services: Services, socket: SocketProtocol, rooms: Rooms, history: asyncio.Task[None] | None
+    ) -> None:
+        self._services = services
+        self._socket = socket
+        self._rooms = rooms
+        self._history = history
+        self._heartbeats: asyncio.Task[None] | None = None
+        self._changes: asyncio.Task[None] | None = None
+
+    def send_heartbeats(self, interval_s: int) -> None:
+        self._heartbeats = asyncio.create_task(self._beat(interval_s))
+
+    def follow(self, session: Session, since: int) -> None:
+        """Send what changed for the session's account after `since`, and from now on. Replaces an earlier session."""
+        if self._changes is not None:
+            self._changes.cancel()
+        self._changes = asyncio.create_task(self._follow(session, session.account.role, since))
+
+    def follow_team(self) -> None:
+        """Send the team's name, now and after each change."""
+        self._services.replica.state.team.on_rename.add(self._send_team)
+        self._send_team()
+
+    def _send_team(self) -> None:
+        self._send({"Team": {"Name": self._services.replica.state.team.name}})
+
+    def close(self) -> None:
+        self._services.replica.state.team.on_rename.discard(self._send_team)
+        for task in (self._heartbeats, self._changes):
+            if task is not None:
+                task.cancel()
+
+    async def _after_history(self) -> None:
+        if self._history is not None:
+            await asyncio.wait([self._history])
+
+    def _send(self, frame: dict[str, object]) -> None:
+        self._socket.write(text_frame(orjson.dumps(frame)))
+
+    async def _beat(self, interval_s: int) -> None:
+        services, loop = self._services, asyncio.get_running_loop()
+        keeps_up = services.is_ready
+        await self._after_history()
+        while True:
+            # All sockets wake together, so that they share one confirmation by the leader. Timers may fire early.
+            period_s = interval_s if keeps_up else 1
+            await asyncio.sleep(period_s - (loop.time() + 0.01) % period_s + 0.01)
+            keeps_up = await services.keeps_up()
+            if keeps_up:
+                self._send({"Heartbeat": services.replica.applied_index})
+
+    async def _follow(self, session: Session, role: Role, since: int) -> None:
+        services, account = self._services, session.account
+        watcher = Watcher(account.id)
+        own = services.replica.state.my_rooms.records.get(account.id, {})
+        watcher.rooms.update(key for key, record in own.items() if record.changed_at > since)
+        services.own_rooms.watch(watcher)
+        try:
+            await self._after_history()
+            while True:
+                watcher.woken.clear()
+                if account.role is not role:
+                    role = account.role
+                    self._send({"Account": shown_me(session)})
+                await self._send_records(session, watcher.rooms)
+                await watcher.woken.wait()
+        except Problem:
+            self._socket.end(INTERNAL_ERROR, "this node cannot read its log")
+        finally:
+            services.own_rooms.unwatch(watcher)
+
+    async def _send_records(self, session: Session, keys: set[bytes]) -> None:
+        services = self._services
+        slices = TimeSlices(services.clock_s)
+        while keys:
+            await self._socket.drained()
+            key = keys.pop()
+            if self._rooms is None or key in self._rooms:
+                record = await shown_record(services, session, key, slices)
+                if record is not None:
+                    self._send({"MyRoom": record, "Index": services.replica.applied_index})
+            await slices.pause_if_due()

@@ -1,0 +1,164 @@
+"""Resumes a stream after an ID: sends history from the log in chunks, then switches to live messages.
+
+The next chunk is read only when the previous one has left, so a slow client holds one chunk and delays nobody. There is
+no await between reaching the applied index and subscribing, so no message can be missed.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Iterable
+
+import orjson
+
+from raftchat.chat.conversation.store import Changed
+from raftchat.server.services.conversation_frames import ConversationFrames, MissedChanges
+from raftchat.server.services.edited_frames import ChangedFrames
+from raftchat.server.services.hub import FrameSource, Rooms, frame_head, text_frame
+from raftchat.server.services.replica import Replica
+from raftchat.server.services.services import Services
+from raftchat.server.services.socket_login import SocketLogin
+from raftchat.server.websocket.answers import SocketAnswers
+from raftchat.server.websocket.protocol import SocketProtocol
+
+_ENTRIES_MIN = 16
+_ENTRIES_MAX = 256
+_RETRY_S = 0.05
+
+
+class Resume:
+    def __init__(
+        self,
+        services: Services,
+        socket: SocketProtocol,
+        rooms: Rooms,
+        since: int,
+        login: SocketLogin,
+        answers: SocketAnswers,
+    ) -> None:
+        """`run` sends all messages after `since` that are in `rooms` and visible to `login`."""
+        self._services = services
+        self._replica: Replica = services.replica
+        self._socket = socket
+        self._rooms = rooms
+        self._login = login
+        self._answers = answers
+        self._names = None if rooms is None else {key: orjson.dumps(key.decode()) for key in rooms}
+        self._position = since
+        """All messages up to this index were sent or no longer exist."""
+        self._reported_below = 0
+        """Removals below this ID were reported to the client."""
+        self._entries = _ENTRIES_MIN
+        self._missed = MissedChanges(self._replica.state.conversation, since, lambda key: rooms is None or key in rooms)
+
+    async def run(self) -> None:
+        """Return once the socket is subscribed or closed. Raises what reading the log may raise."""
+        self._skip()
+        unreadable_until_s: float | None = None
+        while True:
+            await self._socket.drained()
+            if self._socket.over:
+                return
+            self._check_removed()
+            if self._position >= self._replica.applied_index:
+                self._services.audience.subscribe(self._socket, self._rooms, self._login, self._socket.conversation)
+                self._answers.follows()
+                return
+            self._answers.history_sent(self._position)
+            last = min(self._position + self._entries, self._replica.applied_index)
+            changed = self._changed_ahead(self._entries, last)
+            if len(changed) == self._entries:
+                last = max(self._position, changed[-1].position)  # Its entry may have changed further messages.
+            try:
+                frames = self._source(changed).frames(self._position + 1, last, self._names, self._floor_of)
+            except (IndexError, FileNotFoundError):
+                # The log has dropped entries whose removal this worker has not applied yet. It soon will.
+                now_s = self._services.clock_s()
+                if unreadable_until_s is None:
+                    unreadable_until_s = now_s + self._services.config.request_timeout_ms / 1000
+                if now_s >= unreadable_until_s:
+                    raise
+                await asyncio.sleep(_RETRY_S)
+                self._skip()
+                continue
+            unreadable_until_s = None
+            await self._send(payload for _, payload in frames)
+            self._missed.sent(len(changed))
+            self._position = last
+            if not frames:
+                self._skip()
+            # Yield, so that many resuming clients do not starve other requests.
+            await asyncio.sleep(0)
+
+    def _changed_ahead(self, limit: int, last_index: int) -> list[Changed]:
+        return self._missed.ahead(limit, last_index, self._replica.applied_index) if self._socket.conversation else []
+
+    def _source(self, changed: list[Changed]) -> FrameSource:
+        replica, state = self._replica, self._replica.state
+        source = ChangedFrames(state.changes, replica.reader, replica.messages) if state.changes else replica.reader
+        latest = list(filter(state.conversation.is_latest, changed))
+        return ConversationFrames(source, latest, replica.message) if latest else source
+
+    def _floor_of(self, key: bytes) -> int | None:
+        room = self._replica.state.room(key)
+        if room is None or self._services.visibility.is_hidden(self._login.session, key):
+            return None
+        return room.floor
+
+    async def _send(self, payloads: Iterable[bytes]) -> None:
+        """Each write holds whole frames, because pings and answers may be written in between."""
+        chunk_bytes = self._services.config.socket_chunk_bytes
+        parts: list[bytes] = []
+        size_bytes = sent_bytes = 0
+        for payload in payloads:
+            parts += (frame_head(len(payload)), payload)
+            size_bytes += len(payload)
+            if size_bytes >= chunk_bytes:
+                await self._socket.drained()
+                self._socket.write(b"".join(parts))
+                sent_bytes += size_bytes
+                parts, size_bytes = [], 0
+        if parts:
+            await self._socket.drained()
+            self._socket.write(b"".join(parts))
+        sent_bytes += size_bytes
+        if sent_bytes > chunk_bytes:
+            self._entries = max(_ENTRIES_MIN, self._entries // 2)
+        elif sent_bytes * 2 < chunk_bytes:
+            self._entries = min(_ENTRIES_MAX, self._entries * 2)
+
+    def _check_removed(self) -> None:
+        """Send one `Reset` if messages that the client should get were removed, before or during the resume."""
+        state = self._replica.state
+        if state.removed_below <= self._reported_below:
+            return
+        if not state.may_lack(self._rooms, self._position, self._services.visibility.hides(self._login.session)):
+            return
+        self._reported_below = state.removed_below
+        self._socket.write(reset_frame("trimmed", self._position, self._replica.epoch))
+
+    def _skip(self) -> None:
+        """Advance to just before the next wanted message that still exists."""
+        self._check_removed()
+        state, reader = self._replica.state, self._replica.reader
+        applied_index = self._replica.applied_index
+        if self._rooms is None:
+            first = min((room.first_id for room in state.rooms.values() if room.count), default=applied_index + 1)
+        else:
+            first = applied_index + 1
+            for key in self._rooms:
+                room = state.room(key)
+                if room is not None and room.count and room.last_id > self._position:
+                    after = max(self._position, room.floor - 1)
+                    found = reader.above(key, after, 1, applied_index)
+                    first = min(first, *found) if found else first
+            changed_at = state.changes.next_after(self._position, self._rooms)
+            first = first if changed_at is None else min(first, changed_at)
+            for changed in self._changed_ahead(1, applied_index):
+                first = min(first, changed.entry)
+        self._position = max(self._position, min(first - 1, applied_index))
+
+
+def reset_frame(reason: str, since: int, epoch: int) -> bytes:
+    """`reason`: trimmed, epoch, ahead. What follows comes after `since`."""
+    return text_frame(orjson.dumps({"Reset": {"Reason": reason, "Since": since, "Epoch": epoch}}))

@@ -1,0 +1,185 @@
+"""The OpenAPI description of `/ws`, and the 426 response to plain HTTP requests for it."""
+
+from __future__ import annotations
+
+from starlette.requests import Request
+from starlette.responses import Response
+from starlette.routing import Route
+
+from raftchat.config import KIB, MIB, Config
+from raftchat.server.http.description import INDEX, Described, Json, operation, query
+from raftchat.server.http.problems import Problem
+from raftchat.server.services.services import Services
+from raftchat.server.services.social.presence import INTERVAL_S
+from raftchat.server.websocket.stream import HEARTBEAT_MAX_S
+
+
+def routes(services: Services) -> list[Route]:
+    return [Route("/ws", _upgrade_required)]
+
+
+async def _upgrade_required(request: Request) -> Response:
+    raise Problem("upgrade_required", "This is a WebSocket.", headers=[(b"upgrade", b"websocket")])
+
+
+def described(config: Config) -> Described:
+    stream = operation(
+        "stream",
+        "WebSocket: every message as a text frame",
+        {"101": {"description": "Switching to WebSocket"}},
+        (400, 401, 403, 422, 426, 503),
+        description="\n\n".join(
+            (
+                _rules(config),
+                _table("from the node", "meaning", _sent(config)),
+                _table("from the client", "meaning", _taken(config)),
+                _table("close code", "reason", _close_codes(config)),
+            )
+        ),
+        parameters=_parameters(config),
+    )
+    return Described({"/ws": {"get": stream}}, {})
+
+
+def _table(left: str, right: str, rows: dict[str, str]) -> str:
+    """In Markdown."""
+    return "\n".join([f"| {left} | {right} |", "|---|---|", *(f"| {key} | {text} |" for key, text in rows.items())])
+
+
+def _parameters(config: Config) -> list[Json]:
+    return [
+        query(
+            "room",
+            {"type": "array", "items": {"type": "string"}},
+            f"Only this room. It can be given up to {config.socket_rooms_max} times. Missing: all rooms that the"
+            " account may read.",
+        ),
+        query(
+            "since",
+            INDEX,
+            "Everything after that ID, once, in order, then new messages, on any node. `0` is everything. Edited"
+            " messages come with their new text, deleted ones do not. The last change of each message that was changed"
+            " after the ID comes in its place. If the node lacks the ID and no leader confirms it, the handshake is"
+            " refused with 503.",
+        ),
+        query(
+            "epoch",
+            INDEX,
+            "The cluster's epoch, which changes with a restore; `0`: not known. Give it with `since`; else an ID of the"
+            " old cluster may be taken for one of the new. `epoch=0` alone: new messages, with `Hello` first.",
+        ),
+        query(
+            "login",
+            {"type": "boolean", "default": False},
+            "`true`: the first frame is a token, and nothing is sent before it. So a resumed stream misses nothing"
+            " private.",
+        ),
+        query("team", {"type": "boolean", "default": False}, "`true`: also `Team`."),
+        query("me", {"type": "boolean", "default": False}, "`true`: also `MyRoom` and `Account`, once logged in."),
+        query("pictures", {"type": "boolean", "default": False}, "`true`: also `Pictures`."),
+        query("conversation", {"type": "boolean", "default": False}, "`true`: also `Changed`."),
+        query(
+            "presence",
+            {"type": "boolean", "default": False},
+            "`true`: also `Typing` and `Presence`. The account counts as online.",
+        ),
+        query(
+            "heartbeat",
+            {"type": "integer", "minimum": 1, "maximum": HEARTBEAT_MAX_S},
+            "A `Heartbeat` at least every so many seconds.",
+        ),
+    ]
+
+
+def _rules(config: Config) -> str:
+    return (
+        "A refused handshake is answered with a problem, as any request. The node pings every"
+        f" {config.socket_ping_interval_ms // 1000} s; a client that does not answer within"
+        f" {config.socket_ping_timeout_ms // 1000} s is dropped. There is no compression. A client that does not take"
+        f" part in closing is cut off after {config.socket_close_timeout_ms // 1000} s."
+    )
+
+
+def _sent(config: Config) -> dict[str, str]:
+    return {
+        '`{"RoomName":…,"Post":{"ID":…,"PostedAt":…,"User":…,"Message":…}}`': "A message.",
+        '`{"RoomName":…,"Edited":{…},"Index":…}`': (
+            "A message was edited: the message as it is now. `Index` is the place of the edit in the log; it counts"
+            " like an ID for `since`."
+        ),
+        '`{"RoomName":…,"Deleted":{"ID":…},"Index":…}`': "A message was deleted. `Index` as above.",
+        '`{"RoomName":…,"Changed":{…},"Index":…}`': (
+            "With `conversation`: a message as it is now, because its reactions, pin or replies changed. After `since`"
+            " it comes once for each such message. `Index` is where to resume; it can equal that of the frame before."
+        ),
+        '`{"RoomName":…,"Role":…}`': (
+            "The account's role in a private room changed. `null`: this socket may not read the room."
+        ),
+        '`{"RoomName":…,"Private":false}`': "A private room is public again. All sockets get it.",
+        '`{"Hello":{"Epoch":…,"Since":…}}`': (
+            "The first frame, if `since`, `epoch` or `heartbeat` was given. With `heartbeat` it also has `Heartbeat`,"
+            " the seconds, and `Ready`: whether the node has a leader and follows it."
+        ),
+        '`{"Pictures":{…}}`': "With `pictures`: `GET /team/pictures`, at the start and within a second of a change.",
+        '`{"MyRoom":{…},"Index":…}`': (
+            "With `me`: a record of `GET /me/rooms`, because the account changed it (also after `since`), or somebody"
+            " created the room. New messages do not cause it. `Index` is the applied index."
+        ),
+        '`{"RoomName":…,"Topic":…}`': "With `conversation`: the topic changed (also after `since`). Empty: none.",
+        '`{"Typing":{"RoomName":…,"User":…}}`': f"With `presence`: at most one in {INTERVAL_S} s for each person.",
+        '`{"Presence":{"User":…,"Online":…}}`': (
+            "With `presence`, for accounts whose token is not limited to rooms: first everybody who is online, then"
+            " each change. See `GET /me/presence`."
+        ),
+        '`{"Team":{"Name":…}}`': "With `team`: the team's name, at the start and after each change.",
+        '`{"Account":{…}}`': "With `me`: the answer of `GET /me`, because the role changed while the socket was open.",
+        '`{"Reset":{"Reason":…,"Since":…,"Epoch":…}}`': (
+            "Messages cannot be sent any more. `Reason` `trimmed`: messages after `Since` were removed, the rest"
+            " follows. `epoch`: `since` is of another epoch, new messages follow. `ahead`: the leader knows no such ID,"
+            " new messages follow. It can also come later, when messages are removed before they were sent."
+        ),
+        '`{"Heartbeat":…}`': (
+            f"The applied index, every {config.socket_heartbeat_ms // 1000} s. A node without its leader sends none."
+        ),
+        '`{"Ack":…,"ID":…,"PostedAt":…}`': (
+            "The post with this `Key` is committed. It comes after all messages with lower IDs."
+        ),
+        '`{"Error":{…},"Key":…}`': (
+            "The post with this `Key` is refused, or its outcome is unknown: `status`, `code`, `detail` and `retryable`"
+            " of a problem. Answers need not come in the order of the posts."
+        ),
+        '`{"Login":{"User":…}}`': "The token is accepted.",
+    }
+
+
+def _taken(config: Config) -> dict[str, str]:
+    return {
+        '`{"RoomName":…,"Message":…,"User":…,"Key":…}`': (
+            "A post, with the members of `NewMessage`. `Key` is an idempotency key; without one, `Ack` and `Key` of the"
+            " answer are `null`. At most"
+            f" {config.socket_posts_max} posts are under way, and {config.socket_queue_max_bytes // MIB} MiB waits for"
+            f" a leader; then the node stops reading this socket. Beyond {config.leader_wait_max_bytes // MIB} MiB on"
+            " all sockets of a worker: `overloaded`."
+        ),
+        '`{"Typing":{"RoomName":…}}`': "With `presence`: as `POST /rooms/{room}/typing`, without an answer.",
+        '`{"Token":…}`': (
+            "Logs in. With `--auth required` it must be the first frame within"
+            f" {config.socket_login_timeout_ms // 1000} s, unless the handshake has a token."
+        ),
+    }
+
+
+def _close_codes(config: Config) -> dict[str, str]:
+    return {
+        "1001": "The node was removed from the cluster: connect to another.",
+        "1002": "Not a WebSocket frame.",
+        "1007": "Text that is not UTF-8.",
+        "1008": "A token is missing, invalid, or for other rooms; the reason is the problem's `code`.",
+        "1009": f"A frame or message above {config.socket_frame_max_bytes // KIB} KiB.",
+        "1011": "No answer to a ping, or the node cannot read its log.",
+        "1012": "The node is shutting down: connect again.",
+        "1013": (
+            f"More than {config.socket_queue_max_bytes // MIB} MiB was waiting for the client: resume after the"
+            " last ID."
+        ),
+    }

@@ -1,0 +1,244 @@
+"""The ASGI application of `/ws`: runs a WebSocket from handshake and login to its close.
+
+`resume.py` sends history, `server/services/hub.py` sends live messages, and `posts.py` handles the client's posts.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+from typing import NamedTuple
+
+import orjson
+from starlette.types import Receive, Scope, Send
+
+from raftchat.chat.commands import Refused
+from raftchat.chat.text import room_key
+from raftchat.server.access.identity import Credential, credential_in, digest_of, identify, visitor
+from raftchat.server.access.origins import require_origin
+from raftchat.server.access.respond import reject_socket
+from raftchat.server.access.rights import require_rooms
+from raftchat.server.http.problems import Problem, no_leader, refused_name
+from raftchat.server.http.query import Query
+from raftchat.server.services.hub import Rooms, text_frame
+from raftchat.server.services.services import Services
+from raftchat.server.services.socket_login import POLICY_VIOLATION, SocketLogin
+from raftchat.server.websocket.answers import SocketAnswers
+from raftchat.server.websocket.extras import Extras
+from raftchat.server.websocket.posts import SocketPosts, WaitingBytes, is_token, token_of
+from raftchat.server.websocket.protocol import EXTENSION, INTERNAL_ERROR, TRY_AGAIN_LATER, SocketProtocol
+from raftchat.server.websocket.resume import Resume, reset_frame
+from raftchat.server.websocket.social import SocketSocial
+
+log = logging.getLogger(__name__)
+
+HEARTBEAT_MAX_S = 60
+
+
+class _StreamOptions(NamedTuple):
+    rooms: Rooms
+    since: int | None
+    """None: from now on."""
+    epoch: int | None
+    """The epoch that `since` belongs to. 0: the client does not know it. None: not given."""
+    login: bool
+    """The first frame must be a token."""
+    me: bool
+    team: bool
+    heartbeat_s: int | None
+    conversation: bool
+    presence: bool
+    pictures: bool = False
+
+
+class Stream:
+    def __init__(self, services: Services) -> None:
+        self._services = services
+        self._open = 0
+        self._waiting_bytes = WaitingBytes()
+
+    async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
+        services = self._services
+        await receive()  # websocket.connect
+        try:
+            if self._open >= services.config.sockets_max:
+                raise Problem("too_many_sockets", "This worker has reached its limit of WebSockets.")
+            wanted = self._wanted(Query(scope["query_string"], services.config))
+            # Entries that are replayed at start must not be sent as live messages.
+            await services.wait_applied(0)
+            require_origin(services, scope)
+            credential = credential_in(services, scope)
+            session = await visitor(services, credential)
+            require_rooms(session, wanted.rooms)
+            reset = await self._reset(wanted)
+        except Problem as problem:
+            await reject_socket(send, problem)
+            return
+        socket: SocketProtocol = scope["extensions"][EXTENSION]
+        socket.conversation = wanted.conversation
+        await send({"type": "websocket.accept"})
+        services.counters.sockets_opened += 1
+        self._open += 1
+        login = SocketLogin(services.logins, socket)
+        if session is not None:
+            login.begin(session)
+        feeder = extras = None
+        posts = SocketPosts(services, socket, login, scope.get("client"), self._waiting_bytes)
+        social = SocketSocial(services, socket, wanted.rooms, login)
+        try:
+            if session is None and (wanted.login or services.config.auth == "required"):
+                if not await self._first_frame(socket, login, receive, wanted):
+                    return
+                reset = await self._reset(wanted)
+            since = wanted.since if wanted.since is not None and reset is None else services.replica.applied_index
+            feeder = self._feed(socket, login, wanted, since, reset, posts.answers)
+            social.begin(since, topics=wanted.conversation, presence=wanted.presence)
+            extras = Extras(services, socket, wanted.rooms, feeder)
+            if wanted.pictures:
+                services.files.watch(socket)
+            if wanted.team:
+                extras.follow_team()
+            if wanted.heartbeat_s is not None:
+                extras.send_heartbeats(wanted.heartbeat_s)
+            if wanted.me and login.session is not None:
+                extras.follow(login.session, since)
+            while (message := await receive())["type"] != "websocket.disconnect":
+                payload = message["bytes"] if message.get("text") is None else message["text"]
+                if is_token(payload):
+                    await posts.caught_up()
+                    await self._log_in(socket, login, payload, wanted)
+                    social.logged_in()
+                    if wanted.me and login.session is not None:
+                        extras.follow(login.session, since)
+                elif not social.take(payload):
+                    await posts.take(payload)
+            await posts.caught_up()
+        except Problem as problem:
+            socket.end(TRY_AGAIN_LATER, problem.code)
+        finally:
+            self._open -= 1
+            login.forget()
+            social.close()
+            if feeder is not None:
+                feeder.cancel()
+            if extras is not None:
+                extras.close()
+            services.audience.unsubscribe(socket)
+            services.files.unwatch(socket)
+            if socket.lagged:
+                services.counters.sockets_lagged += 1
+
+    async def _first_frame(
+        self, socket: SocketProtocol, login: SocketLogin, receive: Receive, wanted: _StreamOptions
+    ) -> bool:
+        """Wait for a token. Returns False if the socket is closed."""
+        try:
+            async with asyncio.timeout(self._services.config.socket_login_timeout_ms / 1000):
+                message = await receive()
+                if message["type"] == "websocket.disconnect":
+                    return False
+                payload = message["bytes"] if message.get("text") is None else message["text"]
+                await self._log_in(socket, login, payload, wanted)
+        except TimeoutError:
+            pass
+        if login.session is None:
+            socket.end(POLICY_VIOLATION, "login_required")
+        return login.session is not None and not socket.over
+
+    async def _log_in(
+        self, socket: SocketProtocol, login: SocketLogin, payload: str | bytes, wanted: _StreamOptions
+    ) -> None:
+        """Log in if the frame is a token. An invalid token closes the socket."""
+        try:
+            token = token_of(payload)
+            if token is None:
+                return
+            session = await identify(self._services, Credential(digest_of(token)))
+            if wanted.login or self._services.config.auth == "required":
+                require_rooms(session, wanted.rooms)
+        except Problem as problem:
+            socket.end(TRY_AGAIN_LATER if problem.status == 503 else POLICY_VIOLATION, problem.code)
+            return
+        login.begin(session)
+        self._services.audience.logged_in(socket)
+        socket.write(text_frame(orjson.dumps({"Login": {"User": session.account.name}})))
+
+    def _feed(
+        self,
+        socket: SocketProtocol,
+        login: SocketLogin,
+        wanted: _StreamOptions,
+        since: int,
+        reset: str | None,
+        answers: SocketAnswers,
+    ) -> asyncio.Task[None] | None:
+        """Send `Hello` and `Reset` as needed, then subscribe the socket or start the task that sends history."""
+        services = self._services
+        replica = services.replica
+        hello = {"Epoch": replica.epoch, "Since": since}
+        if wanted.heartbeat_s is not None:
+            hello |= {"Heartbeat": wanted.heartbeat_s, "Ready": services.is_ready}
+        if (wanted.epoch, wanted.since, wanted.heartbeat_s) != (None, None, None):
+            socket.write(text_frame(orjson.dumps({"Hello": hello})))
+        if reset is not None:
+            socket.write(reset_frame(reset, since, replica.epoch))
+        if since == replica.applied_index:
+            services.audience.subscribe(socket, wanted.rooms, login, wanted.conversation)
+            return None
+        # Set before any post is read, so that its `Ack` follows the history.
+        answers.history_sent(since)
+        resume = Resume(services, socket, wanted.rooms, since, login, answers)
+        return asyncio.get_running_loop().create_task(self._resume(socket, resume))
+
+    async def _resume(self, socket: SocketProtocol, resume: Resume) -> None:
+        try:
+            await resume.run()
+        except Exception as error:
+            log.error("History cannot be read: %s", error, extra={"error": type(error).__name__})
+            socket.end(INTERNAL_ERROR, "this node cannot read its log")
+
+    async def _reset(self, wanted: _StreamOptions) -> str | None:
+        """The `Reset` reason if `since` is unusable. Otherwise None, once `since` is applied. Raises Problem."""
+        services = self._services
+        if wanted.since is None:
+            return None
+        if wanted.epoch and wanted.epoch != services.replica.epoch:
+            return "epoch"
+        if wanted.since > services.replica.applied_index:
+            # This node may be behind, or there is no such ID: the leader knows.
+            committed = await services.link.read_index()
+            if committed == 0:
+                raise no_leader()
+            if wanted.since > committed:
+                return "ahead"
+            await services.wait_applied(wanted.since)
+        return None
+
+    def _wanted(self, query: Query) -> _StreamOptions:
+        rooms, since, epoch = self._rooms(query), query.position("since"), query.position("epoch")
+        heartbeat_s = query.position("heartbeat")
+        if heartbeat_s is not None and not 1 <= heartbeat_s <= HEARTBEAT_MAX_S:
+            raise Problem("invalid_query", f"heartbeat must be from 1 to {HEARTBEAT_MAX_S} seconds.")
+        return _StreamOptions(
+            rooms,
+            since,
+            epoch,
+            query.flag("login"),
+            query.flag("me"),
+            query.flag("team"),
+            heartbeat_s,
+            query.flag("conversation"),
+            query.flag("presence"),
+            pictures=query.flag("pictures"),
+        )
+
+    def _rooms(self, query: Query) -> Rooms:
+        names = query.all("room")
+        if not names:
+            return None
+        if len(names) > self._services.config.socket_rooms_max:
+            raise Problem("invalid_query", f"At most {self._services.config.socket_rooms_max} rooms can be given.")
+        try:
+            return frozenset(room_key(name, self._services.config) for name in names)
+        except Refused as refused:
+            raise refused_name(refused) from None

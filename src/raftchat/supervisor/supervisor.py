@@ -1,0 +1,435 @@
+"""Starts the Raft process and the workers, and shuts them down in the right order.
+
+A worker that exits is restarted, unless the log caused the exit. If the Raft process fails, the node ends. Children
+inherit the listening sockets, so no connection is refused while a worker restarts. They also inherit the directory
+lock, which is held until the last of them is gone.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import dataclasses
+import logging
+import os
+import resource
+import signal
+import socket
+import sys
+from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
+from contextlib import AbstractContextManager
+from dataclasses import dataclass, field
+from functools import partial
+from typing import Any
+
+from raftchat.certificates import last_ends, renewed_server_context
+from raftchat.config import Config
+from raftchat.console.exits import CANNOT_START, CORRUPT, DONE, RUNTIME, NodeFailed
+from raftchat.datadir.files import memory_file
+from raftchat.datadir.lock import still_locks
+from raftchat.ipc import control
+from raftchat.ipc.child import COUNTED_BYTES, GONE_FOR_GOOD, ChildConfig, start_child
+from raftchat.ipc.transfer_progress import OnArrived
+from raftchat.peers.security import PeerFiles
+from raftchat.supervisor.certificate_watch import CertificateWatch, Shown
+from raftchat.supervisor.kept_files import KeptFiles
+from raftchat.supervisor.worker_runner import RaftGone, WorkerRunner
+
+log = logging.getLogger(__name__)
+
+RAFT_MODULE = "raftchat.node.raft_process"
+WORKER_MODULE = "raftchat.server"
+DIRECTORY_CHECK_INTERVAL_S = 1.0
+LOCAL_ADMIN_WARNING_INTERVAL_S = 3600.0
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class NodeSettings:
+    """What a node needs to run. The sockets listen, the directory is prepared and locked."""
+
+    node_id: int
+    data_dir: str
+    workers: int
+    url: str
+    """URL of the HTTP API, for the ready line."""
+    http: list[socket.socket]
+    peer: list[socket.socket]
+    lock_fd: int
+    config: Config
+    log_format: str
+    log_level: str
+    environ: Mapping[str, str]
+    worker_module: str = WORKER_MODULE
+    announced: Callable[[], AbstractContextManager[None]] = contextlib.nullcontext
+    """Announces the running node on this machine. Entered again at each restart, as the identity may have changed."""
+    cluster: Sequence[str] = ()
+    """The peer URLs of --cluster in id order; "" for a removed node. Empty: not compared."""
+    peer_files: PeerFiles = field(default_factory=PeerFiles)
+    tls: tuple[str, str] | None = None
+    """Paths of the HTTPS certificate and its key; None: plain HTTP."""
+    on_arrived: OnArrived | None = None
+    """Draws a progress bar for a snapshot download; None: progress is logged."""
+
+
+class Supervisor:
+    def __init__(self, settings: NodeSettings, kept: KeptFiles | None = None) -> None:
+        """`kept`: every file that `settings` names for children; None: there are none."""
+        self._settings = settings
+        self._kept = kept or KeptFiles([])
+        self._loop = asyncio.get_running_loop()
+        self._channel, self._raft_channel = control.pair()
+        self._sender = control.Sender(self._channel)
+        self._counted = memory_file("raft-chat-counted")
+        os.ftruncate(self._counted, settings.workers * COUNTED_BYTES)
+        self._raft: asyncio.subprocess.Process | None = None
+        self._raft_opened = self._raft_ready = False
+        self._ready_told = False
+        self._stopping = asyncio.Event()
+        self._workers = [self._runner(number) for number in range(1, settings.workers + 1)]
+        self._tasks: list[asyncio.Task[None]] = []
+        self._watches: list[asyncio.Task[None]] = []
+        self._reloading: asyncio.Task[None] | None = None
+        self._certificates = CertificateWatch(list(self._shown()))
+        self._forced = asyncio.Event()
+        self._handed_over = asyncio.Event()
+        self._failure: NodeFailed | None = None
+        self._told_to_stop_s: float | None = None
+        """When shutdown was requested, on the loop's clock."""
+        self._stop_signal = signal.SIGTERM
+        self._restart_requested = False
+
+    async def run(self) -> int:
+        """Run the node until it is told to end, or cannot go on. The exit code; raises NodeFailed."""
+        for number in (signal.SIGTERM, signal.SIGINT, signal.SIGHUP):
+            # With certificates, SIGHUP reloads them, as in other servers. Otherwise it means that the terminal closed,
+            # and the node shuts down gracefully unless it runs under nohup. A service has no terminal.
+            if number is signal.SIGHUP and (self._certificates.shown or "NOTIFY_SOCKET" in self._settings.environ):
+                self._loop.add_signal_handler(number, self._certificates.reload)
+            elif number is not signal.SIGHUP or signal.getsignal(number) is not signal.SIG_IGN:
+                self._loop.add_signal_handler(number, self._on_signal, number)
+        self._channel.setblocking(False)
+        self._loop.add_reader(self._channel.fileno(), self._on_control)
+        settings = self._settings
+        try:
+            fds = {"peer": [sock.fileno() for sock in settings.peer], "control": self._raft_channel.fileno()}
+            try:
+                self._raft = await self._start(RAFT_MODULE, role="raft", number=0, fds=fds)
+            except OSError as error:
+                raise NodeFailed(CANNOT_START, f"the Raft process could not be started: {error}") from error
+            self._raft_channel.close()
+            raft_ended = asyncio.create_task(self._raft.wait())
+            self._tasks = [asyncio.create_task(worker.run()) for worker in self._workers]
+            self._watches = [
+                asyncio.create_task(self._certificates.run()),
+                asyncio.create_task(warn_of_local_admin(settings.config)),
+                asyncio.create_task(self._watch_directory()),
+            ]
+            stopping = asyncio.create_task(self._stopping.wait())
+            await asyncio.wait({raft_ended, stopping}, return_when=asyncio.FIRST_COMPLETED)
+            if not raft_ended.done():
+                if self._told_to_stop_s is not None and not self._raft_opened:
+                    return DONE  # The Raft process reads no messages yet, and has acknowledged nothing.
+                await self._stop_gracefully(raft_ended)
+            self._read_exit_messages()
+            return self._exit_code()
+        finally:
+            await self._kill_all()
+            if self._told_to_stop_s is not None:
+                log.info("Stopped", extra={"took_ms": round((self._loop.time() - self._told_to_stop_s) * 1000)})
+
+    @property
+    def restarts(self) -> bool:
+        """After `run`: whether the Raft process asked to restart all processes, for example to install a snapshot."""
+        return self._restart_requested and self._told_to_stop_s is None
+
+    def _exit_code(self) -> int:
+        if self._failure is not None:
+            raise self._failure
+        assert self._raft is not None
+        code = self._raft.returncode
+        if code == DONE:
+            return DONE
+        if self._forced.is_set():
+            return RUNTIME  # Nothing acknowledged is lost, but the shutdown was not graceful.
+        how = f"was killed by {signal.Signals(-code).name}" if code is not None and code < 0 else f"ended with {code}"
+        raise NodeFailed(code if code is not None and code > 0 else RUNTIME, f"the Raft process {how}")
+
+    # Children
+
+    async def _start(self, module: str, *, role: str, number: int, fds: dict[str, Any]) -> asyncio.subprocess.Process:
+        settings = self._settings
+        return await start_child(
+            module,
+            ChildConfig(
+                role=role,
+                number=number,
+                node_id=settings.node_id,
+                data_dir=settings.data_dir,
+                parent_pid=os.getpid(),
+                fds={**fds, "lock": settings.lock_fd, "files": self._kept.fds},
+                log_format=settings.log_format,
+                log_level=settings.log_level,
+                config=settings.config,
+                settings={
+                    "url": settings.url,
+                    "workers": settings.workers,
+                    "certificates": self._certificates_in_use(),
+                    **(
+                        self._raft_settings()
+                        if role == "raft"
+                        else {"tls": settings.tls and [*map(self._kept.path_of, settings.tls)]}
+                    ),
+                },
+            ),
+        )
+
+    def _certificates_in_use(self) -> dict[str, str]:
+        peers, tls = self._settings.peer_files, self._settings.tls
+        paths = {"tls-cert": tls[0] if tls else "", "peer-cert": peers.cert, "peer-ca": peers.ca}
+        return {option: self._kept.path_of(path) for option, path in paths.items() if path}
+
+    def _raft_settings(self) -> dict[str, Any]:
+        files = dataclasses.asdict(self._settings.peer_files)
+        peers = {name: self._kept.path_of(path) for name, path in files.items()}
+        return {"peers": peers, "draws": self._settings.on_arrived is not None, "cluster": self._settings.cluster}
+
+    def _runner(self, number: int) -> WorkerRunner:
+        return WorkerRunner(
+            self._settings.config,
+            number,
+            self._stopping,
+            self._start_worker,
+            self._connect_worker,
+            self._fail,
+            lambda: self._ready_told,
+        )
+
+    async def _start_worker(self, number: int, ipc: int) -> asyncio.subprocess.Process:
+        fds = {"http": [sock.fileno() for sock in self._settings.http], "ipc": ipc, "counted": self._counted}
+        return await self._start(self._settings.worker_module, role="worker", number=number, fds=fds)
+
+    async def _connect_worker(self, number: int, ipc: int) -> None:
+        try:
+            await self._sender.send({"Type": "worker", "Number": number}, ipc)
+        except ConnectionError as error:
+            raise RaftGone from error
+
+    # Control messages
+
+    def _on_control(self) -> None:
+        try:
+            received = control.receive(self._channel)
+        except BlockingIOError:
+            return
+        except OSError:
+            received = None
+        if received is None:
+            self._loop.remove_reader(self._channel.fileno())
+            return
+        message, _ = received
+        match message["Type"]:
+            case "opened":
+                self._raft_opened = True
+            case "ready":
+                self._raft_ready = True
+            case "serving":
+                self._workers[message["Number"] - 1].serving = True
+            case "handed-over":
+                self._handed_over.set()
+            case "receiving" if self._settings.on_arrived is not None:
+                self._settings.on_arrived(message["Here"], message["Total"], message["Left"])
+            case "removed":
+                self._removed(message["Index"])
+            case "restart" | "failed":
+                self._on_exit_message(message)
+        if not self._ready_told and self._raft_ready and all(worker.serving for worker in self._workers):
+            self._ready_told = True
+            # One write: print() may write the newline separately, after another process's output.
+            sys.stdout.write(f"raft-chat: node {self._settings.node_id} is ready on {self._settings.url}\n")
+            sys.stdout.flush()
+            notify(f"READY=1\nSTATUS=Serving on {self._settings.url}\nMAINPID={os.getpid()}", self._settings.environ)
+
+    def _read_exit_messages(self) -> None:
+        """Read the messages that the Raft process left in the socket before it ended."""
+        while self._channel.fileno() >= 0:
+            try:
+                received = control.receive(self._channel)
+            except OSError:
+                return
+            if received is None:
+                return
+            self._on_exit_message(received[0])
+
+    def _on_exit_message(self, message: dict[str, Any]) -> None:
+        if message["Type"] == "restart":
+            self._restart_requested = True
+        elif message["Type"] == "failed":
+            self._failure = NodeFailed(message["Code"], message["Message"])
+
+    def _shown(self) -> Iterator[Shown]:
+        files, tls = self._settings.peer_files, self._settings.tls
+        if files.cert:
+            in_use = self._kept.path_of(files.cert)
+            yield Shown(files.cert, files.renewed, self._reload_raft, in_use, "The peers' certificate")
+            # The CA file is reloaded together with the certificate.
+            ca, in_use = files.ca, self._kept.path_of(files.ca)
+            yield Shown(ca, lambda now: None, lambda: None, in_use, "The peers' authority", last_ends)
+        if tls is not None:
+            check = partial(renewed_server_context, *tls)
+            yield Shown(tls[0], check, self._reload_workers, self._kept.path_of(tls[0]))
+
+    def _reload_raft(self) -> None:
+        files = self._settings.peer_files
+        self._kept.take(files.cert, files.key, files.ca)
+        self._reloading = asyncio.create_task(self._tell_raft("reload"))
+
+    def _reload_workers(self) -> None:
+        self._kept.take(*self._settings.tls or ())
+        for worker in self._workers:
+            # A worker that is still starting has just read the files, and may not handle the signal yet.
+            if worker.serving and worker.process is not None and worker.process.returncode is None:
+                worker.process.send_signal(signal.SIGHUP)
+
+    # Shutdown
+
+    def _on_signal(self, number: signal.Signals) -> None:
+        if self._told_to_stop_s is not None and number == signal.SIGINT:
+            self._forced.set()
+        elif self._told_to_stop_s is None:
+            log.info("Stopping", extra={"signal": signal.Signals(number).name})
+            self._told_to_stop_s = self._loop.time()
+            self._stopping.set()
+
+    def _removed(self, index: int) -> None:
+        if not self._stopping.is_set():
+            node = self._settings.node_id
+            log.warning(
+                "Node %d was removed from the cluster and ends. To bring it back: add it again, then start it with an "
+                "empty --data-dir",
+                node,
+                extra={"as_of": index},
+            )
+            self._told_to_stop_s = self._loop.time()
+            self._stop_signal = GONE_FOR_GOOD
+            self._stopping.set()
+
+    def _fail(self, failure: NodeFailed) -> None:
+        self._failure = failure
+        self._stopping.set()
+
+    async def _watch_directory(self) -> None:
+        """Kill the Raft process at once if the data directory is removed or replaced.
+
+        It could keep writing to the unlinked files, and would acknowledge posts that are then lost.
+        """
+        while still_locks(self._settings.data_dir, self._settings.lock_fd):  # noqa: ASYNC110 (polls the file system)
+            await asyncio.sleep(DIRECTORY_CHECK_INTERVAL_S)
+        self._failure = NodeFailed(
+            CORRUPT,
+            f"{self._settings.data_dir} was removed or replaced while this node ran, and what it wrote since is lost: "
+            "put the directory back, or restore a backup; a member of a larger cluster can start without, and gets "
+            "everything from the others",
+        )
+        assert self._raft is not None
+        if self._raft.returncode is None:
+            self._raft.kill()
+
+    async def _stop_gracefully(self, raft_ended: asyncio.Task[int]) -> None:
+        """Transfer leadership, let the workers finish their requests, then let the Raft process flush and exit."""
+        notify("STOPPING=1", self._settings.environ)
+        forced = asyncio.create_task(self._forced.wait())
+        orderly = asyncio.create_task(self._stop_children(raft_ended))
+        limit_s = (2 * self._settings.config.shutdown_timeout_ms + self._settings.config.election_timeout_ms) / 1000
+        await asyncio.wait({forced, orderly}, timeout=limit_s, return_when=asyncio.FIRST_COMPLETED)
+        if not orderly.done():
+            if not self._forced.is_set():
+                log.error("The node did not stop in time: forcing it")
+                self._forced.set()
+            orderly.cancel()
+        forced.cancel()
+
+    async def _stop_children(self, raft_ended: asyncio.Task[int]) -> None:
+        await self._tell_raft("hand-over")
+        handed_over = asyncio.create_task(self._handed_over.wait())
+        # Workers keep accepting requests during the transfer: serving them is its purpose.
+        timeout_s = self._settings.config.election_timeout_ms / 1000
+        await asyncio.wait({handed_over, raft_ended}, timeout=timeout_s, return_when=asyncio.FIRST_COMPLETED)
+        handed_over.cancel()
+        for worker in self._workers:
+            if worker.process is not None and worker.process.returncode is None:
+                worker.process.send_signal(self._stop_signal)
+        await asyncio.gather(*self._tasks)
+        await self._tell_raft("stop")
+        await raft_ended
+
+    async def _tell_raft(self, what: str) -> None:
+        try:
+            await self._sender.send({"Type": what})
+        except OSError as error:
+            log.debug("The Raft process does not listen", extra={"error": str(error)})
+
+    async def _kill_all(self) -> None:
+        """Kill every child that still runs."""
+        self._stopping.set()
+        for task in (*self._tasks, *self._watches):
+            task.cancel()
+        await asyncio.gather(*self._tasks, return_exceptions=True)
+        for process in [self._raft, *(worker.process for worker in self._workers)]:
+            if process is not None and process.returncode is None:
+                process.kill()
+                await process.wait()
+        self._loop.remove_reader(self._channel.fileno())
+        self._channel.close()
+        os.close(self._counted)
+
+
+async def warn_of_local_admin(config: Config, sleep: Callable[[float], Awaitable[None]] = asyncio.sleep) -> None:
+    """Warn periodically, until cancelled, if the emergency option --local-admin is on."""
+    while config.local_admin:
+        log.warning(
+            "Anyone on this machine can administer the cluster without a login: start this node again without "
+            "--local-admin as soon as an administrator can log in"
+        )
+        await sleep(LOCAL_ADMIN_WARNING_INTERVAL_S)
+
+
+def notify(state: str, environ: Mapping[str, str]) -> None:
+    """Send `state`, such as `READY=1`, by sd_notify(3) if NOTIFY_SOCKET is set. Errors are ignored."""
+    path = environ.get("NOTIFY_SOCKET", "")
+    if not path:
+        return
+    # A leading @ stands for the abstract name space, where names begin with a zero byte.
+    address = "\0" + path[1:] if path.startswith("@") else path
+    with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as sock:
+        try:
+            sock.sendto(state.encode(), address)
+        except OSError:
+            return
+
+
+def run_node(settings: NodeSettings) -> int:
+    """Run a node in this process until it ends: its exit code. Raises NodeFailed."""
+
+    try:
+        kept = KeptFiles({*dataclasses.asdict(settings.peer_files).values(), *(settings.tls or ())})
+    except OSError as error:
+        raise NodeFailed(CANNOT_START, str(error)) from error
+
+    async def run() -> int:
+        while True:
+            with settings.announced():
+                node = Supervisor(settings, kept)
+                code = await node.run()
+            if not node.restarts:
+                return code
+            log.info("Restarting the node's processes on the new data")
+
+    # Each connection takes a descriptor, and so does each segment of the log. The usual 1024 are for users of select().
+    _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
+    with contextlib.suppress(ValueError, OSError):
+        resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
+    try:
+        return asyncio.run(run())
+    finally:
+        kept.close()
+        sys.stdout.flush()

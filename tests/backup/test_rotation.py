@@ -1,0 +1,91 @@
+"""`backup --keep`: an old backup goes only for a sound new one of the same cluster."""
+
+from __future__ import annotations
+
+import io
+import json
+import subprocess
+from datetime import UTC, datetime
+from pathlib import Path
+
+import pytest
+
+from raftchat import _log
+from raftchat.backup import rotation
+from raftchat.backup.backup import backup
+from raftchat.backup.verify import verify
+from raftchat.chat.files.attachments import attachment
+from raftchat.datadir.errors import StorageError
+from raftchat.datadir.file_store import FileStore
+from tests.backup.data_dir import DataDir
+from tests.faults.cluster import raft_chat
+
+
+@pytest.fixture
+def node(tmp_path: Path) -> DataDir:
+    return DataDir(tmp_path / "node")
+
+
+@pytest.fixture
+def folder(tmp_path: Path) -> Path:
+    return tmp_path / "backups"
+
+
+def add(node: DataDir, folder: Path, *days: int) -> list[int]:
+    """One post and one backup for each day. Returns the days that have a backup afterwards."""
+    for day in days:
+        node.post("a")
+        with rotation.staged(str(node.path), folder) as new:
+            backup(str(node.path), str(new))
+            rotation.rotate(new, 2, datetime(2020, 1, day, tzinfo=UTC))
+    return sorted(int(path.name[8:10]) for path in folder.glob("*Z"))
+
+
+def test_the_newest_stay_and_so_does_what_is_not_dated(node: DataDir, folder: Path) -> None:
+    (folder / rotation.INCOMPLETE / "log").mkdir(parents=True)
+    (folder / "monday").mkdir()
+    assert add(node, folder, 1, 2, 3, 4) == [3, 4]
+    assert verify(str(folder / "latest")).last_index == 4
+    assert (folder / "monday").exists()
+    assert not (folder / rotation.INCOMPLETE).exists()
+
+
+def test_a_clock_that_stands_or_goes_back_does_not_cost_the_new_one(node: DataDir, folder: Path) -> None:
+    assert add(node, folder, 9, 9, 1) == [1, 9]
+    assert verify(str(folder / "latest")).last_index == 3
+
+
+def test_another_cluster_does_not_rotate_them_away(node: DataDir, folder: Path, tmp_path: Path) -> None:
+    add(node, folder, 1)
+    assert add(DataDir(tmp_path / "other", ["http://127.0.0.1:1"]), folder, 2, 3, 4) == [1, 3, 4]
+
+
+def test_one_at_a_time(node: DataDir, folder: Path) -> None:
+    with rotation.staged(str(node.path), folder), pytest.raises(StorageError, match="another backup"):
+        add(node, folder, 1)
+
+
+def test_a_lost_file_ends_no_backups_and_its_last_copy_stays(node: DataDir, folder: Path, tmp_path: Path) -> None:
+    digest, size_bytes = FileStore(node.path).add(io.BytesIO(b"photo"))
+    value = f'"Files":{json.dumps([attachment(digest, "a", size_bytes)])},"User":"u","Message":""'
+    node.log.append(_log.pack(_log.KIND_POST, b"a", value.encode(), b""), node.term, 1_700_000_000_000)
+    add(node, folder, 1, 2)
+    FileStore(node.path).remove(digest)
+    node.post("a")
+    command = [*raft_chat(), "backup", "--data-dir", node.path]
+    done = subprocess.run([*command, folder, "--keep", "1"], capture_output=True)
+    assert (done.returncode, b"is kept" in done.stderr) == (4, True)
+    assert [verify(str(path)).last_index for path in sorted(folder.glob("*Z"))] == [3, 4]
+    assert b"files missing: 1" in subprocess.check_output([*command, tmp_path / "single"])
+
+
+def test_a_damaged_backup_replaces_none(node: DataDir, folder: Path) -> None:
+    add(node, folder, 1)
+    node.post("a", 90)
+    with open(node.log.segments()[1].path, "r+b") as segment:
+        segment.seek(1000)
+        segment.write(b"damage")
+    done = subprocess.run([*raft_chat(), "backup", folder, "--keep", "1", "--data-dir", node.path], capture_output=True)
+    assert done.returncode == 4
+    assert b"the older ones stay" in done.stderr
+    assert {path.name for path in folder.iterdir()} == {".lock", "2020-01-01T000000Z", "latest"}

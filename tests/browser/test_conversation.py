@@ -1,0 +1,238 @@
+"""Mentions, replies, threads, reactions and pins on the page: by keyboard, by touch, and while a node is killed."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Any
+
+import httpx2
+import pytest
+from playwright.sync_api import Locator, Page, expect
+
+from tests.browser import axe
+from tests.browser.conftest import NewContext, enter, log_in, open_room, post_all, register, token_of, visit
+from tests.browser.test_failover import refuse_posts
+from tests.faults.cluster import Cluster, Node
+from tests.plain import NO_TLS
+
+pytestmark = [pytest.mark.browser, pytest.mark.process]
+
+
+class Colleague:
+    """An account that acts in the room `general` over REST."""
+
+    def __init__(self, node: Node, name: str) -> None:
+        register(node, name)
+        self._url = f"{node.url}/rooms/general"
+        self._headers = {"Authorization": f"Bearer {token_of(node, name)}"}
+
+    def do(self, method: str, path: str, **body: Any) -> httpx2.Response:
+        sent = httpx2.request(
+            method, self._url + path, json=body or None, headers=self._headers, verify=NO_TLS, timeout=30
+        )
+        return sent.raise_for_status()
+
+    def say(self, text: str, **members: Any) -> int:
+        return int(self.do("POST", "", Message=text, **members).json()["ID"])
+
+
+def as_ada(page: Page, node: Node) -> Page:
+    register(node, "Ada")
+    log_in(visit(page, node), node, "Ada")
+    open_room(page, "general")
+    return page
+
+
+def row(page: Page, id: int) -> Locator:
+    return page.locator(f'#log [data-id="{id}"]')
+
+
+def choose(message: Locator, label: str) -> None:
+    message.get_by_role("button", name="More actions").press("Enter")
+    message.page.get_by_role("menuitem", name=label, exact=True).press("Enter")
+
+
+def assert_accessible(page: Page) -> None:
+    if axe.is_there():
+        assert axe.complaints(page) == []
+
+
+def test_a_reply_with_mentions_keeps_its_parent_as_a_draft_and_in_the_outbox(
+    new_context: NewContext, node: Node
+) -> None:
+    ben = Colleague(node, "Ben Okafor")
+    register(node, "Bella")
+    asked = ben.say("Is the **VPN** slow, @Ada.li?")
+    page = as_ada(new_context().pages[0], node)
+    field, options = page.locator("#message"), page.locator("#suggestions bdi")
+    choose(row(page, asked), "Reply")
+    expect(page.locator(".mention")).to_have_count(0)
+    page.keyboard.type("@")
+    expect(options).to_have_text(["Ben Okafor", "Bella", "Ada", "@here", "@all"])
+    assert_accessible(page)
+    page.keyboard.press("ArrowDown")
+    page.keyboard.type("\n@ben ok\n:rocke\n@h")
+    page.keyboard.press("Escape")
+    expect(options).to_have_count(0)
+    page.reload()
+    expect(field).to_have_value("@Bella @Ben Okafor 🚀 @h")
+    expect(field).to_have_accessible_description("Replying to Ben Okafor Is the VPN slow, @Ada.li?")
+    page.wait_for_selector('#state[data-state="live"]')
+
+    refuse_posts(page, "some_code", status=422, retryable=False, times=1)
+    field.press("End")
+    page.keyboard.type("ere\n")
+    expect(page.locator(".failed .parent")).to_contain_text("Is the VPN slow")
+    expect(page.locator("#reply-to")).to_have_count(0)
+    post_all(node, [("general", "bot", "noise")] * 70)
+    page.reload()
+    page.wait_for_selector('#state[data-state="live"]')
+    page.locator(".failed").get_by_role("button", name="Edit").press("Enter")
+    field.press("Enter")
+    expect(page.locator("[data-id] .mention")).to_have_text(["@Bella", "@Ben Okafor", "@here"])
+    quote = page.locator("[data-id] .parent")
+    ben.do("PATCH", f"/messages/{asked}", Message="Is it slow?")
+    expect(quote).to_have_accessible_name("In reply to Ben Okafor Is it slow?")
+    quote.press("Enter")
+    expect(row(page, asked)).to_be_in_viewport()
+    expect(row(page, asked)).to_be_focused()
+
+
+def test_threads_reactions_and_pins_stay_live_when_the_node_is_killed(
+    new_context: NewContext, new_cluster: Callable[..., Cluster]
+) -> None:
+    cluster = new_cluster(3).start()
+    node = cluster.leader()
+    ben = Colleague(cluster.followers()[0], "Ben")
+    first = ben.say("Lunch?")
+    other = ben.say("Something else")
+    page = as_ada(new_context().pages[0], node)
+    message, replies = row(page, first), page.locator("#thread-log [data-id] .text")
+    choose(message, "Add reaction")
+    page.keyboard.type("taco\n")
+    expect(message.get_by_role("button", pressed=True)).to_have_accessible_name("1: You reacted with taco")
+    choose(message, "Pin")
+    choose(message, "Open thread")
+    page.keyboard.type("At noon\na draft")
+    expect(replies).to_have_text(["Lunch?", "At noon"])
+    choose(row(page, other), "Open thread")
+    expect(page.locator("#thread-message")).to_have_value("")
+    page.keyboard.press("Escape")
+    expect(row(page, other).get_by_role("button", name="More actions")).to_be_focused()
+    message.get_by_role("button", name="1 reply").press("Enter")
+    page.reload()
+    expect(page.locator("#thread-message")).to_have_value("a draft")
+    page.wait_for_selector('#state[data-state="live"]')
+
+    node.kill()
+    cluster.leader()
+    ben.do("PUT", f"/messages/{first}/reactions/🌮")
+    ben.say("Fine", ReplyTo=first)
+    ben.say("Not in the thread")
+    node.start()
+    node.wait_ready()
+    page.evaluate("dispatchEvent(new Event('online'))")
+    expect(replies).to_have_text(["Lunch?", "At noon", "Fine"])
+    expect(message.locator(".replies")).to_have_text("2 replies")
+    expect(page.locator(".reaction")).to_have_text(["🌮 2"] * 2)
+    assert_accessible(page)
+    message.locator(".reaction").press("Space")
+    expect(message.locator(".reaction")).to_have_accessible_name("1: Ben reacted with taco")
+
+    page.get_by_role("button", name="Pinned messages").press("Enter")
+    pins = page.get_by_role("region", name="Pinned messages")
+    expect(pins.locator(".text")).to_have_text(["Lunch?"])
+    ben.do("PUT", f"/pins/{other}")
+    expect(pins.locator(".text")).to_have_text(["Something else", "Lunch?"])
+    assert_accessible(page)
+    pins.get_by_role("button", name="Unpin").first.press("Enter")
+    ben.do("DELETE", f"/messages/{first}")
+    expect(pins).to_contain_text("No pinned messages")
+    expect(pins.locator(".text")).to_have_count(0)
+    expect(page.locator(".parent")).to_have_text(["In reply to a deleted message"] * 2)
+
+    # The thread goes on without its first message.
+    choose(page.locator("#log .message", has_text="Fine"), "Open thread")
+    expect(replies).to_have_count(2)
+    page.keyboard.press("Enter")
+    expect(replies).to_have_text(["At noon", "Fine", "a draft"])
+    assert node.history("general")[-1]["Thread"] == first
+
+
+def test_on_a_phone_a_thread_covers_the_room_and_the_date_covers_nothing(new_context: NewContext, node: Node) -> None:
+    ben = Colleague(node, "Ben")
+    post_all(node, [("general", "bot", "a line that fills the whole width " * 9)] * 8)
+    first = ben.say("Lunch?")
+    ben.do("PUT", f"/messages/{first}/reactions/🌮")
+    ben.say("Anyone?", ReplyTo=first)
+    context = new_context(viewport={"width": 390, "height": 844}, has_touch=True, is_mobile=True, color_scheme="dark")
+    page = as_ada(context.pages[0], node)
+    page.get_by_role("button", name="Add another reaction").tap()
+    page.get_by_label("Skin tone").select_option("🏾")
+    page.locator(".emoji-groups").get_by_label("People").tap()
+    page.locator('[title^="wave"]').tap()
+    expect(page.locator(".reaction")).to_have_text(["🌮 1", "👋🏾 1"])
+    expect(page.locator(".day").first).not_to_be_in_viewport()
+
+    page.get_by_role("button", name="1 reply").tap()
+    expect(page.locator("#message")).to_be_hidden()
+    expect(page.get_by_role("region", name="Thread")).to_be_focused()
+    page.tap("#thread-message")
+    page.keyboard.type("@b")
+    page.get_by_role("option", name="Ben").tap()
+    page.tap("#thread-send")
+    expect(page.locator("#thread-log .mention")).to_have_text("@Ben")
+    assert_accessible(page)
+    ben.say("Meanwhile in the room")
+    expect(page.locator('#rooms a[href="#/general"]')).to_have_attribute("data-unread", "1")
+    page.go_back()
+    expect(page.get_by_text("Meanwhile in the room", exact=True)).to_be_in_viewport()
+    expect(page.locator(".divider + .message")).to_contain_text("Meanwhile in the room")  # not her own reply
+    expect(page.locator("#beside")).to_have_count(0)
+
+    ben.do("PUT", f"/pins/{first}")
+    page.tap("#to-pins")
+    page.get_by_role("button", name="Show in room").tap()
+    expect(page.locator("#beside")).to_have_count(0)
+    expect(row(page, first)).to_be_in_viewport()
+
+
+def test_an_edit_is_neither_lost_nor_saved_by_accident(new_context: NewContext, node: Node) -> None:
+    page = as_ada(new_context().pages[0], node)
+    refuse_posts(page, "some_code", status=422, retryable=False, times=1)
+    for text in ("refused", "one", "two"):
+        enter(page, text)
+    field, rows = page.locator("#message"), page.locator("[data-id]")
+    expect(rows).to_have_count(2)
+    field.press("ArrowUp")
+    expect(field).to_have_value("two")
+    field.press("Enter")
+    expect(page.locator("#editing")).to_be_hidden()
+    assert "EditedAt" not in node.history("general")[-1]
+
+    field.press("ArrowUp")
+    enter(page, " ")
+    expect(page.locator("#error")).to_contain_text("cannot be empty")
+
+    take_back = page.locator(".failed").get_by_role("button", name="Edit")
+    for leave, then in ((lambda: choose(rows.first, "Edit message"), "one"), (take_back.click, "refused")):
+        field.fill("changed")
+        for answer, text in (("Cancel", "changed"), ("Discard", then)):
+            leave()
+            page.get_by_role("dialog", name="Discard your changes?").get_by_role("button", name=answer).click()
+            expect(field).to_have_value(text)
+    expect(page.locator("#editing")).to_be_hidden()
+    expect(page.locator(".message .text")).to_have_text(["one", "two"])
+
+
+def test_an_old_thread_keeps_the_readers_place_and_is_read_aloud(new_context: NewContext, node: Node) -> None:
+    ben = Colleague(node, "Ben")
+    post_all(node, [("general", "bot", "words that wrap anew " * 20)] * 20)
+    first = ben.say("Lunch?")
+    post_all(node, [("general", "bot", "words that wrap anew " * 20)] * 150)
+    page = visit(new_context(viewport={"width": 1100, "height": 700}).pages[0], node, f"/#/general/{first}")
+    choose(row(page, first), "Open thread")
+    expect(page.locator(".thread-start")).to_have_text("No replies yet")
+    expect(row(page, first)).to_be_in_viewport()
+    ben.say("Anyone?", ReplyTo=first)
+    expect(page.locator("#aloud")).to_have_text("Ben: Anyone?")

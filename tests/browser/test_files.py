@@ -1,0 +1,186 @@
+"""Files on the page: attached, kept, uploaded and shown. Also avatars and the logo."""
+
+from __future__ import annotations
+
+import base64
+import io
+import re
+import wave
+from collections.abc import Callable
+
+import pytest
+from playwright.sync_api import FilePayload, Locator, Page, Route, expect
+
+from tests.browser.conftest import NewContext, enter, log_in, open_page, open_room, register
+from tests.browser.test_getting_in import ELSEWHERE, PHONE, looks_right
+from tests.faults.cluster import Cluster, Node, wait_for
+
+pytestmark = [pytest.mark.browser, pytest.mark.process]
+
+UPLOADS = re.compile(r"/files\?")
+DOWNLOADS = re.compile(r"/files/[0-9a-f]{64}/")
+PAINT = """async ([width, height, type]) => {
+  const canvas = Object.assign(document.createElement("canvas"), { width, height });
+  const paint = () => ["teal", "gold", "tomato"].forEach((fillStyle, n) =>
+    Object.assign(canvas.getContext("2d"), { fillStyle }).fillRect(0, 0, width / (n + 1), height / (n + 1)));
+  paint();
+  if (type.startsWith("image")) return canvas.toDataURL(type).split(",")[1];
+  const [recorder, parts] = [new MediaRecorder(canvas.captureStream(), { mimeType: type }), []];
+  const painter = setInterval(paint, 30);
+  recorder.ondataavailable = ({ data }) => data.size && parts.push(data) === 4 && recorder.stop();
+  recorder.start(60);
+  await new Promise((resolve) => (recorder.onstop = resolve));
+  clearInterval(painter);
+  return btoa(String.fromCharCode(...new Uint8Array(await new Blob(parts).arrayBuffer())));
+}"""
+STORED = "import('./web/files/blobs.js').then(({ StoredBlobs }) => new StoredBlobs().ids()).then(ids => ids.length)"
+# An Exif block that says "turn by 90 degrees", followed by what stands for a location.
+EXIF = b"Exif\0\0MM\0*\0\0\0\x08\0\x01\x01\x12\0\x03\0\0\0\x01\0\x06\0\0\0\0\0\0my-home"
+
+
+def file(name: str, data: bytes = b"some text", kind: str = "text/plain") -> FilePayload:
+    return {"name": name, "mimeType": kind, "buffer": data}
+
+
+def painted(page: Page, name: str, width: int, height: int, kind: str = "image/png") -> FilePayload:
+    data = base64.b64decode(page.evaluate(PAINT, [width, height, kind]))
+    if kind == "image/jpeg":
+        data = data[:2] + b"\xff\xe1" + (len(EXIF) + 2).to_bytes(2) + EXIF + data[2:]
+    return file(name, data, kind)
+
+
+def silence() -> FilePayload:
+    with wave.open(data := io.BytesIO(), "wb") as sound:
+        sound.setparams((1, 2, 8000, 0, "NONE", ""))
+        sound.writeframes(bytes(8000))
+    return file("note.wav", data.getvalue(), "audio/wav")
+
+
+def choose(page: Page, *files: FilePayload, button: str = "Attach files") -> None:
+    with page.expect_file_chooser() as chooser:
+        page.get_by_role("button", name=button).click()
+    chooser.value.set_files(list(files))
+
+
+def downloaded(link: Locator) -> tuple[str, bytes]:
+    with link.page.expect_download() as download:
+        link.click()
+    return download.value.suggested_filename, download.value.path().read_bytes()
+
+
+def test_files_are_shown_in_place_and_nothing_moves(new_context: NewContext, node: Node) -> None:
+    page = new_context(arguments=ELSEWHERE, viewport={"width": 1440, "height": 900}).pages[0]
+    page.goto(node.url.replace("127.0.0.1", "chat.test"))
+    pictures = painted(page, "office.jpg", 2000, 1000, "image/jpeg"), painted(page, "plan.png", 600, 200)
+    script = file("a&b #1.svg", b'<svg xmlns="http://www.w3.org/2000/svg" onload="alert(1)"/>', "image/svg+xml")
+    choose(page, *pictures, painted(page, "clip.webm", 320, 180, "video/webm"), silence(), script)
+    page.get_by_role("button", name="Alt text of office.jpg").click()
+    page.keyboard.type("The new office\n")
+    expect(page.locator('[data-upload="done"]')).to_have_count(5)
+    looks_right(page)
+    enter(page, "", "Ada")
+    expect(page.locator("[data-id]").get_by_alt_text("The new office")).to_have_js_property("naturalHeight", 1600)
+    photo = node.history("general")[0]["Files"][0]
+    assert (photo["Width"], photo["Height"]) == (1000, 2000)
+    assert b"my-home" not in node.get(f"/files/{photo['Preview']}/preview").raise_for_status().content
+    for player in ("audio", "video"):
+        page.locator(player).evaluate("player => { player.muted = true; return player.play(); }")
+    assert downloaded(page.get_by_role("link", name=script["name"])) == (script["name"], script["buffer"])
+    looks_right(page)
+
+    page.get_by_role("link", name="plan.png").press("Enter")
+    page.keyboard.press("ArrowLeft")
+    expect(page.locator("#viewer")).to_contain_text("office.jpg1 of 2")
+    looks_right(page)
+    page.get_by_role("button", name="Show in full size").click()
+    expect(page.locator("#viewer img")).to_have_js_property("naturalHeight", 2000)
+
+    phone = new_context(arguments=ELSEWHERE, **PHONE).pages[0]
+    held: list[Route] = []
+    phone.route(DOWNLOADS, lambda route: held.append(route))
+    phone.route("**/plan.png", lambda route: route.fulfill(status=404))
+    phone.goto(node.url, wait_until="commit")
+    before = phone.locator("file-list").bounding_box()
+    phone.route("**/preview", lambda route: route.continue_())
+    for route in held:
+        route.continue_()
+    expect(phone.get_by_alt_text("The new office")).to_have_js_property("naturalHeight", 1600)
+    expect(phone.get_by_role("link", name="plan.png")).to_contain_text("was removed")
+    assert phone.locator("file-list").bounding_box()["height"] == before["height"]
+    choose(phone, pictures[1])
+    expect(phone.locator('[data-upload="done"]')).to_be_visible()
+    looks_right(phone)
+    assert phone.request.delete(f"{node.url}/rooms/general/messages/{node.history('general')[0]['ID']}").ok
+    expect(page.locator("#viewer")).to_be_hidden()
+
+
+def test_unsent_files_survive_reloads(new_context: NewContext, new_cluster: Callable[..., Cluster]) -> None:
+    node = new_cluster(1, "--max-upload", "1MiB").start()[1]
+    page = new_context(arguments=ELSEWHERE).pages[0]
+    page.goto(node.url.replace("127.0.0.1", "chat.test"))
+    node.must_post("general", "first")
+    page.route(UPLOADS, lambda route: None)
+    page.wait_for_selector('#state[data-state="live"]')
+    enter(page, "second", "Ada")
+    expect(page.locator("[data-id]")).to_have_count(2)
+    choose(page, file("kept.txt"), file("cancelled.txt"), file("large.bin", bytes(2**20 + 1)))
+    expect(page.locator("#error")).to_contain_text("large.bin is larger than 1.0")
+    expect(page.get_by_role("progressbar")).to_have_count(2)
+    page.get_by_role("button", name="Remove cancelled.txt").click()
+    wait_for("one stored file", lambda: page.evaluate(STORED) == 1, 20)
+    open_room(page, "other")
+    expect(page.locator(".tray")).to_be_hidden()
+    open_room(page, "general")
+    page.reload()
+    expect(page.locator(".tray bdi")).to_have_text(["kept.txt"])
+    enter(page, "with a file")
+    page.locator(".pending").get_by_role("button", name="Edit").click()
+    expect(page.locator(".tray bdi")).to_have_text(["kept.txt"])
+    page.click("#send")
+    enter(page, "text does not wait")
+    expect(page.locator("[data-id]")).to_have_count(3)
+
+    page.route(UPLOADS, lambda route: route.fulfill(status=409, json={"detail": "Too many uploads."}))
+    page.reload()
+    expect(page.locator(".pending").get_by_role("alert")).to_have_text("Too many uploads.")
+    looks_right(page)
+    page.route(UPLOADS, lambda route: route.continue_())
+    page.route("**/rooms/general", lambda route: route.fulfill(status=422, json={"code": "file_unknown"}), times=1)
+    page.get_by_role("button", name="Upload kept.txt again").click()
+    expect(page.locator(".pending")).to_contain_text("The upload has expired")
+    with page.expect_request(UPLOADS):
+        page.get_by_role("button", name="Try again").click()
+    assert downloaded(page.get_by_role("link", name="kept.txt")) == ("kept.txt", b"some text")
+    assert node.texts("general")[2:] == ["text does not wait", "with a file"]
+    wait_for("no stored file", lambda: page.evaluate(STORED) == 0, 20)
+
+
+def test_avatar_logo_and_files_after_a_failover(new_context: NewContext, new_cluster: Callable[..., Cluster]) -> None:
+    cluster = new_cluster(3, "--auth", "required")
+    for node in cluster:
+        node.command = [*node.command, "--public-urls", ",".join(each.url for each in cluster)]
+    home, other, _ = cluster.start()
+    register(home, "Ada", Role="admin")
+    page, guest = (new_context(arguments=ELSEWHERE).pages[0] for _ in range(2))
+    log_in(page, home, "Ada")
+    open_page(page, "account")
+    with page.expect_response(DOWNLOADS) as avatar:
+        choose(page, painted(page, "me.png", 300, 400), button="Add picture")
+    assert avatar.value.ok
+    open_page(page, "team")
+    choose(page, painted(page, "logo.png", 400, 300), button="Add logo")
+    expect(page.locator(".brand img")).to_have_js_property("naturalWidth", 256)
+    guest.goto(other.url)
+    expect(guest.locator(".brand img")).to_have_js_property("naturalWidth", 256)
+
+    open_room(page, "general")
+    home.kill()
+    choose(page, painted(page, "plan.png", 600, 200), file("notes.txt"))
+    enter(page, "from another node")
+    picture = page.locator("[data-id]").get_by_alt_text("plan.png")
+    expect(picture).to_have_js_property("naturalWidth", 600, timeout=60_000)
+    assert downloaded(page.get_by_role("link", name="notes.txt")) == ("notes.txt", b"some text")
+    looks_right(page)
+    open_page(page, "account")
+    page.get_by_role("button", name="Remove picture").click()
+    expect(page.locator("#account-facts .avatar")).to_have_css("background-image", "none")

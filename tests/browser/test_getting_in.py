@@ -1,0 +1,77 @@
+"""From a new cluster to a team, with no command line: by plain HTTP under a name that is not the node's own."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+import pytest
+from playwright.sync_api import Page, expect
+
+from tests.browser import axe
+from tests.browser.conftest import PASSWORD, NewContext, enter, open_page, token_of
+from tests.faults.cluster import Cluster
+from tests.faults.test_invites import setup_link
+from tests.faults.test_private import asked
+
+pytestmark = [pytest.mark.browser, pytest.mark.process]
+
+ELSEWHERE = ["--host-resolver-rules=MAP chat.test 127.0.0.1"]
+PHONE = {"viewport": {"width": 390, "height": 844}, "is_mobile": True, "has_touch": True, "color_scheme": "dark"}
+
+
+def looks_right(page: Page) -> None:
+    assert page.evaluate("document.documentElement.scrollWidth <= innerWidth")
+    assert not axe.is_there() or axe.complaints(page) == []
+
+
+def sign_up(page: Page, kind: str, name: str) -> None:
+    for field, text in (("user", name), ("password", PASSWORD), ("again", PASSWORD)):
+        page.fill(f"#{kind}-form-{field}", text)
+    page.keyboard.press("Enter")
+
+
+def test_an_administrator_and_a_colleague_get_in(new_context: NewContext, new_cluster: Callable[..., Cluster]) -> None:
+    node = new_cluster(1, "--auth", "required").start()[1]
+    setup = setup_link(node).replace("127.0.0.1", "chat.test")
+    ada = new_context(arguments=ELSEWHERE, viewport={"width": 1440, "height": 900}).pages[0]
+    ada.goto(setup)
+    assert not ada.evaluate("isSecureContext")
+    expect(ada.get_by_label("Team name")).to_be_focused()
+    ada.keyboard.type("Acme")
+    looks_right(ada)
+    sign_up(ada, "setup", "Ada")
+    expect(ada.get_by_role("img", name="QR code")).to_be_visible()
+    looks_right(ada)
+    first = ada.input_value("#invite-url")
+    ada.get_by_role("button", name="Done").click()
+    enter(ada, "Welcome")
+    expect(ada).to_have_title("general · Acme")
+
+    open_page(ada, "team")
+    ada.get_by_role("button", name="Revoke").click()
+    expect(ada.locator("#invites li")).to_have_count(0)
+    ada.get_by_role("button", name="Invite people").click()
+    ada.get_by_label("Number of people").select_option("1")
+    ada.get_by_role("button", name="Create link").click()
+    single = ada.input_value("#invite-url")
+    ada.keyboard.press("Escape")
+    expect(ada.locator("#invites li")).to_contain_text(["0 of 1 joined"])
+    looks_right(ada)
+
+    bob, late = (new_context(arguments=ELSEWHERE, **PHONE).pages[0] for _ in range(2))
+    for page in (bob, late):
+        page.goto(single)
+        expect(page.locator("#invite-page")).to_contain_text("Join AcmeAda invited you")
+    sign_up(bob, "invite", "ada")
+    expect(bob.locator("#invite-form-user-note")).to_contain_text("is taken")
+    looks_right(bob)
+    sign_up(bob, "invite", "Bob")
+    expect(bob.locator(".message .text")).to_have_text(["Welcome"])
+    sign_up(late, "invite", "Carol")
+    expect(late.get_by_role("alert")).to_contain_text("used up")
+
+    wish = {"ExpiresIn": "1ms", "Address": setup.partition("#")[0]}
+    expired = asked(node, "POST", "/invites", token_of(node, "Ada"), wish).json()["URL"]
+    for link, why in ((first, "revoked"), (single, "used up"), (expired, "expired"), (setup, "has an administrator")):
+        late.goto(link)
+        expect(late.get_by_role("alert")).to_contain_text(why)

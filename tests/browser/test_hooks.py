@@ -1,0 +1,80 @@
+"""Webhooks in a room's settings, by keyboard, and how programs' messages look."""
+
+from __future__ import annotations
+
+import re
+
+import httpx2
+import pytest
+from playwright.sync_api import Page, expect
+
+from tests.browser import axe
+from tests.browser.conftest import log_in, open_room, register
+from tests.browser.test_room_settings import agree, settings
+from tests.browser.test_users import press
+from tests.faults.cluster import Node
+from tests.hooks.receiver import Receiver
+from tests.hooks.senders import SAMPLES
+
+pytestmark = [pytest.mark.browser, pytest.mark.process]
+
+
+def choose(page: Page, name: str) -> None:
+    press(page.get_by_role("button", name=name, exact=True))
+
+
+def check(page: Page) -> None:
+    assert not (axe.is_there() and axe.complaints(page))
+
+
+def test_hooks_from_adding_to_removing(page: Page, node: Node) -> None:
+    register(node, "root", Role="admin")
+    log_in(page, node, "root")
+    open_room(page, "ops")
+    settings(page)
+    choose(page, "Webhooks")
+    choose(page, "Add incoming")
+    page.keyboard.type("Alerts\n")
+    url = page.input_value("#hook-value")
+    check(page)
+    page.keyboard.press("Escape")
+    for sender, sample in SAMPLES.items():
+        assert httpx2.post(url, json={"username": sender} | sample.payload, timeout=15).text == "ok"
+
+    dialog = page.locator("#hooks-dialog")
+    with Receiver() as receiver:
+        choose(page, "Edit list")
+        page.keyboard.type(receiver.url)
+        press(page.locator("#hook-allow .yes"))
+        expect(dialog).to_contain_text(receiver.url)
+        choose(page, "Edit list")
+        expect(page.locator("#hook-allow-allowed")).to_have_value(receiver.url)
+        page.keyboard.press("Escape")
+        choose(page, "Add outgoing")
+        page.keyboard.type("Deployer")
+        page.fill("#hook-outgoing-target", f"{receiver.url}/chat")
+        check(page)
+        choose(page, "Add webhook")
+        expect(page.locator("#hook-value")).to_have_value(re.compile("^whsec_"))
+        page.keyboard.press("Escape")
+        receiver.status = 410
+        node.must_post("ops", "deploy")
+        expect(dialog).to_contain_text("Stopped. The receiver answered 410 Gone.", timeout=30_000)
+        press(dialog.locator("summary"))
+        check(page)
+        page.emulate_media(color_scheme="dark")
+        receiver.status = 200
+        choose(page, "Retry Deployer")
+        expect(dialog).to_contain_text("2 attempts · Delivered.", timeout=30_000)
+    choose(page, "Remove Alerts")
+    agree(page)
+    expect(dialog.locator("li")).to_have_count(1)
+    assert httpx2.post(url, json={"text": "late"}, timeout=15).status_code == 404
+
+    page.click("#hooks-close")
+    page.click("#settings-close")
+    expect(page.locator(".message .text blockquote")).to_have_count(len(SAMPLES))
+    title = page.get_by_role("link", name="[FIRING:1] High load (web_1)")
+    expect(title).to_have_attribute("href", "https://g.example/alerting/list")
+    assert not re.search(r"[*<>|\\]|\]\(", "".join(page.locator(".message .text").all_inner_texts()))
+    check(page)

@@ -1,0 +1,110 @@
+"""Names that look the same, as other keyboards write them: the page finds the room, or the account, that is there."""
+
+from __future__ import annotations
+
+from urllib.parse import quote
+
+import httpx2
+import pytest
+from playwright.sync_api import Page, expect
+
+from tests.browser.conftest import create_room, enter, log_in, open_page, register, token_of, visit
+from tests.browser.test_users import act
+from tests.faults.cluster import Node
+from tests.plain import NO_TLS
+
+pytestmark = [pytest.mark.browser, pytest.mark.process]
+
+THERE = "cafe\u0301 du coin"  # as macOS writes it
+TYPED = ["caf\u00e9 du coin", "Caf\u00e9 du coin\u00a0", "CAF\u00c9\u00a0DU COIN"]
+
+
+def rooms(node: Node) -> list[str]:
+    listed: list[str] = httpx2.get(f"{node.url}/rooms", verify=NO_TLS).json()
+    return listed
+
+
+def test_a_room_is_found_by_whatever_looks_like_its_name(page: Page, node: Node) -> None:
+    said = node.must_post(THERE, "the first one")
+    node.must_post("general", "hello")
+    page.fill("#user", "Ada")
+    for typed in TYPED:
+        for find in ("#browse-name", "#switcher-name"):
+            visit(page, node, "/#/general")
+            page.click("#switch" if find == "#switcher-name" else "#to-browse")
+            page.fill(find, typed)
+            page.locator("dialog[open] li .name").click()
+            expect(page.locator(".message .text")).to_have_text(["the first one"])
+        for link in (f"/#/{quote(typed, safe='')}", f"/#/{quote(typed, safe='')}/{said}"):
+            page.goto("about:blank")
+            visit(page, node, link)
+            expect(page.locator(".message .text")).to_have_text(["the first one"])
+            expect(page).to_have_url(node.url + link.replace(quote(typed, safe=""), quote(THERE, safe="")))
+    enter(page, "the second one")
+    expect(page.locator(".message[data-id]")).to_have_count(2)
+    assert rooms(node) == [THERE, "general"]
+    # What is new is made, and written as most would write it.
+    create_room(page, "  The\u00a0cafe\u0301s ", wait=False)
+    expect(page.locator("#title")).to_have_text("The caf\u00e9s")
+
+
+def test_a_room_that_differs_in_case_can_be_made_beside_the_other(page: Page, node: Node) -> None:
+    for room in ("ops", "x-y", "Bob's room"):
+        node.must_post(room, f"in {room}")
+    visit(page, node, "/#/ops")
+    page.fill("#user", "Ada")
+    for typed, there in (("x\u2011y", "x-y"), ("Bob\u2019s room", "Bob's room"), ("Ops", "ops")):
+        create_room(page, typed, wait=False)
+        expect(page.locator("#create-open")).to_have_text(f"Open {there}")
+        expect(page.locator("#create-anyway")).to_be_visible(visible=typed == "Ops")
+        page.click("#create-open")
+        expect(page.locator(".message .text")).to_have_text([f"in {there}"])
+    create_room(page, "Ops", wait=False)
+    page.get_by_role("button", name="Create Ops anyway").click()
+    expect(page.locator("#title")).to_have_text("Ops")
+    enter(page, "another one")
+    expect(page.locator(".message[data-id] .text")).to_have_text(["another one"])
+    assert sorted(rooms(node)) == ["Bob's room", "Ops", "ops", "x-y"]
+
+
+def test_a_private_room_is_not_made_beside_a_public_one_that_looks_like_it(page: Page, node: Node) -> None:
+    node.must_post("board", "in public")
+    register(node, "root", Role="admin")
+    log_in(page, node, "root")
+    page.goto(f"{node.url}/#/general")
+    for name in ("Board", "board"):
+        create_room(page, name, private=True, wait=False)
+        expect(page.locator("#create-said")).to_contain_text("There is a public room of this name: board.")
+        expect(page.locator("#create-anyway")).to_be_hidden()
+        page.keyboard.press("Escape")
+    assert rooms(node) == ["board"]
+
+
+def test_users_are_found_by_whatever_looks_like_their_names(page: Page, node: Node) -> None:
+    register(node, "root", Role="admin")
+    register(node, "Jos\u00e9 Pe\u00f1a", token=token_of(node, "root"))
+    log_in(page, node, "root")
+    page.goto(f"{node.url}/#/general")
+    create_room(page, "board", private=True)
+    for typed in ("jose\u0301 pen\u0303a", "JOS\u00c9\u00a0PE\u00d1A ", "\u200bJos\u00e9 Pe\u00f1a\ufeff"):
+        page.click("#to-members")
+        dialog = page.locator("#members-dialog")
+        dialog.get_by_label("Add a person").fill(typed)
+        dialog.get_by_label("Add a person").press("Enter")
+        expect(dialog.locator("#room-members .name")).to_have_text(["Jos\u00e9 Pe\u00f1a", "root"])
+        act(page, "Jos\u00e9 Pe\u00f1a", "Remove from room")
+        page.click("#confirm-yes")
+        expect(dialog.locator("#room-members .name")).to_have_text(["root"])
+        page.click("#members-close")
+        open_page(page, "users")
+        page.get_by_label("Find by name").fill(typed)
+        page.keyboard.press("Enter")
+        expect(page.locator("#users th")).to_have_text(["Jos\u00e9 Pe\u00f1a"])
+        page.go_back()
+    page.click("#to-account")
+    page.get_by_role("button", name="Log out").click()
+    page.click("#to-account")
+    page.locator("#login").get_by_label("Name").fill("\u200bjose\u0301 pen\u0303a\u00a0")
+    page.locator("#login").get_by_label("Password").fill("correct horse")
+    page.keyboard.press("Enter")
+    expect(page.locator("#to-account")).to_have_text("Jos\u00e9 Pe\u00f1a")

@@ -1,0 +1,138 @@
+"""Direct messages, typing, presence, topics, notifications and search on the page."""
+
+from __future__ import annotations
+
+import re
+
+import pytest
+from playwright.sync_api import Page, expect
+
+from tests.browser import axe
+from tests.browser.conftest import (
+    NewContext,
+    choose_for_room,
+    enter,
+    log_in,
+    open_room,
+    post_all,
+    register,
+    show_sidebar,
+    token_of,
+)
+from tests.browser.test_sidebar import NOTIFICATIONS, press
+from tests.faults.cluster import Node, wait_for
+from tests.faults.test_private import asked
+
+pytestmark = [pytest.mark.browser, pytest.mark.process]
+
+PHONE = {"viewport": {"width": 390, "height": 844}, "has_touch": True, "is_mobile": True, "color_scheme": "dark"}
+
+
+def check(page: Page) -> None:
+    if axe.is_there():
+        assert axe.complaints(page) == []
+
+
+def test_two_people_talk_by_keyboard_and_by_touch(new_context: NewContext, node: Node) -> None:
+    for user in ("Ada", "Grace", "Linus"):
+        register(node, user)
+    ada, grace = new_context(viewport={"width": 1440, "height": 900}).pages[0], new_context(**PHONE).pages[0]
+    log_in(ada, node, "Ada")
+    log_in(grace, node, "Grace")
+    press(ada, "Control+k", *"@gra", "Enter")
+    expect(ada.locator("#title")).to_have_text("Grace")
+    enter(ada, "lunch?")
+    expect(grace).to_have_title(re.compile(r"^\(1\) "))
+    expect(grace.locator("link[rel=icon]")).to_have_attribute("href", re.compile("%3E1%3C"))
+    show_sidebar(grace)
+    grace.get_by_role("link", name="Ada, online, 1 unread").tap()
+    expect(grace).to_have_title("Ada · raft-chat")
+    grace.get_by_role("button", name="Conversation options").tap()
+    grace.get_by_role("menuitem", name="Add a topic").tap()
+    grace.fill("#topic-form-text", "Where <b>to</b> eat")
+    check(grace)
+    grace.get_by_role("button", name="Save").tap()
+    expect(ada.locator("#topic")).to_have_text("Where <b>to</b> eat")
+    grace.fill("#message", "yes")
+    expect(ada.locator("#typing")).to_have_text(re.compile("Grace. is typing"))
+    check(ada)
+    grace.get_by_role("button", name="Search").tap()
+    grace.get_by_role("button", name="In this room").tap()
+    found = grace.get_by_role("option", name="lunch?")
+    expect(found).to_contain_text("with Ada")
+    check(grace)
+    found.tap()
+    show_sidebar(grace)
+    grace.get_by_role("button", name="New direct message").tap()
+    for name in ("Ada", "Linus"):
+        grace.get_by_role("checkbox", name=name).tap()
+    check(grace)
+    grace.get_by_role("button", name="Open conversation").tap()
+    expect(grace.locator("#title")).to_have_text("Ada, Linus")
+    ada.reload()
+    expect(ada.locator("#topic")).to_be_visible()
+    ada.press("#to-direct", "Enter")
+    expect(ada.get_by_role("checkbox")).to_have_count(2)
+    for name in ("Linus", "Grace"):
+        ada.keyboard.type(name[:2])
+        expect(ada.get_by_role("checkbox", name=name)).to_be_visible()
+        press(ada, "Enter")
+    press(ada, "Enter")
+    expect(ada).to_have_url(grace.url)
+
+
+def test_one_of_two_devices_notifies(new_context: NewContext, node: Node) -> None:
+    for user in ("Ada", "Grace"):
+        register(node, user)
+    devices, claims = [new_context().pages[0] for _ in range(2)], list[str]()
+    for page in devices:
+        page.add_init_script(NOTIFICATIONS + 'localStorage.setItem("raft-chat.notify", "true");')
+        page.on("requestfinished", lambda request: request.url.endswith("notifications") and claims.append(request.url))
+        log_in(page, node, "Ada")
+    grace = token_of(node, "Grace")
+    room = asked(node, "POST", "/direct", grace, {"Users": ["Ada"]}).json()["Name"]
+    for page in devices:
+        page.evaluate("room => { location.hash = `#/${room}`; }", room)
+        expect(page.locator("#title")).to_have_text("Grace")
+    asked(node, "POST", f"/rooms/{room}", grace, {"Message": "**psst**"})
+
+    def shown() -> list[str]:
+        return [text for page in devices for text in page.evaluate("notes.filter(n => !n.closed).map(n => n.text)")]
+
+    wait_for("both devices have asked", lambda: shown() and len(claims) == 2, 60)
+    assert shown() == ["Grace: psst"]
+    choose_for_room(devices[0], room, "Mark as read")
+    wait_for("it is withdrawn", lambda: not shown(), 60)
+
+
+def test_search_mentions_and_dates_lead_to_their_message(page: Page, node: Node) -> None:
+    register(node, "Ada")
+    first = node.must_post("ops", "the very first")
+    wanted = node.must_post("ops", "😀 the **Café** <i>opens</i> at nine, @Ada")
+    post_all(node, [("ops", "Linus", f"filler {n}") for n in range(120)])
+    log_in(page, node, "Ada")
+    results = page.locator("#switcher .result")
+    press(page, "Control+k", *"fill")
+    expect(results).to_have_count(20)
+    expect(page.locator("#switcher-said")).to_have_text("20+ messages")
+    press(page, "ArrowUp", "Enter")
+    expect(results).to_have_count(40)
+    check(page)
+    page.fill("#switcher-name", "before:never")
+    expect(page.locator("#switcher-said")).to_contain_text("date")
+    page.fill("#switcher-name", "cafe nine")
+    expect(results.locator("mark")).to_have_text(["Café", "nine"])
+    expect(results.locator("p")).to_have_text("😀 the Café <i>opens</i> at nine, @Ada")
+    press(page, "Enter")
+    expect(page.locator(f'.message[data-id="{wanted}"]')).to_be_in_viewport()
+    press(page, "Control+k")
+    expect(results).to_have_count(1)
+    page.get_by_role("button", name="Jump to date").click()
+    page.fill("#jump-day", "2001-02-03")
+    check(page)
+    page.press("#jump-day", "Enter")
+    expect(page).to_have_url(f"{node.url}/#/ops/{first}")
+    open_room(page, "general")
+    page.click("#to-mentions")
+    results.click()
+    expect(page).to_have_url(f"{node.url}/#/ops/{wanted}")

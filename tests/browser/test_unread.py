@@ -1,0 +1,142 @@
+"""Read marks and counts follow an account to every browser and node; a guest's stay in the browser."""
+
+from __future__ import annotations
+
+import json
+import time
+from collections.abc import Callable
+from urllib.parse import urlsplit
+
+import httpx2
+import pytest
+from playwright.sync_api import Page, expect
+
+from tests.browser.conftest import NewContext, log_in, open_main_menu, post_all, register, token_of, visit
+from tests.browser.proxy import network
+from tests.faults.cluster import Cluster, Node
+
+pytestmark = [pytest.mark.browser, pytest.mark.process]
+
+OPS = '#rooms a[href="#/ops"]'
+
+
+def wait_unread(page: Page, count: int) -> None:
+    """Until the room list shows that count for "ops". Checks every frame, so that it can be timed."""
+    page.wait_for_function(
+        "([link, count]) => [...document.querySelectorAll(link)].some((a) => Number(a.dataset.unread ?? 0) === count)",
+        arg=[OPS, count],
+    )
+
+
+def logged_in(page: Page, node: Node) -> Page:
+    log_in(page, node, "zoe")
+    return visit(page, node, "/#/general")
+
+
+def test_counts_survive_a_reload_and_a_room_opens_at_its_first_unread(new_context: NewContext, node: Node) -> None:
+    register(node, "zoe")
+    node.must_post("general", "hello")
+    guest = visit(new_context().pages[0], node)
+    guest.goto("about:blank")
+    node.must_post("ops", "the first")
+    post_all(node, [("ops", "Ada", f"number {n}") for n in range(349)])
+    gone = node.must_post("ops", "to be deleted")
+    # The visit as a guest before the login must not mark anything as read for the account.
+    pages = visit(guest, node), logged_in(visit(new_context().pages[0], node), node)
+    for page in pages:
+        wait_unread(page, 351)
+    httpx2.delete(f"{node.url}/rooms/ops/messages/{gone}").raise_for_status()
+    paths: list[str] = []
+    for page in pages:
+        wait_unread(page, 350)
+        page.on("request", lambda request: request.method == "GET" and paths.append(urlsplit(request.url).path))
+        paths.clear()
+        page.reload()
+        page.wait_for_selector('#state[data-state="live"]')
+        wait_unread(page, 350)
+        assert sorted(path.removeprefix("/me") for path in paths if "/rooms" in path) == ["/rooms", "/rooms/general"]
+        page.click(OPS)
+        expect(page.locator(".divider")).to_be_in_viewport()
+        expect(page.locator(".divider ~ .message .text").first).to_have_text("the first")
+        expect(page.locator(OPS)).not_to_have_attribute("data-unread", "350")
+        assert int(page.locator(OPS).get_attribute("data-unread") or 0) > 300
+        page.click("#newest")
+        wait_unread(page, 0)
+
+
+def test_old_and_unsent_marks_reach_the_cluster_and_a_new_role_shows(new_context: NewContext, node: Node) -> None:
+    register(node, "zoe")
+    register(node, "root", Role="admin")
+    ids = [node.must_post("ops", f"number {n}") for n in range(4)]
+    other = logged_in(new_context().pages[0], node)
+    wait_unread(other, 4)
+
+    seen = {"name": "raft-chat.seen", "value": json.dumps({"epoch": 0, "from": 1, "rooms": [["ops", ids[0]]]})}
+    context = new_context(storage_state={"origins": [{"origin": node.url, "localStorage": [seen]}]})
+    page = logged_in(context.pages[0], node)
+    wait_unread(other, 3)
+
+    page.evaluate("""() => {
+      const works = fetch;
+      window.fetch = (url, options) => (options.method === "PUT" ? Promise.reject(new Error()) : works(url, options));
+    }""")
+    page.click(OPS)
+    wait_unread(page, 0)
+    page.close()
+    wait_unread(other, 3)
+    visit(context.new_page(), node, "/#/general")
+    wait_unread(other, 0)
+
+    root = {"Authorization": f"Bearer {token_of(node, 'root')}"}
+    httpx2.put(f"{node.url}/users/zoe/role", json={"Role": "admin"}, headers=root).raise_for_status()
+    node.must_post("ops", "follows the role on the stream")
+    wait_unread(other, 1)
+    open_main_menu(other)
+    expect(other.locator("#to-users")).to_be_visible()
+
+
+def test_a_dead_connection_shows_after_twelve_seconds(new_context: NewContext, node: Node) -> None:
+    with network(node.url) as between:
+        page = new_context().pages[0]
+        page.clock.install()
+        page.goto(between.url)
+        page.wait_for_selector('#state[data-state="live"]')
+        between.forget()
+        node.kill()
+        page.clock.fast_forward(12_000)
+        expect(page.locator("#state")).not_to_have_attribute("data-state", "live")
+
+
+@pytest.mark.alone
+def test_two_browsers_agree_within_a_second_and_within_five_when_a_node_is_killed(
+    new_context: NewContext, new_cluster: Callable[..., Cluster]
+) -> None:
+    cluster = new_cluster(3)
+    for node in cluster:
+        node.command = [*node.command, "--public-urls", ",".join(each.url for each in cluster)]
+    cluster.start()
+    leader, follower = cluster.leader(), cluster.followers()[0]
+    register(leader, "zoe")
+    first, second = (logged_in(new_context().pages[0], node) for node in (leader, follower))
+    # After a reload only the cookie is left, which other nodes never get.
+    with first.expect_response("**/me/page-token"):
+        first.reload()
+
+    def agree_s(reader: Page, watcher: Page, fault: Callable[[], object] = lambda: None) -> float:
+        follower.must_post("ops", "news")
+        for page in (reader, watcher):
+            wait_unread(page, 1)
+        began = time.monotonic()
+        fault()
+        reader.evaluate("location.hash = '#/ops'")
+        wait_unread(watcher, 0)
+        took = time.monotonic() - began
+        reader.evaluate("location.hash = '#/general'")
+        expect(reader.locator(".message")).to_have_count(0)
+        return took
+
+    took = agree_s(second, first), agree_s(first, second, leader.kill), agree_s(second, first)
+    print("agreed after {:.2f} s; with the leader killed {:.2f} s; afterwards {:.2f} s".format(*took))
+    assert took[0] < 1
+    assert max(took) < 5
+    expect(first.locator("#to-account")).to_have_text("zoe")

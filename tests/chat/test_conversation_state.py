@@ -1,0 +1,190 @@
+"""Mentions, emoji, and the rows of reactions, pins and threads, compared with a model."""
+
+from __future__ import annotations
+
+from functools import partial
+from pathlib import Path
+from random import Random
+from typing import Any
+
+import orjson
+import pytest
+
+from raftchat.chat import account_commands as accounts
+from raftchat.chat.apply import advance
+from raftchat.chat.commands import KIND_POST, Command, RoomTrim, delete_message, remove_room, trim_json, trim_rooms
+from raftchat.chat.conversation import store
+from raftchat.chat.conversation._rows import Rows
+from raftchat.chat.conversation.commands import KIND_PIN, KIND_REACTION, is_emoji, parse_toggle, pin, react
+from raftchat.chat.conversation.mentions import mentions_in
+from raftchat.chat.conversation.served import name_json
+from raftchat.chat.conversation.store import Changed
+from raftchat.chat.message import encode_post
+from raftchat.chat.state import ChatState
+from raftchat.datadir import snapshot
+from tests.chat.conversation_model import Model, members_by_id
+from tests.chat.memory_log import MemoryLog
+
+EMOJI = [chr(0x1F600 + number) for number in range(60)]
+
+
+@pytest.mark.parametrize(
+    ("text", "names"),
+    [
+        ("@YAN, (@here) @yan. **@All**", ["yan", "here", "all"]),
+        ("@yan.li @all-hands @yann me@yan @yan@example.org @ yan", ["yan.li"]),
+        ("@Ben Okafor's turn, not @ben or @yan/@all", ["ben okafor", "ben", "yan", "all"]),
+        ("`@yan` https://example.org/@yan ```\n@all", []),
+        ("@ben\nokafor", ["ben"]),
+        ("@x " * 100 + "@yan", []),
+        ("@yanさん 你好@ben请看 @all님 @田中さん", ["yan", "ben", "all", "田中"]),
+        ("@田中太郎さん é@yan @yané 用户@yan.org", ["田中太郎"]),
+    ],
+    ids=range(8),
+)
+def test_mentions(text: str, names: list[str]) -> None:
+    known = {name: name for name in ("yan", "yan.li", "ben", "ben okafor", "田中", "田中太郎")}
+    assert mentions_in(text, lambda typed: known.get(typed.lower())) == names
+
+
+def test_emoji() -> None:
+    assert all(map(is_emoji, ("👍🏽", "❤", "❤\ufe0f", "🇩🇪", "1\ufe0f\u20e3", "\u200d".join("👨👩👧👦"))))
+    assert not any(map(is_emoji, ("", "a", "1", ":+1:", "👍👍", "👍\n", "🇩", "上", "\u200d".join("👨" * 5))))
+
+
+@pytest.mark.parametrize("wrong", [{"ID": 0}, {"By": 0}, {"On": 1}, {"Emoji": ""}, {"Session": 1}, {"Other": 1}])
+def test_malformed_commands(wrong: dict[str, Any]) -> None:
+    for kind in (KIND_REACTION, KIND_PIN):
+        with pytest.raises(ValueError, match=r"reaction|session"):
+            parse_toggle(kind, orjson.dumps({"ID": 1, "By": 1, "On": True, "Emoji": "👍"} | wrong))
+
+
+class Chat:
+    def __init__(self) -> None:
+        self.log, self.state, self.model = MemoryLog(), ChatState(), Model()
+        self.people = [self.do(accounts.register(f'"{letter}', "hash")) for letter in "abcdefghjkmn"]
+
+    def do(self, command: Command) -> int:
+        index = self.log.command(command)
+        advance(self.state, self.log, index, index)
+        self.model.follow(self.state, self.log.all[-1])
+        return index
+
+    def refusal(self, command: Command) -> str | None:
+        return self.state.accounts.refusal(self.do(command))
+
+    def post(self, key: bytes, root: int = 0) -> int:
+        return self.do(Command(KIND_POST, key, encode_post("u", "m", {"Thread": root})))
+
+    def checked(self, random: Random) -> dict[int, Any]:
+        """What all messages show, in any order."""
+        state, every = self.state, {}
+        for key in state.rooms:
+            every |= (expected := self.model.shown(state, key))
+            for ids in (expected, random.sample(list(expected), len(expected))):
+                page = orjson.dumps([{"ID": number, "Hook": {"ID": 1}, "Message": "}"} for number in ids])
+                assert members_by_id(state.conversation.decorated(key, page, partial(name_json, state))) == expected
+            assert list(state.conversation.pins(key)) == [number for number in expected if "Pinned" in expected[number]]
+        return every
+
+    def talk(self, random: Random, roots: list[tuple[bytes, int]]) -> None:
+        key, number = random.choice(roots[-30:] if random.random() < 0.8 else roots[:2])
+        by, on, draw = random.choice(self.people), random.random() < 0.8, random.random()
+        if draw < 0.8:
+            self.do(react(key, number, by, random.choice(EMOJI[:40]), on))
+        elif draw < 0.85:
+            self.do(pin(key, number, by, on))
+        elif draw < 0.95:
+            self.post(key, number)
+        elif draw < 0.98:
+            key = random.choice((b"a", b"b", b"c"))
+            roots.append((key, self.post(key)))
+        else:
+            self.do(delete_message(key, random.choice(self.log.posts(key)[-20:]).index, by))
+
+
+@pytest.mark.parametrize("seed", range(2))
+def test_random_talk_agrees_with_the_model_through_snapshots_and_removals(seed: int) -> None:
+    chat, random, before = Chat(), Random(seed), {}
+    roots = [(key, chat.post(key)) for key in (b"a", b"b")]
+    for turn in range(12):
+        last = Changed.end_of(chat.state.applied_index)
+        sharing = chat.state.conversation.rows.share(memoryview(chat.state.encode().partition(b"\n")[2]))
+        for _ in range(random.choice((5, 800, 800))):
+            chat.talk(random, roots)
+        list(sharing)
+        if turn == 5:
+            chat.do(accounts.delete(chat.people[0], accounts.By(accounts.LOCAL_ADMIN, "::1")))
+        elif turn == 7:
+            chat.do(remove_room(b"b"))
+        elif turn == 9:
+            floor = chat.log.posts(b"a")[20].index
+            chat.do(trim_rooms([trim_json(RoomTrim(b"a", chat.state.rooms[b"a"].floor, floor, 20, 8, floor))]))
+            assert min(chat.state.conversation.rows.messages(chat.state.conversation.rooms[b"a"])) >= floor
+        elif turn % 4 == 0:
+            chat.state = ChatState.decode(chat.state.encode())
+        now, told = chat.checked(random), []
+        while found := chat.state.conversation.changed_after(last, 7, lambda key: True):
+            told, last = told + [changed.id for changed in found], found[-1]
+        assert len(set(told)) == len(told)
+        assert set(told) >= {number for number in now if now[number] != before.get(number, {})}
+        before = now
+    at_once = ChatState()
+    advance(at_once, chat.log, 1, chat.log.last_index)
+    assert at_once.encode() == chat.state.encode()
+    for key in list(chat.state.rooms):
+        chat.do(remove_room(key))
+    assert not chat.state.conversation.rows
+
+
+def test_limits(monkeypatch: pytest.MonkeyPatch) -> None:
+    chat = Chat()
+    first, second, (ann, bob, *_) = chat.post(b"a"), chat.post(b"a"), chat.people
+    assert [chat.refusal(react(b"a", first, ann, each)) for each in EMOJI[:51]] == [None] * 50 + ["too_many_reactions"]
+    monkeypatch.setattr(store, "REACTIONS_PER_MESSAGE_MAX", 51)
+    assert [chat.refusal(react(b"a", first, bob, each)) for each in EMOJI[:2]] == [None, "too_many_reactions"]
+    monkeypatch.setattr(store, "EMOJI_MAX", 50)
+    assert chat.refusal(react(b"a", second, ann, "👍")) == "conversation_full"
+    chat.do(react(b"a", first, ann, EMOJI[9], on=False))
+    assert chat.refusal(react(b"a", second, ann, "👍")) is None
+    rows = len(chat.state.conversation.rows)
+    monkeypatch.setattr(store, "ROWS_FOR_REACTIONS_MAX", rows)
+    monkeypatch.setattr(store, "ROWS_MAX", rows + 2)
+    assert chat.refusal(react(b"a", second, bob, "👍")) == "conversation_full"
+    counted, _ = chat.post(b"a", second), chat.post(b"a", second)
+    assert list(chat.state.conversation.replies(b"a", second)) == [counted]
+    assert chat.refusal(pin(b"a", second, bob)) == "conversation_full"
+    chat.do(delete_message(b"a", first, ann))
+    assert chat.refusal(react(b"a", second, bob, "👍")) is None
+
+
+def test_rows_move_into_the_snapshot_and_damage_there_is_not_passed_on(tmp_path: Path) -> None:
+    rows = Rows()
+    for number in range(1, 5000):
+        rows.put(1, number, 16, 1, number)
+    data = b"".join(rows.pieces())
+    path = snapshot.write(str(tmp_path), snapshot.Snapshot(9, 1, 1, "id", 1, b"{}", (), b"{}\n" + data, [b"keys"]))
+    newest = snapshot.NewestRows(str(tmp_path))
+    early, mapped, again = newest.next(8), newest.next(9), newest.next(10)
+    assert (early, mapped, again) == (None, data, None)
+    rows.put(1, 7, 17, 1, 5000)
+    expected = b"".join(rows.pieces())
+    list(rows.share(mapped))
+    assert b"".join(rows.pieces()) == expected
+    assert 0 < rows.own_bytes <= 256 * 24
+    with open(path, "r+b") as file:
+        file.seek(-100, 2)
+        file.write(b"rot")
+    with pytest.raises(RuntimeError, match="damaged"):
+        rows.pieces()
+    for wrong in (data[:-1], data + data):
+        with pytest.raises(ValueError, match="row"):
+            Rows(wrong)
+
+
+def test_the_work_for_mentions_is_bounded_but_enough_for_a_list_of_people() -> None:
+    people = {name: name for name in (f"alexandra van der meulen {number}" for number in range(100))}
+    assert mentions_in(", ".join(f"@{name}" for name in people), people.get) == list(people)
+    asked: list[str] = []
+    mentions_in(("@" + "\ufdfa" * 75 + " a b c d e f g ") * 100, asked.append)
+    assert len(asked) < 50

@@ -1,0 +1,102 @@
+"""`raft-chat service`, below a temporary directory. tests/packaging/test_manual.py runs it with a real systemd."""
+
+from __future__ import annotations
+
+import os
+import pwd
+import shutil
+import subprocess
+from pathlib import Path
+from typing import Any
+
+import pytest
+from click.testing import CliRunner, Result
+
+from raftchat.cli import main, service, systemd
+from raftchat.cli.serve import serve
+
+
+@pytest.fixture(autouse=True)
+def commands(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> list[tuple[str, ...]]:
+    """What would have been run."""
+    asked: list[tuple[str, ...]] = []
+    for name in ("UNIT_DIRECTORY", "CONFIG", "KEY", "DATA", "BACKUPS"):
+        monkeypatch.setattr(systemd, name, tmp_path / getattr(systemd, name).relative_to("/"))
+    monkeypatch.setattr(systemd, "run", lambda *command: asked.append(command))
+    monkeypatch.setattr(systemd, "account", lambda: pwd.getpwuid(os.geteuid()))
+    monkeypatch.setattr(systemd, "is_running", lambda: False)
+    monkeypatch.setattr(service, "_require_root_and_systemd", lambda: None)
+    monkeypatch.setattr("sys.executable", shutil.which("true"))
+    monkeypatch.chdir(tmp_path)
+    return asked
+
+
+def invoke(line: str, code: int = 0) -> Result:
+    result = CliRunner().invoke(main, line, catch_exceptions=False)
+    assert result.exit_code == code, result.output
+    return result
+
+
+def options_of_the_node() -> dict[str, Any]:
+    return serve.make_context("serve", ["--config", str(systemd.CONFIG)]).params
+
+
+def test_the_node_gets_the_options_and_its_own_copy_of_the_key(tmp_path: Path) -> None:
+    invoke("key new k")
+    given = "--id 2 --cluster http://a:1,http://b:1 --join --max-age 30d --post-rate 0.5 --registrations 0"
+    invoke(f"service install {given} --cluster-key-file k --data-dir here")
+    direct = f"{given} --cluster-key-file {systemd.KEY} --data-dir {tmp_path}/here"
+    assert options_of_the_node() == serve.make_context("serve", direct.split()).params
+    assert systemd.KEY.read_text() == Path("k").read_text()
+    assert systemd.KEY.stat().st_mode & 0o777 == 0o600
+    assert f"--data-dir {tmp_path}/here\n" in (systemd.UNIT_DIRECTORY / systemd.BACKUP).read_text()
+
+
+def test_installing_again_keeps_what_the_operator_changed(commands: list[tuple[str, ...]]) -> None:
+    invoke("service install --port 1")
+    edited = systemd.CONFIG.read_text() + 'Log_Level = "debug" # for now\nhost = ["::1", "127.0.0.1"]\n'
+    systemd.CONFIG.write_text(edited)
+    invoke("service install")
+    assert systemd.CONFIG.read_text() == edited
+    invoke("service install --log-level error")
+    assert options_of_the_node().items() >= {"port": 1, "log_level": "error", "hosts": ["::1", "127.0.0.1"]}.items()
+    assert Path(f"{systemd.CONFIG}.old").read_text() == edited
+    assert commands == [("systemctl", "enable", systemd.NODE, systemd.TIMER)]
+
+
+@pytest.mark.parametrize(
+    ("options", "code", "said"),
+    [
+        ("--dry-run", 0, "TimeoutStartSec=infinity"),
+        ("--port x", 2, "--port"),
+        ("--id 2", 2, "outside --cluster"),
+        ("--data-dir ''", 2, "it is empty"),
+        ("--data-dir 'a %b'", 2, "cannot be used in a unit"),
+        ("--cluster-key-file missing", 2, "missing"),
+        ("--cluster-key-file /dev/null", 1, "has 0 keys"),
+    ],
+)
+def test_nothing_is_written(options: str, code: int, said: str, tmp_path: Path) -> None:
+    assert said in invoke(f"service install {options}", code).output
+    assert not list(tmp_path.iterdir())
+
+
+def test_a_unit_written_by_hand_is_not_replaced() -> None:
+    """Its options would be lost."""
+    systemd.write(systemd.UNIT_DIRECTORY / systemd.NODE, b"[Service]\nExecStart=raft-chat --auth required\n")
+    assert "not written by this command" in invoke("service install", 1).output
+
+
+def test_uninstalling_keeps_the_data() -> None:
+    invoke("service install")
+    invoke("service uninstall")
+    assert not list(systemd.UNIT_DIRECTORY.iterdir())
+    assert all(path.exists() for path in (systemd.DATA, systemd.BACKUPS, systemd.CONFIG))
+
+
+@pytest.mark.skipif(shutil.which("systemd-analyze") is None, reason="systemd is not installed")
+def test_systemd_accepts_the_units() -> None:
+    invoke("service install")
+    done = subprocess.run(["systemd-analyze", "verify", *systemd.UNIT_DIRECTORY.iterdir()], capture_output=True)
+    assert done.returncode == 0, done.stderr
+    assert b"raft-chat" not in done.stderr

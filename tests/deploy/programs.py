@@ -1,0 +1,58 @@
+"""Runs other people's servers on the files of deploy/, with this machine's addresses in place of the examples'."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import shutil
+import subprocess
+from collections.abc import Callable, Iterator, Mapping
+from pathlib import Path
+
+import httpx2
+import pytest
+
+from tests.faults.cluster import Cluster, wait_for
+from tests.repository import ROOT
+
+DEPLOY = ROOT / "deploy"
+
+
+def require(*programs: str) -> None:
+    """Skip the test without them. In CI, fail."""
+    if missing := [program for program in programs if shutil.which(program) is None]:
+        (pytest.fail if os.environ.get("CI") else pytest.skip)(f"not installed: {', '.join(missing)}")
+
+
+def adapted(name: str, cluster: Cluster, changes: Mapping[str, str]) -> str:
+    text = (DEPLOY / name).read_text()
+    nodes = {f"10.0.0.{node.id}:12380": node.url.removeprefix("http://") for node in cluster}
+    for old, new in {**nodes, **changes}.items():
+        assert old in text, f"{name} has no {old!r}"
+        text = text.replace(old, new)
+    assert "10.0.0." not in text
+    assert "example.org" not in text
+    return text
+
+
+@contextlib.contextmanager
+def running(command: list[str], directory: Path, ask: Callable[[], httpx2.Response]) -> Iterator[None]:
+    """The block begins when `ask` gets 200."""
+    homes = dict.fromkeys(("HOME", "XDG_CONFIG_HOME", "XDG_DATA_HOME"), str(directory))
+    process = subprocess.Popen(command, cwd=directory, env=os.environ | homes)
+
+    def answers() -> bool:
+        assert process.poll() is None, f"{command[0]} has ended"
+        with contextlib.suppress(httpx2.TransportError):
+            return ask().status_code == 200
+        return False
+
+    try:
+        wait_for(f"{command[0]} answers", answers, 60, 0.1)
+        yield
+    finally:
+        process.terminate()
+        with contextlib.suppress(subprocess.TimeoutExpired):
+            process.wait(20)
+        process.kill()
+        process.wait()

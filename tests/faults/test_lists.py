@@ -1,0 +1,115 @@
+"""The lists that nodes are started with: who knows its cluster goes on, who lost it finds it by the current one."""
+
+from __future__ import annotations
+
+import shutil
+from collections.abc import Callable, Sequence
+
+import httpx2
+import pytest
+
+from tests.faults.cluster import Cluster, Node, tell_the_same, wait_for
+from tests.plain import NO_TLS
+
+pytestmark = pytest.mark.process
+
+
+def given(node: Node, urls: Sequence[str]) -> Node:
+    """The same node, to be started with that list and nothing else that would help it."""
+    command = [word for word in node.command if word != "--join"]
+    command[command.index("--cluster") + 1] = ",".join(urls)
+    node.command = command
+    return node
+
+
+def ask(node: Node, method: str, path: str, body: str = "") -> None:
+    answer = httpx2.request(method, f"{node.url}{path}", content=body, timeout=30, verify=NO_TLS)
+    assert answer.status_code == 204, answer.text
+
+
+def voters(node: Node) -> list[int]:
+    members = node.get("/raft").json()["Members"]
+    return [member["ID"] for member in members if member["Role"] == "voter" and not member.get("Recovering")]
+
+
+def test_the_current_list_does_for_all_whatever_became_of_them(new_cluster: Callable[..., Cluster]) -> None:
+    """Three, a fourth that was started before it was added, one that is removed; two lose their disks."""
+    cluster = new_cluster(3).start()
+    cluster[1].must_post("general", "before")
+    fourth = given(cluster.new_node(), cluster.peers)
+    fourth.start()
+    how = f"raft-chat member add 4 {cluster.peers[3]} --url {cluster[1].url}"
+    wait_for("it says how it is added", lambda: how in fourth.output.read_text(), 60)
+    ask(cluster[2], "POST", "/raft/4", cluster.peers[3])
+    fourth.wait_ready()
+    ask(cluster[1], "DELETE", "/raft/2")
+    wait_for("three voters", lambda: voters(cluster[1]) == [1, 3, 4], 60)
+
+    current = [cluster.peers[0], "", *cluster.peers[2:]]
+    for node in (cluster[1], cluster[3], fourth):
+        assert node.stop() == 0
+        if node is not cluster[1]:
+            shutil.rmtree(node.data_dir)
+        given(node, current).start()
+        node.wait_ready()
+        wait_for("it counts", lambda node=node: node.get("/raft").json()["Recovery"] is None, 60)
+        assert "--cluster does not name" not in node.output.read_text().rpartition("--- start ")[2]
+    fourth.must_post("general", "after")
+    tell_the_same([cluster[1], cluster[3], fourth])
+    assert cluster[1].texts("general") == ["before", "after"]
+
+
+def test_an_old_list_is_told_with_the_current_one(new_cluster: Callable[..., Cluster]) -> None:
+    cluster = new_cluster(1).start()
+    alone = cluster.peers[0]
+    second = cluster.new_node()
+    ask(cluster[1], "POST", "/raft/2", cluster.peers[1])
+    second.start()
+    second.wait_ready()
+    cluster[1].stop()
+    given(cluster[1], [alone]).start()
+    cluster[1].wait_ready()
+    wait_for("it says so", lambda: f"--cluster {alone},{cluster.peers[1]} next time" in cluster[1].tail(), 60)
+
+
+def test_one_wrong_list_of_three_is_named_and_corrected(new_cluster: Callable[..., Cluster]) -> None:
+    """Nothing came of the first start, so nothing has to be removed."""
+    cluster = new_cluster(3)
+    right, wrong = cluster.peers, [*cluster.peers[:2], "http://127.0.0.1:1"]
+    given(cluster[1], wrong)
+    for node in cluster:
+        node.start()
+    wait_for(
+        "both are named", lambda: f"--cluster {','.join(wrong)}, and this one" in cluster[2].output.read_text(), 60
+    )
+    assert cluster[1].stop() == 0
+    given(cluster[1], right).start()
+    for node in cluster:
+        node.wait_ready()
+    cluster[1].must_post("general", "begun")
+
+
+def test_a_member_that_began_anew_alone_is_a_stranger_to_the_others(new_cluster: Callable[..., Cluster]) -> None:
+    """Node 1 was alone, got two others, lost its disk, and is started as in the beginning. The others go on, and with
+    the current list it belongs to them again."""
+    cluster = new_cluster(1).start()
+    cluster[1].must_post("general", "of all")
+    alone = [cluster.peers[0]]
+    for node in (cluster.new_node(), cluster.new_node()):
+        ask(cluster[1], "POST", f"/raft/{node.id}", cluster.peers[node.id - 1])
+        node.start()
+        node.wait_ready()
+    wait_for("three voters", lambda: voters(cluster[1]) == [1, 2, 3], 60)
+    cluster[1].kill()
+    shutil.rmtree(cluster[1].data_dir)
+    given(cluster[1], alone).start()
+    cluster[1].wait_ready()
+    cluster[1].must_post("general", "by mistake")
+    wait_for("they say so", lambda: "or one of the clusters was restored" in cluster[1].output.read_text(), 60)
+    assert [node.texts("general") for node in cluster] == [["by mistake"], ["of all"], ["of all"]]
+
+    assert cluster[1].stop() == 0
+    shutil.rmtree(cluster[1].data_dir)
+    given(cluster[1], cluster.peers).start()
+    cluster[1].wait_ready()
+    assert cluster[1].texts("general") == ["of all"]

@@ -1,0 +1,70 @@
+"""Data directories that released versions have made open whole.
+
+`N/directory.tar.xz` was made by the first version that wrote data format N, `N/told.json` is what it told of each
+public room: the number of messages, the first one and the last three as ID, user, beginning of the text, and whether
+edited. From format 2 on, `N/answers.json` has its answers to the administrator bob, by path, and the secrets of a hook
+and an invite. Sample 2 has replies, reactions, pins and files both in its snapshot and after it.
+"""
+
+from __future__ import annotations
+
+import json
+import subprocess
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any
+
+import httpx2
+import pytest
+
+from tests.faults.cluster import Cluster, Node
+
+pytestmark = pytest.mark.process
+FORMATS = sorted(path.parent for path in Path(__file__).parent.glob("*/directory.tar.xz"))
+
+
+def told(node: Node) -> dict[str, Any]:
+    rooms = {}
+    for name in node.get("/rooms").json():
+        shown = [[m["ID"], m["User"], m["Message"][:40], "EditedAt" in m] for m in node.history(name)]
+        rooms[name] = [len(shown), shown[:1] + shown[-3:]]
+    return rooms
+
+
+def has_all(found: Any, expected: Any) -> bool:
+    """Later versions may add members to an answer."""
+    if isinstance(expected, dict):
+        return all(name in found and has_all(found[name], member) for name, member in expected.items())
+    if isinstance(expected, list):
+        return len(found) == len(expected) and all(map(has_all, found, expected))
+    return bool(found == expected)
+
+
+def check_answers(node: Node, token: str, kept: dict[str, Any]) -> None:
+    with httpx2.Client(base_url=node.url, headers={"Authorization": f"Bearer {token}"}, timeout=30) as bob:
+        for path, expected in kept["Answers"].items():
+            assert has_all(bob.get(path).json(), expected), path
+        assert bob.post(kept["Hook"], json={"text": "still here"}).text == "ok"
+        checked = bob.post("/team/check", json={"Invite": kept["Invite"]}).json()
+        assert checked.get("InvitedBy") == "bob" or checked["code"] == "invite_expired"
+
+
+@pytest.mark.parametrize("made", FORMATS, ids=lambda path: path.name)
+def test_a_directory_of_an_earlier_version_opens_whole(new_cluster: Callable[..., Cluster], made: Path) -> None:
+    cluster = new_cluster(1, "--segment-size", "1MiB")
+    subprocess.run(["tar", "-xJf", made / "directory.tar.xz", "-C", cluster.directory], check=True)
+    node = cluster.start()[1]
+    expected = json.loads((made / "told.json").read_text())
+    assert told(node) == expected
+    account = {"User": "bob", "Password": "battery staple"}
+    token = httpx2.post(f"{node.url}/login", json=account, timeout=15).json()["Token"]
+    board = httpx2.get(f"{node.url}/rooms/board", headers={"Authorization": f"Bearer {token}"}, timeout=15).json()
+    assert [message["Message"] for message in board] == ["secret"]
+    if made.name != "1":
+        check_answers(node, token, json.loads((made / "answers.json").read_bytes()))
+    # It goes on from there, and a restart finds both.
+    new = node.must_post("new", "hello")
+    assert node.stop() == 0
+    node.start()
+    node.wait_ready()
+    assert told(node) == {**expected, "new": [1, [[new, "tester", "hello", False]] * 2]}

@@ -1,0 +1,86 @@
+"""Where outgoing hooks may send, and what one request reports."""
+
+from __future__ import annotations
+
+import ssl
+from pathlib import Path
+
+import pytest
+import uvloop
+
+from raftchat.chat.errors import Refused
+from raftchat.chat.hooks.addresses import allow_list, may_connect, target_of
+from raftchat.server.hooks import request
+from raftchat.server.hooks.sender import pause_s
+from tests.certificates import Authority
+from tests.faults.cluster import free_port
+from tests.hooks.receiver import Receiver
+
+
+def post(url: str, *networks: str) -> request.Answer:
+    return uvloop.run(request.post(target_of(url), [url, *networks], [], b"{}"))
+
+
+@pytest.mark.parametrize(
+    "url", ["", "ftp://a", "http://a@b/", "http://a\\@b", "http://a:0", "http://a/\r\nX: y", "http://ä", "http://a/#b"]
+)
+def test_ambiguous_urls_are_refused(url: str) -> None:
+    with pytest.raises(Refused):
+        target_of(url)
+
+
+def test_the_allow_list_has_exact_origins() -> None:
+    allowed = allow_list(["HTTPS://Bot.example:443/", "10.0.0.7"])
+    assert allowed == ["10.0.0.7/32", "https://bot.example"]
+    urls = ["https://bot.example/a?b", "http://bot.example", "https://bot.example:444", "https://bot.example.test"]
+    assert [may_connect(allowed, target_of(url), "10.0.0.7") for url in urls] == [True, False, False, False]
+    with pytest.raises(Refused, match="without a path"):
+        allow_list(["https://bot.example/only/here"])
+
+
+def test_a_name_may_lead_only_to_public_addresses() -> None:
+    target = target_of("https://bot.example")
+    internal = ["127.0.0.1", "0.0.0.0", "10.1.1.1", "169.254.1.1", "100.64.0.1", "224.0.0.1", "::1", "fd00::1"]
+    wrapped = ["::ffff:10.1.1.1", "64:ff9b::a01:101", "2002:a01:101::", "::10.1.1.1"]
+    public = ["93.184.216.34", "2a00::1"]
+    assert [each for each in internal + wrapped + public if may_connect([target.origin], target, each)] == public
+
+
+def test_an_internal_address_gets_nothing_until_it_is_allowed(monkeypatch: pytest.MonkeyPatch) -> None:
+    async def resolve(target: object) -> list[str]:
+        return ["127.0.0.1"]
+
+    monkeypatch.setattr(request, "_resolve", resolve)
+    with Receiver() as receiver:
+        url = f"http://bot.invalid:{receiver.server_port}"
+        assert "leads to 127.0.0.1" in post(url).error
+        assert not receiver.got
+        assert post(url, "127.0.0.0/8").status == 200
+
+
+def test_failures_say_why(monkeypatch: pytest.MonkeyPatch) -> None:
+    assert post(f"http://127.0.0.1:{free_port()}").error == "The connection failed: Connection refused."
+    with Receiver() as receiver:
+        receiver.status = 307
+        assert "307 Temporary Redirect. Redirects are not followed" in post(receiver.url).error
+        assert [each.path for each in receiver.got] == ["/"]
+        for receiver.status in (0, 100):
+            assert "no HTTP answer" in post(receiver.url).error
+        receiver.answers.clear()
+        monkeypatch.setattr(request, "TIMEOUT_S", 0.05)
+        assert "in time" in post(receiver.url).error
+
+
+def test_certificates_are_verified(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    certificate, tls = Authority(tmp_path).issue(), ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    tls.load_cert_chain(certificate.cert, certificate.key)
+    with Receiver(tls) as receiver:
+        assert "certificate is not accepted" in post(receiver.url).error
+        monkeypatch.setattr(request, "_tls", lambda: ssl.create_default_context(cafile=certificate.ca))
+        assert post(receiver.url).status == 200
+
+
+def test_an_hour_of_failures_takes_twenty_attempts() -> None:
+    pauses = [pause_s(attempts, 0) for attempts in range(1, 21)]
+    assert sum(pauses[:-1]) < 3600 < sum(pauses)
+    assert (pause_s(1, 30), pause_s(1, 10**9)) == (30, 300)

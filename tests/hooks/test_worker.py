@@ -1,0 +1,242 @@
+"""Hooks on one worker: routes, rights, sending, the command line and the Python client."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+from collections.abc import Iterator
+from dataclasses import replace
+from pathlib import Path
+from typing import Any
+
+import pytest
+from standardwebhooks import Webhook
+
+from raftchat.chat.feature_level import raise_level
+from raftchat.chat.hooks import registry
+from raftchat.chat.hooks.commands import Progress, create_hook, report_progress
+from raftchat.chat.social.direct import open_direct
+from raftchat.chat.state import ChatState
+from raftchat.client import Client
+from raftchat.server.hooks import sender
+from tests.cli.test_accounts import Operator
+from tests.hooks.receiver import Receiver
+from tests.server.support import running, wait_for
+from tests.server.test_login import FAST, member
+from tests.server.test_own_rooms import Team
+from tests.server.test_private import NAME
+
+
+class Office(Team):
+    root: str
+    receiver: Receiver
+
+    def hook(self, room: str = "ops", token: str = "", **body: Any) -> dict[str, Any]:
+        return self.ask("POST", f"/rooms/{room}/hooks", token or self.yan, body).json()
+
+    def outgoing(self, **body: Any) -> dict[str, Any]:
+        self.policy(Allowed=[self.receiver.url])
+        return self.hook(Target=f"{self.receiver.url}/secret?a=b", **body)
+
+    def policy(self, **body: Any) -> None:
+        assert self.ask("PUT", "/hooks/outgoing", self.root, body).status_code == 200
+
+    def hooks(self, room: str = "ops", token: str = "") -> list[dict[str, Any]]:
+        return self.ask("GET", f"/rooms/{room}/hooks", token or self.yan).json()
+
+    def send(self, hook: dict[str, Any], **payload: Any) -> dict[str, Any]:
+        """The message that results."""
+        assert self.ask("POST", hook["URL"], body=payload).content == b"ok"
+        return self.ask("GET", "/rooms/ops").json()[-1]
+
+    def arrives(self, text: str) -> None:
+        wait_for(text, lambda: text in self.receiver.texts)
+
+
+@pytest.fixture
+def office(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Office]:
+    monkeypatch.setattr(sender, "PAUSE_MAX_S", 0.02)
+    monkeypatch.setattr(sender, "_REPORT_INTERVAL_S", 0.02)
+    with Receiver() as receiver, running(tmp_path, config=FAST) as worker:
+        root = member(worker, "root", Role="admin")
+        office = Office(worker)
+        office.root, office.receiver = root, receiver
+        office.commit(raise_level(2))
+        yield office
+        encoded = worker.call(office.state.encode)
+        assert ChatState.decode(encoded).encode() == encoded
+
+
+def test_json_and_forms_are_posted(office: Office) -> None:
+    hook, text = office.hook(Label="CI"), "1+1 & 100%25 ü"
+    first = office.send(hook, text=text, icon_emoji=":fire:", channel=f"#{NAME}")
+    assert (first["User"], first["Hook"]) == ("CI", {"ID": hook["ID"], "Icon": "🔥"})
+    payload, post = json.dumps({"text": text}), office.worker.client.post
+    post(hook["URL"], data={"a": "b", "payload": payload, "c": "d"})
+    post(hook["URL"], content=f"payload={payload}", headers={"Authorization": "Bearer for-slack"})
+    assert office.texts(room="ops") == [text] * 3
+    reply = office.send(hook, text="<@zoe>", thread_ts=f"{first['ID']}.000000")
+    assert (reply["ReplyTo"], reply["Mentions"]) == (first["ID"], ["zoe"])
+    assert office.send(hook, text="ü" * 20_000)["Message"].endswith("ü\n… (shortened)")
+    refused = [post(hook["URL"], content=body).json()["code"] for body in ("{}", "[]", "payload=")]
+    assert refused == ["message_empty", "body_wrong_type", "invalid_json"]
+
+
+def test_a_hook_never_has_an_accounts_name(office: Office) -> None:
+    member(office.worker, "bob (hook)")
+    hook = office.hook(Label="yan")
+    names = [office.send(hook, text="hi", username=name)["User"] for name in ("ZOE", "bob", "zo\u200be", 7)]
+    assert names == ["ZOE (hook)", "bob (hook 2)", "yan (hook)", "7"]
+
+
+def test_secrets_are_shown_once(office: Office) -> None:
+    incoming, _ = office.hook(), office.outgoing()
+    assert not any({"URL", "Secret"} & hook.keys() for hook in office.hooks())
+    assert incoming["URL"].rpartition("/")[2].encode() not in office.state.encode()
+    assert office.hooks(token=office.bob)[1]["Target"] == office.receiver.url
+    assert office.ask("POST", incoming["URL"] + "0", body={"text": "x"}).status_code == 404
+
+
+def test_rights_and_limits(office: Office, monkeypatch: pytest.MonkeyPatch) -> None:
+    assert office.ask("POST", "/rooms/ops/hooks", body={}).status_code == 401
+    assert office.hook(NAME, office.root)["code"] == "room_private"
+    assert office.hook(token=office.ask("POST", "/me/tokens", office.yan, {}).json()["Token"])["code"] == "api_token"
+    assert office.hook(Target=office.receiver.url)["code"] == "address_not_allowed"
+    assert office.hook(URL=office.receiver.url)["code"] == "target_missing"
+    assert office.ask("PUT", "/hooks/outgoing", office.yan, {"Allowed": []}).status_code == 403
+    public, private = (f"/rooms/{room}/hooks/{office.hook(room)['ID']}" for room in ("ops", NAME))
+    assert office.hooks(NAME, office.bob) == []
+    monkeypatch.setattr(registry, "ROOM_HOOKS_MAX", 1)
+    assert office.hook()["code"] == "too_many_hooks"
+    tries = [(public, office.bob), (private, office.bob), (public, office.root), (private, office.zoe)]
+    assert [office.ask("DELETE", *each).status_code for each in tries] == [403, 404, 204, 204]
+    # As if bob had lost the room while his command was on its way.
+    office.commit(create_hook(NAME.encode(), office.account("bob"), "", ""))
+    assert not office.state.hooks.by_id
+
+
+def test_a_hook_ends_with_its_creators_rights(office: Office) -> None:
+    hooks = [office.hook(NAME), office.hook("hall"), office.hook("ops"), office.hook("yard", office.bob)]
+
+    def statuses() -> list[int]:
+        return [office.ask("POST", hook["URL"], body={"text": "x"}).status_code for hook in hooks]
+
+    assert statuses() == [200] * 4
+    office.take_out("yan")
+    office.put(office.root, "hall")
+    office.ask("DELETE", "/rooms/ops", office.root)
+    assert office.ask("POST", "/users/bob/disable", office.root).is_success
+    assert statuses() == [404, 404, 404, 403]
+    office.ask("DELETE", "/users/bob", office.root)
+    assert not office.state.hooks.by_id
+
+
+def test_hooks_wait_for_the_upgrade_and_need_no_login(tmp_path: Path) -> None:
+    with running(tmp_path, config=replace(FAST, auth="required", leader_wait_max_ms=100)) as worker:
+        root = {"Authorization": f"Bearer {member(worker, 'root', Role='admin')}"}
+        assert worker.client.post("/rooms/ops/hooks", json={}, headers=root).json()["code"] == "upgrade_pending"
+        worker.call(lambda: worker.raft.append(worker.server._services.pack(*raise_level(2))))
+        worker.call(worker.raft.commit)
+        url = worker.client.post("/rooms/ops/hooks", json={}, headers=root).json()["URL"]
+        assert worker.client.post(url, json={"text": "x"}).text == "ok"
+
+
+def test_matching_messages_are_sent_signed_and_in_order(office: Office) -> None:
+    office.say("ops", "!go before")
+    hook = office.outgoing(Word="!go")
+    office.say("hall", "!go elsewhere")
+    office.say("ops", "!GO 1", "!gone", *["chatter"] * 250, "!go 2")
+    office.arrives("!go 2")
+    assert office.receiver.texts == ["!GO 1", "!go 2"]
+    path, headers, body = office.receiver.got[-1]
+    assert path == "/secret?a=b"
+    served = office.ask("GET", "/rooms/ops").json()[-1]
+    assert Webhook(hook["Secret"]).verify(body, headers) == {"RoomName": "ops", "Post": served}
+
+
+@pytest.mark.parametrize(("status", "attempts"), [(410, 1), (500, 3)])
+def test_a_stopped_hook_continues_with_the_same_id(
+    office: Office, monkeypatch: pytest.MonkeyPatch, status: int, attempts: int
+) -> None:
+    monkeypatch.setattr(sender, "ATTEMPTS_MAX", 3)
+    hook, office.receiver.status = office.outgoing(), status
+    office.say("ops", "first")
+    deleted, edited = (office.post(office.yan, text, "ops").json()["ID"] for text in ("regretted", "tpyo"))
+    wait_for("the stop", lambda: office.hooks()[0]["Status"] == "stopped")
+    (delivery,) = office.hooks()[0]["Deliveries"]
+    assert (delivery["Status"], delivery["Attempts"]) == (status, attempts)
+    office.ask("DELETE", f"/rooms/ops/messages/{deleted}", office.yan)
+    assert office.ask("PATCH", f"/rooms/ops/messages/{edited}", office.yan, {"Message": "typo"}).is_success
+    office.receiver.status = 204
+    office.ask("POST", f"/rooms/ops/hooks/{hook['ID']}/retry", office.yan)
+    office.commit(report_progress([Progress(hook["ID"], hook["ID"], hook["ID"], True, [])]))  # A former leader's.
+    office.arrives("typo")
+    assert office.receiver.texts == ["first"] * (attempts + 1) + ["typo"]
+    assert len({each.headers["webhook-id"] for each in office.receiver.got}) == 2
+
+
+def test_the_allow_list_and_the_switch_hold_for_existing_hooks(office: Office) -> None:
+    office.outgoing()
+    office.policy(Allowed=[])
+    assert office.hooks()[0]["Status"] == "not_allowed"
+    office.say("ops", "not allowed")
+    office.policy(Allowed=[office.receiver.url], Enabled=False)
+    office.say("ops", "off")
+    office.policy(Enabled=True)
+    office.say("ops", "on")
+    office.arrives("on")
+    assert office.receiver.texts == ["on"]
+
+
+def test_a_direct_room_begins_without_the_hooks_of_others(office: Office) -> None:
+    office.hook("dm-1")
+    state = office.state
+    (hook,) = state.hooks.of_room(b"dm-1")
+    office.commit(open_direct(b"dm-1", state.accounts.by_id.keys() - {hook.by}))
+    wait_for("the end of the hook", lambda: not state.hooks)
+
+
+def test_the_command_line(office: Office, tmp_path: Path) -> None:
+    operator, url, office.receiver.status = Operator(office.worker, tmp_path), office.receiver.url, 503
+    operator.login("root")
+    assert url in operator.done("hook", "outgoing", "--allow", f"{url}/")
+    assert operator.done("hook", "create", "ops", "--to", url).startswith("whsec_")
+    office.send({"URL": operator.done("hook", "create", "ops").strip()}, text="hi")
+    wait_for("a failure", lambda: "failing" in operator.done("hook", "list", "ops"))
+    number = str(json.loads(operator.done("hook", "list", "ops", "--json"))[0]["ID"])
+    assert "answered 503 Service Unavailable" in operator.done("hook", "log", "ops", number)
+    operator.done("hook", "retry", "ops", number)
+    operator.done("hook", "remove", "ops", number)
+    assert operator.run("hook", "log", "ops", number).exit_code == 1
+    assert operator.done("hook", "outgoing", "--deny", url, "--off") == "Outgoing hooks are off. Allowed:\n  nothing\n"
+
+
+def test_the_python_client(office: Office) -> None:
+    async def program() -> None:
+        async with Client([f"http://127.0.0.1:{office.worker.port}"], token=office.root) as chat:
+            await chat.hooks.set_policy(allowed=[office.receiver.url])
+            assert (await chat.hooks.policy()).allowed == (office.receiver.url,)
+            made = await chat.hooks.create("ops", "bot", target=office.receiver.url)
+            assert made.secret not in repr(made)
+            message = office.say("ops", "hi")
+            wait_for("a delivery", lambda: office.hooks()[0]["Deliveries"])
+            (hook,) = await chat.hooks.list("ops")
+            assert [(each.message_id, each.error) for each in hook.deliveries] == [(message, None)]
+            await chat.hooks.retry("ops", hook.id)
+            await chat.hooks.remove("ops", hook.id)
+            assert await chat.hooks.list("ops") == ()
+
+    asyncio.run(program())
+
+
+def test_only_an_administrator_resumes_a_restored_incoming_hook(office: Office) -> None:
+    hook = office.hook()
+    office.worker.call(office.state.hooks.stop_incoming)
+    office.ask("POST", f"/rooms/ops/hooks/{hook['ID']}/retry", office.yan)
+    office.policy(Allowed=[office.receiver.url])
+    assert office.ask("POST", hook["URL"], body={"text": "x"}).json()["code"] == "hook_off"
+    office.hook()
+    assert [each["Status"] for each in office.hooks()] == ["off", "active"]
+    for enabled in (True, False):
+        office.policy(Enabled=enabled)
+        assert office.send(hook, text=str(enabled))["Message"] == str(enabled)

@@ -1,0 +1,87 @@
+"""The shapes are those of Mattermost's `import_types.go`, and of the sample exports in Zulip's tests."""
+
+import shutil
+
+import pytest
+
+from tests.migration.support import Outcome, lines
+
+
+def line(kind, **members):
+    return {"type": kind, kind: members}
+
+
+def post(at, text, **more):
+    return {"user": "zoe", "message": text, "create_at": 1_600_000_000_000 + at, "reactions": None, **more}
+
+
+def member(team, *channels):
+    return [{"name": team, "channels": [{"name": name, "roles": "channel_user"} for name in channels]}]
+
+
+EXPORT = [
+    {"type": "version", "version": 1},
+    line("team", name="a", display_name="Team A", allow_open_invite=True),
+    line("channel", team="a", name="town-square", type="O", header="", purpose="Grüße"),
+    line("channel", team="a", name="plans", type="P"),
+    line("channel", team="b", name="plans", type="P"),
+    line("user", username="zoe", roles="system_admin system_user", teams=member("a", "town-square", "plans")),
+    line("user", username="yan", roles="system_user", teams=member("b", "plans")),
+    line("user", username="gone", delete_at=5, teams=None),
+    line("emoji", name="our-logo", image="x.png"),
+    line(
+        "post",
+        team="a",
+        channel="town-square",
+        **post(1, "\0@yan :tada:", edit_at=1_600_000_001_000, reactions=[{"user": "gone", "emoji_name": "rocket"}]),
+        replies=[post(9, "late"), post(2, "", attachments=[{"path": "f/a b"}, {"path": "../../outside"}])],
+    ),
+    line("post", team="a", channel="plans", **post(3, "joined", type="system_join_channel")),
+    line("post", team="b", channel="plans", **post(4, "up", props={"from_webhook": "true", "override_username": "ci"})),
+    line("direct_channel", participants=[{"username": "zoe"}, {"username": "yan"}]),
+    line("direct_post", channel_members=["yan", "zoe"], **post(5, "hi")),
+    line("direct_post", channel_members=["zoe", "gone"], **post(6, "bye")),
+]
+
+
+@pytest.mark.parametrize(("encoding", "packed"), [("utf-8", True), ("utf-8-sig", False), ("utf-16", False)])
+def test_a_bulk_export(tmp_path, encoding, packed):
+    (tmp_path / "x/data/f").mkdir(parents=True)
+    (tmp_path / "x/data/f/a b").write_text("attached")
+    (tmp_path / "outside").write_text("not part of the export")
+    path = lines(tmp_path / "x/import.jsonl", *EXPORT, encoding=encoding, end="\r\n")
+    if packed:
+        path = shutil.make_archive(tmp_path / "x", "zip", tmp_path / "x")
+    out = Outcome(tmp_path, ("mattermost", path))
+    assert out.column("Message") == ["@yan 🎉", "(file not imported: outside)", "up", "hi", "bye", "late"]
+    root, reply, hook = out.messages[:3]
+    assert (root["Replies"], root["Mentions"], root["EditedAt"]) == (2, ["yan"], "2020-09-13T12:26:41.000Z")
+    assert root["Reactions"] == [{"Emoji": "🚀", "Count": 1, "Users": ["gone"]}]
+    assert [out.bytes_of(file) for file in reply["Files"]] == [b"attached"]
+    assert (hook["User"], hook["RoomName"], out.rooms["town-square"]["Topic"]) == ("ci", "plans-2", "Grüße")
+    directs = [("direct", "gone", "zoe"), ("direct", "yan", "zoe")]
+    assert out.access() == [*directs, ("private", "yan"), ("private", "zoe"), ("public", "zoe")]
+    assert "custom emoji\t:our-logo:" in out.report
+
+
+def test_the_channels_of_a_closed_team_stay_with_its_people(tmp_path):
+    export = [
+        *(line("team", name=name, allow_open_invite=False) for name in ("all", "board")),
+        *(line("channel", team=name, name="town-square", type="O") for name in ("all", "board")),
+        line("user", username="zoe", teams=member("all", "town-square") + member("board", "town-square")),
+        line("user", username="kim", teams=member("all") + member("board")),
+        line("user", username="yan", teams=member("all")),
+        line("user", username="newcomer"),
+        line("post", team="board", channel="town-square", **post(1, "salaries")),
+    ]
+    out = Outcome(tmp_path, ("mattermost", lines(tmp_path / "x.jsonl", *export)))
+    assert out.access() == [("private", "kim", "zoe"), ("public", "zoe")]
+    assert out.rooms[out.messages[0]["RoomName"]]["Kind"] == "private"
+
+
+def test_code_and_names_in_other_scripts_read_as_before(tmp_path):
+    name, code = "k3" * 13, "`a[:100:]`\n```\n:x:\n```\n"
+    channel = line("channel", team="a", name=name, display_name="上海", type="O")
+    said = line("post", team="a", channel=name, **post(1, code + ":tada:"))
+    out = Outcome(tmp_path, ("mattermost", lines(tmp_path / "x.jsonl", channel, said)))
+    assert (out.column("RoomName"), out.column("Message")) == (["上海"], [code + "🎉"])

@@ -1,0 +1,174 @@
+"""Imports as a whole: interrupted, merged, exported again, and started as a cluster."""
+
+import csv
+import json
+import os
+import time
+from datetime import datetime
+
+import httpx2
+import pytest
+
+from raftchat.datadir import identity
+from raftchat.datadir.errors import StorageError
+from raftchat.migration import staging
+from raftchat.migration.archive import Archive
+from tests.faults.cluster import Cluster, command, wait_for
+from tests.migration.support import Outcome, exported, imported, lines, said, slack, ts, write_zip
+
+MESSAGES = int(os.environ.get("IMPORT_MESSAGES", "2000"))
+PEOPLE, ROOMS, BLOCK = min(500, MESSAGES // 100), 20, 100
+BOARD = {"groups.json": [{"id": "G1", "name": "board", "members": ["U1"]}], "board/1.json": [said(9, "secret")]}
+
+
+def workspace():
+    yield "users.json", [{"id": f"U{n}", "name": f"p{n}"} for n in range(PEOPLE)]
+    everybody = [f"U{n}" for n in range(PEOPLE)]
+    yield "channels.json", [{"id": f"C{n}", "name": f"r{n}", "members": everybody} for n in range(ROOMS)]
+    for start in range(0, MESSAGES, BLOCK):
+        day = [
+            said(n, f"message {n} with *some* words &amp; more", f"U{n % PEOPLE}") for n in range(start, start + BLOCK)
+        ]
+        for event in day[9::10]:
+            event["thread_ts"] = ts(start)
+        for event in day[::5]:
+            event["reactions"] = [{"name": "tada", "users": [event["user"]]}]
+        if start % 1000 == 0:
+            day[0]["files"] = [{"id": f"F{start}", "name": "f.bin"}]
+            yield f"__uploads/F{start}/f.bin", b"%10d" % start * 10_000
+        yield f"r{start // BLOCK % ROOMS}/{start}.json", day
+
+
+def renumbered(path):
+    """The lines of an export, with IDs counted from 0."""
+    numbers = {}
+    with path.open("rb") as file:
+        for line in map(json.loads, file):
+            if "ID" in line:
+                numbers[line["ID"]] = len(numbers)
+            line.pop("LastReplyID", None)
+            yield line | {name: numbers[line[name]] for name in ("ID", "ReplyTo", "Thread") if name in line}
+
+
+def test_a_generated_workspace_comes_in_and_out_unchanged(tmp_path, figure):
+    source = "slack", write_zip(tmp_path / "slack.zip", workspace())
+    began, cpu = time.monotonic(), time.process_time()
+    made = imported(tmp_path / "a", source)
+    figure(f"{made.counts} in {time.monotonic() - began:.0f} s, {time.process_time() - cpu:.0f} s of CPU")
+    assert (made.counts, made.losses) == ((PEOPLE, ROOMS, MESSAGES, MESSAGES // 1000), {})
+    first = exported(tmp_path / "a")
+    assert imported(tmp_path / "b", ("jsonl", str(first))).counts == made.counts
+    for one, other in zip(renumbered(first), renumbered(exported(tmp_path / "b")), strict=True):
+        assert one == other
+        if (n := one.get("ID")) is not None:
+            assert (one["User"], one["Message"]) == (f"p{n % PEOPLE}", f"message {n} with **some** words & more")
+            assert round(datetime.fromisoformat(one["PostedAt"]).timestamp() * 1000) == 1_600_000_000_123 + n * 1000
+            assert one.get("Thread") == (n - n % BLOCK if n % 10 == 9 else None)
+            assert one.get("Reactions") == (None if n % 5 else [{"Emoji": "🎉", "Count": 1, "Users": [one["User"]]}])
+
+
+def test_an_import_that_is_interrupted_at_every_step_goes_on(tmp_path, monkeypatch):
+    source = slack(tmp_path, said(1, "a"), more=BOARD)
+    whole = imported(tmp_path / "whole", source)
+    monkeypatch.setattr(staging, "_COMMIT_EVERY_S", 0)
+    read, document, seen = [], Archive.document, set()
+    monkeypatch.setattr(Archive, "document", lambda self, name: read.append(name) or document(self, name))
+
+    def interrupt(*progress):
+        if progress not in seen:
+            seen.add(progress)
+            raise KeyboardInterrupt
+
+    while True:
+        try:
+            assert imported(tmp_path / "data", source, on_progress=interrupt) == whole
+            break
+        except KeyboardInterrupt:
+            with pytest.raises(StorageError, match="was broken off"):
+                identity.load(str(tmp_path / "data"))
+    assert (len(seen) > 5, read.count("board/1.json")) == (True, 1)
+    with pytest.raises(StorageError, match="holds a node's data"):
+        imported(tmp_path / "data", source)
+
+
+def test_two_exports_are_merged_by_time(tmp_path):
+    own = lines(
+        tmp_path / "own.jsonl",
+        {"Export": 1, "Retention": {"MaxAge": "30d"}},
+        {"Account": "zoe", "Role": "admin", "PasswordHash": "kept"},
+        {"Room": "general"},
+        {"Room": "board"},
+        {"RoomName": "general", "PostedAt": "2020-09-13T14:26:42+02:00", "User": "zoe", "Message": "b"},
+        {"RoomName": "undescribed", "PostedAt": "2020-09-13", "User": "zoe", "Message": "may be private"},
+    )
+    out = Outcome(tmp_path, slack(tmp_path, said(1, "a"), said(3, "c"), more=BOARD), ("jsonl", own))
+    assert out.column("Message") == ["a", "b", "c", "secret"]
+    assert (out.rooms["board"]["Kind"], out.rooms["board-2"]["Kind"]) == ("private", "public")
+    assert out.accounts["zoe"] == {"Account": "zoe", "Role": "admin", "PasswordHash": "kept"}
+    assert "one account reads all its private rooms\tzoe\n" in out.report
+    assert "Retention" not in out.path.read_text()
+    for name in ("zoe", "yan", ""):
+        text = exported(tmp_path / "data", seen_by=name).read_text()
+        assert ("secret" in text, "kept" in text) == (name == "zoe", False)
+
+
+def test_a_hook_keeps_its_icons(tmp_path):
+    hook = {"ID": 0, "Icon": "🔥", "IconURL": "https://example.org/a.png"}
+    post = {"RoomName": "ops", "PostedAt": "2020-09-13", "Hook": hook, "User": "ci", "Message": "up"}
+    assert Outcome(tmp_path, ("jsonl", lines(tmp_path / "a.jsonl", post))).column("Hook") == [hook]
+
+
+@pytest.mark.parametrize(
+    ("kind", "name", "content", "cause"),
+    [
+        ("slack", "a.zip", b"PK\3\4cut", "not a whole ZIP"),
+        ("slack", "a.jsonl", b"{}", "no channels.json"),
+        ("mattermost", "a.jsonl", b'{"Export":1}', "line 1: 'type' is missing"),
+        ("jsonl", "a.jsonl", b"", "it is empty"),
+        ("jsonl", "a.jsonl", b'{"Export":2}', "newer raft-chat"),
+        ("jsonl", "a.jsonl", '{"Account":"zoë"}'.encode("latin-1"), "UTF-8"),
+    ],
+)
+def test_a_wrong_file_is_refused_with_the_cause(tmp_path, kind, name, content, cause):
+    (tmp_path / name).write_bytes(content)
+    with pytest.raises(StorageError, match=cause):
+        imported(tmp_path / "data", (kind, str(tmp_path / name)))
+
+
+def start_from(cluster, *arguments):
+    for node in cluster:
+        peers = node.command[node.command.index("--cluster") + 1]
+        command("import", *arguments, "--id", node.id, "--cluster", peers, "--data-dir", node.data_dir)
+    cluster.start()
+
+
+@pytest.mark.process
+def test_three_imports_form_a_cluster_that_survives_its_leader(tmp_path):
+    event = said(1, "plan", files=[{"id": "F", "name": "a.txt"}], edited={"ts": ts(2)})
+    source = slack(tmp_path, event, said(3, "oops"), more={**BOARD, "__uploads/F/a.txt": b"bytes"})
+    with Cluster(3, "--local-admin") as cluster:
+        start_from(cluster, *source, "--passwords", tmp_path / "first.csv")
+        cluster.leader().kill()
+        node = cluster.leader()
+        password = dict(csv.reader((tmp_path / "first.csv").read_text().splitlines()))["zoe"]
+        token = httpx2.post(f"{node.url}/login", json={"User": "zoe", "Password": password}, timeout=30).json()["Token"]
+        with httpx2.Client(base_url=node.url, headers={"Authorization": f"Bearer {token}"}, timeout=30) as zoe:
+            assert {room["Name"]: room["Unread"] for room in zoe.get("/me/rooms").json()} == {"board": 0, "general": 0}
+            assert [len(who.json()) for who in (zoe.get("/search?q=secret"), node.get("/search", q="secret"))] == [1, 0]
+            plan, oops = zoe.get("/rooms/general").json()
+            assert zoe.get(f"/files/{plan['Files'][0]['Hash']}/a.txt").content == b"bytes"
+            zoe.patch(f"/rooms/general/messages/{plan['ID']}", json={"Message": "new plan"}).raise_for_status()
+            zoe.delete(f"/rooms/general/messages/{oops['ID']}").raise_for_status()
+        node.must_post("general", "today")
+        command("verify", node.data_dir)
+        command("export", tmp_path / "team.jsonl", "--data-dir", node.data_dir)
+    out = Outcome(tmp_path, ("jsonl", str(tmp_path / "team.jsonl")))
+    assert (out.column("Message"), out.report) == (["new plan", "secret", "today"], "")
+
+
+@pytest.mark.process
+def test_without_passwords_nobody_logs_in_and_the_setup_link_is_shown(tmp_path):
+    with Cluster(1) as cluster:
+        start_from(cluster, *slack(tmp_path, said(1, "a")))
+        wait_for("the setup link", lambda: "#//setup/" in cluster[1].output.read_text(), 30)
+        assert httpx2.post(f"{cluster[1].url}/login", json={"User": "zoe", "Password": ""}).status_code == 401

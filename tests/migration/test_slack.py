@@ -1,0 +1,123 @@
+"""The shapes are those of Slack's "How to read Slack data exports", and of the sample export in Mattermost's tests."""
+
+import threading
+from http.server import BaseHTTPRequestHandler, HTTPServer
+
+import pytest
+
+from raftchat.migration import slack as reader
+from raftchat.migration.model import BadExport
+from tests.migration.support import GENERAL, USERS, Outcome, imported, said, slack, ts, write_zip
+
+
+def test_texts_authors_and_times(tmp_path):
+    events = [
+        said(2, "<@U2|old> &amp; <@U3> in <#C1>: *see* <https://example.org|this> :tada: :our-logo:"),
+        said(1, "bye", "U3", edited={"user": "U3", "ts": ts(60)}),
+        said(3, "joined", subtype="channel_join"),
+        said(4, None, None, subtype="bot_message", bot_id="B1", username="zoe", attachments=[{"text": "built"}]),
+        said(5, "from outside", "W9", user_profile={"name": "yan"}),
+        said(6, "link", attachments=[{"from_url": "https://example.org", "text": "preview"}]),
+        said(7, "cut \ud83d", "U4"),
+    ]
+    out = Outcome(tmp_path, slack(tmp_path, *events))
+    assert out.column("User") == ["gone", "zoe", "zoe (hook)", "yan-W9", "zoe", "deploys"]
+    first, second, bot, _, link, cut = out.messages
+    assert (first["PostedAt"], first["EditedAt"]) == ("2020-09-13T12:26:41.123Z", "2020-09-13T12:27:40.123Z")
+    assert second["Message"] == "@yan & @gone in #general: **see** [this](https://example.org) 🎉 :our-logo:"
+    assert second["Mentions"] == ["yan", "gone"]
+    assert ("built" in bot["Message"], "Hook" in bot, link["Message"], cut["Message"]) == (True, True, "link", "cut ?")
+    assert {name: "Disabled" in one for name, one in out.accounts.items()} == {"gone": True, "yan": False, "zoe": False}
+    assert out.rooms["general"]["Topic"] == "Q&A"
+    assert "who joined\tgeneral/2020-09-13.json, message 3" in out.report
+
+
+def test_threads_reactions_pins_edits_and_deletions(tmp_path):
+    reactions = [{"name": "+1::skin-tone-2", "users": ["U2", "U3"], "count": 2}, {"name": "our-logo", "users": ["U1"]}]
+    events = [
+        said(1, "root", thread_ts=ts(1), reactions=reactions, pinned_to=["C1"]),
+        said(2, "tpyo", thread_ts=ts(1)),
+        said(3, "secret", thread_ts=ts(3)),
+        said(4, "orphan", thread_ts=ts(3)),
+        said(5, "sibling", thread_ts=ts(3)),
+        said(6, "typo", subtype="message_changed", original_ts=ts(2)),
+        said(7, "", subtype="message_deleted", original_ts=ts(3)),
+    ]
+    out = Outcome(tmp_path, slack(tmp_path, *events))
+    root, _, orphan, _ = out.messages
+    assert out.column("Message") == ["root", "typo", "orphan", "sibling"]
+    assert out.column("Thread") == [None, root["ID"], None, orphan["ID"]]
+    assert (root["Pinned"], root["Reactions"]) == (True, [{"Emoji": "👍🏻", "Count": 2, "Users": ["yan", "gone"]}])
+    assert "reaction: custom emoji\t:our-logo: by zoe" in out.report
+
+
+def test_private_conversations_stay_private(tmp_path):
+    more = {
+        "groups.json": [{"id": "G1", "name": "board", "members": ["U1"]}, {"id": "G2", "name": "left"}],
+        "dms.json": [{"id": "D1", "members": ["U1", "U2"]}, {"id": "D2", "members": ["U2", "USLACKBOT"]}],
+        "board/1.json": [said(1, "a", reactions=[{"name": "tada", "users": ["U2"]}])],
+        "D1/1.json": [said(2, "b")],
+        "D2/1.json": [said(3, "c", "USLACKBOT")],
+        "left/1.json": [said(4, "nobody may read this")],
+        "unlisted/1.json": [said(5, "nor this")],
+    }
+    out = Outcome(tmp_path, slack(tmp_path, more=more))
+    assert out.access() == [("direct", "yan", "zoe"), ("private", "yan"), ("private", "zoe"), ("public", "yan", "zoe")]
+    assert out.column("Message") == ["a", "b", "c"]
+    assert out.messages[2]["RoomName"] == "yan,slackbot"
+    assert out.messages[0]["Reactions"][0]["Users"] == ["yan"]
+    assert "unlisted/1.json" in out.report
+
+
+def test_what_does_not_fit_is_split_or_named(tmp_path):
+    events = [said(1, "ü" * 20_000), said(2, " "), said(10**10, "future"), {"text": "no time"}, 7]
+    out = Outcome(tmp_path, slack(tmp_path, *events, more={"general/broken.json": b"[{"}))
+    assert out.column("Message") == ["ü" * 16_384, "ü" * 3_616]
+    for words in ("empty message", "in the future", "message 4: 'ts' is missing", "message 5", "general/broken.json"):
+        assert words in out.report
+
+
+def test_an_export_that_a_mac_packed_again(tmp_path):
+    files = {
+        "x/users.json": USERS,
+        "x/channels.json": [GENERAL | {"name": "büro"}],
+        "x/bu\u0308ro/1.json": [said(1, "hallo")],
+        "__MACOSX/x/._channels.json": b"\0",
+    }
+    assert Outcome(tmp_path, ("slack", write_zip(tmp_path / "x.zip", files.items()))).column("RoomName") == ["büro"]
+
+
+def test_files_come_from_the_zip_or_are_downloaded_or_named(tmp_path, monkeypatch):
+    statuses = {"/b": [500, 200], "/c": [451]}
+
+    class Files(BaseHTTPRequestHandler):
+        def do_GET(self):
+            self.send_response(statuses[self.path].pop(0))
+            self.end_headers()
+            self.wfile.write(b"fetched")
+
+    with HTTPServer(("127.0.0.1", 0), Files) as server:
+        threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
+        monkeypatch.setattr(reader, "FILES_URL", f"http://127.0.0.1:{server.server_port}/")
+        files = [{"id": name, "name": f"{name}.txt", "url_private": reader.FILES_URL + name} for name in "abc"]
+        source = slack(tmp_path, said(1, "", files=files), more={"__uploads/a/a.txt": b"packed"})
+        assert imported(tmp_path / "offline", source).counts.files == 1
+        with pytest.raises(BadExport, match="answers 500"):
+            imported(tmp_path / "data", source, download=True)
+        out = Outcome(tmp_path, source, download=True)
+        server.shutdown()
+    assert [out.bytes_of(file) for file in out.messages[0]["Files"]] == [b"packed", b"fetched"]
+    assert out.column("Message") == ["(file not imported: c.txt)"]
+    assert "Slack answers 451\tc.txt" in out.report
+
+
+def test_the_token_of_the_export_reaches_no_message(tmp_path):
+    file = {"name": "plan", "is_external": True, "url_private": "https://example.org/a?b=c&t=xoxe-1-2f"}
+    out = Outcome(tmp_path, slack(tmp_path, said(1, "", files=[file])))
+    assert out.column("Message") == ["plan: https://example.org/a?b=c"]
+
+
+def test_a_stranger_does_not_take_the_name_of_a_colleague(tmp_path):
+    more = {"users.json": [{"id": "W9", "name": "zoe", "is_stranger": True}, *USERS]}
+    out = Outcome(tmp_path, slack(tmp_path, said(1, "a"), said(2, "b", "W9"), more=more))
+    assert out.column("User") == ["zoe", "zoe-W9"]

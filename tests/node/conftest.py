@@ -1,0 +1,17 @@
+"""What tests of several files here use."""
+
+from __future__ import annotations
+
+import socket
+
+import pytest
+
+from tests.node.names import Names
+
+
+@pytest.fixture
+def names(monkeypatch: pytest.MonkeyPatch) -> Names:
+    """No name is known until the test says what it stands for."""
+    known = Names()
+    monkeypatch.setattr(socket, "getaddrinfo", known.getaddrinfo)
+    return known

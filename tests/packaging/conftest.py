@@ -1,0 +1,60 @@
+"""What the tests of packaging share: the sources as a download has them, and the packages, which are built once."""
+
+from __future__ import annotations
+
+import fcntl
+import os
+import shutil
+import sys
+import tomllib
+from collections.abc import Iterator
+from pathlib import Path
+from typing import NamedTuple
+
+import pytest
+
+from tests.packaging.installing import run, unpack
+
+
+class Packages(NamedTuple):
+    sdist: Path
+    wheel: Path
+    reuse: dict[str, str]
+    """The environment in which another build takes the translated and compiled files of this one."""
+
+
+@pytest.fixture(scope="session")
+def packages(tmp_path_factory: pytest.TempPathFactory) -> Packages:
+    """What `python -m build` makes: an sdist, and a wheel from that. Whichever of pytest's processes needs them first
+    builds them."""
+    shared = tmp_path_factory.getbasetemp()
+    if "PYTEST_XDIST_WORKER" in os.environ:
+        shared = shared.parent
+    done = shared / "packages"
+    reuse = {
+        # Cython's cache works for one installation of it only. So all builds share the tools; "0" turns isolation off.
+        "PYTHONPATH": str(shared / "tools"),
+        "PIP_NO_BUILD_ISOLATION": "0",
+        "CYTHON_CACHE_DIR": str(shared / "translated"),
+    }
+    if shutil.which("ccache"):
+        reuse |= {"CC": f"ccache {os.environ.get('CC', 'gcc')}", "CCACHE_DIR": str(shared / "compiled")}
+    with (shared / "packages.lock").open("w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if not done.exists():
+            sources, made = tmp_path_factory.mktemp("sources"), shared / "made"
+            unpack(sources)
+            tools = tomllib.loads((sources / "pyproject.toml").read_text())["build-system"]["requires"]
+            run(sys.executable, "-m", "pip", "install", "-q", "--target", shared / "tools", *tools)
+            run(sys.executable, "-m", "build", "--no-isolation", "--outdir", made, sources, **reuse)
+            shutil.rmtree(sources)
+            made.rename(done)
+    (sdist,), (wheel,) = done.glob("*.tar.gz"), done.glob("*.whl")
+    return Packages(sdist, wheel, reuse)
+
+
+@pytest.fixture(autouse=True)
+def nothing_left(tmp_path: Path) -> Iterator[None]:
+    """Environments are large, and pytest would keep those of three runs."""
+    yield
+    shutil.rmtree(tmp_path)

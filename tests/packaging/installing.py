@@ -1,0 +1,55 @@
+"""How raft-chat gets onto a machine: sources without a checkout, and virtual environments of their own."""
+
+from __future__ import annotations
+
+import os
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from tests.repository import ROOT, listed
+
+OF_THIS_RUN = {"PYTHONPATH", "MAKEFLAGS", "MAKELEVEL"}
+ENVIRONMENT = {name: value for name, value in os.environ.items() if name not in OF_THIS_RUN}
+ENVIRONMENT["CFLAGS"] = "-O0 -g0"  # Nobody is in a hurry with what is compiled here, but with the compiler.
+
+
+def run(*command: object, cwd: Path | None = None, **environment: str) -> str:
+    """What it says. Raises AssertionError with that if it fails."""
+    done = subprocess.run(
+        list(map(str, command)),
+        cwd=cwd,
+        env=ENVIRONMENT | environment,
+        stdin=subprocess.DEVNULL,
+        stdout=subprocess.PIPE,
+        stderr=subprocess.STDOUT,
+        text=True,
+    )
+    assert done.returncode == 0, f"{command}: exit code {done.returncode}\n{done.stdout}"
+    return done.stdout
+
+
+def unpack(directory: Path) -> None:
+    """The project's files as Windows, and some programs that unpack archives, leave them: a link is a text file with
+    its target, and nothing is executable."""
+    for path in listed("*"):
+        copy = directory / path.relative_to(ROOT)
+        copy.parent.mkdir(parents=True, exist_ok=True)
+        copy.write_bytes(os.readlink(path).encode() if path.is_symlink() else path.read_bytes())
+
+
+def install(directory: Path, *what: object, **environment: str) -> Path:
+    """Into a new virtual environment. Returns its `raft-chat`."""
+    run(sys.executable, "-m", "venv", "--without-pip", directory)
+    pip = (sys.executable, "-m", "pip", "--python", directory / "bin/python")
+    run(*pip, "install", "-q", "--no-compile", *what, cwd=directory, **environment)
+    return directory / "bin/raft-chat"
+
+
+def released_wheel(abi: str, machine: str) -> Path:
+    """As `make wheels` left it. Skips the test if there is none."""
+    for wheel in ROOT.glob(f"dist/*-{abi}-manylinux*_{machine}.whl"):
+        return wheel
+    pytest.skip(f"dist/ has no wheel for {abi}: make wheels PYTHONS=…")

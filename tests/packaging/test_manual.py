@@ -1,0 +1,169 @@
+"""docs/deploy.md, typed as it stands on four new Debian 12 servers with systemd. `make wheels-test` runs this."""
+
+from __future__ import annotations
+
+import contextlib
+import platform
+import re
+import shutil
+import time
+from collections.abc import Callable, Iterator
+from pathlib import Path
+
+import pytest
+
+from tests.certificates import Authority
+from tests.deploy.programs import DEPLOY, require
+from tests.faults.cluster import wait_for
+from tests.packaging.installing import released_wheel, run
+from tests.packaging.roots import Visitor, debian, inside, network
+from tests.packaging.servers import Server
+from tests.repository import ROOT
+
+pytestmark = [pytest.mark.packaging, pytest.mark.wheels, pytest.mark.timeout(3600)]
+
+NODES, PROXY = (1, 2, 3), 9
+NAME = "chat.example.org"
+URL = f"https://{NAME}"
+AS_RENTED = """
+printf '#!/bin/sh\\nexit 101\\n' >/usr/sbin/policy-rc.d; chmod +x /usr/sbin/policy-rc.d
+apt-get update
+apt-get install -y --no-install-recommends systemd-sysv dbus openssh-server
+rm /usr/sbin/policy-rc.d
+ssh-keygen -q -t ed25519 -N '' -f ~/.ssh/id_ed25519
+cp ~/.ssh/id_ed25519.pub ~/.ssh/authorized_keys
+echo "* $(cat /etc/ssh/ssh_host_ed25519_key.pub)" >~/.ssh/known_hosts
+"""
+"""What a server has when its operator first logs in."""
+
+
+def blocks(heading: str) -> list[str]:
+    text = (ROOT / "docs/deploy.md").read_text().split(f"# {heading}\n")[1].split("\n##")[0]
+    return re.findall(r"```sh\n(.*?)```", text.replace("\\\n", ""), re.S)
+
+
+class Operator:
+    def __init__(self, servers: dict[int, Server], visitor: Visitor) -> None:
+        self.servers = servers
+        self.visitor = visitor
+        self._posted: list[str] = []
+
+    def follow(self, *some: str) -> str:
+        """Type blocks where their comments say. Returns the last output."""
+        for where, script in re.findall(r"# on (.*)\n([^#]*)", "".join(some)):
+            for number in NODES if "each server" in where else [int(where.split(",")[0].rpartition(".")[2])]:
+                began_s = time.monotonic()
+                said = self.servers[number].type(script.replace("--id 1", f"--id {number}"))
+                print(f"10.0.0.{number}, {time.monotonic() - began_s:.0f} s:\n{script}{said[-700:]}")
+        return said
+
+    def check_chat(self, after: str) -> None:
+        self.visitor.post(URL, after)
+        self._posted.append(after)
+        wait_for("all messages are there", lambda: self.visitor.texts(URL) == self._posted, 60, 0.5)
+
+    def wait_ready(self) -> None:
+        for number in NODES:
+            self.servers[number].type("timeout 90 sh -c 'until systemctl is-active raft-chat; do sleep 0.5; done'")
+
+
+@pytest.fixture
+def operator(tmp_path: Path) -> Iterator[Operator]:
+    require("systemd-nspawn")
+    dist = released_wheel("cp311", platform.machine()).parent
+    rented = debian("bookworm", tmp_path / "rented")
+    run(*inside(rented), "sh", "-ec", AS_RENTED)
+    run("cp", "-r", dist, DEPLOY, rented / "root")
+    authority = Authority(tmp_path)
+    with network() as hosts, contextlib.ExitStack() as running:
+        visitor = Visitor(hosts, "--cacert", str(authority.path), "--resolve", f"{NAME}:443:10.0.0.{PROXY}")
+        servers = {}
+        for number in (*NODES, PROXY):
+            hosts.add(number)
+            server = servers[number] = Server(tmp_path / f"server{number}", hosts.on(number))
+            run("cp", "-a", rented, server.root)
+            running.callback(server.shut_down)
+            server.boot()
+            running.callback(lambda server=server: print(server.type("journalctl -n 25 -u 'raft-chat*' || true")))
+        certificate, place = authority.issue("proxy", NAME), servers[PROXY].root / "etc/ssl/chat"
+        place.mkdir(parents=True)
+        shutil.copy(certificate.cert, place / "fullchain.pem")
+        shutil.copy(certificate.key, place / "privkey.pem")
+        yield Operator(servers, visitor)
+
+
+def test_the_manual_word_for_word(operator: Operator, figure: Callable[[str], None]) -> None:
+    servers, visitor = operator.servers, operator.visitor
+    began_s = time.monotonic()
+    *steps, login = blocks("Three servers from nothing")
+    url, code = operator.follow(*steps).strip().split("/#//setup/")
+    assert url == URL
+    wait_for("nginx has reloaded", lambda: visitor.ask(f"{URL}/readyz"), 30, 0.2)
+    visitor.set_up(URL, code)
+    operator.check_chat("setup")
+    figure(f"docs/deploy.md: {time.monotonic() - began_s:.0f} s to the first message, one server after the other")
+    typed = f"alice.token --password-file - <<<'{visitor.ACCOUNT['Password']}'\n"
+    assert "leader" in operator.follow(login.replace("alice.token\n", typed, 1))
+
+    check_service(operator)
+    check_backups(operator)
+    for heading in ("Monitoring", "Upgrades", "A lost or damaged directory"):
+        operator.follow(*blocks(heading))
+        operator.check_chat(heading.split()[-1])
+    watched = f"http://10.0.0.{PROXY}:9090/api/v1/query?query=sum(raftchat_raft_up)==3"
+    wait_for("Prometheus sees all", lambda: (found := visitor.ask(watched)) and found["data"]["result"], 90, 1)
+    check_restore(operator)
+
+    servers[1].type("raft-chat service uninstall\n! systemctl is-active raft-chat\nls /var/lib/raft-chat/identity")
+    assert not list(servers[1].root.glob("etc/systemd/**/raft-chat*"))
+    with pytest.raises(AssertionError, match=r"(?s)choose another --port.*could not start"):
+        servers[1].type("raft-chat service install --port 22")
+    servers[1].type("raft-chat service install --port 12380")
+    operator.wait_ready()
+    figure(f"docs/deploy.md: {time.monotonic() - began_s:.0f} s with backups, monitoring, an upgrade and a restore")
+
+
+def check_service(operator: Operator) -> None:
+    """A node survives a reload, and comes back after a crash and after a reboot. So does the firewall."""
+    one, two, three = (operator.servers[number] for number in NODES)
+    process = one.type("systemctl show --property=MainPID raft-chat\nsystemctl reload raft-chat")
+    two.type("systemctl kill --kill-whom=main --signal=KILL raft-chat")
+    three.type("nft flush ruleset")  # The test's network outlives the reboot.
+    assert operator.visitor.ask("http://10.0.0.3:12380/livez")
+    three.shut_down()
+    three.boot()
+    operator.wait_ready()
+    operator.check_chat("reboot")
+    assert one.type("systemctl show --property=MainPID raft-chat") == process
+    three.type("systemctl is-active raft-chat-backup.timer")
+    assert not any(operator.visitor.ask(f"http://10.0.0.{number}:12380/livez") for number in NODES)
+
+
+def check_backups(operator: Operator) -> None:
+    """One by hand; then the timer, set to every few seconds, rotates it away."""
+    server = operator.servers[1]
+    first, latest = operator.follow(*blocks("Backups")).split()[-2:]
+    assert latest == "latest"
+    edit = server.root / "etc/systemd/system/raft-chat-backup.timer.d"
+    edit.mkdir()
+    (edit / "often.conf").write_text("[Timer]\nOnCalendar=*:*:0/3\nRandomizedDelaySec=0\nAccuracySec=1ms\n")
+    server.type("systemctl daemon-reload\nsystemctl restart raft-chat-backup.timer")
+    folder = server.root / "var/backups/raft-chat"
+    wait_for("seven newer ones", lambda: not (folder / first).exists() and len([*folder.glob("*Z")]) == 7, 180, 0.5)
+    shutil.rmtree(edit)
+    server.type("systemctl daemon-reload\nsystemctl restart raft-chat-backup.timer")
+
+
+def check_restore(operator: Operator) -> None:
+    servers = operator.servers
+    operator.follow(*blocks("Backups"))
+    for number in NODES:
+        servers[number].type("systemctl stop raft-chat\nscp -r 10.0.0.1:/var/backups/raft-chat/latest/ best")
+    restore, start = blocks("The majority is lost")
+    for number, command in re.findall(r"^node (\d): (.*)", operator.follow(restore), re.M):
+        servers[int(number)].type(command.replace("DIR", "/var/lib/raft-chat"))
+    operator.follow(start)
+    operator.wait_ready()
+    wait_for("the proxy has noticed", lambda: operator.visitor.ask(f"{URL}/readyz"), 60, 0.5)
+    operator.visitor.log_in(URL)
+    operator.check_chat("restore")

@@ -1,0 +1,63 @@
+"""A worker does all it should on the oldest and on the newest versions that pyproject.toml allows of what it needs."""
+
+from __future__ import annotations
+
+import os
+import re
+import sys
+import tomllib
+from importlib import metadata
+from pathlib import Path
+
+import pytest
+
+from tests.packaging.conftest import Packages
+from tests.packaging.installing import run
+from tests.repository import ROOT
+
+pytestmark = [pytest.mark.packaging, pytest.mark.timeout(900)]
+
+# The tests in which those libraries matter most. The others run with `make full FULL=versions`.
+NEAR_THE_LIBRARIES = [
+    *(f"tests/server/test_{name}.py" for name in ("uvicorn", "http_protocol", "upgrades", "socket")),
+    *(f"tests/server/test_{name}.py" for name in ("posts", "paths", "cookie", "machines", "web_client")),
+    *(f"tests/client/test_{name}.py" for name in ("requests", "stream", "https")),
+    "tests/cli/test_service.py",
+]
+TESTS = ["tests/server", "tests/client"] if os.environ.get("VERSIONS_ALL_TESTS") else NEAR_THE_LIBRARIES
+
+
+def oldest() -> dict[str, str]:
+    """Name → the oldest version allowed, of all that the server and the client need."""
+    project = tomllib.loads((ROOT / "pyproject.toml").read_text())["project"]
+    needed = [*project["dependencies"], *project["optional-dependencies"]["client"]]
+    found = {}
+    for requirement in needed:
+        match = re.fullmatch(r"([\w-]+)>=([\d.]+)(?:,<[\d.]+)?", requirement)
+        assert match, f"{requirement}: without a lower bound"
+        found[match[1]] = match[2]
+    return found
+
+
+def versions_in(path: list[str]) -> set[tuple[str, str]]:
+    return {(found.name, found.version) for found in metadata.distributions(path=path)}
+
+
+@pytest.mark.parametrize("versions", [oldest(), {}], ids=["oldest", "newest"])
+def test_a_workers_tests_pass(packages: Packages, tmp_path: Path, versions: dict[str, str]) -> None:
+    constraints, installed = tmp_path / "constraints.txt", tmp_path / "installed"
+    constraints.write_text("".join(f"{name}=={version}\n" for name, version in versions.items()))
+    what = f"raft-chat[client] @ {packages.wheel.as_uri()}"
+    run(
+        sys.executable, "-m", "pip", "install", "--no-compile", "--target", installed, "--constraint", constraints, what
+    )
+    # Before all that is installed beside this interpreter, which has the tests' own tools.
+    environment = {"PYTHONPATH": str(installed)}
+    where = run(
+        sys.executable, "-c", "import raftchat, uvicorn; print(raftchat.__file__, uvicorn.__file__)", **environment
+    )
+    assert where.count(str(installed)) == 2, where
+    if versions_in([str(installed)]) <= versions_in(sys.path):
+        return  # All other tests run on just these.
+    options = ["-q", "-p", "no:cacheprovider", "-m", "not process"]
+    run(sys.executable, "-m", "pytest", *options, *TESTS, cwd=ROOT, **environment)

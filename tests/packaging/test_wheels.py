@@ -1,0 +1,114 @@
+"""The wheels in dist/, on systems that have Python and no compiler. `make wheels-test` runs this."""
+
+from __future__ import annotations
+
+import os
+import platform
+import shutil
+import sys
+import time
+from collections.abc import Callable
+from pathlib import Path
+
+import pytest
+
+from tests.deploy.programs import require
+from tests.faults.cluster import Cluster, command, wait_for
+from tests.packaging.installing import released_wheel, run
+from tests.packaging.roots import connect, debian, inside, require_root
+from tests.repository import ROOT
+
+pytestmark = [pytest.mark.packaging, pytest.mark.wheels, pytest.mark.timeout(3600)]
+
+NATIVE = platform.machine()
+FOREIGN = "aarch64" if NATIVE == "x86_64" else "x86_64"
+
+
+def first_message(root: Path, python: str, wheel: Path) -> str:
+    """Install, start and post. Says how long that took."""
+    assert not list(root.glob("usr/bin/*cc"))
+    shutil.copy(wheel, root)
+    began_s = time.monotonic()
+    run(*inside(root), python, "-m", "venv", "/opt/raft-chat")
+    run(*inside(root), "/opt/raft-chat/bin/pip", "install", f"/{wheel.name}")
+    with Cluster(1, command=[*inside(root), "/opt/raft-chat/bin/raft-chat"]) as cluster:
+        node = cluster.start()[1]
+        node.must_post("general", "hello")
+        took_s = time.monotonic() - began_s
+        assert node.texts("general") == ["hello"]
+        assert "<!doctype html>" in node.get("/").text
+    library = run(*inside(root), python, "-c", "import os; print(os.confstr('CS_GNU_LIBC_VERSION'))").strip()
+    return f"{library}: {took_s:.0f} s from {wheel.name} to the first message"
+
+
+def oldest_system(directory: Path, machine: str) -> tuple[Path, Path]:
+    """Python 3.11 and the C library of Enterprise Linux 8, as conda-forge packages them: prefix and root directory."""
+    require("micromamba")
+    subdir = {"x86_64": "linux-64", "aarch64": "linux-aarch64"}[machine]
+    create = ("micromamba", "create", "-qy", "--prefix", directory, "--platform", subdir, "--channel", "conda-forge")
+    run(*create, "--always-copy", "python=3.11", f"sysroot_{subdir}=2.28")
+    return directory, directory / f"{machine}-conda-linux-gnu/sysroot"
+
+
+@pytest.mark.parametrize(("suite", "abi"), [("bookworm", "cp311"), ("trixie", "cp313")])
+def test_in_an_empty_debian(suite: str, abi: str, tmp_path: Path, figure: Callable[[str], None]) -> None:
+    wheel = released_wheel(abi, NATIVE)
+    root = debian(suite, tmp_path / "root")
+    run(*inside(root), "sh", "-c", "apt-get update && apt-get install -y --no-install-recommends python3-venv")
+    figure(f"Debian {suite}, {first_message(root, 'python3', wheel)}")
+
+
+def test_on_the_oldest_c_library(tmp_path: Path, figure: Callable[[str], None]) -> None:
+    require_root()
+    wheel = released_wheel("cp311", NATIVE)
+    prefix, root = oldest_system(tmp_path / "python", NATIVE)
+    root = root.rename(tmp_path / "root")
+    os.renames(prefix, f"{root}{prefix}")
+    for name in ("dev", "etc", "proc"):
+        (root / name).mkdir(exist_ok=True)
+    connect(root)
+    said = first_message(root, f"{prefix}/bin/python3", wheel)
+    assert said.startswith("glibc 2.28:")
+    figure(said)
+
+
+@pytest.fixture
+def emulated_python(tmp_path: Path) -> Path:
+    """Of the other machine, with the wheel. It takes this script for itself, so its children are emulated, too."""
+    require(f"qemu-{FOREIGN}-static")
+    wheel = released_wheel("cp311", FOREIGN)
+    prefix, root = oldest_system(tmp_path / "python", FOREIGN)
+    run(
+        *(sys.executable, "-m", "pip", "install", "--target", prefix / "lib/python3.11/site-packages"),
+        *(f"--platform=manylinux_2_{minor}_{FOREIGN}" for minor in range(17, 29)),
+        *("--python-version=3.11", "--only-binary=:all:", wheel, "pytest", "pytest-timeout", "hypothesis"),
+        *("httpx2", "psutil"),
+    )
+    script = prefix / "bin/emulated"
+    script.write_text(f'#!/bin/sh\nexec qemu-{FOREIGN}-static -L {root} -0 {script} {prefix}/bin/python3.11 "$@"\n')
+    script.chmod(0o755)
+    assert run(script, "-c", "import platform; print(platform.machine())").strip() == FOREIGN
+    return script
+
+
+def test_the_other_machines_wheel_under_qemu(emulated_python: Path, figure: Callable[[str], None]) -> None:
+    """It reads the released formats, and is a member of one cluster with this machine's nodes."""
+    options = ("-q", "-p", "no:cacheprovider", "-m", "not process and not deep")
+    said = run(emulated_python, "-m", "pytest", *options, "tests/formats", "tests/chat/test_keys.py", cwd=ROOT)
+    figure(f"{FOREIGN}: {said.splitlines()[-1]}")
+    with Cluster(3, "--election-timeout", "3s", "--segment-size", "1MiB") as cluster:
+        foreign = cluster[1]
+        foreign.command = [str(emulated_python), "-m", "raftchat", *foreign.command[1:]]
+        foreign.environment = {"PYTHONPATH": ""}
+        cluster.start()
+        texts = [f"{number} grün 上海 {'m' * 20_000}" for number in range(120)]
+        for number, text in enumerate(texts):
+            cluster[number % 3 + 1].must_post("general", text)
+        foreign.kill()
+        foreign.start()
+        foreign.wait_ready()
+        cluster[2].kill()
+        wait_for("the two others go on", lambda: foreign.post("other", "hello").status_code == 201, 60)
+        assert foreign.texts("general", limit=1000) == cluster[3].texts("general", limit=1000) == texts
+        assert len(foreign.get("/search", q="77 GRUN 上海").json()) == 1
+        command("verify", foreign.data_dir)

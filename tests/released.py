@@ -1,0 +1,53 @@
+"""The released program, built from the history of this repository, for tests and benchmarks that run it beside this
+one.
+
+It uses what this environment has installed. Knows how it is built and started; not what is asked of it.
+"""
+
+from __future__ import annotations
+
+import fcntl
+import os
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+
+COMMIT = "2bee769"
+ROOT = Path(__file__).resolve().parents[1]
+
+
+def build() -> Path:
+    """The folder that has `raftchat` in it. Takes a minute the first time; other processes wait for it."""
+    home = ROOT / "build" / "released" / COMMIT
+    home.mkdir(parents=True, exist_ok=True)
+    with (home / "lock").open("w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if not (home / "built").exists():
+            shutil.rmtree(home / "source", ignore_errors=True)
+            (home / "source").mkdir()
+            archive = subprocess.Popen(
+                ["git", "archive", COMMIT, "src", "web", "setup.py", "pyproject.toml", "README.md", "LICENSE"],
+                cwd=ROOT,
+                stdout=-1,
+            )
+            subprocess.run(["tar", "-x", "-C", home / "source"], stdin=archive.stdout, check=True)
+            assert archive.wait() == 0, f"this checkout has no commit {COMMIT}: fetch its whole history"
+            # Not `pip install`: it would take the place of the program under test.
+            command = [sys.executable, "setup.py", "-q", "build_ext", "--inplace"]
+            subprocess.run(
+                command, cwd=home / "source", check=True, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL
+            )
+            (home / "built").touch()
+    return home / "source" / "src"
+
+
+def command() -> list[str]:
+    """`raft-chat` of that release."""
+    return [
+        "env",
+        f"PYTHONPATH={build()}{os.pathsep}{os.environ.get('PYTHONPATH', '')}",
+        sys.executable,
+        "-m",
+        "raftchat",
+    ]

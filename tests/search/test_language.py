@@ -1,0 +1,131 @@
+"""What a query finds and marks, by a scan and by the index."""
+
+from __future__ import annotations
+
+import json
+from random import Random
+
+import pytest
+
+from raftchat import _log
+from raftchat.chat.commands import KIND_POST, Command
+from raftchat.chat.state import ChatState
+from raftchat.search._match import Matcher
+from raftchat.search.query import MARKS_MAX, BadQuery, marks, parse
+from tests.search.history import History
+
+DAY_MS = 86_400_000
+FILE = {"Hash": "ab" * 32, "Name": "Budget_2027.pdf", "Type": "application/pdf", "Size": 3, "Alt": "red figures"}
+
+
+@pytest.mark.parametrize(
+    ("text", "query", "marked"),
+    [
+        ("Un CAFÉ, un cafe\u0301!", "cafe", ["CAFÉ", "cafe\u0301"]),
+        ("Straße in Łódź, İstanbul", "STRASSE lodz istanbul", ["Straße", "Łódź", "İstanbul"]),
+        ("ＡＰＩ ｶﾞｲﾄﾞです", "api ガイド", ["ＡＰＩ", "ｶﾞｲﾄﾞ"]),
+        ("ガイド", "カイト", None),
+        ("我在上海用Python工作", "上海 python 工*", ["上海", "Python工"]),
+        ("海上的船", "上海", None),
+        ("내일서울에서 만나요", "서울", ["서울"]),
+        ("서울", "서우", None),
+        ("ฉันรักกรุงเทพมาก", "กรุงเทพ", ["กรุงเทพ"]),
+        ("ЁЛКА ΟΔΌΣ مُحَمَّد", "елка οδος محمد", ["ЁЛКА", "ΟΔΌΣ", "مُحَمَّد"]),
+        ("यह किताब है", "किताब", ["किताब"]),
+        ("यह किताब है", "कताब", None),
+        ("🎉 Acme™ done👍🏽", "👍 acme", ["Acme", "👍🏽"]),
+        ('one\n"two"\\three\x01four', '"one two three four"', ['one\n"two"\\three\x01four']),
+        ("two one", '"one two"', None),
+        ("release notes", "“release no”*", ["release notes"]),
+        ("release notes", '"release notes', ["release notes"]),
+        ("deployed redeploy", "deploy*", ["deployed"]),
+        ("deployed", "deploy", None),
+        ("internationalization", "internationalization", ["internationalization"]),
+        ("internationalization", "internationaliz* -internationalisation", ["internationalization"]),
+        ("internationalization", "internationalis*", None),
+        ("red green", "red -green", None),
+        ("red green", "red -gr*", None),
+        ("red green", 'red -"green red" - *', ["red"]),
+        ("push --force", "--force", ["force"]),
+        ("see https://a.example/b_c", "https://a.example/b", ["https://a.example/b"]),
+        ('","User":"yan :uyan', "from:yan", None),
+        ("nothing", "zoe", None),
+    ],
+)
+def test_words(history: History, text: str, query: str, marked: list[str] | None) -> None:
+    escaped = json.dumps({"User": "zoe", "Message": text}, separators=(",", ":"))[1:-1].encode()
+    ids = [history.post(text), history.commit(Command(KIND_POST, b"hall", escaped))]
+    scanned = history.find(query)
+    history.seal()
+    assert history.find(query) == scanned == (ids[::-1] if marked else [])
+    if marked:
+        assert [text[start:end] for start, end in marks(text, parse(query, history.state).clauses)] == marked
+
+
+def test_operators(history: History) -> None:
+    history.post("plan", "team room", "Ann Lee")
+    history.time_ms = DAY_MS
+    history.post("plan HTTPS://x.example", user="ann-lee", ReplyTo=1, Thread=1, Mentions=["yan", "all"])
+    history.time_ms = 2 * DAY_MS - 1
+    history.post("plan", Files=[FILE])
+    history.time_ms = 2 * DAY_MS
+    history.post("plan ftp://x", "hall-2", Hook={"User": "yan", "Message": "inner"})
+    expected = {
+        'from:"ann lee"': [1],
+        "From:@ZOE from:ann-lee": [4, 3, 2],
+        "plan -from:zoe": [2, 1],
+        "from:ann": [],
+        "from:yan": [],
+        "inner": [],
+        "in:#Hall": [3, 2],
+        'in:"team room" in:hall-2': [4, 1],
+        "has:link": [2],
+        "has:file budget figures": [3],
+        '"figures plan"': [],
+        "application": [],
+        "plan -has:file -has:link": [4, 1],
+        "mentions:@yan": [2],
+        "thread:1": [2],
+        "on:1970-01-02": [3, 2],
+        "before:1970-01-02": [1],
+        "after:1970-01-02": [4],
+        "after:0001-01-01 before:9999-12-31": [4, 3, 2, 1],
+        "after:2000-01-01": [],
+    }
+    assert {query: history.find(query) for query in expected} == expected
+    history.seal()
+    assert {query: history.find(query) for query in expected} == expected
+
+
+@pytest.mark.parametrize(
+    "query",
+    [
+        "",
+        "*" * 999,
+        '"' * 999,
+        "-a",
+        "a " * 33,
+        "a" * 1001,
+        "has:hat",
+        "on:today",
+        "-on:2026-01-01",
+        "from:me",
+        "thread:x",
+    ],
+    ids=lambda query: query[:16],
+)
+def test_refusals(query: str) -> None:
+    with pytest.raises(BadQuery):
+        parse(query, ChatState())
+
+
+def test_marks_are_bounded() -> None:
+    assert len(marks("a b " * 8000, parse("a b", ChatState()).clauses)) == MARKS_MAX
+
+
+def test_a_malformed_value_has_no_terms_but_its_own() -> None:
+    random, matcher = Random(1), Matcher(parse("in:hall -absent", ChatState()).clauses, 1, 1)
+    pieces = [b'"Message":"', b'"User":"', b'"Thread":', b"\\ud83d", b"\\u", "ﷺ㌀각".encode()]
+    pieces += [bytes([byte]) for byte in b'"\\{}:1a \0\xf4\xff\x80']
+    for _ in range(5000):
+        assert matcher.matches(_log.pack(KIND_POST, b"hall", b"".join(random.choices(pieces, k=random.randrange(30)))))

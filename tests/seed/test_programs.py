@@ -1,0 +1,43 @@
+"""Runs the examples of docs/programs.md as they stand, on a free port."""
+
+from __future__ import annotations
+
+import os
+import re
+import subprocess
+import sys
+from collections.abc import Callable
+from contextlib import ExitStack
+from pathlib import Path
+
+import pytest
+
+from tests.faults.cluster import Cluster, free_port, raft_chat, wait_for
+from tests.repository import ROOT
+
+pytestmark = pytest.mark.process
+
+
+def test_the_alert_the_bot_and_the_bridge(new_cluster: Callable[..., Cluster]) -> None:
+    node = new_cluster(1).start()[1]
+    page = (ROOT / "docs" / "programs.md").read_text().replace("8000", str(free_port()))
+    alert, setup, bot, bridge = re.findall(r"^```\w+\n(.*?)^```$", page, flags=re.M | re.S)
+    assert max(example.count("\n") for example in (alert, setup + bot, bridge)) <= 20
+    path = f"{Path(raft_chat()[0]).parent}:{os.environ['PATH']}"
+    env = os.environ | {"RAFTCHAT_URL": node.url, "PATH": path, "no_proxy": "*"}
+    script = f"{alert}{setup}echo $HOOK $SECRET; raft-chat hook create far"
+    said = subprocess.check_output(["bash", "-ec", script], env=env, text=True)
+    assert node.texts("ops") == ["**Disk full** on [db1](https://example.org/db1)"]
+    env |= dict(zip(("HOOK", "SECRET", "REMOTE"), said.split()[-3:], strict=True))
+    with ExitStack() as stack:
+        for code in (bot, bridge):
+            process = stack.enter_context(
+                subprocess.Popen([sys.executable, "-c", code], env=env, stdout=subprocess.PIPE)
+            )
+            stack.callback(process.kill)
+        assert process.stdout.readline() == b"Connected\n"
+        ping = node.must_post("ops", "ping")
+        wait_for("the bot", lambda: "pong" in node.texts("ops"), 60)
+        assert node.history("ops")[-1]["ReplyTo"] == ping
+        node.must_post("ops", "a <b> & c")
+        wait_for("the bridge", lambda: node.texts("far") == ["tester: ping", "tester: a <b> & c"], 30)

@@ -1,0 +1,223 @@
+"""Mentions, threads, reactions and pins on one worker: REST, the page cache, frames and `since`."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator
+from dataclasses import replace
+from pathlib import Path
+from typing import Any
+from urllib.parse import quote
+
+import httpx2
+import pytest
+from websockets.sync.client import ClientConnection, connect
+
+from raftchat.chat import account_commands
+from raftchat.chat.conversation import store
+from raftchat.chat.conversation.commands import react
+from raftchat.chat.feature_level import raise_level
+from raftchat.server.routes.messages import Pages
+from raftchat.server.services import conversation_frames
+from raftchat.server.services.services import Services
+from tests.server.support import running
+from tests.server.test_login import FAST, member
+from tests.server.test_own_rooms import ADMIN, Team
+
+
+class Talk(Team):
+    def send(self, text: str, room: str = "hall", **members: Any) -> int:
+        return self.ask("POST", f"/rooms/{room}", self.zoe, {"Message": text, **members}).json()["ID"]
+
+    def get(self, path: str) -> Any:
+        return self.ask("GET", f"/rooms/{path}", self.zoe).json()
+
+    def ids(self, path: str) -> list[int]:
+        return [message["ID"] for message in self.get(path)]
+
+    def react(self, token: str, number: int, emoji: str, method: str = "PUT", room: str = "hall") -> httpx2.Response:
+        return self.ask(method, f"/rooms/{room}/messages/{number}/reactions/{quote(emoji)}", token)
+
+    def listen(self, query: str) -> ClientConnection:
+        return connect(f"ws://127.0.0.1:{self.worker.port}/ws?{query}", proxy=None, max_queue=None)
+
+
+def frames_before(socket: ClientConnection, number: int) -> list[Any]:
+    frames = []
+    while (frame := json.loads(socket.recv(10))).get("Post", {}).get("ID") != number:
+        frames += [frame] if "RoomName" in frame else []
+    return frames
+
+
+@pytest.fixture
+def talk(tmp_path: Path) -> Iterator[Talk]:
+    with running(tmp_path, config=FAST) as worker:
+        talk = Talk(worker)
+        talk.commit(raise_level(2))
+        yield talk
+
+
+def test_mentions_are_readers_and_cannot_be_forged(talk: Talk) -> None:
+    for _ in range(3):  # A repeated head takes the way in C.
+        number = talk.send("@YAN @bob @here", "vault")
+        assert talk.get("vault")[-1]["Mentions"] == ["yan", "here"]
+    talk.ask("PATCH", f"/rooms/vault/messages/{number}", talk.zoe, {"Message": "nobody"})
+    assert "Mentions" not in talk.get("vault")[-1]
+    for parent in (number, "1", None, True, -1, 2**64 - 1):
+        talk.send("x", ReplyTo=parent, Thread=1, Mentions=["all"], Hook={"ID": 1}, Pinned=True)
+        assert list(talk.get("hall")[-1]) == ["ID", "PostedAt", "User", "Message"]
+
+
+def test_a_retry_has_the_same_digest_although_it_resolves_differently(talk: Talk) -> None:
+    root = talk.send("root")
+    body, url = {"User": "guest", "Message": "@new", "ReplyTo": root}, f"http://127.0.0.1:{talk.worker.port}/rooms/hall"
+
+    def meta() -> bytes:
+        number = httpx2.post(url, json=body, headers={"Idempotency-Key": "k"}, trust_env=False).json()["ID"]
+        return talk.worker.call(lambda: talk.worker.server._replica.reader.entries(number, number)[0].meta)
+
+    first = meta()
+    member(talk.worker, "new")
+    talk.ask("DELETE", f"/rooms/hall/messages/{root}", talk.zoe)
+    assert meta() == first
+
+
+def test_threads(talk: Talk) -> None:
+    root, other = talk.send("root"), talk.send("other")
+    first = talk.send("first", ReplyTo=root)
+    second = talk.send("second", ReplyTo=first)
+    talk.ask("PATCH", f"/rooms/hall/messages/{second}", talk.zoe, {"Message": "edited"})
+    top, _, last = talk.get(f"hall?thread={first}")
+    assert (top["Replies"], top["LastReplyID"], last["ReplyTo"], last["Thread"]) == (2, second, first, root)
+    newest = talk.ask("GET", f"/rooms/hall?thread={root}&limit=2")
+    assert talk.ids(newest.links["prev"]["url"].removeprefix("/rooms/")) == [root]
+    assert [talk.ids(f"hall?thread={number}") for number in (other, 0, root + 2**48)] == [[other], [], []]
+    talk.ask("DELETE", f"/rooms/hall/messages/{second}", talk.zoe)
+    assert talk.get(f"hall/messages/{root}") == top | {"Replies": 1, "LastReplyID": first}
+    talk.ask("DELETE", f"/rooms/hall/messages/{root}", talk.zoe)
+    assert talk.ids(f"hall?thread={root}") == [first]
+
+
+def test_reactions_and_pins(talk: Talk, monkeypatch: pytest.MonkeyPatch) -> None:
+    number, secret, other = talk.send('},{"ID":1}'), talk.send("secret", "vault"), talk.send("other")
+    for token, emoji in ((talk.yan, "#️⃣"), (talk.yan, "👍"), (talk.zoe, "👍"), (talk.zoe, "👍")):
+        assert talk.react(token, number, emoji).status_code == 204
+    assert talk.state.applied_index == other + 3
+    assert talk.get("hall")[0]["Reactions"] == [
+        {"Emoji": "#️⃣", "Count": 1, "Users": ["yan"]},
+        {"Emoji": "👍", "Count": 2, "Users": ["zoe", "yan"]},
+    ]
+    monkeypatch.setattr(store, "PINS_MAX", 1)
+    for path in (f"hall/pins/{number}", f"hall/pins/{number}", f"vault/pins/{secret}"):
+        assert talk.ask("PUT", f"/rooms/{path}", talk.yan).status_code == 204
+    assert talk.get("hall/pins") == [talk.get("hall")[0] | {"Pinned": True}]
+    for path in ("vault/pins", f"vault?thread={secret}"):
+        assert talk.ask("GET", f"/rooms/{path}", talk.bob).json() == []
+    for answer, code in (
+        (talk.ask("PUT", f"/rooms/hall/pins/{other}", talk.yan), "too_many_pins"),
+        (talk.react("", number, "👍"), "login_required"),
+        (talk.react(talk.bob, number, "+1"), "emoji_invalid"),
+        (talk.react(talk.bob, secret, "👍"), "message_not_found"),
+        (talk.react(talk.bob, secret, "👍", room="vault"), "message_not_found"),
+    ):
+        assert answer.json()["code"] == code
+    talk.ask("DELETE", f"/rooms/hall/messages/{number}", talk.zoe)
+    assert talk.get("hall/pins") == []
+    assert talk.react(talk.yan, number, "👍", "DELETE").status_code == 204
+
+
+def test_a_change_outdates_only_the_pages_that_show_it(talk: Talk, monkeypatch: pytest.MonkeyPatch) -> None:
+    old, new = talk.send("old"), talk.send("new")
+    rendered, render = [], Pages._render
+    monkeypatch.setattr(Pages, "_render", lambda *given: (rendered.append(given[1].limit), render(*given))[1])
+    for _ in range(2):
+        assert (talk.ids("hall?limit=1"), talk.ids("hall?limit=2")) == ([new], [old, new])
+        talk.react(talk.yan, old, "👍")
+        talk.ask("PATCH", f"/rooms/hall/messages/{old}", talk.zoe, {"Message": "edited"})
+    assert rendered == [1, 2, 2]
+
+
+@pytest.mark.parametrize("rooms", ["", "room=hall&room=vault&"])
+def test_frames_are_opt_in_and_resume_with_each_message_once(talk: Talk, rooms: str) -> None:
+    first, second, secret = talk.send("first"), talk.send("second"), talk.send("secret", "vault")
+    query = f"{rooms}since={secret}"
+    with talk.listen(f"{query}&conversation=true") as live, talk.listen(query) as old:
+        talk.react(talk.yan, secret, "👍", room="vault")
+        talk.react(talk.yan, first, "👍")
+        talk.react(talk.yan, first, "👍", "DELETE")
+        reply, end = talk.send("reply", ReplyTo=second), talk.send("end")
+        added, removed, root, post = frames_before(live, end)
+        assert frames_before(old, end) == [post]
+    assert added["Changed"]["Reactions"][0]["Users"] == ["yan"]
+    assert [removed["Changed"], root["Changed"], post["Post"]] == talk.get("hall")[:3]
+    assert removed["Index"] == root["Index"] == reply - 1
+    with talk.listen(f"{query}&conversation=true") as resumed, talk.listen(query) as old:
+        assert frames_before(resumed, end) == [removed, root, post]
+        assert frames_before(old, end) == [post]
+
+
+def test_a_deleted_account_changes_many_messages_in_one_entry(talk: Talk, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(conversation_frames, "_LOOK_AHEAD", 7)
+    talk.say("hall", *["x"] * 90)
+    plain, bob = talk.get("hall"), talk.account("bob")
+    talk.commit(*(react(b"hall", message["ID"], bob, "👍") for message in plain))
+    since = talk.state.applied_index
+    assert talk.get("hall") != plain
+    talk.commit(account_commands.delete(bob, ADMIN))
+    assert talk.get("hall") == plain
+    end = talk.send("end")
+    with talk.listen(f"room=hall&since={since}&conversation=true") as resumed:
+        assert frames_before(resumed, end) == [{"RoomName": "hall", "Changed": m, "Index": since} for m in plain]
+
+
+def test_socket_posts_stay_in_order(talk: Talk) -> None:
+    root = talk.send("root")
+    posts = [{"Message": "a", "ReplyTo": root}, {"Message": "b"}, {"Message": "@yan"}, {"Message": "c"}]
+    with talk.listen("") as socket:
+        for post in posts:
+            socket.send(json.dumps({"RoomName": "hall", "User": "guest"} | post))
+        frames_before(socket, root + 4)
+    said = [(m["Message"], m.get("Thread"), m.get("Mentions")) for m in talk.get("hall")[1:]]
+    assert said == [("a", root, None), ("b", None, None), ("@yan", None, ["yan"]), ("c", None, None)]
+
+
+def test_during_an_upgrade_posts_stay_plain(tmp_path: Path) -> None:
+    with running(tmp_path, config=replace(FAST, leader_wait_max_ms=100)) as worker:
+        talk = Talk(worker)
+        root = talk.send("root")
+        talk.send("@yan", ReplyTo=root)
+        talk.ask("PATCH", f"/rooms/hall/messages/{root}", talk.zoe, {"Message": "@yan"})
+        assert {name for m in talk.get("hall") for name in m} == {"ID", "PostedAt", "User", "Message", "EditedAt"}
+        assert talk.react(talk.yan, root, "👍").json()["code"] == "upgrade_pending"
+
+
+def test_a_damaged_message_does_not_cost_the_list_of_rooms(talk: Talk, tmp_path: Path) -> None:
+    talk.say("hall", "will rot")
+    talk.say("other", "a", "b")
+    (segment,) = tmp_path.rglob("*.log")
+    with segment.open("r+b") as file:
+        file.seek(file.read().index(b"will rot"))
+        file.write(b"W")
+    assert talk.get("hall")["code"] == "unreadable"
+    assert talk.mine("Unread").items() >= {("hall", 1), ("other", 2)}
+
+
+def test_during_an_upgrade_only_the_first_mention_waits(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    with running(tmp_path, config=FAST) as worker:
+        talk, waits, require = Talk(worker), [], Services.require_level
+        monkeypatch.setattr(Services, "require_level", lambda *given: waits.append(1) or require(*given))
+        for _ in range(3):
+            talk.send("@yan")
+        assert len(waits) == 1
+        talk.commit(raise_level(2))
+        assert talk.get(f"hall/messages/{talk.send('@yan')}")["Mentions"] == ["yan"]
+
+
+@pytest.mark.parametrize(("usual", "other"), [("❤\ufe0f", "❤"), ("👍", "👍\ufe0f"), ("1\ufe0f\u20e3", "1\u20e3")])
+def test_both_forms_of_an_emoji_are_one_reaction(talk: Talk, usual: str, other: str) -> None:
+    number = talk.send("hello")
+    talk.react(talk.zoe, number, other)
+    talk.react(talk.yan, number, usual)
+    assert [(each["Emoji"], each["Count"]) for each in talk.get("hall")[-1]["Reactions"]] == [(usual, 2)]
+    talk.react(talk.yan, number, other, "DELETE")
+    assert talk.get("hall")[-1]["Reactions"][0]["Users"] == ["zoe"]

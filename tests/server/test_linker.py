@@ -1,0 +1,87 @@
+"""Linking the web client: the script does what its modules do, and a name changes exactly when its content does."""
+
+from __future__ import annotations
+
+import re
+import subprocess
+from pathlib import Path
+
+import pytest
+
+from raftchat.server.page.bundle import bundle
+from raftchat.server.page.linker import LinkError, link
+
+MODULES = {
+    "main.js": rb"""console.log("main", two, this); // import { x } from "./none.js"; `
+import {
+  count as next, // a comment
+  Box,
+} from "./lib/a.js";
+import { two, count, later } from "./b.js";
+const own = /[`'/]import/.source + 4 / 2 + "/*" + `${{ import: `}` }.import}
+export const inText = 1;
+`;
+/*
+export default 1;
+*/
+console.log(own, next(), count(), Box.name, later.name);""",
+    "lib/a.js": b'let own = 0;\nexport const count = () => ++own;\nexport class Box {}\nconsole.log("a"); // end',
+    "b.js": b"""import { count } from "./lib/a.js";
+export { count, own as two };
+const own = count() + 1;
+export async function later() {
+  await own;
+}
+console.log("b");""",
+}
+
+
+def test_the_linked_script_does_what_the_modules_do(tmp_path: Path) -> None:
+    (tmp_path / "lib").mkdir()
+    files = {**MODULES, "linked.js": link(MODULES, ["main.js"]).encode(), "package.json": b'{"type":"module"}'}
+    for name, body in files.items():
+        (tmp_path / name).write_bytes(body)
+    native, linked = (subprocess.check_output(["node", tmp_path / name]) for name in ("main.js", "linked.js"))
+    assert linked == native
+    assert native.startswith(b"a\nb\nmain 2 undefined\n")
+
+
+@pytest.mark.parametrize(
+    ("line", "reason"),
+    [
+        ('import b from "./b.js";', "cannot link 'import b"),
+        ('import * as b from "./b.js";', "cannot link 'import *"),
+        ('import { default as b } from "./b.js";', "cannot link the name"),
+        ('import { html } from "lit";', "cannot link 'import {"),
+        ('import { own } from "./b.js";', "b.js does not export own"),
+        ('import { x } from "../b.js";', "there is no file ../b.js"),
+        ('import { x } from "./main.js";', "cannot link the import cycle main.js -> main.js"),
+        ('const b = import("./b.js");', "cannot link 'import("),
+        ("const url = `${import.meta.url}`;", "cannot link 'import.meta"),
+        ("export let x;", "cannot link 'export let"),
+        ("export { x };\nlet y, x;", "cannot export the variable x"),
+        ('export { two } from "./b.js";', "cannot link 'export {"),
+        ("const x = await 1;", "cannot link top-level await"),
+        ("const x = `", "this template literal does not end"),
+    ],
+)
+def test_other_syntax_is_rejected_with_file_and_line(line: str, reason: str) -> None:
+    with pytest.raises(LinkError, match=re.escape(f"web/main.js:3: {reason}")):
+        link({**MODULES, "main.js": f"/*\n*/\n{line}".encode()}, ["main.js"])
+
+
+def test_a_change_renames_the_assets_that_depend_on_it() -> None:
+    files = {
+        **MODULES,
+        **{f"loading/{name}": b"" for name in ("started.js", "retry.js", "notice.css", "notice.html")},
+        "index.html": b'<link rel="stylesheet" href="web/a.css" /><script type="module" src="web/main.js"></script>',
+        "a.css": b"a { mask: url(lock.svg) }",
+        "lock.svg": b"<svg/>",
+        "settings.json": b"{}",
+    }
+    for changed, expected in {"lib/a.js": {"main"}, "lock.svg": {"lock", "style"}, "settings.json": set()}.items():
+        renamed = bundle({**files, changed: files[changed] + b" "}).keys() - bundle(files).keys()
+        assert {Path(name).name.partition(".")[0] for name in renamed} == expected
+    for wrong in (b'\n@import "b.css";', b"\na { mask: url(none.svg) }"):
+        with pytest.raises(LinkError, match=r"web/a\.css:2: cannot link"):
+            bundle({**files, "a.css": wrong})

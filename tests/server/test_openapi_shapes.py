@@ -1,0 +1,48 @@
+"""The shapes in the OpenAPI document allow what the server takes and answers."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+
+from raftchat.config import Config
+from raftchat.server.openapi import document
+from tests.server.support import Worker, running
+from tests.server.test_login import FAST, bearer, member
+
+SHAPES = document(Config())["components"]["schemas"]
+
+
+@pytest.fixture
+def worker(tmp_path: Path) -> Iterator[Worker]:
+    with running(tmp_path, config=FAST) as worker:
+        yield worker
+
+
+def test_what_is_left_out_of_a_post_with_a_token_is_not_required(worker: Worker) -> None:
+    response = worker.client.post("/rooms/a", json={"Message": "m"}, headers=bearer(member(worker, "zoe")))
+    assert response.status_code == 201
+    assert SHAPES["NewMessage"]["required"] == ["Message"]
+
+
+def test_a_private_room_that_nobody_posted_to_has_a_last_id_that_is_allowed(worker: Worker) -> None:
+    headers = bearer(member(worker, "zoe"))
+    assert worker.client.put("/rooms/own", json={"Private": True}, headers=headers).status_code == 201
+    (room,) = worker.client.get("/rooms?details=true", headers=headers).json()
+    assert room["LastID"] == SHAPES["Room"]["properties"]["LastID"]["minimum"] == 0
+
+
+def test_the_default_of_a_policys_member_is_what_holds_when_it_is_left_out(worker: Worker) -> None:
+    policy = worker.client.put("/retention", json={}).json()
+    members = SHAPES["NewRetention"]["properties"]
+    assert "MaxFileBytes" not in policy, "older nodes would refuse the answer as a request"
+    assert policy | {"MaxFileBytes": None} == {name: shape.get("default") for name, shape in members.items()}
+
+
+def test_a_whole_number_is_one_however_it_is_written(worker: Worker) -> None:
+    headers = bearer(member(worker, "zoe"))
+    for seconds, status in (("3600.0", 201), ("3.6e3", 201), ("0.5", 422), ("1e300", 422)):
+        made = worker.client.post("/me/tokens", content=f'{{"ExpiresIn":{seconds}}}', headers=headers)
+        assert made.status_code == status, seconds

@@ -1,0 +1,138 @@
+"""Setup and invite links and the team's name, on one worker that requires a login and has only remote clients."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+from collections.abc import Iterator
+from dataclasses import replace
+from pathlib import Path
+from typing import Any
+
+import httpx2
+import pytest
+
+from raftchat.chat.feature_level import raise_level
+from raftchat.chat.state import ChatState
+from raftchat.chat.team import apply, commands
+from raftchat.client import Client
+from tests.server.support import Worker, running
+from tests.server.test_login import FAST, PASSWORD, login
+from tests.server.test_private import PROXY, House
+
+
+class Door(House):
+    def __init__(self, worker: Worker) -> None:
+        self.worker = worker
+        self.state = worker.server._replica.state
+        worker.client.headers.update(PROXY)
+        assert self.register("eve", Setup="") == "setup_invalid", "no code is not an empty code"
+        worker.call(lambda: self.entries(raise_level(2, "first"), raise_level(2, "second")))
+        assert self.register("eve", Setup="second") == "setup_invalid"
+        assert self.register("ada", Setup="first") == "admin"
+        self.ada = login(worker, "ada")
+
+    def register(self, user: str, **members: Any) -> str:
+        """The new account's role, or the code of the refusal."""
+        answer = self.ask("POST", "/users", body={"User": user, "Password": PASSWORD, **members}).json()
+        return str(answer.get("code") or answer["Role"])
+
+    def wish(self, token: str = "", **wish: Any) -> httpx2.Response:
+        return self.ask("POST", "/invites", token or self.ada, wish)
+
+    def code(self, token: str = "", **wish: Any) -> str:
+        return str(self.wish(token, **wish).json()["URL"].rpartition("/")[2])
+
+    def join(self, user: str, code: str = "") -> str:
+        assert self.register(user, Invite=code or self.code()) == "member"
+        return login(self.worker, user)
+
+
+@pytest.fixture
+def door(tmp_path: Path) -> Iterator[Door]:
+    with running(tmp_path, config=replace(FAST, auth="required")) as worker:
+        door = Door(worker)
+        yield door
+        assert ChatState.decode(door.state.encode()).team.to_json() == door.state.team.to_json()
+
+
+def test_only_a_new_account_uses_an_invite(door: Door) -> None:
+    assert door.register("eve", Setup="first") == "setup_done"
+    assert door.register("eve") == "registration_closed"
+    assert door.register("ada", Invite="wrong") == "invite_invalid", "strangers learn no names"
+    code = door.code(Uses=1)
+    assert door.register("eve", Invite=code, Role="admin") == "admin_only"
+    # Other nodes found the invite valid and the names free.
+    door.worker.call(lambda: door.entries(*(commands.accept(code, name, "", "") for name in ("ADA", "bob", "eve"))))
+    assert door.register("eve", Invite=code) == "invite_used_up"
+    assert [account.name for account in door.state.accounts.by_id.values()] == ["ada", "bob"]
+    assert (door.state.accounts.audit[-1].by, door.state.accounts.audit[-1].of) == ("ada", "bob")
+    assert all(code.encode() not in path.read_bytes() for path in door.worker.raft.directory.glob("*.log"))
+
+
+def test_an_invite_ends_with_its_time_or_its_creators_role(door: Door, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(apply, "INVITES_MAX", 3)
+    bob = door.join("bob")
+    door.ask("PUT", "/users/bob/role", door.ada, {"Role": "admin"})
+    bobs, short = door.code(bob), door.code(ExpiresIn="1h")
+    assert door.wish().json()["code"] == "too_many_invites"
+    door.ask("PUT", "/users/bob/role", door.ada, {"Role": "member"})
+    assert door.ask("PUT", "/users/bob/role", door.ada, {"Role": "admin"}).is_success
+    door.worker.raft.time_ms += 3_600_000
+    assert [door.register("eve", Invite=code) for code in (short, bobs)] == ["invite_expired", "invite_invalid"]
+    assert door.wish().status_code == 201
+    assert [each["State"] for each in door.ask("GET", "/invites", door.ada).json()] == ["valid", "expired", "valid"]
+
+
+def test_an_invite_opens_only_the_private_rooms_that_were_meant(door: Door) -> None:
+    bob = door.join("bob")
+    door.put(door.ada, "board")
+    code = door.code(Rooms=["board", "later"])
+    door.worker.raft.time_ms += 1
+    door.put(bob, "later")
+    assert door.ask("GET", "/rooms", door.join("zoe", code)).json() == ["board"]
+    direct = door.ask("POST", "/direct", bob, {"Users": ["zoe"]}).json()["Name"]
+    assert door.wish(Rooms=[direct]).json()["code"] == "room_not_found"
+
+
+def test_an_invite_to_a_private_room_is_audited_and_ends_with_the_room(door: Door) -> None:
+    door.put(bob := door.join("bob"), "board")
+    code = door.code(Rooms=["board", "general"])
+    assert door.state.accounts.audit[-1].of.endswith(" for board")
+    assert door.ask("DELETE", "/rooms/board", bob).is_success
+    assert door.ask("PUT", "/rooms/board/members/ada", door.ada, {"Role": "owner"}).is_success
+    assert door.ask("GET", "/rooms", door.join("zoe", code)).json() == []
+
+
+def test_refusals_and_rooms_named_like_the_routes(door: Door) -> None:
+    bob = door.join("bob")
+    for route in (("POST", "/invites"), ("GET", "/invites"), ("DELETE", "/invites/1"), ("PUT", "/team/profile")):
+        assert [door.ask(*route, token, {"Name": "x"}).status_code for token in ("", bob)] == [401, 403]
+    assert door.wish(door.ask("POST", "/me/tokens", door.ada, {}).json()["Token"]).json()["code"] == "api_token"
+    for wish in ({"Uses": 0}, {"Uses": True}, {"uses": 1}, {"ExpiresIn": "x"}, {"Rooms": "a"}, {"Address": "chat"}):
+        assert door.wish(**wish).status_code == 422, wish
+    assert door.wish(Address="https://a.test/chat/").json()["URL"].startswith("https://a.test/chat/#//invite/")
+    for room in ("invites", "team"):
+        door.post(bob, room=room)
+        assert door.ask("GET", f"/{room}", door.ada).headers["location"] == f"rooms/{room}"
+    assert len(door.ask("GET", "/invites?list=true", door.ada).json()) == 2
+
+
+def test_the_python_client_and_the_socket(door: Door) -> None:
+    async def use() -> None:
+        urls = [f"http://127.0.0.1:{door.worker.port}"]
+        async with Client(urls, token=door.ada) as admin, Client(urls) as guest:
+            await admin.team.rename("Acme")
+            assert await guest.team.name() == "Acme"
+            invite = await admin.team.invite(uses=2)
+            await guest.team.register("bob", PASSWORD, invite=invite.url)
+            assert await admin.team.invites() == (replace(invite, url=None, used=1),)
+            await admin.team.revoke(invite.id)
+            assert await admin.team.invites() == ()
+
+    with door.socket(door.ada, "?team=true") as asking, door.socket(door.ada) as plain:
+        assert json.loads(asking.recv(10)) == {"Team": {"Name": ""}}
+        asyncio.run(use())
+        door.post(door.ada)
+        assert json.loads(asking.recv(10)) == {"Team": {"Name": "Acme"}}
+        assert "Post" in json.loads(plain.recv(10))

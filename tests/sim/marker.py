@@ -1,0 +1,86 @@
+"""Who logs in to the owner's accounts, creates rooms, and changes records and topics: also of gone or hidden rooms."""
+
+from __future__ import annotations
+
+from random import Random
+from typing import TYPE_CHECKING
+
+from raftchat.chat.account_commands import SessionKind, asked_in, begin_session
+from raftchat.chat.commands import Command
+from raftchat.chat.my_rooms import LEVEL, NOTIFY, Mark, create_room, set_marks
+from raftchat.chat.social.direct import open_direct
+from raftchat.chat.social.topics import set_topic
+from tests.reference_log.log import pack
+
+from .client import Client
+from .desk import Post
+
+if TYPE_CHECKING:
+    from .simulation import Simulation
+
+
+class Marker(Client):
+    def __init__(self, simulation: Simulation, random: Random) -> None:
+        super().__init__(simulation, random, simulation.plan.owner_us // 3)
+        self.tries: list[Post] = []
+        self._logins: list[tuple[int, Post]] = []
+
+    def start(self) -> None:
+        if self._simulation.plan.marks:
+            self._later(self._act)
+
+    def _act(self) -> None:
+        simulation, random = self._simulation, self._random
+        if not simulation.clients.open:
+            return
+        if not simulation.owner.accounts or all(node.keeper.state.level < LEVEL for node in simulation.up()):
+            self._later(self._act)
+            return
+        asked = Post(len(self.tries) + 1)
+        sessions = [(account, login.index) for account, login in self._logins if login.outcome == "ok"]
+        if not sessions or random.random() < 0.1:
+            account = random.choice(simulation.owner.accounts)
+            command = begin_session(account, random.randbytes(32), SessionKind.LOGIN, lifetime_ms=20_000, label="")
+            self._logins.append((account, asked))
+        else:
+            command = self._next(sessions)
+        asked.record = pack(*command)
+        self.tries.append(asked)
+        batch = [asked]
+        if sessions:
+            social = asked_in(self._social(), *random.choice(sessions))
+            batch.append(Post(len(self.tries) + 1, record=pack(*social)))
+            self.tries.append(batch[-1])
+        self._send(self._somebody(), batch)
+        self._wait(batch, self._act)
+
+    def _social(self) -> Command:
+        random, accounts = self._random, self._simulation.owner.accounts
+        # Also names that the owner uses, so that it tries to change a direct room's members.
+        key = random.choice((self._room(), f"dm-{random.randrange(2)}")).encode()
+        if len(accounts) > 1 and random.random() < 0.5:
+            return open_direct(key, random.sample(accounts, 2))
+        return set_topic(key, random.choice(("", "a", "b")))
+
+    def _next(self, sessions: list[tuple[int, int]]) -> Command:
+        random = self._random
+        if random.random() < 0.2:
+            return asked_in(create_room(self._room().encode()), *random.choice(sessions))
+        return set_marks([self._mark(*random.choice(sessions)) for _ in range(random.randint(1, 2))])
+
+    def _room(self) -> str:
+        random = self._random
+        return random.choice((f"board-{random.randrange(2)}", f"room-{random.randrange(self._simulation.plan.rooms)}"))
+
+    def _mark(self, account: int, session: int) -> Mark:
+        random = self._random
+        mark, number = Mark(account, session, self._room()), random.randrange(self._simulation.committed.last_index * 2)
+        return random.choice(
+            (
+                mark._replace(read_id=number, back=random.random() < 0.3),
+                mark._replace(read_id=number, invited_by=number // 2),
+                mark._replace(joined=random.random() < 0.5),
+                mark._replace(joined=True, posting=True),
+                mark._replace(starred=random.random() < 0.5, notify=random.choice(NOTIFY)),
+            )
+        )

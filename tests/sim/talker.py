@@ -1,0 +1,97 @@
+"""Who replies, reacts and pins with the owner's accounts: also where messages, rooms or rights are gone.
+
+Each node's pages and resumed stream must always show what a model makes of the one history. It takes part as a
+fault, so the other seeds stay as they are.
+"""
+
+from __future__ import annotations
+
+from functools import partial
+from random import Random
+from typing import Any
+
+import orjson
+
+from raftchat.chat.apply import apply_command
+from raftchat.chat.commands import KIND_POST
+from raftchat.chat.conversation.commands import LEVEL, pin, react
+from raftchat.chat.conversation.served import name_json
+from raftchat.chat.conversation.store import Changed
+from raftchat.chat.message import encode_post
+from raftchat.chat.state import COMMANDS, ChatState
+from tests.chat.conversation_model import Model, members_by_id
+from tests.reference_log.log import pack
+
+from .checkers import Violation
+from .checkers.chat_state import run_of
+from .desk import Post
+from .faults import Fault
+from .node import SimNode
+from .scheduler import MS
+from .simulation import Simulation
+
+
+class Talker(Fault):
+    share = 1.0
+
+    def __init__(self, simulation: Simulation, random: Random) -> None:
+        super().__init__(simulation, random)
+        self._state, self._model = ChatState(), Model()
+        self._expected: list[dict[bytes, Any]] = [{}]
+        """After each entry of the one history."""
+        self._compared: dict[int, tuple[int, int]] = {}
+        simulation.observers.kept.append(self._compare)
+
+    def start(self) -> None:
+        self.again(300 * MS)
+
+    def strike(self) -> None:
+        self.start()
+        simulation = self.simulation
+        nodes = [node for node in simulation.up() if node.keeper.state.level >= LEVEL]
+        messages = [post for post in simulation.clients.posts if post.outcome == "ok"][-6:]
+        if nodes and messages and simulation.owner.accounts:
+            batch = [self._about(self.random.choice(messages)) for _ in range(3)]
+            simulation.clients._send(self.random.choice(nodes).id, batch)
+
+    def _about(self, message: Post) -> Post:
+        random, posts = self.random, self.simulation.clients.posts
+        by, on, chance = random.choice(self.simulation.owner.accounts), random.random() < 0.7, random.random()
+        if chance < 0.6:
+            return Post(0, record=pack(*react(message.room, message.index, by, random.choice("👍🎉"), on)))
+        if chance < 0.8:
+            return Post(0, record=pack(*pin(message.room, message.index, by, on)))
+        root = orjson.loads(b"{%b}" % message.value).get("Thread", message.index)
+        value = encode_post(
+            "u", f"{len(posts) + 1} @all", {"ReplyTo": message.index, "Thread": root, "Mentions": ["all"]}
+        )
+        posts.append(Post(len(posts) + 1, record=pack(KIND_POST, message.room, value), room=message.room, value=value))
+        return posts[-1]
+
+    def _expected_after(self, index: int) -> dict[bytes, Any]:
+        state = self._state
+        for entry in self.simulation.committed.entries[state.applied_index + 1 : index + 1]:
+            assert entry is not None
+            if entry.kind in COMMANDS:
+                apply_command(state, entry)
+            else:
+                state.apply(entry.index, entry.index, [run_of(entry)])
+            self._model.follow(state, entry)
+            self._expected.append({key: self._model.shown(state, key) for key in state.rooms})
+        return self._expected[index]
+
+    def _compare(self, node: SimNode) -> None:
+        state = node.keeper.state
+        if self._compared.get(node.id) == (node.life, state.applied_index):
+            return
+        self._compared[node.id] = node.life, state.applied_index
+        for key, expected in self._expected_after(state.applied_index).items():
+            # After a restart, the state may still have messages that compaction has dropped: so no text is read.
+            page = orjson.dumps([{"ID": number} for number in expected])
+            found = members_by_id(state.conversation.decorated(key, page, partial(name_json, state)))
+            resumed = {changed.id for changed in state.conversation.changed_after(Changed.end_of(0), 10**6, key.__eq__)}
+            if found != expected or not resumed >= {number for number in expected if expected[number]}:
+                raise Violation(
+                    "talk", f"node {node.id} shows {found} of {key!r} and resumes {resumed}, not {expected}"
+                )
+            self.simulation.trace.reached.update(f"talk: {name}" for members in found.values() for name in members)

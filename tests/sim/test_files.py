@@ -1,0 +1,48 @@
+"""Files in the simulator: through crashes, pauses, partitions, full and wiped disks. `uploader.py` has the checks."""
+
+from __future__ import annotations
+
+import os
+from collections import Counter
+from collections.abc import Callable
+
+import pytest
+
+from raftchat.ipc.file_requests import Holding
+from raftchat.node.files.inventory import Inventory
+from raftchat.node.files.majority import Majority
+
+from .checkers.state_machine_safety import StateMachineSafety
+from .faults.crash import Crash
+from .faults.cut import Cut
+from .faults.noise import Noise
+from .faults.partition import Partition
+from .faults.pause import Pause
+from .run import run_seed
+from .simulation import Result
+from .uploader import Uploader
+
+SEEDS = int(os.environ.get("FILES_SEEDS", "6"))
+
+
+def run(seed: int) -> Result:
+    return run_seed(seed, checkers=(StateMachineSafety,), faults=(Noise, Cut, Partition, Crash, Pause, Uploader))
+
+
+def test_acknowledged_files_stay_and_all_others_go(figure: Callable[[str], None]) -> None:
+    results = [run(seed) for seed in range(SEEDS)]
+    assert {result.seed: result.violation for result in results if result.violation} == {}
+    reached = sum((Counter(result.reached) for result in results), Counter())
+    names = ("file posted", "file deleted", "upload: failed", "file refused by a full disk", "disk lost")
+    figure(f"files in {SEEDS} simulated runs: { ({name: reached[name] for name in names}) }")
+    assert min(reached["file posted"], reached["file deleted"]) > SEEDS
+
+
+@pytest.mark.parametrize(
+    "bug",
+    [(Majority, "outcome", lambda *_: Holding.STORED), (Inventory, "deletable", lambda _: ())],
+    ids=["no majority", "no clean-up"],
+)
+def test_planted_bugs_are_found(bug: tuple[type, str, object], monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(*bug)
+    assert any(run(seed).checker == "files" for seed in range(SEEDS))

@@ -1,0 +1,223 @@
+"""Who uploads, posts and deletes files, beside the production `Inventory` and `Majority` of every node.
+
+A disk is a set of digests, and a transfer is a delay over a link that may be cut. Raft, its read index and the chat
+state are the simulator's. It takes part as a fault, so the other seeds stay as they are.
+"""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from hashlib import sha256
+from random import Random
+
+from raftchat.chat.commands import KIND_POST, Command, delete_message, set_retention
+from raftchat.chat.files.attachments import attachment
+from raftchat.chat.files.commands import LEVEL, note_upload
+from raftchat.chat.long_json import dumps
+from raftchat.chat.message import encode_post
+from raftchat.chat.policy import Policy
+from raftchat.ipc.file_requests import Holding
+from raftchat.node.files.inventory import Inventory
+from raftchat.node.files.majority import Majority
+from tests.reference_log.log import pack
+
+from .checkers import Violation
+from .desk import Post, Request
+from .faults import Fault
+from .faults.lost_disk import lose, may_lose
+from .node import SimNode
+from .scheduler import MS, SECOND
+from .simulation import Simulation
+
+TICK_US = 250 * MS
+DAY_MS = 3_000
+
+
+class Disk(set[str]):
+    is_full = False
+
+    def has(self, digest: str) -> bool:
+        return digest in self
+
+    def hashes(self) -> list[str]:
+        return sorted(self)
+
+
+def require(holds: object, what: str) -> None:
+    if not holds:
+        raise Violation("files", what)
+
+
+class Uploader(Fault):
+    share = 1.0
+
+    def __init__(self, simulation: Simulation, random: Random) -> None:
+        super().__init__(simulation, random)
+        self._config = replace(simulation.plan.config, request_timeout_ms=4_000, file_answer_age_ms=1_000)
+        self._disks = {node: Disk() for node in simulation.membership.voters}
+        self._inventories: dict[tuple[int, int], Inventory] = {}
+        self._posted: list[tuple[bytes, int, str]] = []
+        self._uploads = 0
+        self._reached = simulation.trace.reached
+        simulation.observers.ended.append(self._ended)
+
+    def start(self) -> None:
+        self.again(TICK_US)
+        self._tick()
+
+    def heal(self) -> None:
+        for disk in self._disks.values():
+            disk.is_full = False
+
+    # The nodes
+
+    def _running(self) -> list[SimNode]:
+        return [node for node in self.simulation.up() if node.id in self._disks and not node.paused]
+
+    def _reaches(self, one: SimNode, other: SimNode) -> bool:
+        links = self.simulation.network.links
+        return one is other or not (links[one.id, other.id].cuts or links[other.id, one.id].cuts)
+
+    def _inventory(self, node: SimNode) -> Inventory:
+        if (node.id, node.life) not in self._inventories:
+            new = Inventory(self._config, self._disks[node.id], node.clock.monotonic_ms())
+            self._inventories[node.id, node.life] = new
+        return self._inventories[node.id, node.life]
+
+    def _tick(self) -> None:
+        for node in self._running():
+            inventory, disk = self._inventory(node), self._disks[node.id]
+            inventory.follow(node.keeper.state, *node.clock.read_ms(), scarce=disk.is_full)
+            for digest in sorted(inventory.missing):
+                self._fetch(node, digest)
+            for digest in inventory.deletable():
+                inventory.delete(digest)
+                self._reached["file deleted"] += 1
+            if inventory.due_ms <= node.clock.monotonic_ms():
+                self._confirm(node)
+        self._require_on_majority()
+        self.simulation.scheduler.after(TICK_US, self._tick)
+
+    def _confirm(self, node: SimNode) -> None:
+        inventory, asked_ms = self._inventory(node), node.clock.monotonic_ms()
+        reading = self.simulation.clients.read_at(node.id)
+
+        def answered() -> None:
+            if reading.outcome == "ok":
+                inventory.confirmed(asked_ms, reading.read_index)
+
+        reading.on_outcome = answered
+        answered()
+
+    def _fetch(self, node: SimNode, digest: str) -> Holding:
+        if self._disks[node.id].is_full:
+            self._reached["file refused by a full disk"] += 1
+            return Holding.DISK_FULL
+        if not any(digest in self._disks[other.id] and self._reaches(node, other) for other in self._running()):
+            return Holding.FAILED
+        self.simulation.scheduler.after(self.random.randrange(SECOND), self._place, node, node.life, digest)
+        return Holding.FETCHING
+
+    def _place(self, node: SimNode, life: int, digest: str) -> None:
+        if node.up and node.life == life:
+            self._inventory(node).promise(digest, node.clock.monotonic_ms())
+            self._disks[node.id].add(digest)
+            self._inventory(node).arrived(digest)
+
+    # The clients, and the faults of disks
+
+    def strike(self) -> None:
+        self.again(TICK_US)
+        random, nodes = self.random, [node for node in self._running() if node.keeper.state.level >= LEVEL]
+        if not nodes:
+            return
+        node, chance = random.choice(nodes), random.random()
+        if chance < 0.03:
+            self._wipe(node)
+        elif chance < 0.08:
+            for number, disk in self._disks.items():
+                disk.is_full = number == node.id and not disk.is_full
+        elif chance < 0.1:
+            self._submit(node, set_retention(b"files", Policy(max_file_bytes=random.choice((None, 3)))))
+        elif chance < 0.3 and self._posted:
+            self._submit(node, delete_message(*random.choice(self._posted)[:2], 0))
+        elif not self._disks[node.id].is_full:
+            # Old bytes come again, so that clean-up races their posts.
+            self._uploads += 1
+            digest = sha256(b"%d" % random.randint(self._uploads // 2, self._uploads)).hexdigest()
+            self._place(node, node.life, digest)
+            self._ask(node, node.life, digest, Majority(self._config, node.clock.monotonic_ms()))
+
+    def _wipe(self, node: SimNode) -> None:
+        """Only if the majorities do not depend on this disk, so that they can be required at all times."""
+        spare = all(self._copies(digest) - 1 > len(self._disks) // 2 for digest in self._disks[node.id])
+        if self.simulation.plan.wiping and may_lose(self.simulation) and spare:
+            lose(node, None)
+            self._disks[node.id].clear()
+            self.simulation.restart_later(node)
+
+    def _ask(self, node: SimNode, life: int, digest: str, majority: Majority) -> None:
+        if node not in self._running() or node.life != life:
+            return
+        now_ms = node.clock.monotonic_ms()
+        for other in self._running():
+            if self._reaches(node, other):
+                is_there = self._inventory(other).promise(digest, other.clock.monotonic_ms())
+                majority.answered(other.id, Holding.STORED if is_there else self._fetch(other, digest), now_ms)
+        outcome = majority.outcome(self._disks, now_ms)
+        self._reached[f"upload: {outcome.name.lower()}"] += 1
+        if outcome is Holding.FETCHING:
+            self.simulation.scheduler.after(TICK_US, self._ask, node, life, digest, majority)
+        elif outcome is Holding.STORED:
+            self._post(node, digest)
+
+    def _post(self, node: SimNode, digest: str) -> None:
+        file, room = attachment(digest, "a", 1), self.random.choice((b"files", b"room-0"))
+        if self.random.random() < 0.2:
+            self._submit(node, note_upload(file, DAY_MS))
+            return
+        post = self._submit(node, Command(KIND_POST, room, encode_post("u", "", {"Files": [file]})))
+        self.simulation.scheduler.after(self._config.request_timeout_ms * MS, post.settle, "unknown")
+
+        def answered() -> None:
+            if post.outcome == "ok":
+                require(self._copies(digest) > len(self._disks) // 2, f"{digest} is on no majority at its 201")
+                self._posted.append((room, post.index, digest))
+                self._reached["file posted"] += 1
+
+        post.on_outcome = answered
+
+    def _submit(self, node: SimNode, command: Command) -> Post:
+        post = Post(0, record=pack(*command))
+        node.submit(Request(0, node.id, [post], post.record))
+        return post
+
+    # What must hold
+
+    def _copies(self, digest: str) -> int:
+        return sum(digest in disk for disk in self._disks.values())
+
+    def _require_on_majority(self) -> None:
+        for node in self._running():
+            if node.keeper.state.applied_index == self.simulation.committed.last_index:
+                for room, index, digest in self._posted:
+                    if self._copies(digest) <= len(self._disks) // 2:
+                        is_shown = node.keeper.state.files.references.shows(room, index, digest)
+                        require(not is_shown, f"the file of message {index} is on no majority any more")
+
+    def _ended(self) -> None:
+        """In the end each node has exactly the files that messages show."""
+        scheduler = self.simulation.scheduler
+        for node in self._running():
+            node.clock.step_wall(10**7)  # The day is over on every clock.
+            self._inventory(node).follow(node.keeper.state, *node.clock.read_ms(), scarce=False, everything=True)
+        for _ in range(120):
+            scheduler.run_until(scheduler.now_us + SECOND)
+            states = {node.id: node.keeper.state.files for node in self._running()}
+            acknowledged = {digest for *_, digest in self._posted}
+            if len({dumps(files.to_json()) for files in states.values()}) == 1 and all(
+                acknowledged.intersection(files.shown()) <= self._disks[node] <= set(files.shown())
+                for node, files in states.items()
+            ):
+                return
+        require(False, f"the disks hold { ({node: len(disk) for node, disk in self._disks.items()}) } files in the end")

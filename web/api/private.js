@@ -1,0 +1,38 @@
+// Requests about private rooms and their members.
+
+import { ask } from "./request.js";
+
+const path = (room, user) =>
+  `rooms/${encodeURIComponent(room)}${user === undefined ? "" : `/members/${encodeURIComponent(user)}`}`;
+
+export class PrivateApi {
+  #chat;
+
+  constructor(chat) {
+    this.#chat = chat;
+  }
+
+  // { Name, Private, Role }: whoever makes a room private owns it.
+  make(room) {
+    return ask(this.#chat, "PUT", path(room), { body: { Private: true } });
+  }
+
+  // Makes an empty private room public. Resolves to { Name, Private }.
+  open(room) {
+    return ask(this.#chat, "PUT", path(room), { body: { Private: false } });
+  }
+
+  // [{ User, Role, Since }], in order of name.
+  members(room) {
+    return ask(this.#chat, "GET", `${path(room)}/members`);
+  }
+
+  // role: owner or member.
+  setMember(room, user, role) {
+    return ask(this.#chat, "PUT", path(room, user), { body: { Role: role } });
+  }
+
+  removeMember(room, user) {
+    return ask(this.#chat, "DELETE", path(room, user));
+  }
+}

@@ -1,0 +1,45 @@
+// Asks before an action that is hard to undo.
+
+import { Form, NEW_PASSWORD } from "../ui/form.js";
+import { html } from "../ui/render.js";
+import { Dialog } from "./dialog.js";
+
+export class Confirm {
+  #asked = null;
+  #form = new Form("confirm-form", () => this.#dialog.draw());
+  #dialog = new Dialog({
+    id: "confirm",
+    titleID: "confirm-question",
+    aboutID: "confirm-explain",
+    view: () => this.#view(),
+    closed: () => this.#asked.resolve(this.#asked.field ? null : false),
+  });
+
+  // Resolves to true or false. With `field`, the label of a new password, it resolves to that password or null.
+  ask(question, { explain = "", yes = "Yes", danger = false, field = "" } = {}) {
+    this.#dialog.close();
+    this.#form.reset();
+    return new Promise((resolve) => {
+      this.#asked = { question, explain, yes, danger, field, resolve };
+      // A stray Enter must not confirm something dangerous.
+      this.#dialog.show(field ? "input" : danger ? "#confirm-no" : "#confirm-yes");
+    });
+  }
+
+  #view() {
+    const { question, explain, yes, danger, field, resolve } = this.#asked;
+    const agree = ({ password }) => {
+      resolve(field ? password : true);
+      this.#dialog.close();
+    };
+    return this.#form.view(agree, html`
+      <h2 id="confirm-question">${question}</h2>
+      <p class="help" id="confirm-explain">${explain}</p>
+      ${field && this.#form.field({ ...NEW_PASSWORD, label: field })}
+      <div class="buttons trailing">
+        <button id="confirm-no" type="button" @click=${() => this.#dialog.close()}>Cancel</button>
+        <button class="yes ${danger && "danger"}" id="confirm-yes" type="submit">${yes}</button>
+      </div>
+    `);
+  }
+}

@@ -1,0 +1,187 @@
+// The members of a private room. Owners and administrators add and remove people, and change their roles.
+
+import { meant, written } from "../text/names.js";
+import { matching } from "../text/search.js";
+import { countText } from "../text/units.js";
+import { avatar } from "../ui/avatar.js";
+import { checkbox, rowMenu, searchField } from "../ui/controls.js";
+import { Form, NAME } from "../ui/form.js";
+import { PersonField } from "../ui/person-field.js";
+import { html, keyed } from "../ui/render.js";
+import { Dialog } from "./dialog.js";
+
+// `role` is the person's role afterwards.
+const actions = (user, room) => ({
+  promote: {
+    label: "Make owner",
+    question: `Make ${user} an owner of ${room}?`,
+    explain: "Owners can add and remove people, delete messages, and delete the room.",
+    done: `${user} is now an owner.`,
+    role: "owner",
+  },
+  demote: {
+    label: "Make member",
+    question: `Make ${user} a regular member of ${room}?`,
+    explain: "Members can read and write, but cannot manage the room.",
+    done: `${user} is now a member.`,
+    role: "member",
+  },
+  remove: {
+    label: "Remove from room",
+    question: `Remove ${user} from ${room}?`,
+    explain: "They will no longer see the room or its messages.",
+    done: `${user} was removed.`,
+  },
+  leave: {
+    label: "Leave room",
+    question: `Leave ${room}?`,
+    explain: "You will no longer see the room or its messages, unless an owner adds you again.",
+    done: "You left the room.",
+  },
+});
+
+export class Members {
+  #app;
+  #room = "";
+  #administers = false;
+  #members = [];
+  #query = "";
+  #turn = 0;
+  #dialog = new Dialog({ name: "members", view: () => this.#view() });
+  #draw = () => this.#dialog.draw();
+  #list = new Form("room-members", this.#draw);
+  #adding = new Form("let-in", this.#draw);
+  #person = new PersonField((text) => this.#suggest(text), this.#draw);
+
+  constructor(app) {
+    this.#app = app;
+    for (const topic of ["room", "rooms", "page", "account"]) app.store.on(topic, () => this.#follow());
+    app.store.on("rights", (room) => this.#dialog.open && room === this.#room && this.#load());
+  }
+
+  // `administers`: the server lets this person manage the room without being in it.
+  show(room, administers = false) {
+    this.#room = room;
+    this.#administers = administers;
+    this.#members = [];
+    this.#query = "";
+    this.#list.reset();
+    this.#adding.reset();
+    this.#person.set("");
+    // On a phone, a field would open the keyboard over the list.
+    this.#dialog.show(matchMedia("(pointer: fine)").matches ? "input" : "button");
+    this.#load();
+  }
+
+  get #role() {
+    return this.#app.store.rooms.get(this.#room)?.role ?? "";
+  }
+
+  get #manages() {
+    return this.#role === "owner" || this.#administers || this.#app.store.account?.Role === "admin";
+  }
+
+  #follow() {
+    const { shown, room } = this.#app.store;
+    if (shown === "room" && room === this.#room && (this.#role || this.#manages)) this.#draw();
+    else this.#dialog.close();
+  }
+
+  async #load() {
+    const { store, privateRooms } = this.#app;
+    const turn = ++this.#turn;
+    try {
+      const members = await privateRooms.members(this.#room);
+      if (turn !== this.#turn) return;
+      this.#members = members;
+      const role = members.find(({ User }) => User === store.account?.User)?.Role ?? "";
+      if (role !== this.#role) {
+        store.noteRoom(this.#room).role = role;
+        store.changed("rooms");
+      }
+      this.#draw();
+    } catch (problem) {
+      if (turn !== this.#turn) return;
+      this.#members = [];
+      this.#list.fail(problem);
+    }
+  }
+
+  async #suggest(text) {
+    const people = await this.#app.accounts.people(text);
+    const present = new Set(this.#members.map(({ User }) => User));
+    return people.map(({ User }) => User).filter((name) => !present.has(name));
+  }
+
+  async #add({ user, owner }) {
+    const name = written(user);
+    this.#person.collapse();
+    this.#list.say("");
+    if (!name) return this.#adding.reject({ user: "Enter a name." });
+    // Adding an owner again would demote them without a question.
+    const present = meant(this.#members.map(({ User }) => User), name);
+    if (present) return this.#adding.reject({ user: `${present} is already in this room.` });
+    const add = () => this.#app.privateRooms.setMember(this.#room, name, owner ? "owner" : "member");
+    if (!(await this.#adding.run(add))) return false;
+    this.#query = "";
+    this.#person.set("");
+    this.#list.say(`${name} was added.`);
+    this.#load();
+    return true;
+  }
+
+  async #change(user, { label, question, explain, done, role }) {
+    const { ask, privateRooms: api } = this.#app;
+    const room = this.#room;
+    if (!(await ask(question, { explain, yes: label, danger: !role }))) return;
+    await this.#list.run(() => (role ? api.setMember(room, user, role) : api.removeMember(room, user)), done);
+    if (this.#dialog.open) this.#load();
+  }
+
+  #row({ User, Role }) {
+    const isOwn = User === this.#app.store.account?.User;
+    const items = () => {
+      const { promote, demote, remove, leave } = actions(User, this.#room);
+      const offered = this.#manages ? [Role === "owner" ? demote : promote, isOwn ? leave : remove] : [leave];
+      return offered.map((each) => ({ label: each.label, danger: !each.role, run: () => this.#change(User, each) }));
+    };
+    return html`<li>
+      <span class="who">${avatar(User)}<bdi class="name">${User}</bdi>${isOwn && html`<small>you</small>`}</span>
+      ${Role === "owner" && html`<span class="tag role">Owner</span>`}
+      ${(isOwn || this.#manages) && rowMenu(User, this.#list.busy, items)}
+    </li>`;
+  }
+
+  #addView() {
+    if (!this.#manages) return html`<p class="help" id="let-in-note">Only owners can add and remove people.</p>`;
+    const form = this.#adding;
+    return form.view((values) => this.#add(values), html`
+      ${form.labelled({ ...NAME, label: "Add a person" }, (field) => html`
+        <div class="form-pair">${this.#person.view(field)}${form.submitButton("Add")}</div>
+      `)}
+      ${checkbox("owner", "Add as an owner")}
+      ${form.status()}
+    `);
+  }
+
+  #view() {
+    const shown = matching(this.#members, this.#query);
+    const search = (text) => {
+      this.#query = text;
+      this.#draw();
+    };
+    return html`
+      ${this.#dialog.heading(html`Members of <bdi>${this.#room}</bdi>`)}
+      ${this.#addView()}
+      <section>
+        <div class="section-head">
+          <h3>${this.#members.length ? countText(this.#members.length, "member") : "Members"}</h3>
+          ${searchField("find-member", "Find a member", this.#query, search)}
+        </div>
+        ${this.#list.status()}
+        <ul class="entries" id="room-members">${keyed(shown, ({ User }) => User, (member) => this.#row(member))}</ul>
+        <p class="help" role="status">${this.#query && !shown.length && `No member matches “${this.#query}”.`}</p>
+      </section>
+    `;
+  }
+}

@@ -1,0 +1,88 @@
+// Creates an API token for one's own account, and shows it once.
+
+import { meant, written } from "../text/names.js";
+import { copy } from "../ui/copy.js";
+import { momentText } from "../ui/element.js";
+import { html } from "../ui/render.js";
+import { Dialog } from "./dialog.js";
+import { FormDialog } from "./form-dialog.js";
+
+const ROOMS = { name: "rooms", label: "Rooms", hint: "One per line. Leave empty for all your rooms.", codes: /^room/ };
+
+export class NewToken {
+  token = null;
+
+  constructor({ store, accounts }, { created, failed }, Host = Dialog) {
+    this.result = new Host({
+      name: "token",
+      id: "token-made",
+      aboutID: "token-made-about",
+      view: () => this.#resultView(),
+      closed: () => (this.token = null),
+    });
+    this.request = new FormDialog({
+      name: "make-token",
+      title: "Create an API token",
+      yes: "Create token",
+      fields: (form) => fieldsView(form, store.account?.Role === "admin"),
+      send: ({ label, rooms, expires }) => {
+        const names = rooms.split(/\r?\n/).filter(written).map((n) => meant(store.rooms.keys(), n) ?? written(n));
+        return accounts.makeToken({ label: label.trim(), rooms: names.length ? names : null, expiresIn: expires });
+      },
+      done: (_, token) => {
+        this.token = token;
+        this.result.show("#token-copy");
+        created();
+      },
+      failed,
+    }, Host);
+    // The next person at this browser must not see the token.
+    let owner = store.account?.ID;
+    store.on("account", () => {
+      if (store.account?.ID === owner) return;
+      owner = store.account?.ID;
+      this.request.discard();
+      this.result.close();
+    });
+  }
+
+  #resultView() {
+    const { Token, ExpiresAt } = this.token;
+    return html`
+      ${this.result.heading("Your new token")}
+      <div class="form">
+        <p class="help" id="token-made-about">
+          Copy it now: it is shown only once. Anyone who has it can act as you until
+          ${momentText(new Date(ExpiresAt))}, or until you revoke it.
+        </p>
+        <div class="form-pair">
+          <input id="token-value" aria-label="Token" readonly autocomplete="off" spellcheck="false" .value=${Token}
+            @focus=${(event) => event.target.select()} />
+          <button class="yes" id="token-copy" type="button"
+            @click=${(event) => copy(Token, event.currentTarget)}>Copy</button>
+        </div>
+      </div>
+    `;
+  }
+}
+
+const fieldsView = (form, isAdmin) => html`
+  <p class="help">
+    A token lets a program read and post as you. It cannot change your password or create tokens.
+    ${isAdmin && "It also has your administrator rights, unless you limit it to some rooms."}
+  </p>
+  ${form.field({ name: "label", label: "What it is for", maxlength: 255, optional: true, codes: /^label/ })}
+  ${form.labelled(ROOMS, ({ id, invalid, noteID }) => html`
+    <textarea id=${id} name="rooms" rows="2" dir="auto" aria-invalid=${invalid} aria-describedby=${noteID}></textarea>
+  `)}
+  ${form.labelled({ name: "expires", label: "Valid for" }, ({ id }) => html`
+    <select id=${id} name="expires">
+      <option value="1d">1 day</option>
+      <option value="7d">7 days</option>
+      <option value="30d">30 days</option>
+      <option value="90d" selected>90 days</option>
+      <option value="365d">1 year</option>
+      <option value="3650d">10 years</option>
+    </select>
+  `)}
+`;

@@ -1,0 +1,34 @@
+// A file as a named row: in the composer, in an unsent message, and in a message.
+
+import { sizeText } from "../text/units.js";
+import { words } from "../text/words.js";
+import { icon } from "../ui/icons.js";
+import { html } from "../ui/render.js";
+import { shownName } from "./kinds.js";
+
+export const fileLabel = (file, note = sizeText(file.Size)) =>
+  html`<span class="file-label"><bdi title=${shownName(file)}>${shownName(file)}</bdi><small>${note}</small></span>`;
+
+export const fileSign = (name) => html`<span class="file-sign">${icon(name)}</span>`;
+
+export const fileButton = (sign, label, run) =>
+  html`<button class="icon-button" type="button" aria-label=${label} title=${label} @click=${run}>${icon(sign)}</button>`;
+
+function statusOf({ Size }, { state, problem, progress }) {
+  if (state === "failed") return html`<span class="bad" role="alert">${words(problem)}</span>`;
+  if (state !== "sending") return sizeText(Size);
+  if (problem) return `${words(problem)} Trying again…`;
+  return progress < 1 ? `${Math.floor(progress * 100)}% of ${sizeText(Size)}` : "Saving…";
+}
+
+export function unsentCard(file, upload, buttons = null) {
+  const { state, thumbnail, progress } = upload;
+  return html`
+    <li class="file-card" data-upload=${state}>
+      ${thumbnail ? html`<img class="file-sign" src=${thumbnail} alt=${file.Alt ?? ""} />` : fileSign("file")}
+      ${fileLabel(file, statusOf(file, upload))}
+      ${state === "failed" && fileButton("retry", `Upload ${shownName(file)} again`, () => upload.start())}
+      ${buttons}
+      ${state === "sending" && html`<progress aria-label="Upload of ${shownName(file)}" value=${progress}></progress>`}
+    </li>`;
+}

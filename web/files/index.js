@@ -1,0 +1,32 @@
+// Files on the page (`app.files`), and the pictures of people.
+
+import { storedAs } from "../state/storage.js";
+import { StoredBlobs } from "./blobs.js";
+import { mountDescribe } from "./describe.js";
+import { defineFileList } from "./list.js";
+import { examine } from "./previews.js";
+import { DRAFT_FILES, UnsentFiles } from "./unsent.js";
+import { Viewer } from "./viewer.js";
+
+// One rule for each person reaches every avatar without a redraw. The browser loads only the pictures that it shows.
+const avatarRule = ([name, hash]) => `.avatar[data-user="${CSS.escape(name)}"] {
+  background: url("files/${hash}/avatar") center / cover var(--code);
+  color: transparent;
+}`;
+
+export function mountFiles(app) {
+  const { store, chat } = app;
+  const unsent = new UnsentFiles(store, chat, new StoredBlobs(), examine);
+  const avatarStyles = new CSSStyleSheet();
+  document.adoptedStyleSheets = [avatarStyles];
+  app.files = { unsent, viewer: new Viewer(app), describe: mountDescribe(), maxUpload: Infinity, avatars: new Map() };
+  defineFileList(app);
+
+  chat.on("pictures", ({ Logo, Avatars, MaxUpload }) => {
+    Object.assign(app.files, { maxUpload: MaxUpload, avatars: new Map(Object.entries(Avatars)) });
+    avatarStyles.replaceSync([...app.files.avatars].map(avatarRule).join("\n"));
+    store.setTeam({ Logo });
+  });
+  addEventListener("storage", ({ key }) => key?.startsWith(storedAs(DRAFT_FILES)) && store.changed("uploads"));
+  addEventListener("beforeunload", (event) => unsent.atRisk && event.preventDefault());
+}

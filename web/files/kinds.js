@@ -1,0 +1,28 @@
+// What the page makes of a file's type, name and size. No DOM.
+
+const PICTURE = /^image\/(png|jpeg|gif|webp|avif|bmp)\b/;
+const BOX = { width: 420, height: 300, least: 48 };
+
+// picture, video, audio, or other. SVG is "other": it can hold scripts, so servers send it only as a download.
+export function kindOf({ Type = "", Preview }) {
+  if (PICTURE.test(Type) || (Preview && Type.startsWith("image/"))) return "picture";
+  return /^(video|audio)\//.exec(Type)?.[1] ?? "other";
+}
+
+// Whether every browser can show the file itself. Otherwise there is only its preview.
+export const isCommonPicture = ({ Type }) => PICTURE.test(Type);
+
+// Direction marks could make "gpj.exe" read as "exe.jpg".
+export const shownName = ({ Name }) => Name.replace(/[\p{Bidi_Control}\p{Cc}]/gu, "\ufffd");
+
+// [width, height] within the limits, in proportion, never enlarged.
+export function fitted(width, height, widthMax, heightMax = widthMax) {
+  const scale = Math.min(1, widthMax / width, heightMax / height);
+  return [width, height].map((side) => Math.max(1, Math.round(side * scale)));
+}
+
+// The place that a picture or video takes in a message. It is known before any byte arrives, so nothing moves later.
+export function boxOf({ Width, Height }) {
+  if (!Width || !Height) return [320, 200];
+  return fitted(Width, Height, BOX.width, BOX.height).map((side) => Math.max(side, BOX.least));
+}

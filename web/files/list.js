@@ -1,0 +1,111 @@
+// <file-list>: the files of one message. It redraws itself, so progress and failures cost the room's view nothing.
+
+import { soon } from "../ui/element.js";
+import { icon } from "../ui/icons.js";
+import { html, keyed, render } from "../ui/render.js";
+import { fileLabel, fileSign, unsentCard } from "./cards.js";
+import { boxOf, kindOf, shownName } from "./kinds.js";
+import { filePath, Source } from "./source.js";
+
+// tabIndex: that of the message's other controls.
+export const filesView = (files, tabIndex) =>
+  files?.length > 0 && html`<file-list .content=${{ files, tabIndex }}></file-list>`;
+
+// Assigned as a property: the page's CSP forbids style attributes.
+function boxStyle(file) {
+  const [width, height] = boxOf(file);
+  return `width: ${width}px; aspect-ratio: ${width} / ${height}`;
+}
+
+function rowView(file, { app, source, tabIndex }) {
+  const whole = source(file);
+  return html`
+    <a class="file-card" href="${filePath(file)}?download=true" download=${file.Name} tabindex=${tabIndex}
+      @click=${(event) => whole.download(event, app.store.other)}>
+      ${fileSign("file")}${fileLabel(file, whole.failure || undefined)}${icon("download")}
+    </a>`;
+}
+
+function pictureView(file, { app, source, tabIndex }) {
+  const small = source(file, true);
+  const open = (event) => {
+    if (event.ctrlKey || event.metaKey || event.shiftKey) return;
+    event.preventDefault();
+    app.files.viewer.show(event.currentTarget);
+  };
+  return html`
+    <a class="file-box file-picture" href=${filePath(file)} .style=${boxStyle(file)} .file=${file} tabindex=${tabIndex}
+      aria-haspopup="dialog" @click=${open}>
+      ${small.failure ? fileLabel(file, small.failure) : html`
+        <img loading="lazy" decoding="async" alt=${file.Alt || shownName(file)} src=${small.url}
+          @error=${() => small.recover()} />`}
+    </a>`;
+}
+
+function videoView(file, context) {
+  const whole = context.source(file);
+  return html`
+    <div class="file-box" .style=${boxStyle(file)}>
+      <video controls playsinline preload="none" aria-label=${file.Alt || shownName(file)} tabindex=${context.tabIndex}
+        poster=${file.Preview && context.source(file, true).url} src=${whole.url} @error=${() => whole.recover()}></video>
+    </div>
+    ${rowView(file, context)}`;
+}
+
+function audioView(file, context) {
+  const whole = context.source(file);
+  return html`
+    <audio controls preload="none" aria-label=${file.Alt || shownName(file)} tabindex=${context.tabIndex}
+      src=${whole.url} @error=${() => whole.recover()}></audio>
+    ${rowView(file, context)}`;
+}
+
+const VIEWS = { picture: pictureView, video: videoView, audio: audioView, other: rowView };
+
+export function defineFileList(app) {
+  customElements.define("file-list", class extends HTMLElement {
+    #content;
+    #sources = new Map();
+    #cleanups = [];
+    #drawSoon = soon(() => this.isConnected && this.#draw());
+
+    set content(content) {
+      this.#content = content;
+      this.#draw();
+    }
+
+    connectedCallback() {
+      this.#cleanups = [
+        app.store.on("uploads", () => this.#content.files[0].Local && this.#drawSoon()),
+        app.chat.on("hello", () => this.#retry()),
+      ];
+    }
+
+    disconnectedCallback() {
+      for (const cleanup of this.#cleanups) cleanup();
+      // A row that is only moved is connected again at once.
+      queueMicrotask(() => this.isConnected || this.#sources.forEach((source) => source.close()));
+    }
+
+    // What failed while no node answered gets another try.
+    #retry() {
+      for (const source of this.#sources.values()) source.failure = "";
+      for (const player of this.querySelectorAll("audio, video")) if (player.error) player.load();
+      this.#drawSoon();
+    }
+
+    #source = (file, preview = false) => {
+      const key = `${preview} ${filePath(file)}`;
+      if (!this.#sources.has(key)) this.#sources.set(key, new Source(app.chat, file, { preview, changed: this.#drawSoon }));
+      return this.#sources.get(key);
+    };
+
+    #draw() {
+      const { files, tabIndex } = this.#content;
+      const context = { app, tabIndex, source: this.#source };
+      const view = (file) =>
+        file.Local ? unsentCard(file, app.files.unsent.uploadOf(file)) : html`<li>${VIEWS[kindOf(file)](file, context)}</li>`;
+      render(html`<ul class="files">${keyed(files, (file, n) => `${n} ${file.Hash}`, view)}</ul>`, this);
+    }
+  });
+}

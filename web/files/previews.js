@@ -1,0 +1,68 @@
+// Makes smaller pictures in the browser, as servers decode none. A canvas holds only pixels, so they carry no location.
+
+import { fitted } from "./kinds.js";
+
+const PREVIEW_PX = 1600;
+const SQUARE_PX = 256;
+const QUALITY = 0.82;
+const SMALL_BYTES = 256 * 1024; // a preview would save little
+const ANIMATION_BYTES = 4 * 1024 * 1024; // a larger GIF moves only in the viewer
+const VIDEO_PATIENCE_MS = 5000;
+
+// `place`: where the source goes, as for `drawImage`.
+async function encode(source, [width, height], { place = [0, 0, width, height], opaque = false }) {
+  const canvas = Object.assign(document.createElement("canvas"), { width, height });
+  Object.assign(canvas.getContext("2d"), { imageSmoothingQuality: "high" }).drawImage(source, ...place);
+  // Browsers that cannot write WebP give PNG, which keeps transparency too.
+  return new Promise((resolve) => canvas.toBlob(resolve, opaque ? "image/jpeg" : "image/webp", QUALITY));
+}
+
+// Loads the blob into an <img> or <video>, which also turn it as its camera said.
+async function withDecoded(tag, blob, use) {
+  const media = document.createElement(tag);
+  const url = URL.createObjectURL(blob);
+  try {
+    await new Promise((resolve, reject) => {
+      const fail = () => reject(new Error("This is not a picture that your browser can read."));
+      media.addEventListener(tag === "img" ? "load" : "seeked", resolve);
+      media.addEventListener("error", fail);
+      if (tag === "video") {
+        // The very first frame is often black.
+        media.addEventListener("loadedmetadata", () => (media.currentTime = Math.min(0.5, media.duration / 2)));
+        Object.assign(media, { muted: true, playsInline: true, preload: "auto" });
+        setTimeout(fail, VIDEO_PATIENCE_MS);
+      }
+      media.src = url;
+    });
+    return await use(media, media.naturalWidth ?? media.videoWidth, media.naturalHeight ?? media.videoHeight);
+  } finally {
+    media.removeAttribute("src");
+    URL.revokeObjectURL(url);
+  }
+}
+
+function needsPreview({ type, size }, side) {
+  if (type === "image/gif") return size > ANIMATION_BYTES;
+  return !/^image\/(png|webp)$/.test(type) || size > SMALL_BYTES || side > PREVIEW_PX;
+}
+
+// { Width, Height, preview: a Blob or null }; empty for what is no picture or video, or cannot be read.
+export async function examine(blob) {
+  const tag = { image: "img", video: "video" }[/^(image|video)\/(?!svg)/.exec(blob.type)?.[1]];
+  if (!tag) return {};
+  const opaque = tag === "video" || /jpeg|hei[cf]/.test(blob.type);
+  return withDecoded(tag, blob, async (media, Width, Height) => {
+    if (!Width || !Height) return {};
+    const wanted = needsPreview(blob, Math.max(Width, Height));
+    return { Width, Height, preview: wanted ? await encode(media, fitted(Width, Height, PREVIEW_PX), { opaque }) : null };
+  }).catch(() => ({}));
+}
+
+// A square for an avatar or a logo. crop: fill the square, instead of showing the whole picture.
+export function square(blob, crop) {
+  return withDecoded("img", blob, (image, width, height) => {
+    const scale = SQUARE_PX / (crop ? Math.min(width, height) : Math.max(width, height));
+    const size = [width * scale, height * scale];
+    return encode(image, [SQUARE_PX, SQUARE_PX], { place: [...size.map((side) => (SQUARE_PX - side) / 2), ...size] });
+  });
+}

@@ -1,0 +1,80 @@
+// Where the page gets a posted file. Elements load it from the page's own node, as only that node gets the cookie. If
+// that fails, the client fetches it from the node that it is connected to.
+
+import { words } from "../text/words.js";
+import { element } from "../ui/element.js";
+
+export class Source {
+  url;
+  failure = ""; // why it cannot be shown
+  #chat;
+  #file;
+  #preview;
+  #changed;
+  #fetching = false;
+  #closed = false;
+
+  // preview: prefer the file's preview. changed(): `url` or `failure` has changed.
+  constructor(chat, file, { preview = false, changed }) {
+    [this.#chat, this.#file, this.#changed] = [chat, file, changed];
+    this.#preview = preview && Boolean(file.Preview);
+    this.url = this.#preview ? `files/${file.Preview}/preview` : filePath(file);
+  }
+
+  get #isFetched() {
+    return this.url.startsWith("blob:");
+  }
+
+  // An element does not tell why it failed. Call this to find out, and to try the other way.
+  async recover() {
+    const status = await this.#status();
+    if (status === 404) this.#fail(words({ code: "file_not_found" }));
+    // A picture is small enough for a second try.
+    else if (status !== 200 || (!this.#isFetched && this.#file.Type.startsWith("image/"))) await this.#fetch();
+    else this.#fail("This browser cannot show it. Download it instead.");
+  }
+
+  // Handles a click on a download link. isAway: the page has left its own node.
+  async download(event, isAway) {
+    if (!isAway) {
+      if ((await this.#status()) === 404) this.#fail(words({ code: "file_not_found" }));
+      return;
+    }
+    event.preventDefault();
+    if (!this.#isFetched) await this.#fetch();
+    if (this.#isFetched) element("a", { href: this.url, download: this.#file.Name }).click();
+  }
+
+  close() {
+    this.#closed = true;
+    URL.revokeObjectURL(this.url);
+  }
+
+  #status() {
+    const options = { method: "HEAD", cache: "no-store", signal: AbortSignal.timeout(5000) };
+    return this.#isFetched ? 200 : fetch(this.url, options).then(({ status }) => status, () => 0);
+  }
+
+  async #fetch() {
+    if (this.#fetching) return;
+    this.#fetching = true;
+    try {
+      const blob = await this.#chat.download(this.#file, { preview: this.#preview });
+      // An object URL has the page's origin and none of the server's headers, so it must never be HTML or SVG.
+      if (!this.#closed) this.url = URL.createObjectURL(new Blob([blob], { type: "application/octet-stream" }));
+      this.failure = "";
+      this.#changed();
+    } catch (problem) {
+      this.#fail(words(problem));
+    } finally {
+      this.#fetching = false;
+    }
+  }
+
+  #fail(failure) {
+    this.failure = failure;
+    this.#changed();
+  }
+}
+
+export const filePath = ({ Hash, Name }) => `files/${Hash}/${encodeURIComponent(Name)}`;

@@ -1,0 +1,96 @@
+// The files of one composer's draft: the ＋ button, and the list above the text.
+
+import { sizeText } from "../text/units.js";
+import { html, keyed } from "../ui/render.js";
+import { fileButton, unsentCard } from "./cards.js";
+import { chooseFiles } from "./choose.js";
+import { shownName } from "./kinds.js";
+
+const FILES_MAX = 10; // as the server has it
+
+export class Tray {
+  #files;
+  #composer;
+  #place;
+
+  // files: `app.files`. place(): the key of the composer's draft.
+  constructor(files, composer, place) {
+    [this.#files, this.#composer, this.#place] = [files, composer, place];
+  }
+
+  get #draft() {
+    return this.#files.unsent.draft(this.#place());
+  }
+
+  set #draft(files) {
+    this.#files.unsent.setDraft(this.#place(), files);
+  }
+
+  get isEmpty() {
+    return this.#draft.length === 0;
+  }
+
+  // Takes what it can, and says why not the rest.
+  add(blobs) {
+    const draft = this.#draft;
+    const refusals = new Set();
+    for (const blob of blobs) {
+      const refusal = this.#refusal(blob, draft.length);
+      if (refusal) refusals.add(refusal);
+      else draft.push(this.#files.unsent.add(blob));
+    }
+    this.#draft = draft;
+    this.#composer.showError([...refusals].join(" "));
+    this.#focus();
+  }
+
+  #refusal({ name, size }, count) {
+    const { maxUpload } = this.#files;
+    if (this.#composer.editedID) return "An edit cannot add files. Save or cancel it first.";
+    if (count >= FILES_MAX) return `A message can have at most ${FILES_MAX} files.`;
+    return size > maxUpload && `${shownName({ Name: name })} is larger than ${sizeText(maxUpload)}, the limit here.`;
+  }
+
+  // A phone's keyboard would cover the files.
+  #focus() {
+    if (matchMedia("(pointer: fine)").matches) this.#composer.focus();
+  }
+
+  // Empties the tray, and returns the members of an outbox entry.
+  take() {
+    const local = this.#draft;
+    if (!local.length) return {};
+    this.#draft = [];
+    return { local, waiting: true };
+  }
+
+  takeBack({ local }) {
+    if (local) this.#draft = [...local, ...this.#draft];
+  }
+
+  button() {
+    return fileButton("plus", "Attach files", () => chooseFiles({ multiple: true }, (blobs) => this.add(blobs)));
+  }
+
+  view() {
+    const draft = this.#draft;
+    return draft.length > 0 && html`<ul class="files tray" aria-label="Attached files">
+      ${keyed(draft, ({ Local }) => Local, (file) => this.#card(file))}
+    </ul>`;
+  }
+
+  #card(file) {
+    const upload = this.#files.unsent.uploadOf(file);
+    const replace = (...files) => {
+      this.#draft = this.#draft.flatMap((each) => (each.Local === file.Local ? files : each));
+      this.#focus();
+    };
+    const describe = () => this.#files.describe(file, upload.thumbnail, (Alt) => replace({ ...file, Alt }));
+    return unsentCard(file, upload, html`
+      ${upload.thumbnail && html`
+        <button class="icon-button alt-text ${file.Alt && "given"}" type="button" aria-haspopup="dialog"
+          aria-label="Alt text of ${shownName(file)}" title=${file.Alt ?? "Add a description"}
+          @click=${describe}>Alt</button>`}
+      ${fileButton("close", `Remove ${shownName(file)}`, () => replace())}`);
+  }
+}

@@ -1,0 +1,86 @@
+// One unsent file on its way to the cluster: its bytes, its preview, its progress, and retries.
+
+import { backoffMs } from "../raftchat-request.js";
+import { isCommonPicture } from "./kinds.js";
+
+const LOST = "This browser no longer has the file. Attach it again.";
+const RETRIES_MAX = 2; // each tries every node; then it waits for the user, or for a new connection
+
+export class Upload {
+  state = "idle"; // idle, sending, done, failed
+  progress = 0; // from 0 to 1
+  problem = null; // of the last attempt
+  thumbnail = ""; // an object URL
+  size = {}; // { Width, Height } of a picture or video
+  hashes = null; // { Hash, Preview } once it is done
+  #name;
+  #io;
+  #prepared;
+  #attempt = null;
+
+  // bytes: a promise of the Blob, or of nothing. io: examine(blob), upload(blob, options), changed().
+  constructor(file, bytes, io) {
+    this.#name = file.Name;
+    this.#io = io;
+    this.#prepared = this.#prepare(file, bytes);
+  }
+
+  async #prepare(file, bytes) {
+    const blob = await bytes;
+    if (!blob) {
+      this.#set({ state: "failed", problem: new Error(LOST) });
+      return {};
+    }
+    const { preview, ...size } = await this.#io.examine(blob);
+    const shown = preview ?? (size.Width && isCommonPicture(file) && blob);
+    this.#set({ size, thumbnail: shown ? URL.createObjectURL(shown) : "" });
+    return { blob, preview };
+  }
+
+  #set(change) {
+    Object.assign(this, change);
+    this.#io.changed();
+  }
+
+  async start() {
+    if (this.state === "sending" || this.state === "done") return;
+    const { signal } = (this.#attempt = new AbortController());
+    this.#set({ state: "sending", progress: 0, problem: null });
+    for (let failures = 0; !signal.aborted; failures++) {
+      try {
+        const hashes = await this.#send(signal);
+        if (!signal.aborted) this.#set({ state: "done", problem: null, hashes });
+        return;
+      } catch (problem) {
+        if (signal.aborted) return;
+        const goesOn = problem.passing && failures < RETRIES_MAX;
+        this.#set({ state: goesOn ? "sending" : "failed", progress: 0, problem });
+        if (!goesOn) return;
+        const delay = Math.max(problem.retryAfterMs, backoffMs(failures + 1, Math.random));
+        await new Promise((resolve) => setTimeout(resolve, delay));
+      }
+    }
+  }
+
+  async #send(signal) {
+    const { blob, preview } = await this.#prepared;
+    if (!blob) throw new Error(LOST);
+    const { upload } = this.#io;
+    const onProgress = (sent, total) => this.#set({ progress: total ? sent / total : 1, problem: null });
+    // The small one goes first, so that its failure does not repeat the large one.
+    const Preview = preview ? (await upload(preview, { name: "preview", signal })).Hash : undefined;
+    const { Hash } = await upload(blob, { name: this.#name, onProgress, signal });
+    return { Hash, Preview };
+  }
+
+  // Cancels the request, and forgets what the cluster has. `start` begins again.
+  reset() {
+    this.#attempt?.abort();
+    this.#set({ state: "idle", problem: null, hashes: null });
+  }
+
+  close() {
+    this.#attempt?.abort();
+    this.#prepared.then(() => URL.revokeObjectURL(this.thumbnail));
+  }
+}

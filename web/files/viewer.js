@@ -1,0 +1,92 @@
+// Shows a picture across the screen. Arrow keys and swipes go through the pictures of the messages around it.
+
+import { sizeText } from "../text/units.js";
+import { element } from "../ui/element.js";
+import { icon } from "../ui/icons.js";
+import { html, keyed, render } from "../ui/render.js";
+import { fileButton, fileLabel } from "./cards.js";
+import { isCommonPicture, shownName } from "./kinds.js";
+import { filePath, Source } from "./source.js";
+
+const SWIPE_PX = 60;
+const STEPS = { ArrowLeft: -1, ArrowRight: 1 };
+
+export class Viewer {
+  #dialog = element("dialog", { className: "viewer", id: "viewer", "aria-label": "Picture" });
+  // A picture goes with its message: deleted, or no longer for this reader.
+  #removals = new MutationObserver(() => this.#link.isConnected || this.#dialog.close());
+  #app;
+  #link = null; // the picture in its message
+  #sources = []; // of its preview and of the file itself
+  #zoomed = false;
+  #touchX = null;
+
+  constructor(app) {
+    const dialog = document.body.appendChild(this.#dialog);
+    this.#app = app;
+    dialog.addEventListener("keydown", ({ key }) => STEPS[key] && !this.#zoomed && this.#step(STEPS[key]));
+    dialog.addEventListener("close", () => {
+      if (dialog.open) return;
+      this.#removals.disconnect();
+      for (const source of this.#sources) source.close();
+      render(null, dialog);
+    });
+  }
+
+  show(link) {
+    for (const source of this.#sources) source.close();
+    const changed = () => this.#dialog.open && this.#draw();
+    this.#sources = [true, false].map((preview) => new Source(this.#app.chat, link.file, { preview, changed }));
+    [this.#link, this.#zoomed] = [link, false];
+    this.#draw();
+    if (this.#dialog.open) return;
+    this.#dialog.showModal();
+    this.#removals.observe(document.body, { childList: true, subtree: true });
+  }
+
+  get #links() {
+    return [...(this.#link.closest(".log") ?? this.#link.closest("file-list")).querySelectorAll(".file-picture")];
+  }
+
+  #step(by) {
+    const links = this.#links;
+    this.show(links.at((links.indexOf(this.#link) + by) % links.length));
+  }
+
+  #toggleZoom() {
+    this.#zoomed = !this.#zoomed;
+    this.#draw();
+  }
+
+  #onTouchEnd({ changedTouches: [{ clientX }] }) {
+    const moved = clientX - (this.#touchX ?? clientX);
+    if (!this.#zoomed && visualViewport.scale <= 1 && Math.abs(moved) > SWIPE_PX) this.#step(-Math.sign(moved));
+  }
+
+  #draw() {
+    const [{ file }, links, [small, whole]] = [this.#link, this.#links, this.#sources];
+    // The preview is in the cache, and fills most screens.
+    const source = (this.#zoomed || file.Type === "image/gif") && isCommonPicture(file) ? whole : small;
+    const close = () => this.#dialog.close();
+    const picture = () => html`<img src=${source.url} alt=${file.Alt || shownName(file)} @error=${() => source.recover()} />`;
+    render(html`
+      <div class="viewer-bar">
+        <div role="status">
+          ${fileLabel(file, whole.failure || `${links.indexOf(this.#link) + 1} of ${links.length} · ${sizeText(file.Size)}`)}
+        </div>
+        ${links.length > 1 && fileButton("previous", "Previous picture", () => this.#step(-1))}
+        ${links.length > 1 && fileButton("next", "Next picture", () => this.#step(1))}
+        ${fileButton("search", this.#zoomed ? "Fit to the screen" : "Show in full size", () => this.#toggleZoom())}
+        <a class="button icon-button" href="${filePath(file)}?download=true" download=${file.Name} aria-label="Download"
+          title="Download" @click=${(event) => whole.download(event, this.#app.store.other)}>${icon("download")}</a>
+        ${fileButton("close", "Close", close)}
+      </div>
+      <div class="viewer-stage ${this.#zoomed && "zoomed"}" tabindex="0" autofocus
+        @click=${({ target }) => (target.matches("img") ? this.#toggleZoom() : close())}
+        @touchstart=${({ touches }) => (this.#touchX = touches.length === 1 ? touches[0].clientX : null)}
+        @touchend=${(event) => this.#onTouchEnd(event)}>
+        ${source.failure ? html`<p role="alert">${source.failure}</p>` : keyed([file.Hash], String, picture)}
+      </div>
+      ${file.Alt && html`<p class="viewer-alt" dir="auto" aria-hidden="true">${file.Alt}</p>`}`, this.#dialog);
+  }
+}

@@ -1,0 +1,90 @@
+// The dialog that creates a room, public or private.
+
+import { plain, written } from "../text/names.js";
+import { words } from "../text/words.js";
+import { icon } from "../ui/icons.js";
+import { html, render } from "../ui/render.js";
+import { addDialog, goTo } from "./parts.js";
+
+// Returns the function that opens it, with a suggested name if there is one.
+export function mountCreate({ store, session, privateRooms, find }) {
+  const dialog = addDialog(store, "create-dialog", "Create a room");
+  let busy = false;
+
+  const go = (name) => {
+    if (!dialog.open) return;
+    dialog.close();
+    goTo(store, name);
+  };
+  // Returns what to show if the room is not created.
+  const create = async (name, isPrivate, despiteSimilar) => {
+    if (!name) return { problem: "Enter a name." };
+    if (/\/|^\.\.?$/.test(name)) return { problem: "A name cannot contain a slash, or be just one or two dots." };
+    const similar = await session.named(name);
+    const room = store.rooms.get(similar);
+    if (room && !despiteSimilar) {
+      const wouldHide = isPrivate && !room.role;
+      const advice = wouldHide ? " It can be made private in its settings." : "";
+      const problem = `There is a ${room.role ? "private" : "public"} room of this name: ${similar}.${advice}`;
+      return { problem, similar, anyway: !wouldHide && plain(similar) !== plain(name) && name };
+    }
+    if (isPrivate) session.roleChanged(name, (await privateRooms.make(name)).Role);
+    else await session.createRoom(name);
+    return go(name);
+  };
+  const submit = async (event, despiteSimilar = false) => {
+    event.preventDefault();
+    if (busy) return;
+    busy = true;
+    draw();
+    const work = create(written(find("create-name").value), find("create-private").checked, despiteSimilar);
+    const outcome = await work.catch((problem) => ({ problem: words(problem) }));
+    busy = false;
+    if (!dialog.open) return;
+    draw(outcome);
+    find("create-name").focus();
+  };
+
+  function draw({ problem, similar, anyway } = {}) {
+    // Only an account can own a room, and with --auth open a name proves nothing.
+    const mayOwn = store.account && store.auth !== "open";
+    const view = html`<form autocomplete="off" @submit=${submit} @input=${() => draw()}>
+      <h2>Create a room</h2>
+      <label class="caption" for="create-name">Name</label>
+      <input id="create-name" type="text" dir="auto" maxlength="255" required autocapitalize="none"
+        placeholder="For example: design" aria-describedby="create-said" />
+      <fieldset ?hidden=${!mayOwn}>
+        <legend class="caption">Who can see it</legend>
+        <label class="option">
+          <input name="access" type="radio" checked />${icon("hash")}
+          <span>Public <small>Everyone here can find, read and join it.</small></span>
+        </label>
+        <label class="option">
+          <input id="create-private" name="access" type="radio" />${icon("lock")}
+          <span>Private <small>For the people you add.</small></span>
+        </label>
+      </fieldset>
+      <p class="note" ?hidden=${mayOwn}>
+        Everyone here can read it. ${store.auth !== "open" && "Log in to create a private room."}
+      </p>
+      <p class="bad" id="create-said" role="alert" ?hidden=${!problem}>${problem}</p>
+      <div class="acts">
+        <button type="button" @click=${() => dialog.close()}>Cancel</button>
+        ${anyway && html`<button id="create-anyway" type="button" @click=${(event) => submit(event, true)}>
+          Create ${anyway} anyway</button>`}
+        ${similar && html`<button class="yes" id="create-open" type="button" @click=${() => go(similar)}>
+          Open ${similar}</button>`}
+        <button class="yes" type="submit" ?hidden=${similar}>${busy ? "Creating…" : "Create room"}</button>
+      </div>
+    </form>`;
+    render(view, dialog);
+  }
+
+  store.on("account", () => dialog.open && draw());
+  return (name) => {
+    draw();
+    find("create-name").form.reset();
+    if (typeof name === "string") find("create-name").value = name;
+    dialog.showModal();
+  };
+}

@@ -1,0 +1,129 @@
+// Opens direct messages, and has the dialog that chooses their people.
+
+import { coalesced } from "../state/coalesce.js";
+import { written } from "../text/names.js";
+import { matching } from "../text/search.js";
+import { words } from "../text/words.js";
+import { soon } from "../ui/element.js";
+import { icon } from "../ui/icons.js";
+import { isComposed } from "../ui/keys.js";
+import { html, keyed, render } from "../ui/render.js";
+import { addDialog, face, goTo } from "./parts.js";
+
+const OTHERS_MAX = 8;
+
+// Throws Problem.
+export async function openDirect({ store, chat, session }, users, beforeGoing = () => true) {
+  const { Name } = await chat.direct(users);
+  // Without its record, the room would be shown under its random name.
+  if (!store.rooms.get(Name)?.direct) {
+    const { rooms, index } = await chat.myRooms({ prefix: Name, limit: 1 });
+    if (store.account) for (const record of rooms) session.recordChanged(record, index);
+  }
+  if (beforeGoing()) goTo(store, Name);
+}
+
+export class DirectDialog {
+  #app;
+  #dialog;
+  #text = "";
+  #found = null; // [{ User }], once there is an answer
+  #chosen = new Set();
+  #problem = "";
+  #load = coalesced(() => this.#ask());
+
+  constructor(app) {
+    this.#app = app;
+    this.#dialog = addDialog(app.store, "direct-dialog", "New direct message");
+    app.store.on("presence", soon(() => this.#dialog.open && this.#draw()));
+    app.store.on("account", () => app.store.account || this.#dialog.close());
+  }
+
+  show() {
+    this.#chosen.clear();
+    this.#found = null;
+    this.#type("");
+    this.#dialog.showModal();
+  }
+
+  get #names() {
+    const names = matching(this.#found ?? [], this.#text).map(({ User }) => User);
+    return names.filter((name) => name !== this.#app.store.name);
+  }
+
+  async #ask() {
+    try {
+      this.#found = await this.#app.accounts.people(written(this.#text));
+    } catch (problem) {
+      this.#problem = words(problem);
+    }
+    if (this.#dialog.open) this.#draw();
+  }
+
+  #type(text) {
+    [this.#text, this.#problem] = [text, ""];
+    this.#draw();
+    this.#load();
+  }
+
+  #toggle(name) {
+    if (!this.#chosen.delete(name) && this.#chosen.size < OTHERS_MAX) this.#chosen.add(name);
+    this.#type("");
+  }
+
+  // Enter adds the best match. In an empty field it opens the conversation.
+  #onKey(event) {
+    if (event.key === "Backspace" && !this.#text && this.#chosen.size) this.#toggle([...this.#chosen].at(-1));
+    if (event.key !== "Enter" || !this.#text || isComposed(event)) return;
+    event.preventDefault();
+    const names = this.#names.filter((name) => !this.#chosen.has(name));
+    const best = names.find((name) => name.toLowerCase().startsWith(written(this.#text).toLowerCase())) ?? names[0];
+    if (best) this.#toggle(best);
+  }
+
+  async #submit(event) {
+    event.preventDefault();
+    const close = () => {
+      const { open } = this.#dialog;
+      this.#dialog.close();
+      return open;
+    };
+    if (!this.#chosen.size) this.#problem = "Choose at least one person.";
+    else this.#problem = await openDirect(this.#app, [...this.#chosen], close).then(() => "", words);
+    if (this.#dialog.open) this.#draw();
+  }
+
+  #draw() {
+    const { store, find } = this.#app;
+    const [names, chosen] = [this.#names, this.#chosen];
+    const row = (name) => html`<li><label>
+      ${face(store, name)}<span class="name" dir="auto">${name}</span>
+      <small>${store.online.has(name) && " online"}</small>
+      <input type="checkbox" .checked=${chosen.has(name)} ?disabled=${chosen.size >= OTHERS_MAX && !chosen.has(name)}
+        @change=${() => this.#toggle(name)} />
+    </label></li>`;
+    const remove = (name) => {
+      find("direct-name").focus();
+      this.#toggle(name);
+    };
+    const chip = (name) => html`<button type="button" aria-label="Remove ${name}" @click=${() => remove(name)}>
+      <bdi>${name}</bdi>${icon("close")}</button>`;
+    const count = chosen.size ? `${chosen.size} of ${OTHERS_MAX} people chosen.` : `Choose up to ${OTHERS_MAX} people.`;
+    const view = html`<form autocomplete="off" @submit=${(event) => this.#submit(event)}>
+      <h2>New direct message</h2>
+      <input id="direct-name" type="text" dir="auto" aria-label="Find people" placeholder="Find people" maxlength="255"
+        autocapitalize="none" .value=${this.#text} @input=${({ target }) => this.#type(target.value)}
+        @keydown=${(event) => this.#onKey(event)} />
+      <p class="note ${this.#problem && "bad"}" id="direct-said" role="status">
+        ${this.#problem || (this.#found && !names.length ? "Nobody found." : count)}
+      </p>
+      <ul aria-label="People">${keyed(names, (name) => name, row)}</ul>
+      <div class="filters">${[...chosen].map(chip)}</div>
+      <div class="acts">
+        <button type="button" @click=${() => this.#dialog.close()}>Cancel</button>
+        <button class="yes" type="submit">Open conversation</button>
+      </div>
+    </form>`;
+    render(view, this.#dialog);
+  }
+}

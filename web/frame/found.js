@@ -1,0 +1,56 @@
+// The options of the search dialog: rooms, people and messages. Each is { key, view, run }, perhaps with a label.
+
+import { looks, written } from "../text/names.js";
+import { snippet } from "../text/snippet.js";
+import { momentText } from "../ui/element.js";
+import { avatar } from "../ui/avatar.js";
+import { html } from "../ui/render.js";
+import { face, goTo, roomSign } from "./parts.js";
+import { describe, fit, isMuted, isUnused, partnerOf, roomOf, titleOf } from "./rooms.js";
+
+const ROOMS_MAX = 12;
+
+const news = (room) => (room.joined && !isMuted(room) ? room.unread : 0);
+
+export function roomOptions({ store }, text) {
+  const wanted = looks(text.replace(/^[#@](?=.)/, ""));
+  const exact = written(text);
+  return [...store.rooms]
+    .filter(([name, room]) => (name !== store.room || wanted) && !isUnused(name, room))
+    .map(([name, room]) => ({ name, room, rank: name === exact ? -1 : fit(titleOf(store, name), wanted) }))
+    .filter(({ rank }) => rank < Infinity)
+    .sort((a, b) => a.rank - b.rank || news(b.room) - news(a.room) || b.room.lastID - a.room.lastID)
+    .slice(0, ROOMS_MAX)
+    .map(({ name, room }) => ({
+      key: `room ${name}`,
+      kind: news(room) ? "has-unread" : "",
+      partner: partnerOf(store, room),
+      label: describe(titleOf(store, name), room, store.online.has(partnerOf(store, room))),
+      view: html`${roomSign(store, room)}<span class="name" dir="auto">${titleOf(store, name)}</span>`,
+      run: () => goTo(store, name),
+    }));
+}
+
+export const personOption = ({ store, openDirect }, name) => ({
+  key: `person ${name}`,
+  label: `Message ${name}${store.online.has(name) ? ", online" : ""}`,
+  view: html`${face(store, name)}<span class="name" dir="auto">${name}</span>`,
+  run: () => openDirect([name]),
+});
+
+export function messageOption({ store }, result) {
+  const { RoomName, Post } = result;
+  const place = roomOf(store, RoomName).direct ? "with " : "in #";
+  result.parts ??= snippet(result);
+  return {
+    key: `message ${Post.ID}`,
+    kind: "result",
+    view: html`${avatar(Post.User)}<div>
+      <small><strong><bdi>${Post.User}</bdi></strong>${Post.Hook && " (bot)"} ·
+        ${place}<bdi>${titleOf(store, RoomName)}</bdi> ·
+        <time datetime=${Post.PostedAt}>${momentText(new Date(Post.PostedAt))}</time></small>
+      <p dir="auto">${result.parts.map(({ text, marked }) => (marked ? html`<mark>${text}</mark>` : text))}</p>
+    </div>`,
+    run: () => goTo(store, RoomName, Post.ID),
+  };
+}

@@ -1,0 +1,102 @@
+// The header above a room or page, and the title of the tab.
+
+import { PAGES } from "../pages/index.js";
+import { pinsButton } from "../room/pins.js";
+import { coalesced } from "../state/coalesce.js";
+import { teamName } from "../team/brand.js";
+import { soon } from "../ui/element.js";
+import { icon } from "../ui/icons.js";
+import { html, render } from "../ui/render.js";
+import { connectionReporter } from "./connection.js";
+import { showRoomMenu } from "./menus.js";
+import { iconButton, roomSign } from "./parts.js";
+import { roomOf, titleOf } from "./rooms.js";
+import { tabDrawer } from "./tab.js";
+
+const TICK_MS = 500;
+
+export function mountHeader(app) {
+  const { store, chat, find } = app;
+  const shortcut = /^(Mac|iP)/.test(navigator.platform) ? "⌘ K" : "Ctrl K";
+  const report = connectionReporter(store);
+  const memberCount = memberCounter(app, draw);
+  const drawTab = tabDrawer(store);
+  let timer = 0;
+
+  const connection = () => {
+    const { text, countdown, quiet } = report();
+    const { state, other } = store;
+    clearTimeout(timer);
+    if (state === "closed" || (quiet && state === "connecting")) timer = setTimeout(draw, TICK_MS);
+    return html`<div class=${quiet ? "hidden" : "state"} id="state" data-state=${state} data-other=${other}>
+      <span>
+        <span id="state-text" role="status">${text}</span><span id="state-in" aria-hidden="true">${countdown}</span>
+      </span>
+      <button id="state-now" type="button" ?hidden=${state !== "closed"} @click=${() => chat.wake()}>Try now</button>
+    </div>`;
+  };
+  const openMenu = (event) => showRoomMenu(app, event.currentTarget, store.room);
+  const settings = { id: "to-settings", sign: "gear", label: "Room settings", run: () => app.showSettings() };
+  const options = { label: "Conversation options", opens: "menu", run: openMenu };
+
+  function draw() {
+    const hidden = store.shown !== "room";
+    const room = roomOf(store, store.room);
+    const title = PAGES.get(store.shown)?.title ?? titleOf(store, store.room);
+    const members = memberCount();
+    const view = html`
+      <div class="place">
+        ${!hidden && roomSign(store, room)}
+        <h1 class="title" id="title" dir="auto">${title}</h1>
+        ${iconButton({ id: "room-menu", sign: "down", label: "Room options", opens: "menu", run: openMenu, hidden })}
+        <button id="to-members" type="button" aria-haspopup="dialog" aria-label="Members ${members}" title="Members"
+          ?hidden=${hidden || !room.role || room.direct}
+          @click=${() => app.showMembers()}>${icon("users")}${members}</button>
+      </div>
+      ${!hidden && room.topic && topicView(app, room.topic)}
+      ${connection()}
+      <button class="switch" id="switch" type="button" aria-label="Search" aria-haspopup="dialog"
+        aria-keyshortcuts="Control+K Meta+K" ?hidden=${store.barred} @click=${app.showSwitcher}>
+        ${icon("search")}<span>Search</span><kbd>${shortcut}</kbd>
+      </button>
+      ${pinsButton(app)}
+      ${iconButton({ ...settings, opens: "dialog", hidden, ...(room.direct && options) })}
+    `;
+    render(view, find("head"));
+    if (title) drawTab(`${title} · ${teamName(store)}`);
+    find("menu").classList.toggle("has-news", store.unread > 0);
+  }
+
+  for (const topic of ["room", "page", "connection", "team"]) store.on(topic, draw);
+  for (const topic of ["rooms", "presence"]) store.on(topic, soon(draw));
+  draw();
+}
+
+function topicView({ store, editTopic }, topic) {
+  if (!store.account) return html`<span id="topic" dir="auto" title=${topic}>${topic}</span>`;
+  return html`<button id="topic" type="button" dir="auto" title=${topic} aria-label="Topic: ${topic}"
+    aria-haspopup="dialog" @click=${() => editTopic(store.room)}>${topic}</button>`;
+}
+
+// Returns a function that gives the number of members of the open private room, or "" while that is not known.
+function memberCounter({ store, privateRooms }, changed) {
+  let room = "";
+  let count = "";
+  const load = coalesced(async () => {
+    const asked = room;
+    const members = asked && (await privateRooms.members(asked).catch(() => null));
+    if (!members || asked !== room) return;
+    count = members.length;
+    changed();
+  });
+  document.addEventListener("close", ({ target }) => target.id === "members-dialog" && load(), true);
+  return () => {
+    const { role, direct } = roomOf(store, store.room);
+    const open = role && !direct ? store.room : "";
+    if (open !== room) {
+      [room, count] = [open, ""];
+      load();
+    }
+    return count;
+  };
+}

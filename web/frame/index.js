@@ -1,0 +1,36 @@
+// Everything around the room or page that is shown: sidebar, header, their dialogs, notifications and focus.
+
+import { MENTIONS } from "../state/finder.js";
+import { words } from "../text/words.js";
+import { mountBrowse } from "./browse.js";
+import { mountCreate } from "./create.js";
+import { DirectDialog, openDirect } from "./direct.js";
+import { mountFocus } from "./focus.js";
+import { mountHeader } from "./header.js";
+import { mountInvite } from "./invite.js";
+import { mountNotify } from "./notify.js";
+import { mountJump, mountTopic } from "./room-forms.js";
+import { mountNotice, mountShell } from "./shell.js";
+import { mountSidebar } from "./sidebar.js";
+import { Switcher } from "./switcher.js";
+import { mountTyping } from "./typing.js";
+
+export function mountFrame(app) {
+  app.notice = mountNotice(app);
+  app.notifier = mountNotify(app);
+  app.createRoom = mountCreate(app);
+  app.browseRooms = mountBrowse(app);
+  app.invite = mountInvite(app);
+  app.editTopic = mountTopic(app);
+  app.jumpToDate = mountJump(app);
+  const [switcher, direct] = [new Switcher(app), new DirectDialog(app)];
+  app.showSwitcher = () => switcher.show();
+  app.showMentions = () => switcher.show(`${MENTIONS} `);
+  app.newDirect = () => direct.show();
+  app.openDirect = (users) => openDirect(app, users).catch((problem) => app.notice(words(problem)));
+  mountTyping(app);
+  mountShell(app);
+  mountHeader(app);
+  mountSidebar(app);
+  mountFocus(app);
+}

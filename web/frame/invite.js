@@ -1,0 +1,44 @@
+// The dialog that tells how others get in: the address of this page, and how accounts are made here.
+
+import { LOOPBACK, NewInvite } from "../team/new-invite.js";
+import { copy } from "../ui/copy.js";
+import { html, render } from "../ui/render.js";
+import { mayAdminister } from "./menus.js";
+import { addDialog } from "./parts.js";
+
+const ACCOUNTS = {
+  open: "They choose a name and start writing. Nobody needs an account here.",
+  optional: "They can write as guests, or create an account under “Log in” to protect their name.",
+  required: "Everyone needs an account here. Ask an administrator for an invite link.",
+};
+
+// Returns the function that opens it. Administrators create an invite link instead.
+export function mountInvite(app) {
+  const { store } = app;
+  const newInvite = new NewInvite(app);
+  const dialog = addDialog(store, "invite-dialog", "Invite people");
+  const close = () => dialog.close();
+  return (options) => {
+    if (store.account?.Role === "admin") return newInvite.show(options);
+    const { href, hostname } = new URL("./", document.baseURI);
+    const makesAccounts = store.auth !== "open" && mayAdminister(store);
+    const view = html`
+      <h2>Invite people</h2>
+      <label class="caption" for="invite-address">Send them this address</label>
+      <div class="address">
+        <input id="invite-address" type="text" readonly .value=${href} @focus=${({ target }) => target.select()} />
+        <button class="yes" type="button" autofocus @click=${(event) => copy(href, event.currentTarget)}>Copy</button>
+      </div>
+      <p class="note" ?hidden=${!LOOPBACK.test(hostname)}>
+        This address works only on this computer. For others, replace ${hostname} with the server's name on the network.
+      </p>
+      <p>${ACCOUNTS[store.auth]}</p>
+      <div class="acts">
+        ${makesAccounts && html`<a class="button" href="#//users" @click=${close}>Create accounts</a>`}
+        <button type="button" @click=${close}>Close</button>
+      </div>
+    `;
+    render(view, dialog);
+    dialog.showModal();
+  };
+}

@@ -1,0 +1,127 @@
+// The menu of a room, and the main menu at the foot of the sidebar.
+
+import { logOut } from "../pages/account.js";
+import { PAGES } from "../pages/index.js";
+import { read, write } from "../state/storage.js";
+import { words } from "../text/words.js";
+import { showMenu } from "../ui/menu.js";
+import { goTo } from "./parts.js";
+import { byName, hasUnread, roomOf, titleOf } from "./rooms.js";
+
+const LEVELS = [
+  ["all", "All messages", "bell"],
+  ["mentions", "Mentions only", "at"],
+  ["nothing", "Nothing (mute)", "bell-off"],
+];
+// Every direct message counts as a mention.
+const DIRECT_LEVELS = [["mentions", "All messages", "bell"], LEVELS.at(-1)];
+const PAGE_ICONS = { account: "user", cluster: "server", users: "users" };
+const NOTIFIER_LABELS = {
+  blocked: "Notifications are blocked by the browser",
+  unavailable: "No notifications in this browser",
+};
+
+export const mayAdminister = ({ account, keeper }) => (account ? account.Role === "admin" : keeper === "here");
+
+// Resolves to whether the work succeeded, and shows the reason if not.
+async function attempt(app, work) {
+  app.notice("");
+  try {
+    await work;
+    return true;
+  } catch (problem) {
+    app.notice(words(problem));
+    return false;
+  }
+}
+
+const changeRoom = (app, name, change) => attempt(app, app.session.setRoom(name, change));
+
+export function showRoomMenu(app, opener, name) {
+  const { store, session, notifier } = app;
+  const room = roomOf(store, name);
+  const setting = (change) => () => changeRoom(app, name, change);
+  const level = ([Notify, label, icon]) => ({
+    label,
+    icon,
+    radio: true,
+    checked: room.notify === Notify,
+    run: setting({ Notify }),
+  });
+  const personal = [
+    { label: room.starred ? "Remove star" : "Star", icon: "star", run: setting({ Starred: !room.starred }) },
+    hasUnread(room) && { label: "Mark as read", icon: "check", run: () => attempt(app, session.markRead(name)) },
+    store.account && { label: room.topic ? "Edit topic" : "Add a topic", icon: "edit", run: () => app.editTopic(name) },
+    { label: "Jump to date", icon: "calendar", run: () => app.jumpToDate(name) },
+    "-",
+    { heading: "Notify me about" },
+    ...(room.direct ? DIRECT_LEVELS : LEVELS).map(level),
+    notifier.state() === "off" && { label: "Turn on notifications in this browser", run: notifier.toggle },
+    "-",
+  ];
+  const openSettings = () => {
+    goTo(store, name);
+    app.showSettings();
+  };
+  const settings = { label: "Room settings", icon: "gear", run: openSettings };
+  const membership = room.joined
+    ? { label: "Leave room", icon: "leave", danger: true, run: () => leave(app, name) }
+    : { label: "Join room", icon: "plus", run: setting({ Joined: true }) };
+  const items = store.rooms.has(name) ? [...personal, ...(room.direct ? [] : [settings, membership])] : [settings];
+  showMenu(opener, [{ heading: titleOf(store, name) }, ...items]);
+}
+
+async function leave(app, name) {
+  const { store, privateRooms, ask } = app;
+  if (roomOf(store, name).role) {
+    const explain = "This room is private. You cannot read it again until an owner adds you.";
+    if (!(await ask(`Leave ${name}?`, { explain, yes: "Leave", danger: true })) || !store.account) return;
+    if (!(await attempt(app, privateRooms.removeMember(name, store.account.User)))) return;
+  } else if (!(await changeRoom(app, name, { Joined: false, Starred: false }))) {
+    return;
+  }
+  if (store.room !== name || store.shown !== "room") return;
+  const [next] = [...store.rooms.keys()].filter((other) => other !== name && roomOf(store, other).joined).sort(byName);
+  if (next) goTo(store, next);
+}
+
+export function showMainMenu(app, opener) {
+  const { store, notifier } = app;
+  const links = (admin) =>
+    [...PAGES]
+      .filter(([, page]) => Boolean(page.admin) === admin && !page.unlisted)
+      .map(([name, page]) => ({
+        label: page.title,
+        icon: PAGE_ICONS[name] ?? "gear",
+        href: `#//${name}`,
+        id: name === "account" ? null : `to-${name}`, // #to-account is in the sidebar
+      }));
+  const byActivity = read("rooms.order", "name") === "activity";
+  const sort = () => {
+    write("rooms.order", byActivity ? "name" : "activity");
+    store.changed("rooms");
+  };
+  const state = notifier.state();
+  const forReaders = [
+    { label: "Invite people", icon: "plus", id: "to-invite", run: app.invite },
+    {
+      label: NOTIFIER_LABELS[state] ?? "Notifications",
+      icon: "bell",
+      id: "notify",
+      checked: state === "on",
+      disabled: state in NOTIFIER_LABELS,
+      run: notifier.toggle,
+    },
+    { label: "Sort rooms by activity", icon: "sort", id: "rooms-order", checked: byActivity, run: sort },
+  ];
+  showMenu(opener, [
+    store.other && store.state === "live" && { heading: `Connected to ${store.connection.node.host}` },
+    ...links(false),
+    // Not last: on a phone that row lies over the opener, where a double tap would hit it.
+    store.account && { label: "Log out", icon: "leave", run: () => attempt(app, logOut(app)) },
+    "-",
+    ...(store.barred ? [] : forReaders),
+    "-",
+    ...(mayAdminister(store) && !store.barred ? [{ heading: "Administration" }, ...links(true)] : []),
+  ]);
+}

@@ -1,0 +1,139 @@
+// Notifications about messages in rooms that no tab shows. Each room has its own level; one tab of one device notifies.
+
+import { coalesced } from "../state/coalesce.js";
+import { read, storedAs, write } from "../state/storage.js";
+import { excerpt } from "../text/excerpt.js";
+import { permalink } from "../ui/element.js";
+import { isMuted, roomOf, titleOf } from "./rooms.js";
+
+const TEXT_MAX = 200;
+const READ_ELSEWHERE_MS = 1500; // a node may hold a read mark for a second
+const IDLE_MS = [60_000, 15 * 60_000]; // each makes a device ask one step later
+const STEP_MS = 1200; // the timers of hidden tabs are up to a second late
+const WAITING_MAX = 20; // of a flood, only the newest notify
+const LOCK = storedAs("notifier");
+
+const isWanted = (room, mentioned) =>
+  !isMuted(room) && (mentioned || room.direct || (room.joined && room.notify === "all"));
+
+// Returns { state(), toggle() }. The state is "on", "off", "blocked" or "unavailable".
+export function mountNotify({ store, chat, notice }) {
+  const tabs = shareDuty(store);
+  const shown = new Map(); // room → { note, id }
+  let isAvailable = "Notification" in window;
+
+  const state = () => {
+    if (!isAvailable) return "unavailable";
+    if (Notification.permission === "denied") return "blocked";
+    return Notification.permission === "granted" && read("notify", false) ? "on" : "off";
+  };
+  // Chrome on Android has notifications only for service workers, and says so by throwing.
+  const make = (title, options) => {
+    try {
+      return new Notification(title, options);
+    } catch {
+      isAvailable = false;
+      return null;
+    }
+  };
+  const toggle = async () => {
+    if (state() === "on") return write("notify", false);
+    // Without the permission this trial is not seen.
+    if (Notification.permission !== "granted" && make("raft-chat")) await Notification.requestPermission();
+    write("notify", Notification.permission === "granted");
+    if (state() !== "on") notice("This browser does not allow notifications from this page.");
+  };
+  const withdraw = (name) => {
+    shown.get(name)?.note.close();
+    shown.delete(name);
+  };
+
+  const isDue = ({ room: name, message, mentioned }) => {
+    const room = roomOf(store, name);
+    return message.ID > (room.readID ?? 0) && isWanted(room, mentioned) && tabs.notifies(name) && state() === "on";
+  };
+  const show = ({ room: name, message, mentioned }) => {
+    const { direct } = roomOf(store, name);
+    const author = message.Hook ? `${message.User} (bot)` : message.User;
+    const title = direct?.length <= 2 ? author : `${author} in ${titleOf(store, name)}`;
+    const renotify = Boolean(mentioned || direct);
+    const note = make(title, { body: excerpt(message, TEXT_MAX), tag: storedAs(name), renotify });
+    if (!note) return;
+    shown.set(name, { note, id: message.ID });
+    note.addEventListener("click", () => {
+      window.focus();
+      location.hash = permalink(name, message.ID);
+      withdraw(name);
+    });
+  };
+  const claim = claimer({ store, chat }, isDue, show);
+
+  store.on("arrived", (arrived) => {
+    if (arrived.own || state() !== "on") return;
+    if (store.account) claim(arrived, tabs.idleMs());
+    else if (isDue(arrived)) show(arrived);
+  });
+  store.on("read", (name) => roomOf(store, name).readID >= shown.get(name)?.id && withdraw(name));
+  store.on("rights", (name) => store.rooms.has(name) || withdraw(name));
+  store.on("owner", () => [...shown.keys()].forEach(withdraw));
+  chat.on("deleted", (name, id) => shown.get(name)?.id === id && withdraw(name));
+  return { state, toggle };
+}
+
+// Returns `claim(arrived, idleMs)`. The cluster gives each message to the first of an account's devices that asks.
+// The one that was used last asks first.
+function claimer({ store, chat }, isDue, show) {
+  let waiting = [];
+  const isStillDue = (arrived) => arrived.account === store.account?.ID && isDue(arrived);
+  const askAll = coalesced(async () => {
+    while (waiting.length) {
+      const arrived = waiting.shift();
+      // Without an answer, two notifications are better than none.
+      const isOurs = await chat.claimNotification({ room: arrived.room, id: arrived.message.ID }).catch(() => true);
+      if (isOurs && isStillDue(arrived)) show(arrived);
+    }
+  });
+  const enqueue = (arrived) => {
+    if (!isStillDue(arrived)) return;
+    waiting = [...waiting, arrived].slice(-WAITING_MAX);
+    askAll();
+  };
+  return (arrived, idleMs) => {
+    const delay = READ_ELSEWHERE_MS + STEP_MS * IDLE_MS.filter((ms) => idleMs >= ms).length;
+    setTimeout(enqueue, delay, { ...arrived, account: store.account.ID });
+  };
+}
+
+// What the tabs of this browser know of each other. notifies(room): this tab holds the lock, and no tab shows the
+// room. idleMs(): since any of them was used.
+function shareDuty(store) {
+  let holdsLock = !navigator.locks;
+  navigator.locks?.request(LOCK, () => {
+    holdsLock = true;
+    return new Promise(() => {}); // held until the tab closes
+  });
+  const channel = "BroadcastChannel" in window ? new BroadcastChannel(LOCK) : null;
+  const others = new Map(); // tab → the room that it shows
+  const tab = String(performance.timeOrigin + performance.now());
+  let usedAt = 0;
+  const visible = () => (document.hidden || store.shown !== "room" ? "" : store.room);
+  const announce = (seen = visible()) => {
+    usedAt = Date.now();
+    channel?.postMessage({ tab, seen });
+  };
+  channel?.addEventListener("message", ({ data }) => {
+    usedAt = Date.now();
+    if (data.seen) others.set(data.tab, data.seen);
+    else others.delete(data.tab);
+  });
+  document.addEventListener("visibilitychange", () => announce());
+  for (const topic of ["room", "page"]) store.on(topic, () => announce());
+  const onUse = () => Date.now() - usedAt > STEP_MS && announce();
+  for (const use of ["keydown", "pointerdown"]) addEventListener(use, onUse);
+  addEventListener("pagehide", () => announce(""));
+  announce();
+  return {
+    notifies: (room) => holdsLock && ![visible(), ...others.values()].includes(room),
+    idleMs: () => Date.now() - usedAt,
+  };
+}

@@ -1,0 +1,56 @@
+// What the parts of the frame share.
+
+import { written } from "../text/names.js";
+import { avatar } from "../ui/avatar.js";
+import { element, permalink } from "../ui/element.js";
+import { icon } from "../ui/icons.js";
+import { html, render } from "../ui/render.js";
+import { partnerOf, signOf } from "./rooms.js";
+
+const SEARCH_AFTER_MS = 150;
+
+export const iconButton = ({ id, sign, label, run, opens = null, hidden = false }) =>
+  html`<button class="icon-button" id=${id} type="button" aria-label=${label} title=${label} aria-haspopup=${opens}
+    ?hidden=${hidden} @click=${run}>${icon(sign)}</button>`;
+
+// An avatar with a dot while the person is online.
+export const face = (store, name) =>
+  html`<span class="face ${store.online.has(name) ? "online" : ""}">${avatar(name)}</span>`;
+
+export const roomSign = (store, room) =>
+  partnerOf(store, room) ? face(store, partnerOf(store, room)) : icon(signOf(room));
+
+// Adds an empty dialog to the document. A click beside it closes it, and so does losing the right to read.
+export function addDialog(store, id, label) {
+  const dialog = document.body.appendChild(element("dialog", { id, className: "frame-dialog", "aria-label": label }));
+  let pressedBeside = false;
+  dialog.addEventListener("pointerdown", ({ clientX: x, clientY: y }) => {
+    const { left, right, top, bottom } = dialog.getBoundingClientRect();
+    pressedBeside = x < left || x > right || y < top || y > bottom;
+  });
+  dialog.addEventListener("click", ({ target }) => pressedBeside && target === dialog && dialog.close());
+  // The names of private rooms must not stay in the document after a logout. Emptying it whenever it closes would
+  // make Chromium lose the caret of the field that gets the focus back.
+  store.on("account", () => {
+    if (store.barred) dialog.close();
+    if (!dialog.open && !store.account) render(null, dialog);
+  });
+  return dialog;
+}
+
+// Opens a room at once. The browser's own "hashchange" can come after the next key, which would go to the old room.
+export function goTo(store, name, id = 0) {
+  const isThere = location.hash === permalink(name, id);
+  if (!isThere) history.pushState(null, "", permalink(name, id));
+  if (!isThere || id) dispatchEvent(new HashChangeEvent("hashchange"));
+  store.changed("chosen");
+}
+
+// Returns a function that asks the server for rooms that are not loaded yet, once the typing pauses.
+export function roomSearch(session) {
+  let timer = 0;
+  return (text) => {
+    clearTimeout(timer);
+    timer = setTimeout(() => session.findRooms(written(text)), SEARCH_AFTER_MS);
+  };
+}

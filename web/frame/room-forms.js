@@ -1,0 +1,51 @@
+// Two small dialogs about a room: its topic, and the date to jump to. Each `mount…` returns `open(room)`.
+
+import { FormDialog } from "../dialogs/form-dialog.js";
+import { words } from "../text/words.js";
+import { goTo } from "./parts.js";
+import { roomOf } from "./rooms.js";
+
+const TOPIC = {
+  name: "text",
+  label: "What is this room about?",
+  hint: "Everyone in the room sees it and can change it.",
+  optional: true,
+  codes: /^topic_/,
+};
+
+export function mountTopic({ store, chat, notice, find }) {
+  let room = "";
+  const dialog = new FormDialog({
+    name: "topic-form",
+    title: "Topic",
+    yes: "Save",
+    fields: (form) => form.field(TOPIC),
+    send: ({ text }) => chat.setTopic(room, text.trim()),
+    done: () => notice(""),
+    failed: (problem) => notice(words(problem)),
+  });
+  store.on("account", () => store.account || dialog.discard());
+  return (name) => {
+    room = name;
+    dialog.show();
+    find("topic-form-text").value = roomOf(store, room).topic ?? "";
+  };
+}
+
+export function mountJump({ store, chat, notice, find }) {
+  let room = "";
+  const dialog = new FormDialog({
+    name: "jump",
+    title: "Jump to date",
+    yes: "Jump",
+    fields: (form) => form.field({ name: "day", label: "Date", type: "date", min: "1970-01-02", max: "9999-12-30" }),
+    send: ({ day }) => chat.messageAt(room, new Date(`${day}T00:00`)), // with a time, it is local
+    done: (_, id) => goTo(store, room, id ?? 0),
+    failed: (problem) => notice(words(problem)),
+  });
+  return (name = store.room) => {
+    room = name;
+    dialog.show();
+    find("jump-day").valueAsNumber = Date.now() - new Date().getTimezoneOffset() * 60_000;
+  };
+}

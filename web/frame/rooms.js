@@ -1,0 +1,85 @@
+// How rooms are grouped, sorted, ranked and described. Does not know the document.
+
+import { looks } from "../text/names.js";
+
+const COUNT_MAX = 99;
+// A room that is open by its address, but is not in the list.
+const UNLISTED = { unread: 0, mentions: 0, lastID: 0, role: "", joined: false, starred: false, notify: "mentions" };
+
+export const byName = new Intl.Collator(undefined, { numeric: true, sensitivity: "base" }).compare;
+export const roomOf = (store, name) => store.rooms.get(name) ?? UNLISTED;
+export const isMuted = (room) => room.notify === "nothing";
+export const hasUnread = (room) => Boolean(room.unread || room.some);
+export const signOf = (room) => (room.direct ? "users" : room.role ? "lock" : "hash");
+export const countText = (count, more = false) => Math.min(count, COUNT_MAX) + (more || count > COUNT_MAX ? "+" : "");
+
+// A direct room is called after the other people in it.
+export function titleOf(store, name) {
+  const { direct } = roomOf(store, name);
+  return direct ? direct.filter((user) => user !== store.name).join(", ") || "Deleted account" : name;
+}
+
+// The other person of a direct room of two, else "".
+export const partnerOf = (store, { direct }) =>
+  (direct?.length === 2 && direct.find((user) => user !== store.name)) || "";
+
+// A direct room in which nobody has written yet. Its name tells it before its record has arrived.
+export const isUnused = (name, room) => !room.lastID && Boolean(room.direct || /^dm-[0-9a-f]{24}$/.test(name));
+
+// What a screen reader says: "ops, private, 4 unread, 1 mention".
+export function describe(title, room, isOnline = false) {
+  const { role, direct, unread, some, mentions } = room;
+  const parts = [
+    title,
+    isOnline && "online",
+    role && !direct && "private",
+    isMuted(room) && "muted",
+    unread ? `${countText(unread, some)} unread` : some && "unread",
+    mentions && `${countText(mentions)} mention${mentions === 1 ? "" : "s"}`,
+  ];
+  return parts.filter(Boolean).join(", ");
+}
+
+// Returns a function that sorts a Set of names. It starts from its last result, because sorting thousands of names
+// for each message would take longer than a frame.
+export function sorter(compare) {
+  let known = [];
+  return (names) => {
+    const kept = known.filter((name) => names.has(name));
+    if (kept.length === known.length && known.length === names.size) return known;
+    const there = new Set(kept);
+    known = [...kept, ...[...names].filter((name) => !there.has(name))].sort(compare);
+    return known;
+  };
+}
+
+// The names in each section of the sidebar. The open room is listed even if it is not joined.
+export function sections(store, sorted, byActivity) {
+  const listed = new Set();
+  store.rooms.forEach((room, name) => (room.starred || (room.joined && !isUnused(name, room))) && listed.add(name));
+  if (store.room && !store.timeline.refused && !store.barred) listed.add(store.room);
+  const found = { starred: [], rooms: [], direct: [] };
+  for (const name of sorted(listed)) {
+    const { starred, direct } = roomOf(store, name);
+    found[starred ? "starred" : direct ? "direct" : "rooms"].push(name);
+  }
+  for (const section of byActivity ? Object.keys(found) : ["direct"]) {
+    const dated = found[section].map((name) => ({ name, id: roomOf(store, name).lastID }));
+    found[section] = dated.sort((a, b) => b.id - a.id).map(({ name }) => name);
+  }
+  return found;
+}
+
+// How well a name fits what was typed. Lower is better; Infinity is no match.
+export function fit(name, wanted) {
+  const text = looks(name);
+  const at = text.indexOf(wanted);
+  if (at === 0) return text.length === wanted.length ? 0 : 1;
+  if (at > 0) return /[\s._-]/.test(text[at - 1]) ? 2 : 3;
+  let from = 0;
+  for (const letter of wanted) {
+    from = text.indexOf(letter, from) + 1;
+    if (!from) return Infinity;
+  }
+  return 4;
+}

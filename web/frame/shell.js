@@ -1,0 +1,51 @@
+// Which page is shown, the skip button, the notice, and the sidebar as a drawer on narrow screens.
+
+import { PAGES } from "../pages/index.js";
+import { icon } from "../ui/icons.js";
+import { html, render } from "../ui/render.js";
+import { iconButton } from "./parts.js";
+
+export function mountShell({ store, find }) {
+  const side = find("side");
+  const opener = find("menu");
+  const isOpen = () => side.classList.contains("open");
+  const setDrawer = (open) => {
+    if (open === isOpen()) return;
+    side.classList.toggle("open", open);
+    find("shade").hidden = !open;
+    find("main").inert = open;
+    opener.setAttribute("aria-expanded", open);
+    if (open) side.focus();
+    else if (side.contains(document.activeElement)) opener.focus();
+  };
+  const close = () => setDrawer(false);
+
+  render(icon("menu"), opener);
+  opener.addEventListener("click", () => setDrawer(true));
+  find("shade").addEventListener("click", close);
+  addEventListener("keydown", ({ key }) => key === "Escape" && !document.querySelector("dialog[open]") && close());
+  matchMedia("(max-width: 720px)").addEventListener("change", close);
+  addEventListener("hashchange", close);
+  // Choosing what is shown already does not change the address.
+  store.on("chosen", close);
+  addEventListener("click", ({ target }) => target.closest("a") && close());
+  find("skip").addEventListener("click", () => {
+    close();
+    find(store.shown === "room" ? "message" : `${store.shown}-page`).focus();
+  });
+
+  store.on("page", () => {
+    find("skip").textContent = store.shown === "room" ? "Skip to writing" : "Skip to the page";
+    for (const page of ["room", ...PAGES.keys()]) find(`${page}-page`).hidden = page !== store.shown;
+  });
+}
+
+// Returns `notice(text)`, for failures that have no dialog to appear in. An empty text removes the notice.
+export function mountNotice({ store, find }) {
+  const notice = (text) => {
+    const dismiss = iconButton({ sign: "close", label: "Dismiss", run: () => notice("") });
+    render(text && html`<p>${text}${dismiss}</p>`, find("notice"));
+  };
+  store.on("room", () => notice(""));
+  return notice;
+}

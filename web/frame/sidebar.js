@@ -1,0 +1,165 @@
+// The sidebar: the rooms in their sections, and the row with the account. The rooms are one tab stop: Up, Down, Home
+// and End move among them, and Right opens a room's menu. Alt+Up and Alt+Down change rooms, with Shift to unread ones.
+
+import { read } from "../state/storage.js";
+import { avatar } from "../ui/avatar.js";
+import { permalink, soon } from "../ui/element.js";
+import { icon } from "../ui/icons.js";
+import { html, keyed, memo, render } from "../ui/render.js";
+import { showMainMenu, showRoomMenu } from "./menus.js";
+import { goTo, iconButton, roomSign } from "./parts.js";
+import {
+  byName, countText, describe, hasUnread, isMuted, partnerOf, roomOf, sections, signOf, sorter, titleOf,
+} from "./rooms.js";
+
+const STEP = 200; // rows drawn at first, and added whenever the end of the list comes near
+
+export function mountSidebar(app) {
+  const { store, session, find } = app;
+  const sorted = sorter(byName);
+  let groups = null;
+  let names = []; // of all sections, from top to bottom
+  let limit = STEP;
+  let visited = ""; // the room whose row had the focus last
+
+  const nameAt = (target) => target?.closest("#rooms li")?.dataset.room;
+  const tabStop = () => find("rooms").querySelector('a[tabindex="0"]');
+  const focus = (name) => {
+    visited = name;
+    draw();
+    tabStop()?.focus();
+  };
+  const openMenu = (event) => {
+    const name = nameAt(event.target);
+    if (!name) return;
+    event.preventDefault();
+    focus(name);
+    showRoomMenu(app, tabStop().nextElementSibling, name);
+  };
+  const onKey = (event) => {
+    const at = names.indexOf(nameAt(event.target));
+    if (at < 0 || event.altKey || event.ctrlKey || event.metaKey) return;
+    if (event.key === "ArrowRight") return openMenu(event);
+    const to = { ArrowDown: at + 1, ArrowUp: at - 1, Home: 0, End: names.length - 1 }[event.key];
+    if (to === undefined) return;
+    event.preventDefault();
+    focus(names[to] ?? names[at]);
+  };
+
+  function draw() {
+    const focused = nameAt(document.activeElement);
+    groups = sections(store, sorted, read("rooms.order", "name") === "activity");
+    names = [...groups.starred, ...groups.rooms, ...groups.direct];
+    const stop = [visited, store.room].find((name) => names.includes(name)) ?? names[0];
+    const isDrawn = (name, n) => n < limit || name === stop || name === store.room || roomOf(store, name).mentions;
+    const list = (id, members) => html`<ul aria-labelledby="section-${id}" ?hidden=${!members.length}>
+      ${keyed(members, (name) => name, (name) => row(store, name, name === stop, openMenu))}
+    </ul>`;
+    const section = (id, title) => groups[id].length > 0 && [heading(id, title), list(id, groups[id])];
+    const buttons = [
+      iconButton({ id: "to-browse", sign: "search", label: "Browse rooms", opens: "dialog", run: app.browseRooms }),
+      iconButton({ id: "to-create", sign: "plus", label: "New room", opens: "dialog", run: () => app.createRoom() }),
+    ];
+    const view = html`
+      <nav class="rooms" id="rooms" aria-label="Rooms" ?hidden=${store.barred} @keydown=${onKey}
+        @contextmenu=${openMenu}>
+        ${store.account && mentionsButton(app)}
+        ${section("starred", "Starred")}
+        ${heading("rooms", "Rooms", buttons)}
+        ${list("rooms", groups.rooms.filter(isDrawn))}
+        <div id="rooms-end"></div>
+        ${store.mayDirect && [heading("direct", "Direct messages", directButton(app)), list("direct", groups.direct)]}
+      </nav>
+      ${foot(app)}
+    `;
+    render(view, find("side"));
+    // A room that moves to another section gets a new row.
+    if (focused && document.activeElement === document.body) tabStop()?.focus();
+    // Observing anew reports an end that is still near.
+    end.disconnect();
+    if (limit < groups.rooms.length || store.roomsAfter !== null) end.observe(find("rooms-end"));
+  }
+
+  const drawSoon = soon(draw);
+  const extend = (entries) => {
+    if (!entries.at(-1).isIntersecting) return;
+    if (limit >= groups.rooms.length) return session.moreRooms();
+    limit += STEP;
+    drawSoon();
+  };
+  const end = new IntersectionObserver(extend, { scrollMargin: "400px" });
+  // A room beyond the drawn rows stands at their end. Scrolling there would draw the whole list.
+  const reveal = soon(() => {
+    if (groups.rooms.indexOf(store.room) < limit) tabStop()?.scrollIntoView({ block: "nearest" });
+  });
+
+  store.on("rooms", drawSoon);
+  store.on("presence", drawSoon);
+  store.on("page", drawSoon);
+  store.on("account", draw);
+  store.on("room", () => {
+    visited = "";
+    drawSoon();
+    reveal();
+  });
+  addEventListener("keydown", (event) => {
+    if (!event.altKey || !/^Arrow(Up|Down)$/.test(event.key) || document.querySelector("dialog[open]")) return;
+    // On a Mac these keys move the caret.
+    if (event.target.value && /^Mac/.test(navigator.platform)) return;
+    event.preventDefault();
+    event.stopPropagation();
+    const at = names.indexOf(store.room);
+    const others = [...names.slice(at + 1), ...names.slice(0, Math.max(at, 0))];
+    if (event.key === "ArrowUp") others.reverse();
+    const next = others.find((name) => !event.shiftKey || isBold(roomOf(store, name)));
+    if (next) goTo(store, next);
+  }, true);
+  draw();
+}
+
+const isBold = (room) => hasUnread(room) && !isMuted(room);
+
+const heading = (id, title, buttons) => html`<div class="section"><h2 id="section-${id}">${title}</h2>${buttons}</div>`;
+
+const mentionsButton = (app) =>
+  html`<button id="to-mentions" type="button" aria-haspopup="dialog" @click=${app.showMentions}>
+    ${icon("at")}Mentions</button>`;
+
+const directButton = (app) =>
+  iconButton({ id: "to-direct", sign: "plus", label: "New direct message", opens: "dialog", run: app.newDirect });
+
+function row(store, name, isTabStop, openMenu) {
+  const room = roomOf(store, name);
+  const { unread, some, mentions, notify, role } = room;
+  const title = titleOf(store, name);
+  const isCurrent = name === store.room && store.shown === "room";
+  const isOnline = store.online.has(partnerOf(store, room));
+  const count = room.direct && !isMuted(room) ? unread : mentions;
+  return memo([title, isOnline, unread, some, mentions, notify, role, isCurrent, isTabStop], () => html`
+    <li data-room=${name}>
+      <a href=${permalink(name)} class=${isBold(room) ? "has-unread" : isMuted(room) ? "muted" : ""} title=${title}
+        tabindex=${isTabStop ? 0 : -1} aria-current=${isCurrent ? "page" : null}
+        aria-label=${describe(title, room, isOnline)} data-unread=${unread}>
+        ${signOf(room) === "lock" ? LOCK : roomSign(store, room)}
+        <span class="name" dir="auto">${title}</span>
+        ${isMuted(room) && icon("bell-off")}
+        <span class="unread">${count > 0 && countText(count)}</span>
+      </a>
+      <button class="icon-button" type="button" tabindex="-1" aria-haspopup="menu" aria-label="Options for ${title}"
+        @click=${openMenu}>${icon("more")}</button>
+    </li>
+  `);
+}
+
+const LOCK = html`<span class="lock" role="img" aria-label="private">${icon("lock")}</span>`;
+
+function foot(app) {
+  const { account, shown } = app.store;
+  const run = (event) => showMainMenu(app, event.currentTarget);
+  return html`<div class="foot">
+    <a class="me" id="to-account" href="#//account" aria-current=${shown === "account" ? "page" : null}>
+      ${account ? avatar(account.User) : icon("user")}<span dir="auto">${account?.User ?? "Log in"}</span>
+    </a>
+    ${iconButton({ id: "main-menu", sign: "gear", label: "Main menu", opens: "menu", run })}
+  </div>`;
+}

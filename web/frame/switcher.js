@@ -1,0 +1,195 @@
+// Ctrl+K: one field that finds rooms, people and messages. It also lists the user's mentions.
+
+import { Finder, HERE, MENTIONS } from "../state/finder.js";
+import { soon } from "../ui/element.js";
+import { icon } from "../ui/icons.js";
+import { isComposed } from "../ui/keys.js";
+import { html, render } from "../ui/render.js";
+import { messageOption, personOption, roomOptions } from "./found.js";
+import { addDialog, goTo, iconButton, roomSearch } from "./parts.js";
+
+const LABEL = "Search rooms, people and messages";
+const HELP = 'Also: "exact phrase", -without, from:name, before:2026-12-31, after:, on:, has:link.';
+
+export class Switcher {
+  #app;
+  #dialog;
+  #finder;
+  #findRooms;
+  #text = "";
+  #options = [];
+  #picked = ""; // by key, because new messages change the order
+  #resumed = null; // { text, picked } after a message was opened, to go on with the next result
+
+  constructor(app) {
+    const { store, chat } = (this.#app = app);
+    const redraw = () => this.#dialog.open && this.#draw();
+    this.#dialog = addDialog(store, "switcher", "Search");
+    this.#finder = new Finder(app, redraw);
+    this.#findRooms = roomSearch(app.session);
+    addEventListener("keydown", (event) => this.#onShortcut(event));
+    for (const topic of ["rooms", "presence"]) store.on(topic, soon(redraw));
+    store.on("rights", (room) => store.rooms.has(room) || this.#finder.drop(({ RoomName }) => RoomName === room));
+    chat.on("deleted", (room, id) => this.#finder.drop(({ Post }) => Post.ID === id));
+    chat.on("account", () => {
+      this.#resumed = null;
+      this.#finder.ask("");
+      if (this.#dialog.open) this.#type(this.#text);
+    });
+  }
+
+  show(text) {
+    const resumed = text ? null : this.#resumed;
+    this.#resumed = null;
+    this.#finder.ask("");
+    this.#fill(text ?? resumed?.text ?? "");
+    this.#picked = resumed?.picked ?? "";
+    this.#dialog.showModal();
+    if (resumed) this.#field.select();
+  }
+
+  get #field() {
+    return this.#app.find("switcher-name");
+  }
+
+  get #selected() {
+    return Math.max(0, this.#options.findIndex(({ key }) => key === this.#picked));
+  }
+
+  #onShortcut(event) {
+    if (event.key?.toLowerCase() !== "k" || !(event.ctrlKey || event.metaKey) || event.shiftKey || event.altKey) return;
+    event.preventDefault();
+    if (this.#dialog.open) this.#dialog.close();
+    else if (!this.#app.store.barred && !document.querySelector("dialog[open]")) this.show();
+  }
+
+  #type(text) {
+    [this.#text, this.#picked] = [text, ""];
+    this.#finder.ask(text);
+    this.#findRooms(text);
+    this.#draw();
+    this.#app.find("switcher-found").scrollTop = 0;
+  }
+
+  #fill(text) {
+    this.#type(text);
+    this.#field.value = text;
+    this.#finder.finish();
+  }
+
+  #onKey(event) {
+    const step = { ArrowDown: 1, ArrowUp: -1, Enter: 0 }[event.key];
+    if (step === undefined || isComposed(event)) return;
+    event.preventDefault();
+    if (step) this.#pick((this.#selected + step) % this.#options.length);
+    else this.#enter();
+  }
+
+  #pick(n) {
+    this.#picked = this.#options.at(n)?.key ?? "";
+    this.#draw();
+    this.#app.find(`switcher-${this.#selected}`)?.scrollIntoView({ block: "nearest" });
+  }
+
+  // While the server is asked, the people and messages that are shown belong to an earlier text.
+  async #enter() {
+    const { store, session, createRoom } = this.#app;
+    const [option, text] = [this.#options[this.#selected], this.#text];
+    if (option && (!this.#finder.busy || this.#picked || option.key.startsWith("room"))) return this.#choose(option);
+    const [name] = await Promise.all([session.named(text), this.#finder.finish()]);
+    if (!this.#dialog.open || text !== this.#text) return;
+    if (store.rooms.has(name) || name === store.room) this.#choose({ run: () => goTo(store, name) });
+    else if (this.#options[0]?.key.startsWith("person")) this.#choose(this.#options[0]);
+    else if (this.#offersRoom) this.#choose({ run: () => createRoom(name) });
+  }
+
+  get #offersRoom() {
+    return !this.#options.length && !/[:"*]/.test(this.#text);
+  }
+
+  #choose({ key, kind, run }) {
+    if (kind === "result") this.#resumed = { text: this.#text, picked: key };
+    if (kind !== "more") this.#dialog.close();
+    run();
+  }
+
+  async #more() {
+    const [at, text] = [this.#options.length - 1, this.#text];
+    await this.#finder.more();
+    if (this.#dialog.open && text === this.#text) this.#pick(Math.min(at, this.#options.length - 1));
+  }
+
+  get #status() {
+    const { busy, problem, results, next } = this.#finder;
+    if (busy || problem) return busy ? "Searching…" : problem;
+    if (results.length) return `${results.length}${next ? "+" : ""} message${results.length > 1 || next ? "s" : ""}`;
+    if (this.#options.length) return "";
+    if (this.#text.trim() === MENTIONS) return "Nobody has mentioned you yet.";
+    return this.#offersRoom ? "Nothing found. Press Enter to create a room." : "Nothing found.";
+  }
+
+  #groups() {
+    const { people, results, next } = this.#finder;
+    const rooms = roomOptions(this.#app, this.#text);
+    const isNew = (name) => !rooms.some(({ partner }) => partner === name);
+    const more = { key: "more", kind: "more", view: "Show older messages", run: () => this.#more() };
+    const messages = [...results.map((result) => messageOption(this.#app, result)), ...(next ? [more] : [])];
+    return [
+      ["Rooms", rooms],
+      ["People", people.filter(isNew).map((name) => personOption(this.#app, name))],
+      [this.#text.trim() === MENTIONS ? "Mentions" : "Messages", messages],
+    ];
+  }
+
+  #filters() {
+    const { store, jumpToDate } = this.#app;
+    const filter = (label, term) => {
+      const padded = ` ${this.#text} `;
+      const isOn = padded.includes(` ${term} `);
+      const toggle = () => {
+        this.#fill(isOn ? padded.replace(` ${term} `, " ").trim() : `${term} ${this.#text}`);
+        this.#field.focus();
+      };
+      return html`<button type="button" aria-pressed=${isOn} @click=${toggle}>${label}</button>`;
+    };
+    const named = /\s/.test(store.room) ? `in:"${store.room}"` : `in:${store.room}`;
+    const inRoom = store.shown === "room" && store.rooms.has(store.room);
+    return html`<div class="filters" role="group" aria-label="Filters">
+      ${inRoom && filter("In this room", store.rooms.get(store.room).direct ? HERE : named)}
+      ${store.account && [filter("From me", "from:me"), filter("Mentions me", MENTIONS)]}
+      ${filter("Files", "has:file")}
+      <button type="button" aria-haspopup="dialog" ?hidden=${!inRoom}
+        @click=${() => this.#choose({ run: () => jumpToDate() })}>${icon("calendar")}Jump to date</button>
+    </div>`;
+  }
+
+  #draw() {
+    const groups = this.#groups();
+    this.#options = groups.flatMap(([, options]) => options);
+    const [any, selected] = [this.#options.length > 0, this.#selected];
+    const row = (option) => {
+      const n = this.#options.indexOf(option);
+      return html`<li id="switcher-${n}" class=${option.kind} role="option" aria-selected=${n === selected}
+        aria-label=${option.label} @click=${() => this.#choose(option)}>${option.view}</li>`;
+    };
+    const group = ([title, options]) =>
+      options.length > 0 && html`<ul role="group" aria-label=${title}>${options.map(row)}</ul>`;
+    const view = html`
+      <div class="asking">
+        <input id="switcher-name" type="text" role="combobox" autocomplete="off" autocapitalize="none" maxlength="999"
+          enterkeyhint="search" dir="auto" aria-label=${LABEL} placeholder=${LABEL} aria-controls="switcher-found"
+          aria-autocomplete="list" aria-expanded=${any} aria-activedescendant=${any ? `switcher-${selected}` : null}
+          @input=${({ target }) => this.#type(target.value)} @keydown=${(event) => this.#onKey(event)} />
+        ${iconButton({ sign: "close", label: "Close", run: () => this.#dialog.close() })}
+      </div>
+      ${this.#filters()}
+      <div id="switcher-found" role="listbox" aria-label="Results" ?hidden=${!any}
+        @mousedown=${(event) => event.preventDefault()}>${groups.map(group)}</div>
+      <p class="note" id="switcher-said" role="status">${this.#status}</p>
+      <p class="note keys">
+        ${this.#text ? HELP : "Anywhere: Alt+↑ and Alt+↓ change rooms. Add Shift for unread ones."}
+      </p>
+    `;
+    render(view, this.#dialog);
+  }
+}

@@ -1,0 +1,19 @@
+// The line below the composer that tells who is typing. It is no live region: it would interrupt a screen reader.
+
+import { element } from "../ui/element.js";
+
+export function typingText(names) {
+  const [first, second] = names.map((name) => `\u2068${name}\u2069`); // isolates right-to-left names
+  if (names.length > 2) return "Several people are typing…";
+  if (second) return `${first} and ${second} are typing…`;
+  return first ? `${first} is typing…` : "";
+}
+
+export function mountTyping({ store, find }) {
+  const line = find("composer").appendChild(element("p", { id: "typing" }));
+  const draw = () => {
+    const here = [...store.typing].filter(([, { room }]) => room === store.room);
+    line.textContent = typingText(here.map(([name]) => name));
+  };
+  for (const topic of ["typing", "room"]) store.on(topic, draw);
+}

@@ -1,0 +1,204 @@
+// One's own account. Guests log in or register here; others change their password and manage logins and tokens.
+
+import { FormDialog } from "../dialogs/form-dialog.js";
+import { NewToken } from "../dialogs/token.js";
+import { pictureButtons } from "../files/picture-buttons.js";
+import { written } from "../text/names.js";
+import { endedText, FIRST_ADMIN, roleText, words } from "../text/words.js";
+import { avatar } from "../ui/avatar.js";
+import { dateText, permalink } from "../ui/element.js";
+import { Form, NAME, NEW_PASSWORD } from "../ui/form.js";
+import { html } from "../ui/render.js";
+import { SessionList } from "../ui/session-list.js";
+
+const ABOUT_ACCOUNTS = {
+  open: "Anyone can post under any name here. Accounts are only needed for administration.",
+  optional: "You can read and post as a guest. With an account, nobody else can use your name.",
+  required: words({ code: "registration_closed" }),
+};
+const FIRST = "You are on the server's own machine, so you can create the administrator, who then adds everyone else.";
+const BARRED = "Log in to read and write messages.";
+const KEPT = "Your drafts are kept, and unsent messages go out when you log in.";
+const NAME_MAX_BYTES = 255;
+
+const OWN_NAME = { ...NAME, autocomplete: "username" };
+const PASSWORD = { type: "password", autocomplete: "current-password", codes: /^login_failed/ };
+const AGAIN = { name: "again", label: "Repeat password", type: "password", autocomplete: "new-password" };
+
+const mismatch = ({ password, again = password }) => password !== again && { again: "The passwords do not match." };
+
+function backToRoom(store) {
+  if (store.page === "account") location.hash = permalink(store.room || "general");
+}
+
+// Asks first if messages are unsent. Rejects with a Problem.
+export async function logOut({ store, chat, ask }) {
+  const explain = "Your unsent messages stay in this browser until you log in here again.";
+  if (store.outbox.size && !(await ask("Log out now?", { explain, yes: "Log out" }))) return;
+  await chat.logout();
+  store.changed("logout");
+  backToRoom(store);
+}
+
+export class AccountPage {
+  #app;
+  #draw;
+  #chosen = null; // the guest's choice of #login or #register
+  #login;
+  #register;
+  #profile;
+  #sessions;
+  #password;
+  #token;
+
+  constructor(app, draw) {
+    const { store, chat } = (this.#app = app);
+    this.#draw = draw;
+    this.#login = new Form("login", draw);
+    this.#register = new Form("register", draw);
+    this.#profile = new Form("profile", draw);
+    this.#sessions = new SessionList(app, "own-sessions", draw);
+    const failed = (problem) => this.#profile.fail(problem);
+    this.#token = new NewToken(app, { created: () => this.#sessions.load(), failed });
+    this.#password = new FormDialog({
+      name: "change-password",
+      title: "Change password",
+      yes: "Save",
+      fields: (form) => html`
+        <input name="username" autocomplete="username" hidden .value=${store.name} />
+        ${form.field({ ...PASSWORD, name: "old", label: "Current password" })}
+        ${form.field({ ...NEW_PASSWORD, label: "New password" })}
+        ${form.field(AGAIN)}
+      `,
+      check: mismatch,
+      send: ({ old, password }) => chat.changePassword({ password: old, newPassword: password }).catch((problem) => {
+        throw problem.code === "login_failed" ? { code: "login_failed_own" } : problem;
+      }),
+      done: () => {
+        this.#profile.say("Your password was changed. All your other logins have ended.");
+        this.#sessions.load();
+      },
+      failed,
+    });
+    store.on("account", draw);
+    store.on("team", draw);
+    store.on("connection", () => store.ended && draw());
+  }
+
+  enter() {
+    if (this.#app.store.account) this.#sessions.load();
+  }
+
+  leave() {
+    this.#chosen = null;
+    this.#password.discard();
+    this.#token.request.dialog.close();
+    this.#sessions.reset();
+    this.#profile.reset();
+    for (const form of [this.#login, this.#register]) if (!form.busy) form.reset();
+  }
+
+  async #logIn(form, values) {
+    const { store, chat, accounts } = this.#app;
+    const given = { user: written(values.user), password: values.password };
+    if (!given.user) return form.reject({ user: "Enter a name." });
+    const isTooLong = new TextEncoder().encode(given.user).length > NAME_MAX_BYTES;
+    const errors = isTooLong ? { user: words({ code: "user_too_long" }) } : mismatch(values);
+    if (errors) return form.reject(errors);
+    return form.run(async () => {
+      if (form === this.#register) {
+        await (store.makesFirst ? accounts.create(given.user, given.password, "admin") : chat.register(given));
+      }
+      await chat.login(given);
+      // The hidden form may hold a password too.
+      for (const { id } of [this.#login, this.#register]) this.#app.find(id).reset();
+      backToRoom(store);
+    });
+  }
+
+  view() {
+    const { account } = this.#app.store;
+    return html`
+      <div class="entrance" id="account-guest" ?hidden=${account}>${this.#guestView()}</div>
+      ${account && this.#ownView(account)}
+    `;
+  }
+
+  #notice() {
+    const { ended, barred, keeper, other, connection, makesFirst } = this.#app.store;
+    if (ended) return `${endedText(ended, other && connection.node?.host)} ${KEPT}`;
+    if (!barred || makesFirst) return "";
+    return keeper === "elsewhere" ? `This chat needs an account, and has no administrator yet. ${FIRST_ADMIN}` : BARRED;
+  }
+
+  #guestView() {
+    const { auth, makesFirst, ended } = this.#app.store;
+    const [login, register] = [this.#login, this.#register];
+    const mayRegister = auth !== "required" || makesFirst;
+    const registers = mayRegister && (this.#chosen ? this.#chosen === register : makesFirst);
+    const title = makesFirst ? "Create the administrator" : "Create an account";
+    const toggle = () => {
+      this.#chosen = registers ? login : register;
+      this.#draw();
+      this.#app.find(this.#chosen.id).elements.user.focus();
+    };
+    return html`
+      <p class=${ended ? "said bad" : "said"} id="account-said" role="status">${this.#notice()}</p>
+      <div ?hidden=${registers} @input=${() => (this.#chosen = login)}>
+        ${login.view((values) => this.#logIn(login, values), html`
+          <h2>Log in</h2>
+          ${login.field(OWN_NAME)}
+          ${login.field({ ...PASSWORD, name: "password", label: "Password" })}
+          ${login.submitButton("Log in")}
+          ${login.status()}
+        `)}
+      </div>
+      <div ?hidden=${!registers}>
+        ${register.view((values) => this.#logIn(register, values), html`
+          <h2 id="register-title">${title}</h2>
+          ${[OWN_NAME, NEW_PASSWORD, AGAIN].map((field) => register.field(field))}
+          ${register.submitButton("Create account")}
+          ${register.status()}
+        `)}
+      </div>
+      <section class="form">
+        <p class="help" id="register-note">${makesFirst ? FIRST : ABOUT_ACCOUNTS[auth]}</p>
+        <button id="account-switch" type="button" ?hidden=${!mayRegister} @click=${toggle}>
+          ${registers ? "I already have an account" : title}
+        </button>
+      </section>
+    `;
+  }
+
+  #ownView({ User, Role, CreatedAt }) {
+    const { chat, files } = this.#app;
+    const picture = { noun: "picture", isSet: files.avatars.has(User), crop: true, save: (blob) => chat.setAvatar(blob) };
+    return html`<div id="account-own">
+      <div class="section-head">
+        <div class="who profile" id="account-facts">
+          ${avatar(User)}
+          <div>
+            <h2><bdi>${User}</bdi></h2>
+            <p class="help">${roleText(Role)} · joined ${dateText(new Date(CreatedAt))}</p>
+          </div>
+        </div>
+        <div class="buttons">
+          ${pictureButtons(this.#profile, picture)}
+          <button id="to-change-password" type="button" aria-haspopup="dialog"
+            @click=${() => this.#password.show()}>Change password</button>
+          <button id="logout" type="button"
+            @click=${() => this.#profile.run(() => logOut(this.#app))}>Log out</button>
+        </div>
+      </div>
+      ${this.#profile.status()}
+      <section>
+        <div class="section-head">
+          <div><h2>Logins and tokens</h2><p class="help">The browsers and programs that can use your account.</p></div>
+          <button id="to-make-token" type="button" aria-haspopup="dialog"
+            @click=${() => this.#token.request.show()}>Create API token</button>
+        </div>
+        ${this.#sessions.view()}
+      </section>
+    </div>`;
+  }
+}

@@ -1,0 +1,227 @@
+// The cluster, for administrators: its health, its nodes, and the retention limits for all rooms.
+
+import { FormDialog } from "../dialogs/form-dialog.js";
+import { isRefusal } from "../state/rights.js";
+import { CLUSTER_LIMITS } from "../text/policy.js";
+import { countText, numberText, sizeText } from "../text/units.js";
+import { words } from "../text/words.js";
+import { checkbox, refusalView, rowMenu } from "../ui/controls.js";
+import { Form } from "../ui/form.js";
+import { icon } from "../ui/icons.js";
+import { PolicyForm } from "../ui/policy-form.js";
+import { html, keyed } from "../ui/render.js";
+
+const REFRESH_MS = 2000;
+const NUMBER = { name: "node", label: "Node number", type: "number", min: 1, max: 65535, codes: /^(member|id)_/ };
+const ADDRESS = {
+  name: "url",
+  label: "Address",
+  type: "url",
+  hint: "Where the other nodes reach it, such as http://10.0.0.4:42379.",
+  codes: /^url_/,
+};
+
+// By the names of ClusterApi's methods.
+const actions = (id) => ({
+  transfer: {
+    yes: "Make leader",
+    question: `Make node ${id} the leader?`,
+    explain: "New messages wait for a moment while it takes over.",
+    done: `Node ${id} is now the leader.`,
+  },
+  promote: {
+    yes: "Make voting",
+    question: `Let node ${id} vote?`,
+    explain: "It will count towards the majority of nodes that must be up.",
+    done: `Node ${id} now votes.`,
+  },
+  demote: {
+    yes: "Make non-voting",
+    question: `Stop node ${id} from voting?`,
+    explain: "It keeps a full copy, but no longer helps the chat survive the failure of another node.",
+    danger: true,
+    done: `Node ${id} no longer votes.`,
+  },
+  remove: {
+    yes: "Remove node",
+    question: `Remove node ${id} from the cluster?`,
+    explain: "It shuts down and cannot start again as this node.",
+    danger: true,
+    done: `Node ${id} was removed.`,
+  },
+});
+
+function roleText({ Leader, Role, Promoting }) {
+  if (Leader) return "Leader";
+  if (Role === "voter") return "Voting";
+  return Promoting ? "Catching up, will vote" : "Non-voting";
+}
+
+const isConnected = (node, status) => node.ID === status.ID || node.Connected;
+
+function contactText(node, status) {
+  if (node.ID === status.ID) return "This node";
+  if (!node.Connected) return "Not connected";
+  return node.LastContactMs > REFRESH_MS ? `Silent for ${Math.round(node.LastContactMs / 1000)} s` : "Connected";
+}
+
+function factsView(status) {
+  const { Members, Leader, Log, Store } = status;
+  const connected = Members.filter((node) => isConnected(node, status)).length;
+  const fact = (name, text, isBad) => html`<div class=${isBad ? "bad" : null}><dt>${name}</dt><dd>${text}</dd></div>`;
+  return html`
+    <dl class="facts" id="facts">
+      ${fact("Nodes connected", `${connected} of ${Members.length}`, connected < Members.length)}
+      ${fact("Leader", Leader ? `Node ${Leader}` : "None", !Leader)}
+      ${fact("Messages", Store ? sizeText(Store.LiveBytes) : "–")}
+      ${fact("Disk used here", Log ? sizeText(Log.Bytes) : "–")}
+    </dl>
+    <details>
+      <summary>Technical details</summary>
+      <dl class="facts">
+        ${fact("This node", `${status.ID}, ${status.Role}`)}
+        ${fact("Raft term", numberText(status.Term))}
+        ${fact("Commit index", numberText(status.CommitIndex))}
+        ${fact("Log files", Log ? numberText(Log.Segments) : "–")}
+      </dl>
+    </details>
+  `;
+}
+
+export class ClusterPage {
+  #app;
+  #draw;
+  #found = {}; // { status }, and `problem` if the last refresh failed
+  #turn = 0;
+  #timer = 0;
+  #form;
+  #adding;
+  #policy;
+
+  constructor(app, draw) {
+    this.#app = app;
+    this.#draw = draw;
+    this.#form = new Form("cluster", draw);
+    this.#policy = new PolicyForm({
+      id: "retention",
+      limits: CLUSTER_LIMITS,
+      api: app.cluster,
+      subject: () => "all rooms",
+      aboutDefault: "Messages will be kept forever, except in rooms with their own limits.",
+      ask: app.ask,
+      draw,
+    });
+    this.#adding = new FormDialog({
+      name: "add-member",
+      title: "Add a node",
+      yes: "Add",
+      fields: (form) => html`
+        <p class="help">A new node first copies all messages, and then starts to vote.</p>
+        ${[form.field(NUMBER), form.field(ADDRESS), checkbox("learner", "Only keep a copy, without voting")]}
+      `,
+      send: ({ node, url, learner }) => app.cluster.add(Number(node), url.trim(), Boolean(learner)),
+      done: ({ node }) => {
+        this.#form.say(`Node ${node} was added. Start it with --join.`);
+        this.#refresh();
+      },
+      failed: (problem) => this.#form.fail(problem),
+    });
+  }
+
+  enter() {
+    this.#refresh();
+  }
+
+  leave() {
+    clearTimeout(this.#timer);
+    this.#turn += 1;
+    this.#found = {};
+    this.#adding.discard();
+    this.#policy.show(null);
+    this.#form.reset();
+  }
+
+  async #refresh() {
+    clearTimeout(this.#timer);
+    const turn = ++this.#turn;
+    if (!document.hidden) {
+      const found = await this.#app.cluster.status().then(
+        (status) => ({ status }),
+        (problem) => ({ ...this.#found, problem }),
+      );
+      if (turn !== this.#turn) return;
+      this.#found = found;
+      this.#draw();
+      if (found.problem && isRefusal(found.problem)) return;
+      if (!found.problem && !this.#policy.loaded) this.#policy.load();
+    }
+    this.#timer = setTimeout(() => this.#refresh(), REFRESH_MS);
+  }
+
+  #menu({ ID, Role, Leader }) {
+    const { ask, cluster } = this.#app;
+    const names = Role === "learner" ? ["promote"] : Leader ? ["demote"] : ["transfer", "demote"];
+    return [...names, "remove"].map((name) => {
+      const { question, done, ...options } = actions(ID)[name];
+      const run = async () => {
+        if ((await ask(question, options)) && (await this.#form.run(() => cluster[name](ID), done))) this.#refresh();
+      };
+      return { label: options.yes, danger: name === "remove", run };
+    });
+  }
+
+  #row(node, status) {
+    return html`<tr>
+      <th scope="row">Node ${node.ID}<small>${node.URL}</small></th>
+      <td>${roleText(node)}</td>
+      <td>
+        <span class="tag ${!isConnected(node, status) && "bad"}">${contactText(node, status)}</span>
+        ${node.Lag > 0 && html`<small>${countText(node.Lag, "change")} behind</small>`}
+        ${node.Waiting && html`<small>Waiting: ${node.Waiting}</small>`}
+      </td>
+      <td>${rowMenu(`node ${node.ID}`, this.#form.busy, () => this.#menu(node))}</td>
+    </tr>`;
+  }
+
+  view() {
+    const { status, problem } = this.#found;
+    if (problem && isRefusal(problem)) return refusalView("cluster", problem);
+    return html`
+      <p class="said bad" id="cluster-stale" role="status">${problem && `Not up to date. ${words(problem)}`}</p>
+      ${status ? this.#statusView(status) : html`<p class="help">Loading…</p>`}
+    `;
+  }
+
+  #statusView(status) {
+    return html`<div id="cluster-open">
+      ${factsView(status)}
+      <section>
+        <div class="section-head">
+          <div>
+            <h2>Nodes</h2>
+            <p class="help">Each node is a server with a full copy. More than half of those that vote must be up.</p>
+          </div>
+          <button id="to-add-member" type="button" aria-haspopup="dialog"
+            @click=${() => this.#adding.show()}>${icon("plus")}Add node</button>
+        </div>
+        ${this.#form.status()}
+        <table class="listing" aria-label="Nodes">
+          <thead>
+            <tr>
+              <th scope="col">Node</th>
+              <th scope="col">Role</th>
+              <th scope="col">Status</th>
+              <th scope="col"><span class="hidden">Actions</span></th>
+            </tr>
+          </thead>
+          <tbody id="members">${keyed(status.Members, ({ ID }) => ID, (node) => this.#row(node, status))}</tbody>
+        </table>
+      </section>
+      <section>
+        <h2>Message history</h2>
+        <p class="help">The limits count all rooms together. Beyond them, the oldest messages or rooms are deleted.</p>
+        ${this.#policy.view()}
+      </section>
+    </div>`;
+  }
+}

@@ -1,0 +1,47 @@
+// The pages that are not rooms. A row here gives a page its address (#//NAME), title, menu entry and element.
+//
+// A page is a class. `new Page(app, draw)` keeps its state and calls `draw()` after changing it; `view()` returns its
+// template. `enter()` and `leave()` are called when it appears and disappears, and both when the account changes.
+
+import { InvitePage, SetupPage } from "../team/entrance.js";
+import { TeamPage } from "../team/page.js";
+import { html, render } from "../ui/render.js";
+import { AccountPage } from "./account.js";
+import { ClusterPage } from "./cluster.js";
+import { UsersPage } from "./users.js";
+
+export const PAGES = new Map([
+  ["account", { title: "Account", Page: AccountPage }],
+  ["setup", { title: "Setup", Page: SetupPage, unlisted: true }],
+  ["invite", { title: "Invitation", Page: InvitePage, unlisted: true }],
+  ["team", { title: "Team", Page: TeamPage, admin: true }],
+  ["users", { title: "Users", Page: UsersPage, admin: true }],
+  ["cluster", { title: "Cluster", Page: ClusterPage, admin: true }],
+]);
+
+export function mountPages(app) {
+  const section = ([name, { title }]) =>
+    html`<section class="page sheet" id="${name}-page" tabindex="-1" aria-label=${title} hidden></section>`;
+  render([...PAGES].map(section), app.find("main"));
+  for (const [name, { Page }] of PAGES) mountPage(app, name, Page);
+}
+
+function mountPage(app, name, Page) {
+  const { store } = app;
+  const element = app.find(`${name}-page`);
+  const draw = () => {
+    const focused = element.querySelector(":focus");
+    render(html`<div class="sheet-body">${page.view()}</div>`, element);
+    if (focused && !focused.isConnected) element.focus({ preventScroll: true });
+  };
+  const page = new Page(app, draw);
+  let viewer = ""; // who is looking at the page; empty while it is hidden
+  store.on("page", () => {
+    const before = viewer;
+    viewer = store.shown === name ? `${store.account?.ID} ${store.account?.Role}` : "";
+    if (viewer === before) return;
+    if (before) page.leave();
+    if (viewer) page.enter();
+  });
+  draw();
+}

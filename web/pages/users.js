@@ -1,0 +1,201 @@
+// All accounts, for administrators: find and add people, and change their roles, passwords and logins.
+
+import { Dialog } from "../dialogs/dialog.js";
+import { FormDialog } from "../dialogs/form-dialog.js";
+import { isRefusal } from "../state/rights.js";
+import { written } from "../text/names.js";
+import { numberText } from "../text/units.js";
+import { roleText, words } from "../text/words.js";
+import { avatar } from "../ui/avatar.js";
+import { checkbox, refusalView, rowMenu, searchField } from "../ui/controls.js";
+import { dateText, fullText } from "../ui/element.js";
+import { Form, NAME, NEW_PASSWORD } from "../ui/form.js";
+import { icon } from "../ui/icons.js";
+import { html, keyed } from "../ui/render.js";
+import { SessionList } from "../ui/session-list.js";
+
+const PAGE_SIZE = 100;
+const NO_ADMIN = "There is no administrator yet. Until you add one, anyone on the server's own machine can act as one.";
+
+const actions = (api, user) => ({
+  promote: {
+    yes: "Make administrator",
+    question: `Make ${user} an administrator?`,
+    explain: "Administrators can change everything: users, rooms, message history and the cluster.",
+    danger: true,
+    call: () => api.setRole(user, "admin"),
+    done: `${user} is now an administrator.`,
+  },
+  demote: {
+    yes: "Make member",
+    question: `Make ${user} a regular member?`,
+    explain: "They will lose their administrator rights.",
+    call: () => api.setRole(user, "member"),
+    done: `${user} is now a member.`,
+  },
+  password: {
+    yes: "Reset password",
+    question: `Reset the password of ${user}?`,
+    explain: "This also ends all their logins and tokens.",
+    field: "New password",
+    danger: true,
+    call: (password) => api.setPassword(user, password),
+    done: `${user} has a new password.`,
+  },
+  disable: {
+    yes: "Disable",
+    question: `Disable ${user}?`,
+    explain: "This ends all their logins and tokens. They cannot log in until you enable the account again.",
+    danger: true,
+    call: () => api.disable(user),
+    done: `${user} is disabled.`,
+  },
+  enable: {
+    yes: "Enable",
+    question: `Enable ${user}?`,
+    explain: "They will be able to log in again.",
+    call: () => api.enable(user),
+    done: `${user} is enabled.`,
+  },
+  remove: {
+    yes: "Delete account",
+    question: `Delete the account of ${user}?`,
+    explain: "This cannot be undone. Their messages stay, but private rooms with no other member are deleted. " +
+      "Anyone can then take the name.",
+    danger: true,
+    call: () => api.delete(user),
+    done: `The account of ${user} was deleted.`,
+  },
+});
+
+export class UsersPage {
+  #app;
+  #draw;
+  #query = "";
+  #limit = PAGE_SIZE;
+  #found = {}; // { users, more, query }, and `problem` if the last load failed
+  #loading = new AbortController();
+  #form;
+  #adding;
+  #sessions;
+  #sessionsDialog;
+
+  constructor(app, draw) {
+    this.#app = app;
+    this.#draw = draw;
+    this.#form = new Form("users", draw);
+    this.#sessions = new SessionList(app, "user-sessions", () => this.#sessionsDialog.draw(), () => this.#load());
+    this.#sessionsDialog = new Dialog({
+      name: "user-sessions",
+      view: () => [this.#sessionsDialog.heading(`Logins and tokens of ${this.#sessions.user}`), this.#sessions.view()],
+    });
+    this.#adding = new FormDialog({
+      name: "add-user",
+      title: "Add a user",
+      yes: "Add",
+      fields: (form) => [form.field(NAME), form.field(NEW_PASSWORD), checkbox("admin", "Make them an administrator")],
+      check: ({ user }) => !written(user) && { user: "Enter a name." },
+      send: ({ user, password, admin }) => app.accounts.create(written(user), password, admin ? "admin" : "member"),
+      done: ({ user }) => {
+        this.#form.say(`${written(user)} can now log in.`);
+        this.#load();
+      },
+      failed: (problem) => this.#form.fail(problem),
+    });
+  }
+
+  enter() {
+    this.#search("");
+  }
+
+  leave() {
+    this.#loading.abort();
+    this.#found = {};
+    this.#adding.discard();
+    this.#sessionsDialog.close();
+    this.#form.reset();
+  }
+
+  #search(query, limit = PAGE_SIZE) {
+    this.#query = query;
+    this.#limit = limit;
+    this.#draw();
+    this.#load();
+  }
+
+  async #load() {
+    this.#loading.abort();
+    const { signal } = (this.#loading = new AbortController());
+    const query = written(this.#query);
+    const found = await this.#app.accounts.search(query, this.#limit, signal).then(
+      (page) => ({ ...page, query }),
+      (problem) => ({ ...this.#found, problem }),
+    );
+    if (signal.aborted) return;
+    this.#found = found;
+    this.#draw();
+  }
+
+  async #change({ question, call, done, ...options }) {
+    const answer = await this.#app.ask(question, options);
+    if (answer) await this.#form.run(() => call(answer).then(() => this.#load()), done);
+  }
+
+  #menu({ User, Role, Disabled }) {
+    const { promote, demote, password, disable, enable, remove } = actions(this.#app.accounts, User);
+    const item = (action) => ({ label: action.yes, danger: action === remove, run: () => this.#change(action) });
+    const showSessions = () => {
+      this.#sessions.reset(User);
+      this.#sessionsDialog.show();
+      this.#sessions.load();
+    };
+    const changes = [password, Role === "admin" ? demote : promote, Disabled ? enable : disable, remove];
+    return [{ label: "Logins and tokens", run: showSessions }, ...changes.map(item)];
+  }
+
+  #row(user) {
+    const { User, Role, Disabled, Sessions, CreatedAt } = user;
+    const created = new Date(CreatedAt);
+    return html`<tr>
+      <td class="picture">${avatar(User)}</td>
+      <th scope="row"><bdi>${User}</bdi></th>
+      <td>${roleText(Role)} ${Disabled && html`<span class="tag bad">Disabled</span>`}</td>
+      <td data-label="Logins">${numberText(Sessions)}</td>
+      <td data-label="Joined"><time datetime=${CreatedAt} title=${fullText(created)}>${dateText(created)}</time></td>
+      <td>${rowMenu(User, this.#form.busy, () => this.#menu(user))}</td>
+    </tr>`;
+  }
+
+  view() {
+    const { users, more, query, problem } = this.#found;
+    if (problem && isRefusal(problem)) return refusalView("users", problem);
+    const none = query ? `No user matches “${query}”.` : "There are no users yet.";
+    return html`<div id="users-open">
+      ${users && !this.#app.store.account && html`<p class="said" id="users-first">${NO_ADMIN}</p>`}
+      <div class="section-head">
+        ${searchField("find-user", "Find by name", this.#query, (text) => this.#search(text))}
+        <button class="yes" id="to-add-user" type="button" aria-haspopup="dialog"
+          @click=${() => this.#adding.show()}>${icon("plus")}Add user</button>
+      </div>
+      ${this.#form.status()}
+      ${problem && html`<p class="said bad" role="alert">
+        ${words(problem)} <button type="button" @click=${() => this.#load()}>Try again</button>
+      </p>`}
+      <table class="listing" aria-label="Users" ?hidden=${!users?.length}>
+        <thead>
+          <tr>
+            <th scope="col" colspan="2">Name</th>
+            <th scope="col">Role</th>
+            <th scope="col">Logins</th>
+            <th scope="col">Joined</th>
+            <th scope="col"><span class="hidden">Actions</span></th>
+          </tr>
+        </thead>
+        <tbody id="users">${keyed(users ?? [], ({ ID }) => ID, (user) => this.#row(user))}</tbody>
+      </table>
+      <p class="help" id="users-none" role="status">${users?.length === 0 && none}</p>
+      ${more && html`<button id="users-more" type="button"
+        @click=${() => this.#search(this.#query, users.length + PAGE_SIZE)}>Show more</button>`}
+    </div>`;
+  }
+}

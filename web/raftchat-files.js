@@ -1,0 +1,121 @@
+// The calls of raftchat.js for files, avatars and the team's logo.
+//
+//   const file = await chat.upload(blob, { name: "plan.pdf", onProgress: (sent, total) => … });
+//   chat.send({ room: "general", text: "the plan", files: [file] });
+
+import { backoffMs, Problem, requestURL, retryAfter } from "./raftchat-request.js";
+
+const STALLED_MS = 30_000;
+const STORED_BYTES_PER_MS = 1_000; // after the last byte, the nodes copy the file at least this fast
+const RETRIES = 2; // after every node was tried
+
+const filePath = (file, preview) =>
+  preview && file.Preview
+    ? `files/${file.Preview}/preview`
+    : `files/${file.Hash}/${encodeURIComponent(file.Name ?? "file")}`;
+
+// Like fetch, which reports no progress of an upload in browsers.
+function sendWithProgress(io, url, { method, headers, body, signal }, onProgress) {
+  return new Promise((resolve, reject) => {
+    const request = new XMLHttpRequest();
+    const abort = () => request.abort();
+    let timer = io.setTimeout(abort, STALLED_MS);
+    request.open(method, url);
+    for (const [name, value] of Object.entries(headers)) request.setRequestHeader(name, value);
+    request.upload.onprogress = ({ loaded }) => {
+      io.clearTimeout(timer);
+      timer = io.setTimeout(abort, STALLED_MS + (loaded < body.size ? 0 : body.size / STORED_BYTES_PER_MS));
+      onProgress(loaded, body.size);
+    };
+    request.onloadend = () => {
+      io.clearTimeout(timer);
+      signal?.removeEventListener("abort", abort);
+      const answer = { status: request.status, headers: { "Retry-After": request.getResponseHeader("Retry-After") } };
+      if (request.status) resolve(new Response(request.responseText || null, answer));
+      else reject(new Error("no answer"));
+    };
+    signal?.addEventListener("abort", abort);
+    request.send(body);
+  });
+}
+
+// Without XMLHttpRequest, as in Node: counts the bytes that fetch takes.
+function sendAsStream(io, url, options, onProgress) {
+  const { size } = options.body;
+  let sent = 0;
+  const transform = (chunk, stream) => {
+    stream.enqueue(chunk);
+    onProgress((sent += chunk.length), size);
+  };
+  const body = options.body.stream().pipeThrough(new TransformStream({ transform }));
+  return io.fetch(url, { ...options, headers: { ...options.headers, "Content-Length": size }, body, duplex: "half" });
+}
+
+async function accepted(response) {
+  if (response.ok) return response;
+  const problem = (await response.json().catch(() => null)) ?? {};
+  const detail = problem.detail ?? `The server answered ${response.status}.`;
+  throw new Problem(detail, { ...problem, status: response.status, retryAfter: retryAfter(response.headers) });
+}
+
+export class FileCalls {
+  #chat;
+  #io;
+  #tokenAt;
+
+  // tokenAt(url): the token for a node; null for the cookie, or a guest.
+  constructor(chat, io, tokenAt) {
+    this.#chat = chat;
+    this.#io = io;
+    this.#tokenAt = tokenAt;
+  }
+
+  url(file, { preview = false, download = false } = {}) {
+    return requestURL(filePath(file, preview), this.#chat.node).href + (download ? "?download=true" : "");
+  }
+
+  async upload(blob, { name = blob.name ?? "file", ...options } = {}) {
+    return (await this.#send("POST", `files?${new URLSearchParams({ name })}`, blob, options)).File;
+  }
+
+  download(file, { preview = false, signal } = {}) {
+    return this.#atAnyNode(filePath(file, preview), signal, async (url, headers) =>
+      (await accepted(await this.#io.fetch(url, { headers, signal }))).blob(),
+    );
+  }
+
+  async setPicture(path, blob) {
+    if (blob) return (await this.#send("PUT", path, blob, {})).Hash;
+    await this.#chat.request(path, {}, { method: "DELETE" });
+    return null;
+  }
+
+  #send(method, path, body, { onProgress = () => {}, signal }) {
+    const send = globalThis.XMLHttpRequest ? sendWithProgress : sendAsStream;
+    return this.#atAnyNode(path, signal, async (url, login) => {
+      const headers = { ...login, "Content-Type": body.type || "application/octet-stream" };
+      return (await accepted(await send(this.#io, url, { method, headers, body, signal }, onProgress))).json();
+    });
+  }
+
+  async #atAnyNode(path, signal, attempt) {
+    const chat = this.#chat;
+    // Without a token, another node would take an account for a guest.
+    const others = chat.nodes.filter((node) => node !== chat.node && (!chat.account || this.#tokenAt(node)));
+    for (let failures = 0; ; failures += 1) {
+      signal?.throwIfAborted();
+      const url = requestURL(path, [chat.node, ...others][failures % (others.length + 1)]);
+      const token = this.#tokenAt(url);
+      try {
+        return await attempt(url, token ? { Authorization: `Bearer ${token}` } : {});
+      } catch (error) {
+        signal?.throwIfAborted();
+        const problem =
+          error instanceof Problem ? error : new Problem("The server cannot be reached.", { retryable: true });
+        if (!problem.passing || failures >= others.length + RETRIES) throw problem;
+        const delay = Math.max(problem.retryAfterMs, backoffMs(failures, this.#io.random));
+        await new Promise((resolve) => this.#io.setTimeout(resolve, delay));
+      }
+    }
+  }
+}

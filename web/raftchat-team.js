@@ -1,0 +1,40 @@
+// `chat.team` of raftchat.js: the team's name, and the links by which people get in. All calls throw Problem.
+
+export class TeamCalls {
+  #chat;
+
+  constructor(chat) {
+    this.#chat = chat;
+  }
+
+  // { Name, Logo }. Needs no login.
+  profile() {
+    return this.#call("GET", "team/profile");
+  }
+
+  rename(name) {
+    return this.#call("PUT", "team/profile", { Name: name });
+  }
+
+  // { InvitedBy, Rooms }, if `chat.register` would take this code.
+  check({ setup, invite }) {
+    return this.#call("POST", "team/check", { Setup: setup, Invite: invite });
+  }
+
+  // { ID, URL, ExpiresAt, Uses, … }. address: where people reach the chat. qr: also `QR`, rows of 0 and 1.
+  invite({ expiresIn, uses, rooms, address, qr = false } = {}) {
+    return this.#call("POST", "invites", { ExpiresIn: expiresIn, Uses: uses, Rooms: rooms, Address: address }, { qr });
+  }
+
+  invites() {
+    return this.#call("GET", "invites", undefined, { list: true });
+  }
+
+  revoke(id) {
+    return this.#call("DELETE", `invites/${id}`);
+  }
+
+  async #call(method, path, body, query = {}) {
+    return (await this.#chat.request(path, query, { method, body: JSON.stringify(body) })).json();
+  }
+}

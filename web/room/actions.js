@@ -1,0 +1,162 @@
+// What the buttons and the menu of a message do.
+
+import { messageRights } from "../state/rights.js";
+import { excerpt } from "../text/excerpt.js";
+import { words } from "../text/words.js";
+import { permalink } from "../ui/element.js";
+import { showMenu } from "../ui/menu.js";
+import { reactionText } from "./conversation.js";
+import { pickEmoji } from "./emoji.js";
+
+export class MessageActions {
+  #app;
+  #timeline;
+  #view;
+  #composer;
+  #closeMenu = null;
+
+  // Without a composer there is no editing or replying.
+  constructor(app, timeline, view, composer) {
+    this.#app = app;
+    this.#timeline = timeline;
+    this.#view = view;
+    this.#composer = composer;
+    this.canWrite = Boolean(composer);
+  }
+
+  #rights(message) {
+    const { account, auth, keeper, name, rooms } = this.#app.store;
+    return messageRights({ account, auth, keeper, name, rooms, room: this.#timeline.room }, message);
+  }
+
+  mayEdit(message) {
+    return this.canWrite && this.#rights(message).edit;
+  }
+
+  isEditing({ ID }) {
+    return this.#composer?.editedID === ID;
+  }
+
+  edit(message) {
+    this.#composer.edit(message);
+  }
+
+  quote({ Message }) {
+    this.#composer.append(`${Message.trimEnd().replace(/^/gm, "> ")}\n\n`);
+  }
+
+  reply(message) {
+    this.#composer.reply(message);
+  }
+
+  thread({ ID, Thread = ID }) {
+    this.#app.beside.open(Thread);
+  }
+
+  // Scrolls to a quoted message.
+  show(id) {
+    const timeline = this.#timeline;
+    if (!timeline.window.find(id)) return timeline.history.load(id);
+    timeline.show = { id, mark: true };
+    return timeline.changed();
+  }
+
+  // Guests can neither react nor pin.
+  get hasAccount() {
+    return this.#app.store.account !== null;
+  }
+
+  hasReacted({ Reactions = [] }, emoji) {
+    return Reactions.some(({ Emoji, Users }) => Emoji === emoji && Users.includes(this.#app.store.account?.User));
+  }
+
+  react({ ID }, opener) {
+    const { room } = this.#timeline;
+    pickEmoji(opener, (emoji) => this.#setReaction(room, ID, emoji, true));
+  }
+
+  toggleReaction(message, emoji) {
+    if (this.hasAccount) this.#setReaction(this.#timeline.room, message.ID, emoji, !this.hasReacted(message, emoji));
+    else this.#view.showError("Log in to react to messages.");
+  }
+
+  async #setReaction(room, id, emoji, on) {
+    this.#view.showError(await this.#app.session.conversation.react(room, id, emoji, on));
+  }
+
+  // Touch screens and keyboards do not show a reaction's tooltip.
+  #showReactions(message, opener) {
+    const item = (reaction) => ({
+      label: `${reaction.Emoji} ${reactionText(reaction, this.#app.store.name)}`,
+      checked: this.hasReacted(message, reaction.Emoji),
+      run: () => this.toggleReaction(message, reaction.Emoji),
+    });
+    this.#closeMenu = showMenu(opener, message.Reactions.map(item), "Reactions");
+  }
+
+  async #togglePin(room, { ID, Pinned }) {
+    this.#view.showError(await this.#app.session.conversation.pin(room, ID, !Pinned));
+  }
+
+  more(message, opener) {
+    const { room, thread } = this.#timeline;
+    const { ID, Pinned, Reactions } = message;
+    const link = new URL(permalink(room, ID), location.href).href;
+    const remove = () => this.#delete(room, message);
+    this.#closeMenu = showMenu(opener, [
+      // A phone's sheet may cover the message.
+      matchMedia("(max-width: 720px)").matches && { heading: excerpt(message, 32) },
+      this.hasAccount && { label: "Add reaction", icon: "react", run: () => this.react(message, opener) },
+      Reactions?.length && { label: "Who reacted", icon: "users", run: () => this.#showReactions(message, opener) },
+      this.canWrite && { label: "Reply", icon: "reply", run: () => this.reply(message) },
+      !thread && { label: "Open thread", icon: "thread", run: () => this.thread(message) },
+      thread && { label: "Show in room", icon: "hash", run: () => this.#app.beside.showInRoom(ID) },
+      this.hasAccount && { label: Pinned ? "Unpin" : "Pin", icon: "pin", run: () => this.#togglePin(room, message) },
+      "-",
+      this.mayEdit(message) && { label: "Edit message", icon: "edit", run: () => this.edit(message) },
+      this.canWrite && { label: "Quote", icon: "quote", run: () => this.quote(message) },
+      { label: "Copy text", icon: "copy", run: () => this.#view.copy(message.Message) },
+      { label: "Copy link", icon: "link", run: () => this.#view.copy(link) },
+      { label: "Mark as unread", icon: "unread", run: () => this.#markUnread(room, message) },
+      "-",
+      this.#rights(message).delete && { label: "Delete message", icon: "trash", danger: true, run: remove },
+    ]);
+  }
+
+  closeMenu() {
+    this.#closeMenu?.();
+    this.#closeMenu = null;
+  }
+
+  #markUnread(room, { ID }) {
+    this.#app.session.markUnread(room, ID).catch((problem) => this.#view.showError(words(problem)));
+  }
+
+  async #delete(room, message) {
+    const { ID, User } = message;
+    const { ask, session, store } = this.#app;
+    const question = User === store.name ? "Delete this message?" : `Delete this message from ${User}?`;
+    const explain = `“${excerpt(message, 200)}” will be deleted for everyone. This cannot be undone.`;
+    if (!(await ask(question, { explain, yes: "Delete", danger: true }))) return;
+    const why = await session.remove(room, ID);
+    if (!why && this.isEditing({ ID })) this.#composer.endEdit();
+    this.#view.showError(why);
+  }
+
+  // ---- unsent messages
+
+  retry({ key }) {
+    this.#app.chat.retry(key);
+  }
+
+  async rewrite(entry) {
+    if (await this.#composer.takeBack(entry)) this.#app.chat.discard(entry.key);
+  }
+
+  async discard({ key, state, unsure }) {
+    const { ask, chat } = this.#app;
+    const explain = "It may have got through already. Then it stays in the room.";
+    const isSure = state !== "sending" || !unsure;
+    if (isSure || (await ask("Discard this message?", { explain, yes: "Discard", danger: true }))) chat.discard(key);
+  }
+}

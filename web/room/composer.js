@@ -1,0 +1,429 @@
+// The box for writing and editing messages. It follows its timeline's room, and stores drafts and edits by room
+// and thread.
+
+import { Tray } from "../files/tray.js";
+import { titleOf } from "../frame/rooms.js";
+import { keepDraft, keepEdit, keepReply, readDraft, readEdit, readReply } from "../state/drafts.js";
+import { messageRights } from "../state/rights.js";
+import { written } from "../text/names.js";
+import { endedText, words } from "../text/words.js";
+import { element, soon } from "../ui/element.js";
+import { icon } from "../ui/icons.js";
+import { isComposed } from "../ui/keys.js";
+import { html, render } from "../ui/render.js";
+import { Completion } from "./completion.js";
+import { quoted } from "./conversation.js";
+import { pickEmoji } from "./emoji.js";
+
+const TEXT_MAX_BYTES = 32 * 1024;
+const COUNT_FROM_BYTES = TEXT_MAX_BYTES * 0.8;
+const NAME_MAX_BYTES = 255;
+const PERSIST_AFTER_MS = 300;
+const EMPTY_EDIT = "A message cannot be empty. To remove it, choose “Delete message” in its menu.";
+
+const byteLength = (text) => new TextEncoder().encode(text).length;
+// A text field turns every line break into a line feed.
+const isUnchanged = ({ text, original }) => text === original || text === original?.replace(/\r\n?/g, "\n");
+
+export class Composer {
+  #form = element("form", { className: "composer", autocomplete: "off" });
+  #touch = matchMedia("(hover: none) and (pointer: coarse)");
+  #lifetime = new AbortController();
+  #editListeners = new Set();
+  #store;
+  #session;
+  #ask;
+  #completion;
+  #timeline;
+  #prefix;
+  #cleanups;
+  #field;
+  #nameField;
+  #owner = 0;
+  #room = "";
+  #draft = "";
+  #reply = null; // { replyTo, thread }: what the draft answers
+  #edit = null; // { id, text, original, hasFiles }; the field shows it instead of the draft
+  #saving = null; // the edit that is on its way to the server
+  #error = "";
+  #persistTimer = 0;
+
+  // Becomes the last child of `parent`. `prefix` keeps its element IDs and drafts apart from another composer's.
+  constructor(parent, app, timeline, { prefix = "" } = {}) {
+    this.#store = app.store;
+    this.#session = app.session;
+    this.#ask = app.ask;
+    this.tray = new Tray(app.files, this, () => this.#place);
+    this.#completion = new Completion(app, timeline, {
+      id: `${prefix}suggestions`,
+      draw: () => this.#draw(),
+      replace: (start, end, text) => this.#replace(start, end, text),
+    });
+    this.#timeline = timeline;
+    this.#prefix = prefix;
+    this.#form.id = `${prefix}composer`;
+    this.#draw();
+    parent.append(this.#form);
+    ({ message: this.#field, user: this.#nameField } = this.#form.elements);
+    this.#listen();
+    this.#followPlace();
+  }
+
+  destroy() {
+    this.#flush();
+    this.#lifetime.abort();
+    for (const cleanup of this.#cleanups) cleanup();
+    this.#form.remove();
+  }
+
+  focus() {
+    this.#field.focus();
+  }
+
+  showError(text) {
+    this.#error = text;
+    this.#draw();
+  }
+
+  // Adds a paragraph below what is written.
+  append(text) {
+    this.#field.value = [this.#field.value.trimEnd(), text].filter(Boolean).join("\n\n");
+    this.#onInput();
+    this.focus();
+    this.#field.scrollTop = this.#field.scrollHeight;
+  }
+
+  // Puts an entry of the outbox above the draft. Resolves to false if the user goes on with an edit instead.
+  async takeBack(entry) {
+    const { text, replyTo, thread } = entry;
+    if (!(await this.#mayLeaveEdit())) return false;
+    // It may have been sent while the question was open.
+    if (!this.#store.outbox.has(entry.key)) return false;
+    this.#edit = null;
+    this.#draft = [text, this.#draft].filter(Boolean).join("\n");
+    this.tray.takeBack(entry);
+    this.#setReply(replyTo ? { replyTo, thread } : this.#reply);
+    return true;
+  }
+
+  // Makes the draft a reply to this message.
+  async reply({ ID, Thread = ID }) {
+    if (!(await this.#mayLeaveEdit())) return;
+    this.#edit = null;
+    this.#setReply({ replyTo: ID, thread: Thread });
+  }
+
+  #setReply(reply) {
+    // All that is written in a thread answers its first message anyway.
+    this.#reply = reply?.replyTo === this.#timeline.thread ? null : reply;
+    this.#showText();
+    this.focus();
+  }
+
+  get editedID() {
+    return this.#edit?.id;
+  }
+
+  // Calls `listener` when `editedID` may have changed. Returns a function that unsubscribes.
+  onEdit(listener) {
+    this.#editListeners.add(listener);
+    return () => this.#editListeners.delete(listener);
+  }
+
+  async edit({ ID, Message, Files }) {
+    if (this.editedID !== ID) {
+      if (!(await this.#mayLeaveEdit())) return;
+      this.#edit = { id: ID, text: Message, original: Message, hasFiles: Boolean(Files?.length) };
+    }
+    this.#showText();
+    this.focus();
+  }
+
+  endEdit() {
+    this.#edit = null;
+    this.#showText();
+    if (!this.#touch.matches) this.focus();
+  }
+
+  async #mayLeaveEdit() {
+    const edit = this.#edit;
+    if (!edit || isUnchanged(edit)) return true;
+    const place = this.#place;
+    const explain = "You are editing a message, and your changes to it are not saved.";
+    const agreed = await this.#ask("Discard your changes?", { explain, yes: "Discard", danger: true });
+    return agreed && place === this.#place;
+  }
+
+  #listen() {
+    const { signal } = this.#lifetime;
+    const follow = () => this.#followPlace();
+    const draw = () => this.#draw();
+    // The field has no height while another page is shown, and needs another once a phone is turned.
+    const resizes = new ResizeObserver(soon(() => this.#fit()));
+    resizes.observe(this.#form);
+    this.#cleanups = [
+      () => resizes.disconnect(),
+      this.#timeline.on(follow),
+      // A long thread's first message lies outside the window, and a reply has to know whether it exists.
+      this.#timeline.on(() => this.#timeline.thread && this.#timeline.quotes.want(this.#timeline.thread)),
+      this.#timeline.on(() => this.#reply && draw()),
+      this.#store.on("owner", follow),
+      this.#store.on("rooms", soon(draw)),
+      this.#store.on("uploads", soon(draw)),
+      ...["account", "user", "connection"].map((topic) => this.#store.on(topic, draw)),
+    ];
+    this.#touch.addEventListener("change", draw, { signal });
+    addEventListener("pagehide", () => this.#flush(), { signal });
+    this.#form.addEventListener("submit", (event) => {
+      event.preventDefault();
+      if (!this.#touch.matches) this.focus();
+      this.#submit();
+    });
+  }
+
+  // ---- drafts
+
+  // A room's name has no slash.
+  get #place() {
+    return this.#prefix ? `${this.#room}//${this.#prefix}${this.#timeline.thread || ""}` : this.#room;
+  }
+
+  #followPlace() {
+    if (this.#owner === this.#store.owner && this.#room === this.#timeline.room) return;
+    this.#flush();
+    this.#owner = this.#store.owner;
+    this.#room = this.#timeline.room;
+    this.#draft = readDraft(this.#owner, this.#place);
+    this.#reply = readReply(this.#owner, this.#place);
+    this.#edit = readEdit(this.#owner, this.#place);
+    this.#showText();
+  }
+
+  #persist() {
+    clearTimeout(this.#persistTimer);
+    this.#persistTimer = 0;
+    if (!this.#room) return;
+    keepDraft(this.#owner, this.#place, this.#draft);
+    keepReply(this.#owner, this.#place, this.#reply);
+    keepEdit(this.#owner, this.#place, this.#edit);
+  }
+
+  // Only after typing: an idle tab must not overwrite the draft of another.
+  #flush() {
+    if (this.#persistTimer) this.#persist();
+  }
+
+  // ---- drawing
+
+  get #text() {
+    return this.#edit?.text ?? this.#draft;
+  }
+
+  // Call after replacing the draft or the edit.
+  #showText() {
+    this.#field.value = this.#text;
+    this.#completion.reset();
+    this.#persist();
+    this.showError("");
+    this.#fit();
+    for (const listener of this.#editListeners) listener();
+  }
+
+  #fit() {
+    const { style, parentElement: box } = this.#field;
+    // The box keeps its height during the measurement. Otherwise the messages above would scroll.
+    box.style.minHeight = `${box.offsetHeight}px`;
+    style.height = "";
+    if (this.#text && this.#field.scrollHeight) style.height = `${this.#field.scrollHeight}px`;
+    box.style.minHeight = "";
+  }
+
+  #draw() {
+    const store = this.#store;
+    const prefix = this.#prefix;
+    const bytes = byteLength(this.#text);
+    const tooLong = bytes > TEXT_MAX_BYTES;
+    const count = `${Math.abs(TEXT_MAX_BYTES - bytes).toLocaleString()} bytes ${tooLong ? "too long" : "left"}`;
+    // Until the page connects, a stored owner is taken to be logged in, so the name field does not flash.
+    const isGuest = !store.account && (!store.owner || store.connection.node);
+    const action = this.#edit ? "Save" : "Send";
+    const { thread } = this.#timeline;
+    const title = titleOf(store, this.#room);
+    const sign = store.rooms.get(this.#room)?.direct ? "" : "#";
+    const completion = this.#completion;
+    const closeList = () => completion.close();
+    // A press on Send leaves a phone's keyboard as it is, open or closed.
+    const keepFocus = (event) => event.preventDefault();
+    render(html`
+      ${this.#notices()}
+      ${completion.view()}
+      <div class="compose-box">
+        ${this.#reply && !this.#edit && this.#replyBar()}
+        <p class="editing" id="${prefix}editing" role="status" ?hidden=${!this.#edit}>
+          ${icon("edit")}<span>Editing message</span>
+          <button id="${prefix}editing-no" type="button" aria-keyshortcuts="Escape" title="Esc"
+            @click=${() => this.endEdit()}>Cancel</button>
+        </p>
+        ${!this.#edit && this.tray.view()}
+        <input class="guest-name" id="${prefix}user" name="user" maxlength=${NAME_MAX_BYTES} dir="auto"
+          aria-label="Your name" placeholder="Your name" .value=${store.user} ?hidden=${!isGuest}
+          @change=${({ target }) => store.setUser(written(target.value))} />
+        ${!this.#edit && this.tray.button()}
+        <textarea id="${prefix}message" name="message" rows="1" dir="auto"
+          placeholder=${thread ? "Reply in thread" : `Message ${sign}${title}`}
+          aria-label=${thread ? "Reply in thread" : `Message to ${title}`}
+          aria-describedby="${prefix}reply-to ${prefix}size" aria-invalid=${tooLong} aria-autocomplete="list"
+          aria-controls=${completion.id} aria-activedescendant=${completion.activeID} @blur=${closeList} @click=${closeList}
+          enterkeyhint=${this.#touch.matches ? "enter" : "send"} @input=${() => this.#onInput()}
+          @keydown=${(event) => this.#onKey(event)} @paste=${(event) => this.#onPaste(event)}></textarea>
+        <button class="icon-button" id="${prefix}emoji" type="button" aria-label="Insert emoji" title="Insert emoji"
+          aria-haspopup="dialog" @click=${({ currentTarget }) => this.#insertEmoji(currentTarget)}>
+          ${icon("smile")}
+        </button>
+        <button class="icon-button send" id="${prefix}send" type="submit" aria-label=${action} title=${action}
+          ?disabled=${tooLong} @mousedown=${keepFocus}>${icon(this.#edit ? "check" : "send")}</button>
+      </div>
+      <p class="size ${tooLong && "bad"}" id="${prefix}size" role="status" ?hidden=${bytes < COUNT_FROM_BYTES}>
+        ${bytes >= COUNT_FROM_BYTES && count}
+      </p>`, this.#form);
+  }
+
+  #replyBar() {
+    const { quotes } = this.#timeline;
+    const { replyTo } = this.#reply;
+    quotes.want(replyTo);
+    return html`
+      <p class="editing replying">
+        ${icon("reply")}<span id="${this.#prefix}reply-to">Replying to ${quoted(quotes.get(replyTo))}</span>
+        <button type="button" aria-label="Cancel the reply" aria-keyshortcuts="Escape" title="Esc"
+          @click=${() => this.#setReply(null)}>Cancel</button>
+      </p>`;
+  }
+
+  #notices() {
+    const { ended, other, connection, rooms } = this.#store;
+    const prefix = this.#prefix;
+    const why = ended ? endedText(ended, other && connection.node?.host) : "";
+    return html`
+      <p class="join" id="${prefix}join-offer" ?hidden=${rooms.get(this.#room)?.joined !== false}>
+        <span>You have not joined <strong>#<bdi>${this.#room}</bdi></strong>.</span>
+        <button class="yes" type="button" @click=${() => this.#join()}>Join</button>
+      </p>
+      <p class="error" id="${prefix}login-note" role="alert" ?hidden=${!ended}>
+        <span id="${prefix}login-note-why" .textContent=${why}></span>
+        Your text is saved. <a href="#//account">Log in</a>
+      </p>
+      <p class="error" id="${prefix}error" role="alert" ?hidden=${!this.#error}>${this.#error}</p>`;
+  }
+
+  // ---- events
+
+  #onInput() {
+    if (this.#edit) this.#edit = { ...this.#edit, text: this.#field.value };
+    else this.#draft = this.#field.value;
+    this.#persistTimer ||= setTimeout(() => this.#persist(), PERSIST_AFTER_MS);
+    if (!this.#edit && this.#draft) this.#store.changed("typed", this.#room);
+    this.#completion.update(this.#text.slice(0, this.#field.selectionEnd));
+    this.showError("");
+    this.#fit();
+  }
+
+  #onKey(event) {
+    const { key } = event;
+    if (event.shiftKey || isComposed(event)) return;
+    if (this.#completion.press(event)) return event.preventDefault();
+    // Few touch keyboards have Shift+Enter: there Enter begins a line, and the button sends.
+    if (key === "Enter" && this.#touch.matches && !event.ctrlKey && !event.metaKey) return;
+    if (key === "Enter") this.#submit();
+    else if (key === "Escape" && this.#edit) this.endEdit();
+    else if (key === "Escape" && this.#reply) this.#setReply(null);
+    else if (key !== "ArrowUp" || event.altKey || this.#draft || this.#edit || !this.#editLast()) return;
+    event.preventDefault();
+  }
+
+  #onPaste(event) {
+    const { files, types } = event.clipboardData;
+    // Office programs add a picture of the copied text. File managers add a file's name, but no HTML.
+    if (!files.length || (types.includes("text/plain") && types.includes("text/html"))) return;
+    event.preventDefault();
+    this.tray.add(files);
+  }
+
+  #insertEmoji(opener) {
+    // Chromium forgets the caret while a modal dialog is open.
+    const { selectionStart, selectionEnd } = this.#field;
+    pickEmoji(opener, (emoji) => this.#replace(selectionStart, selectionEnd, emoji));
+  }
+
+  #replace(start, end, text) {
+    const field = this.#field;
+    field.focus();
+    field.setSelectionRange(start, end);
+    // Only this command keeps the field's undo history.
+    if (document.execCommand("insertText", false, text)) return;
+    field.setRangeText(text, start, end, "end");
+    this.#onInput();
+  }
+
+  #editLast() {
+    const own = this.#timeline.window.messages.findLast((message) => messageRights(this.#store, message).edit);
+    if (own) this.edit(own);
+    return Boolean(own);
+  }
+
+  #join() {
+    if (!this.#touch.matches) this.focus();
+    this.#session.setRoom(this.#room, { Joined: true }).catch((problem) => this.showError(words(problem)));
+  }
+
+  #submit() {
+    const text = this.#text;
+    if (!this.#room || byteLength(text) > TEXT_MAX_BYTES) return;
+    if (this.#edit) this.#save();
+    else if ((text.trim() || !this.tray.isEmpty) && (this.#store.account || this.#acceptGuestName())) this.#send(text);
+  }
+
+  #send(text) {
+    const members = { ...this.#replyMembers(), ...this.tray.take() };
+    this.#draft = "";
+    this.#reply = null;
+    this.#showText();
+    this.#session.send(text.trim() && text, this.#room, members, this.#timeline);
+  }
+
+  // In a thread whose first message was deleted, a reply to its latest one stays in the thread.
+  #replyMembers() {
+    const { thread, window, quotes } = this.#timeline;
+    if (!thread || (this.#reply && quotes.get(this.#reply.replyTo) !== null)) return this.#reply;
+    const isHeadless = window.first > thread && (!window.hasOlder || quotes.get(thread) === null);
+    return { replyTo: isHeadless ? window.last : thread, thread };
+  }
+
+  #acceptGuestName() {
+    const name = written(this.#nameField.value);
+    if (name && byteLength(name) <= NAME_MAX_BYTES) {
+      this.#store.setUser(name);
+      return true;
+    }
+    this.showError(name ? `That name is too long: at most ${NAME_MAX_BYTES} bytes.` : "Enter a name first.");
+    this.#nameField.focus();
+    return false;
+  }
+
+  async #save() {
+    if (this.#saving?.id === this.editedID) return;
+    const [owner, place, { id, text }] = [this.#owner, this.#place, this.#edit];
+    if (isUnchanged(this.#edit)) return this.endEdit();
+    if (!text.trim() && !this.#edit.hasFiles) return this.showError(EMPTY_EDIT);
+    this.#saving = this.#edit;
+    this.showError("");
+    const why = await this.#session.edit(this.#room, id, text);
+    this.#saving = null;
+    // Meanwhile the user may have typed on, or gone to another room.
+    const isSaved = (edit) => !why && edit?.id === id && edit.text === text;
+    if (isSaved(readEdit(owner, place))) keepEdit(owner, place, null);
+    if (isSaved(this.#edit)) this.endEdit();
+    else if (why) this.showError(`Your edit was not saved. ${why}`);
+    else if (this.editedID === id) this.#edit = { ...this.#edit, original: text };
+  }
+}

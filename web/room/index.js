@@ -1,0 +1,44 @@
+// The page of the open room: its messages, the composer, and the view beside them (`app.beside`).
+
+import { acceptDrops } from "../files/drop.js";
+import { titleOf } from "../frame/rooms.js";
+import { teamName } from "../team/brand.js";
+import { icon } from "../ui/icons.js";
+import { html, render } from "../ui/render.js";
+import { mountAloud } from "./aloud.js";
+import { Composer } from "./composer.js";
+import { SideView } from "./side.js";
+import { RoomView } from "./view.js";
+
+export function mountRoom(app) {
+  const { store, find } = app;
+  const page = find("room-page");
+  const composer = new Composer(page, app, store.timeline);
+  const view = new RoomView(page, app, store.timeline, { composer, empty: () => welcome(app) });
+  render(html`<div class="hidden" id="aloud" aria-live="polite" aria-relevant="additions"></div>`, page);
+  mountAloud(store, find, () => app.beside.shown);
+  app.beside = new SideView(page, app, view);
+  const composerAt = (target) => (target.closest?.(".beside") && app.beside.composer) || composer;
+  acceptDrops(app, composerAt);
+}
+
+function welcome(app) {
+  const { room, rooms } = app.store;
+  const { role, direct } = rooms.get(room) ?? {};
+  if (direct) {
+    return html`
+      <span class="emblem">${icon("users")}</span>
+      <h2>Your conversation with <bdi>${titleOf(app.store, room)}</bdi></h2>
+      <p>Nobody else can join it. Write the first message below.</p>`;
+  }
+  return html`
+    <span class="emblem">${icon(role ? "lock" : "hash")}</span>
+    <h2>Welcome to ${rooms.size ? html`#<bdi>${room}</bdi>` : teamName(app.store)}</h2>
+    <p>No messages yet. Write the first one below.</p>
+    <div class="offers">
+      <button class="yes" type="button" @click=${() => (role ? app.showMembers() : app.invite())}>
+        ${icon("users")}<span>${role === "member" ? "Show members" : "Invite people"}</span>
+      </button>
+      <button type="button" @click=${() => app.createRoom()}>${icon("plus")}<span>Create a room</span></button>
+    </div>`;
+}

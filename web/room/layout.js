@@ -1,0 +1,61 @@
+// Orders a timeline into days and rows, and decides which messages share a byline. Does not know the document.
+
+import { repliesText } from "./conversation.js";
+
+const GROUP_MS = 5 * 60_000;
+const PENDING_MAX = 50;
+const thisYear = new Intl.DateTimeFormat(undefined, { weekday: "long", day: "numeric", month: "long" });
+const otherYear = new Intl.DateTimeFormat(undefined, { dateStyle: "long" });
+
+// Local midnight, `days` after the day of `date`.
+export const midnight = (date, days = 0) => +new Date(date.getFullYear(), date.getMonth(), date.getDate() + days);
+
+export function dayLabel(date, now) {
+  if (midnight(date) === midnight(now)) return "Today";
+  if (midnight(date) === midnight(now, -1)) return "Yesterday";
+  return (date.getFullYear() === now.getFullYear() ? thisYear : otherYear).format(date);
+}
+
+// Returns [{ key, date, rows }]. A row has a `key` and is one of { message, grouped }, { entry, grouped, held } for an
+// unsent message, or { line, text }. `outbox` holds the entries of all rooms. held: it failed, or has to wait.
+// A reply's row has `quotes`, the ID of its parent. In a thread, the first message is not quoted.
+export function layOut({ room, thread = 0, window: { messages }, divider, marks }, outbox, now) {
+  const quoted = (id = 0) => (id === thread ? 0 : id);
+  const days = [];
+  let above = null;
+  const add = (date, row, user = null) => {
+    const start = midnight(date);
+    if (days.at(-1)?.start !== start) {
+      // A day can come twice if a clock was set back.
+      days.push({ key: `${start}:${days.filter((day) => day.start === start).length}`, start, date, rows: [] });
+      above = null;
+    }
+    row.grouped = above?.user === user && date - above.date < GROUP_MS && !row.quotes && !row.message?.Pinned;
+    days.at(-1).rows.push(row);
+    // What follows a reply has its own byline, or it would read as a part of the reply.
+    above = { user: row.quotes ? null : user, date };
+  };
+  const addMark = (date, { after, text }) => add(date, { key: `mark:${after}:${text}`, line: "mark", text });
+
+  const breaks = [...marks];
+  const firstUnread = divider !== null && messages.find(({ ID }) => ID > divider);
+  for (const message of messages) {
+    const date = new Date(message.PostedAt);
+    while (breaks[0]?.after < message.ID) addMark(date, breaks.shift());
+    if (message === firstUnread) add(date, { key: "divider", line: "divider", text: "New" });
+    const { ID, User, Hook, ReplyTo, Replies } = message;
+    // A hook's post must not pass under the byline of a guest with the same name.
+    add(date, { key: `m${ID}`, message, quotes: quoted(ReplyTo) }, Hook ? `${User}\n${JSON.stringify(Hook)}` : User);
+    const text = ID === thread && (Replies ? repliesText(Replies) : "No replies yet");
+    if (text) add(date, { key: "replies", line: "thread-start", text });
+  }
+  for (const mark of breaks) addMark(above?.date ?? now, mark);
+
+  const isStuck = outbox.some(({ state, problem }) => state === "sending" && problem);
+  const unsent = outbox.filter((entry) => entry.room === room && !entry.seen && (!thread || entry.thread === thread));
+  for (const entry of unsent.slice(0, PENDING_MAX)) {
+    const held = isStuck || entry.waiting || entry.state === "failed";
+    add(now, { key: entry.key, entry, held, quotes: quoted(entry.replyTo) }, entry.user);
+  }
+  return days;
+}

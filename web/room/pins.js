@@ -1,0 +1,74 @@
+// The list of the open room's pinned messages, and the header's button for it.
+
+import { Pins } from "../state/pins.js";
+import { briefText, element, fullText } from "../ui/element.js";
+import { icon } from "../ui/icons.js";
+import { html, keyed, render } from "../ui/render.js";
+import { content } from "./rows.js";
+import { keepingFocus } from "./walk.js";
+
+export const pinsButton = ({ store, beside }) => html`
+  <button class="icon-button" id="to-pins" type="button" aria-label="Pinned messages" title="Pinned messages"
+    ?hidden=${store.shown !== "room"} @click=${() => (beside.shown === "pins" ? beside.close() : beside.open("pins"))}>
+    ${icon("pin")}
+  </button>`;
+
+export class PinsView {
+  #root = element("div", { className: "scroll pins", id: "pins", tabindex: "-1" });
+  #app;
+  #pins;
+  #unsubscribe;
+  #error = "";
+
+  constructor(parent, app) {
+    const draw = () => this.#draw();
+    this.#app = app;
+    this.#pins = new Pins(app.store, (room) => app.session.conversation.pins(room), draw);
+    this.#unsubscribe = app.store.on("account", draw);
+    parent.append(this.#root);
+    draw();
+  }
+
+  destroy() {
+    this.#pins.close();
+    this.#unsubscribe();
+    this.#root.remove();
+  }
+
+  #draw() {
+    const { messages, problem } = this.#pins;
+    const error = this.#error || problem;
+    const none = html`
+      <span class="emblem">${icon("pin")}</span>
+      <h3>No pinned messages</h3>
+      <p>Pin a message from its menu to keep it here for everyone in this room.</p>`;
+    const view = html`
+      <p class="bad" role="alert" ?hidden=${!error}>${error}</p>
+      <div class="empty" ?hidden=${problem || messages?.length}>
+        ${messages ? none : html`<span class="loading">Loading…</span>`}
+      </div>
+      <ol>${keyed(messages ?? [], ({ ID }) => ID, (message) => this.#row(message))}</ol>`;
+    keepingFocus(this.#root, () => render(view, this.#root));
+  }
+
+  #row(message) {
+    const { store, beside } = this.#app;
+    const { ID, PostedAt } = message;
+    const posted = new Date(PostedAt);
+    const time = html`<time class="when" datetime=${PostedAt} title=${fullText(posted)}>${briefText(posted)}</time>`;
+    return html`
+      <li class="message" tabindex="-1">
+        ${content(message, time, false, store.name)}
+        <p class="delivery">
+          <button type="button" @click=${() => beside.showInRoom(ID)}>Show in room</button>
+          <button type="button" ?hidden=${!store.account} @click=${() => this.#unpin(ID)}>Unpin</button>
+        </p>
+      </li>`;
+  }
+
+  async #unpin(id) {
+    const { session, store } = this.#app;
+    this.#error = await session.conversation.pin(store.room, id, false);
+    this.#draw();
+  }
+}

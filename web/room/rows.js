@@ -1,0 +1,107 @@
+// Templates for the days and rows that layout.js produces. A row keeps its elements when its message changes.
+
+import { filesView } from "../files/list.js";
+import { words } from "../text/words.js";
+import { avatar } from "../ui/avatar.js";
+import { clockText, fullText, permalink } from "../ui/element.js";
+import { icon } from "../ui/icons.js";
+import { html, keyed, memo } from "../ui/render.js";
+import { pinView, quoteView, reactionsView, repliesView } from "./conversation.js";
+import { dayLabel } from "./layout.js";
+import { rich } from "./rich.js";
+
+const OPENS = { more: "menu", react: "dialog" };
+
+const keyOf = ({ key }) => key;
+const classes = (flags) => Object.keys(flags).filter((name) => flags[name]).join(" ");
+const hookIcon = ({ Icon }) => html`<span class="avatar hook" data-initials=${Icon} aria-hidden="true"></span>`;
+
+// A grouped row shows only its time, in the margin. Screen readers still get the name.
+export function content(message, time, grouped, me, quote = null, tabIndex = 0) {
+  const { User, Message, Mentions, Hook } = message;
+  return html`
+    ${!grouped && (Hook?.Icon ? hookIcon(Hook) : avatar(User))}
+    <p class=${grouped ? "gutter" : "byline"}>
+      <strong class=${grouped ? "hidden" : null} dir="auto">${User}</strong>
+      ${Hook && html`<span class=${grouped ? "hidden" : "bot"} title="Posted by a program">bot</span>`}${time}
+    </p>
+    ${quote}
+    <div class="body">${memo([Message, me, String(Mentions)], () => rich(Message, { me, mentioned: Mentions }))}</div>
+    ${filesView(message.Files, tabIndex)}`;
+}
+
+function messageRow({ key, message, grouped, quotes }, { timeline, me, actions, currentKey, hoveredKey, markedID }) {
+  const { ID, PostedAt, EditedAt, Pinned, Reactions, Replies } = message;
+  const { room, thread } = timeline;
+  const { hasAccount } = actions;
+  const parent = quotes && timeline.quotes.get(quotes);
+  const tabIndex = key === currentKey ? 0 : -1;
+  const marked = ID === markedID;
+  const editing = actions.isEditing(message);
+  // Only a row in use has the whole bar. The others keep a bare "More actions" for screen readers and long presses.
+  const inUse = key === currentKey || key === hoveredKey;
+  const mayEdit = inUse && actions.mayEdit(message);
+  return memo([message, room, me, grouped, tabIndex, marked, editing, inUse, mayEdit, hasAccount, parent], () => {
+    const posted = new Date(PostedAt);
+    const time = html`
+      <a class="when" href=${permalink(room, ID)} tabindex=${tabIndex}>
+        <time datetime=${PostedAt} title=${fullText(posted)}>${clockText(posted)}</time>
+      </a>`;
+    const button = (name, label) => html`
+      <button class=${inUse ? "icon-button act" : null} type="button" data-act=${name} tabindex=${tabIndex}
+        aria-label=${label} title=${label} aria-haspopup=${OPENS[name]}
+        @click=${({ currentTarget }) => actions[name](message, currentTarget)}>${inUse && icon(name)}</button>`;
+    return html`
+      <li class=${classes({ message, grouped, marked, "in-edit": editing, "in-use": inUse })}
+        data-key=${key} data-id=${ID} data-quotes=${quotes || null} tabindex="-1">
+        ${Pinned && pinView()}
+        ${content(message, time, grouped, me, quotes > 0 && quoteView(quotes, parent, actions, tabIndex), tabIndex)}
+        ${EditedAt && html`<small class="edited" title=${fullText(new Date(EditedAt))}>edited</small>`}
+        ${Reactions?.length > 0 && reactionsView(message, me, actions, tabIndex)}
+        ${Replies > 0 && !thread && repliesView(message, actions, tabIndex)}
+        <div class=${inUse ? "acts" : "acts-idle"}>
+          ${inUse && hasAccount && button("react", "Add a reaction")}
+          ${inUse && actions.canWrite && button("reply", "Reply to this message")}
+          ${inUse && !thread && button("thread", "Open the thread")}
+          ${mayEdit && button("edit", "Edit this message")}
+          ${button("more", "More actions")}
+        </div>
+      </li>`;
+  });
+}
+
+function unsentRow({ entry, grouped, held, quotes }, { timeline, me, actions }) {
+  const { key, state, problem, user, text, local } = entry;
+  const quote = quotes > 0 && quoteView(quotes, timeline.quotes.get(quotes), actions, -1);
+  const failed = state === "failed";
+  const why = problem ? words(problem) : "";
+  const progress = entry.waiting ? "Waiting for the upload…" : `Sending…${why && ` ${why} It is tried again.`}`;
+  const status = failed ? `Not sent. ${why}` : progress;
+  const button = (name, label) => html`
+    <button type="button" data-act=${name} @click=${() => actions[name](entry)}>${label}</button>`;
+  return html`
+    <li class="message pending ${classes({ [state]: true, grouped })}" data-key=${key} data-quotes=${quotes || null}
+      tabindex="-1">
+      ${content({ User: user, Message: text, Files: local }, null, grouped, me, quote)}
+      <p class=${classes({ delivery: true, quiet: !held })}>
+        <span class="why">${status}</span>
+        ${failed && button("retry", "Try again")}
+        ${(failed || entry.waiting) && actions.canWrite && button("rewrite", "Edit")}
+        ${held && button("discard", "Discard")}
+      </p>
+    </li>`;
+}
+
+function rowView(row, context) {
+  if (row.message) return messageRow(row, context);
+  return row.entry ? unsentRow(row, context) : html`<li class=${row.line}><span>${row.text}</span></li>`;
+}
+
+// context: { timeline, me, now, actions, currentKey: the keyboard's row, hoveredKey, markedID: a link's target }
+export function daysView(days, context) {
+  return keyed(days, keyOf, ({ date, rows }) => html`
+    <div class="day-group">
+      <p class="day">${dayLabel(date, context.now)}</p>
+      <ol>${keyed(rows, keyOf, (row) => rowView(row, context))}</ol>
+    </div>`);
+}

@@ -1,0 +1,136 @@
+// The view beside the open room: one thread, or the pinned messages. On narrow screens it covers the room.
+// The browser's history entry remembers it, so it survives a reload, and a phone's Back closes it.
+
+import { element } from "../ui/element.js";
+import { icon } from "../ui/icons.js";
+import { isComposed } from "../ui/keys.js";
+import { html, render } from "../ui/render.js";
+import { Composer } from "./composer.js";
+import { PinsView } from "./pins.js";
+import { RoomView } from "./view.js";
+
+class ThreadView {
+  #timeline;
+  #view;
+
+  constructor(parent, app, thread) {
+    const prefix = "thread-";
+    this.#timeline = app.session.openTimeline(app.store.room, 0, thread);
+    this.composer = new Composer(parent, app, this.#timeline, { prefix });
+    const empty = () => "The messages of this thread no longer exist.";
+    const options = { prefix, label: "Replies", composer: this.composer, empty };
+    this.#view = new RoomView(parent, app, this.#timeline, options);
+  }
+
+  destroy() {
+    this.#view.destroy();
+    this.composer.destroy();
+    this.#timeline.close();
+  }
+}
+
+export class SideView {
+  #root = element("section", { className: "beside", id: "beside", tabindex: "-1", "aria-labelledby": "beside-title" });
+  #narrow = matchMedia("(max-width: 1060px)"); // as in conversation.css
+  #app;
+  #page;
+  #roomView;
+  #content = null;
+  #room = "";
+  #opener = null;
+  shown = null; // a thread's ID, "pins" or null
+
+  constructor(page, app, roomView) {
+    const { store } = app;
+    this.#app = app;
+    this.#page = page;
+    this.#roomView = roomView;
+    this.#narrow.addEventListener("change", () => this.#cover());
+    this.#root.addEventListener("keydown", (event) => this.#onKey(event));
+    addEventListener("popstate", () => this.#followHistory());
+    store.on("room", () => this.#followHistory());
+    store.on("chosen", () => this.#covers && this.#forget());
+    store.on("rooms", () => (store.barred || store.timeline.refused) && this.#forget());
+  }
+
+  get composer() {
+    return this.#content?.composer;
+  }
+
+  get #covers() {
+    return this.shown !== null && this.#narrow.matches;
+  }
+
+  open(shown) {
+    if (!this.#root.contains(document.activeElement)) this.#opener = document.activeElement;
+    const state = { room: this.#app.store.room, shown };
+    if (this.#narrow.matches && !this.shown) history.pushState({ ...state, isOwnEntry: true }, "");
+    else history.replaceState({ ...history.state, ...state }, "");
+    this.#show(shown);
+    // On a touch screen, the keyboard would cover what is to be read.
+    ((matchMedia("(pointer: fine)").matches && this.composer) || this.#root).focus();
+  }
+
+  close() {
+    if (!this.shown || !history.state?.isOwnEntry) return this.#forget();
+    this.#show(null);
+    history.back();
+  }
+
+  // Shows a message among the others of the room.
+  showInRoom(id) {
+    const { session, store } = this.#app;
+    if (this.#covers) this.close();
+    session.open(store.room, id);
+  }
+
+  #cover() {
+    this.#page.classList.toggle("covered", this.#covers);
+    this.#roomView.setCovered(this.#covers);
+  }
+
+  #forget() {
+    if (!this.shown) return;
+    history.replaceState(null, "");
+    this.#show(null);
+  }
+
+  #followHistory() {
+    this.#show(history.state?.room === this.#app.store.room ? history.state.shown : null);
+  }
+
+  #show(shown) {
+    const [app, root] = [this.#app, this.#root];
+    if (shown === this.shown && (!shown || this.#room === app.store.room)) return;
+    const hadFocus = root.contains(document.activeElement);
+    this.#content?.destroy();
+    [this.shown, this.#room, this.#content] = [shown, app.store.room, null];
+    this.#roomView.keepingPlace(() => (shown ? this.#page.append(root) : root.remove()));
+    if (shown) {
+      render(this.#view(), root);
+      const body = root.querySelector(".beside-body");
+      this.#content = shown === "pins" ? new PinsView(body, app) : new ThreadView(body, app, shown);
+    }
+    this.#cover();
+    if (!shown && hadFocus) (this.#opener?.isConnected ? this.#opener : app.find("scroll")).focus({ preventScroll: true });
+  }
+
+  #view() {
+    const title = this.shown === "pins" ? "Pinned messages" : "Thread";
+    return html`
+      <div class="beside-head">
+        <h2 id="beside-title">${title}</h2>
+        <button class="icon-button" id="beside-close" type="button" aria-label="Close ${title.toLowerCase()}"
+          title="Close" aria-keyshortcuts="Escape" @click=${() => this.close()}>${icon("close")}</button>
+      </div>
+      <div class="beside-body"></div>`;
+  }
+
+  #onKey(event) {
+    const { key, target } = event;
+    if (event.defaultPrevented || isComposed(event) || event.ctrlKey || event.metaKey || event.altKey) return;
+    if (key === "Escape") this.close();
+    // Text typed in a thread must not go to the room's composer.
+    else if (/^\S$/.test(key) && !target.matches("input, textarea")) this.composer?.focus();
+  }
+}

@@ -1,0 +1,39 @@
+// What the composer offers for "@" and ":". Does not know the document.
+
+import { WORD } from "../state/mentions.js";
+import { looks } from "../text/names.js";
+import { matching } from "../text/search.js";
+import { findEmoji, toned } from "./emoji.js";
+
+const SHOWN_MAX = 8;
+// A name may have spaces. An emoji needs two letters, so that ":D" stays as it is.
+const MENTION = new RegExp(`(?<!${WORD}|/)@(?:[^\\s@]+(?: [^\\s@]+){0,2})?$`, "u");
+const EMOJI = /(?<!\S):(?:[a-z]{2}[\w-]*|[+-]1):?$/;
+const TYPED_MAX = 64;
+const EVERYONE = [
+  { User: "here", note: "Notify everyone in this room" },
+  { User: "all", note: "Notify everyone in this room" },
+];
+
+// The unfinished mention or emoji at the end of `text`: { start, sign, query }, or null. Code has neither.
+export function unfinished(text) {
+  const end = text.slice(-TYPED_MAX);
+  const typed = (EMOJI.exec(end) ?? MENTION.exec(end))?.[0];
+  if (!typed || text.match(/`+/g)?.length % 2) return null;
+  return { start: text.length - typed.length, sign: typed[0], query: typed.slice(1) };
+}
+
+// Returns [{ text, name, note }]. The exact name comes first, then names that begin so; else `names` gives the order.
+export function suggestPeople(query, names) {
+  const typed = looks(query);
+  const rank = ({ User }) => Number(looks(User) === typed) + Number(` ${looks(User)}`.includes(` ${typed}`));
+  const byRank = (a, b) => rank(b) - rank(a);
+  const groups = EVERYONE.filter(({ User }) => User.startsWith(typed));
+  const people = matching([...new Set(names)].map((User) => ({ User })), query).sort(byRank);
+  const found = [...people.slice(0, SHOWN_MAX - groups.length), ...groups].sort(byRank);
+  return found.map(({ User, note }) => ({ text: `@${User}`, name: note ? `@${User}` : User, note }));
+}
+
+// Returns [{ text, name, emoji }].
+export const suggestEmoji = (query) =>
+  findEmoji(query).slice(0, SHOWN_MAX).map(({ emoji, name }) => ({ text: toned(emoji), name, emoji: toned(emoji) }));

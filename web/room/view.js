@@ -1,0 +1,326 @@
+// Shows one Timeline: keeps the reader's place, loads more near either end, and reports what was read.
+
+import { copyText } from "../ui/copy.js";
+import { element, soon } from "../ui/element.js";
+import { html, render } from "../ui/render.js";
+import { MessageActions } from "./actions.js";
+import { layOut, midnight } from "./layout.js";
+import { onLongPress } from "./long-press.js";
+import { daysView } from "./rows.js";
+import { keepingFocus, step } from "./walk.js";
+
+const END_PX = 40; // this close to the end counts as the end
+const PRELOAD_PX = 900;
+const MARKED_MS = 4000;
+const TOAST_MS = 2500;
+
+const topOf = (node) => node.getBoundingClientRect().top;
+const bottomOf = (node) => node.getBoundingClientRect().bottom;
+
+export class RoomView {
+  #root = element("div", { className: "room-view" });
+  #lifetime = new AbortController();
+  #timers = {};
+  #store;
+  #timeline;
+  #options;
+  #actions;
+  #scroll;
+  #rows; // a live collection
+  #cleanups;
+  #currentKey = null; // only this row's buttons are tab stops
+  #hoveredKey = null;
+  #markedID = 0;
+  #toast = "";
+  #wasSeen = false;
+  #hiddenAfter = 0; // the last ID when the room was hidden with nothing unread
+  #isCovered = false;
+  #drawSoon = soon(() => this.#lifetime.signal.aborted || this.#draw());
+
+  // Becomes the first child of `parent`. Options: `prefix` for element IDs, `label` for screen readers, `composer` for
+  // edits and quotes, and `empty()`, which is shown in a room without messages.
+  constructor(parent, app, timeline, options = {}) {
+    this.#store = app.store;
+    this.#timeline = timeline;
+    this.#options = { prefix: "", label: "Messages", empty: () => "No messages yet.", ...options };
+    this.#actions = new MessageActions(app, timeline, this, options.composer);
+    render(this.#view(), this.#root);
+    parent.prepend(this.#root);
+    this.#scroll = this.#root.querySelector(".scroll");
+    this.#rows = this.#scroll.getElementsByClassName("message");
+    this.#listen();
+    this.#onVisibility();
+  }
+
+  // The timeline and the composer stay the caller's to close.
+  destroy() {
+    this.#lifetime.abort();
+    for (const cleanup of this.#cleanups) cleanup?.();
+    for (const timer of Object.values(this.#timers)) clearTimeout(timer);
+    this.#actions.closeMenu();
+    this.#root.remove();
+  }
+
+  // Calls `resize`. Another width wraps the lines anew, which must not move what is being read.
+  keepingPlace(resize) {
+    const anchors = this.#anchors();
+    resize();
+    if (this.#timeline.following) this.#scrollToEnd();
+    else this.#restore(anchors);
+  }
+
+  // What arrives behind another view is not read.
+  setCovered(isCovered) {
+    this.#isCovered = isCovered;
+    this.#onVisibility();
+  }
+
+  async copy(text) {
+    this.#showToast((await copyText(text, this.#scroll)) ? "Copied" : "Could not copy");
+  }
+
+  showError(text) {
+    if (this.#options.composer) this.#options.composer.showError(text);
+    else this.#showToast(text);
+  }
+
+  #listen() {
+    const { signal } = this.#lifetime;
+    // A phone's keyboard, or a composer that grows, must not hide the last message.
+    const resizes = new ResizeObserver(() => this.#timeline.following && this.#scrollToEnd());
+    resizes.observe(this.#scroll);
+    this.#cleanups = [
+      () => resizes.disconnect(),
+      this.#timeline.on(this.#drawSoon),
+      this.#options.composer?.onEdit(this.#drawSoon),
+      this.#store.on("account", this.#drawSoon),
+      this.#store.on("user", this.#drawSoon),
+      this.#store.on("team", this.#drawSoon),
+      this.#store.on("rooms", () => this.#rows.length || this.#drawSoon()),
+      this.#store.on("page", () => this.#onVisibility()),
+    ];
+    document.addEventListener("visibilitychange", () => this.#onVisibility(), { signal });
+    onLongPress(this.#scroll, ".message[data-id]", (row) => row.querySelector('[data-act="more"]').click(), signal);
+  }
+
+  // ---- drawing
+
+  #view() {
+    const timeline = this.#timeline;
+    const { problem, loading, following, below, window } = timeline;
+    const { prefix, label, empty } = this.#options;
+    const now = new Date();
+    const days = layOut(timeline, [...this.#store.outbox.values()], now);
+    const singledOut = { currentKey: this.#currentKey, hoveredKey: this.#hoveredKey, markedID: this.#markedID };
+    const context = { timeline, now, me: this.#store.name, actions: this.#actions, ...singledOut };
+    const notice = problem || (!days.length && (loading ? html`<span class="loading">Loading…</span>` : empty()));
+    return html`
+      <div class="scroll" id="${prefix}scroll" tabindex="0" role="region" aria-label=${label}
+        @scroll=${() => this.#onScroll()} @keydown=${(event) => this.#onKey(event)}
+        @focusin=${(event) => this.#onFocus(event)} @pointerover=${(event) => this.#onHover(event)}>
+        <div class="empty ${problem && "bad"}" id="${prefix}empty" ?hidden=${!notice}>${notice}</div>
+        <div class="live" id="${prefix}live" role="log" aria-live="off" aria-label=${label} aria-busy=${loading}>
+          <div class="log" id="${prefix}log">${daysView(days, context)}</div>
+        </div>
+      </div>
+      <div class="overlay">
+        <div role="status">${this.#toast && html`<p class="toast">${this.#toast}</p>`}</div>
+        <button class="yes newest" id="${prefix}newest" type="button"
+          ?hidden=${following || !(below || window.hasNewer)}
+          @click=${() => this.#jumpToEnd()}>${below ? `${below} new ↓` : "Jump to latest ↓"}</button>
+      </div>`;
+  }
+
+  #draw() {
+    const timeline = this.#timeline;
+    // A hidden view cannot scroll, so the target waits.
+    const show = this.#store.shown === "room" && timeline.show;
+    const anchors = timeline.following || show ? [] : this.#anchors();
+    const fromEnd = this.#fromEnd;
+    if (show) timeline.show = null;
+    if (show?.mark) this.#mark(show.id);
+    keepingFocus(this.#scroll, () => render(this.#view(), this.#root));
+    if (show && show !== "end") this.#scrollTo(show.id);
+    else if (!timeline.following) this.#restore(anchors);
+    // A redraw that adds nothing must not move a row from under the pointer.
+    else if (show || fromEnd >= END_PX || fromEnd !== this.#fromEnd) this.#scrollToEnd();
+    this.#reportRead();
+    this.#loadMore();
+    this.#redrawAfter("midnight", midnight(new Date(), 1) - Date.now());
+  }
+
+  #redrawAfter(name, ms, change) {
+    clearTimeout(this.#timers[name]);
+    this.#timers[name] = setTimeout(() => {
+      change?.();
+      this.#drawSoon();
+    }, ms);
+  }
+
+  #showToast(text) {
+    this.#toast = text;
+    this.#drawSoon();
+    this.#redrawAfter("toast", TOAST_MS, () => (this.#toast = ""));
+  }
+
+  #mark(id) {
+    this.#markedID = id;
+    this.#redrawAfter("marked", MARKED_MS, () => (this.#markedID = 0));
+    if (!this.#timeline.window.messages.some(({ ID }) => ID === id)) this.showError("That message no longer exists.");
+  }
+
+  // ---- the reader's place
+
+  get #fromEnd() {
+    const { scrollHeight, scrollTop, clientHeight } = this.#scroll;
+    return scrollHeight - scrollTop - clientHeight;
+  }
+
+  // How many rows end at or above `y`.
+  #rowsAbove(y) {
+    let [low, high] = [0, this.#rows.length];
+    while (low < high) {
+      const middle = (low + high) >> 1;
+      if (bottomOf(this.#rows[middle]) > y) high = middle;
+      else low = middle + 1;
+    }
+    return low;
+  }
+
+  // The texts of the first rows in view, with their positions. A row may be deleted, or lose its byline.
+  #anchors() {
+    const first = this.#rowsAbove(topOf(this.#scroll));
+    const bodies = [0, 1, 2].flatMap((n) => this.#rows[first + n]?.querySelector(".body") ?? []);
+    return bodies.map((body) => ({ body, top: topOf(body) }));
+  }
+
+  #restore(anchors) {
+    const anchor = anchors.find(({ body }) => body.isConnected);
+    const moved = anchor ? topOf(anchor.body) - anchor.top : 0;
+    // Any write to scrollTop would stop a scroll that is under way.
+    if (moved) this.#scroll.scrollTop += moved;
+  }
+
+  #scrollToEnd() {
+    this.#scroll.scrollTop = this.#scroll.scrollHeight;
+  }
+
+  #scrollTo(id) {
+    const rows = [...this.#rows];
+    const row = rows.find(({ dataset }) => Number(dataset.id) >= id) ?? rows.at(-1);
+    if (row) this.#scroll.scrollTop += topOf(row) - topOf(this.#scroll) - this.#scroll.clientHeight / 4;
+    // The keyboard follows a quote to its message.
+    if (id === this.#markedID && this.#scroll.matches(":focus-within")) row?.focus({ preventScroll: true });
+    this.#updateFollowing();
+  }
+
+  #jumpToEnd() {
+    // The button is about to be hidden.
+    this.#scroll.focus({ preventScroll: true });
+    this.#timeline.toEnd();
+  }
+
+  #updateFollowing() {
+    const timeline = this.#timeline;
+    const following = !timeline.window.hasNewer && this.#fromEnd < END_PX;
+    if (following) timeline.below = 0;
+    if (following !== timeline.following) this.#drawSoon();
+    timeline.following = following;
+  }
+
+  #loadMore() {
+    const { loading, window } = this.#timeline;
+    if (this.#store.shown !== "room" || loading || !this.#rows.length) return;
+    this.#loadQuotes();
+    if (window.hasOlder && this.#scroll.scrollTop < PRELOAD_PX) this.#timeline.loadOlder();
+    else if (window.hasNewer && this.#fromEnd < PRELOAD_PX) this.#timeline.loadNewer();
+  }
+
+  // Only for the rows in view: each quote from outside the window costs a request.
+  #loadQuotes() {
+    if (!this.#scroll.querySelector("[data-quotes]")) return;
+    const [first, last] = [topOf(this.#scroll), bottomOf(this.#scroll)].map((y) => this.#rowsAbove(y));
+    for (let n = last; n >= first; n--) {
+      const id = Number(this.#rows[n]?.dataset.quotes);
+      if (id) this.#timeline.quotes.want(id);
+    }
+  }
+
+  get #isSeen() {
+    return !document.hidden && !this.#isCovered && this.#store.shown === "room";
+  }
+
+  // Everything up to the last row that ends in view counts as read.
+  #reportRead() {
+    const { following, window } = this.#timeline;
+    if (!this.#isSeen || !window.messages.length) return;
+    if (following && !window.hasNewer) return this.#timeline.read(window.last);
+    const count = Math.min(this.#rowsAbove(bottomOf(this.#scroll)), window.messages.length);
+    const id = Number(this.#rows[count - 1]?.dataset.id);
+    if (id) this.#timeline.read(id);
+  }
+
+  // ---- events
+
+  #onScroll() {
+    // Until the next draw, the position belongs to rows that are being replaced.
+    if (this.#timeline.show || this.#timeline.loading) return;
+    this.#updateFollowing();
+    this.#reportRead();
+    this.#loadMore();
+  }
+
+  // Messages that arrive while the tab or the room is hidden get the line "New".
+  #onVisibility() {
+    const timeline = this.#timeline;
+    const { last } = timeline.window;
+    if (this.#isSeen === this.#wasSeen) return;
+    this.#wasSeen = this.#isSeen;
+    if (this.#isSeen) {
+      if (this.#hiddenAfter && timeline.divider === this.#hiddenAfter) {
+        // What the user wrote meanwhile, in a thread or on another device, is not new to them.
+        for (const { ID, User } of timeline.window.messages.filter((each) => each.ID > this.#hiddenAfter)) {
+          if (User !== this.#store.name) break;
+          timeline.divider = ID;
+        }
+      }
+      this.#hiddenAfter = 0;
+      if (last && timeline.divider === last) timeline.divider = null;
+      this.#drawSoon();
+    } else if (timeline.following && last && !this.#store.rooms.get(timeline.room)?.unread) {
+      timeline.divider = last;
+      this.#hiddenAfter = last;
+    }
+  }
+
+  #onFocus({ target }) {
+    const key = target.closest(".message")?.dataset.key;
+    if (!key || key === this.#currentKey) return;
+    this.#currentKey = key;
+    this.#drawSoon();
+  }
+
+  #onHover({ target, pointerType }) {
+    const key = target.closest(".message")?.dataset.key;
+    if (!key || key === this.#hoveredKey || pointerType === "touch") return;
+    this.#hoveredKey = key;
+    this.#drawSoon();
+  }
+
+  #onKey(event) {
+    const { key, target } = event;
+    // Tab can come before the frame that would have drawn this row's tab stops.
+    if (key === "Tab") this.#draw();
+    if (event.altKey || (target !== this.#scroll && !target.matches(".message, [data-act], .when"))) return;
+    if (key === "ArrowUp" || key === "ArrowDown") {
+      if (!step(this.#scroll, target.closest(".message"), key === "ArrowUp")) return;
+      this.#updateFollowing();
+    } else if (key === "End" || key === "Escape") {
+      if (key === "Escape") this.#options.composer?.focus();
+      this.#timeline.toEnd();
+    } else {
+      return;
+    }
+    event.preventDefault();
+  }
+}

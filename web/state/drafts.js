@@ -1,0 +1,40 @@
+// Unsent text and unfinished edits, by room, in the browser's storage. `owner` is an account's ID, or 0 for a guest.
+
+import { read, write } from "./storage.js";
+
+// A room's name has no slash.
+const draftKey = (owner, room) => (owner ? `draft.${owner}/${room}` : `draft.${room}`);
+const editKey = (owner, room) => `edit.${owner}/${room}`;
+const replyKey = (owner, room) => `reply.${owner}/${room}`;
+
+// Includes what was written as a guest before logging in.
+export function readDraft(owner, room) {
+  const keys = new Set([draftKey(owner, room), draftKey(0, room)]);
+  return [...keys].map((key) => read(key, "")).filter(Boolean).join("\n");
+}
+
+export function keepDraft(owner, room, text) {
+  write(draftKey(0, room), null);
+  write(draftKey(owner, room), text || null);
+}
+
+// An edit is { id, text, original, hasFiles }, or null.
+export function readEdit(owner, room) {
+  const edit = read(editKey(owner, room), null);
+  return Number.isInteger(edit?.id) && typeof edit.text === "string" ? edit : null;
+}
+
+export function keepEdit(owner, room, edit) {
+  write(editKey(owner, room), edit);
+}
+
+// What the draft replies to: { replyTo, thread }, or null. Only IDs are stored, because the message may be deleted.
+export function readReply(owner, room) {
+  const reply = read(replyKey(owner, room), null) ?? read(replyKey(0, room), null);
+  return Number.isInteger(reply?.replyTo) ? reply : null;
+}
+
+export function keepReply(owner, room, reply) {
+  write(replyKey(0, room), null);
+  write(replyKey(owner, room), reply);
+}

@@ -1,0 +1,152 @@
+// Builds the client, the store and the session, and connects them to each other and to the browser's events.
+
+import { AccountsApi } from "../api/accounts.js";
+import { RaftChat } from "../raftchat.js";
+import { heir, StoredOutbox } from "./outbox.js";
+import { Owner, storedOwner } from "./owner.js";
+import { followPresence, followTopics } from "./presence.js";
+import { ReadMarks } from "./read-marks.js";
+import { Readiness } from "./readiness.js";
+import { guestsKeep } from "./rights.js";
+import { Session } from "./session.js";
+import { read, storedAs, write } from "./storage.js";
+import { Store } from "./store.js";
+import { browserTabs, tabName } from "./tab.js";
+
+const HEARTBEAT_S = 5;
+const READY_TIMEOUT_MS = 5000;
+const LOOK_MS = 60_000;
+const START_MS = 5000; // the stream waits no longer for the first answers
+
+export class Engine {
+  #base;
+  #page;
+  #owner;
+  #readiness;
+  #takeOver;
+  #isIdentified = false; // and the stream has not broken since
+
+  // base: the URL of the page's node. page: the window.
+  constructor(base, page) {
+    const tab = tabName(page);
+    const tabs = browserTabs(tab);
+    const outbox = new StoredOutbox(tab, storedOwner());
+    const streamed = { me: true, team: true, pictures: true, presence: true, conversation: true, heartbeat: HEARTBEAT_S };
+    this.chat = new RaftChat({ nodes: [base], outbox, home: base, ...streamed });
+    this.store = new Store({ user: read("user", ""), owner: storedOwner() });
+    this.session = new Session(this.store, this.chat, new ReadMarks(), () => this.#readiness.doubt());
+    this.#base = base;
+    this.#page = page;
+    this.#owner = new Owner(this.store, this.chat, outbox);
+    this.#takeOver = heir(outbox, this.chat, (other) => tabs.isOpen(other));
+    this.#readiness = new Readiness(
+      () => this.chat.request("readyz", {}, {}, READY_TIMEOUT_MS).then(Boolean, () => false),
+      (ready) => this.session.setReady(ready),
+    );
+    this.#followStream();
+    followPresence(this.store, this.chat);
+    followTopics(this.store, this.chat);
+    this.#followLogin();
+    this.#followBrowser();
+  }
+
+  // The account, the room list and the open room are requested side by side. The stream then starts where they were
+  // read, so nothing is fetched twice. settings: the content of web/settings.json.
+  async start({ Nodes = [], Auth = "" }) {
+    const { chat, session, store } = this;
+    const wasAccount = read("login", 0) !== 0;
+    const timeout = new Promise((resolve) => setTimeout(resolve, START_MS));
+    const identified = Promise.race([this.#identify(), timeout]);
+    chat.addNodes(Nodes);
+    store.setAuth(Auth);
+    this.#takeOver();
+    identified.then((account) => {
+      if (!store.barred) this.#findKeeper();
+      if (account === null && wasAccount) write("login", 0);
+    });
+    const since = await Promise.race([session.start(identified, wasAccount), timeout]);
+    chat.start({ since });
+  }
+
+  #followStream() {
+    const { chat, session, store } = this;
+    chat.on("message", (room, message) => session.receive(room, message));
+    chat.on("edited", (room, message) => session.edited(room, message, chat.position));
+    chat.on("changed", (room, message, index) => session.changed(room, message, index));
+    chat.on("deleted", (room, id) => session.deleted(room, id));
+    chat.on("outbox", (entry) => session.outboxChanged(entry));
+    chat.on("role", (room, role) => session.roleChanged(room, role));
+    chat.on("public", (room) => session.roomOpened(room));
+    chat.on("myroom", (record, index) => session.recordChanged(record, index));
+    chat.on("reset", (reset) => session.reset(reset));
+    chat.on("hello", (hello) => {
+      if (!hello.Ready) this.#readiness.doubt();
+      session.opened(hello);
+      this.#takeOver();
+      // A resumed stream does not repeat a change of role.
+      if (!this.#isIdentified) this.#identify();
+    });
+    chat.on("state", (state) => {
+      if (store.connection.name === "open" || state.name === "waiting") this.#isIdentified = false;
+      store.setConnection(state, state.node.href !== this.#base.href);
+      if (state.name !== "open") session.closed();
+      if (state.name === "waiting") session.refresh();
+    });
+  }
+
+  #followLogin() {
+    const { chat, session, store } = this;
+    chat.on("account", (account, problem) => {
+      session.accountChanged(account, problem);
+      this.#owner.changed();
+      this.#findKeeper();
+      // Tabs share the cookie: this makes the others ask who they are now.
+      write("login", account?.ID ?? 0);
+    });
+    chat.on("login", () => {
+      session.bar();
+      this.#findKeeper();
+    });
+    store.on("user", () => write("user", store.user));
+    store.on("logout", () => this.#owner.leave());
+  }
+
+  #followBrowser() {
+    const { chat, session } = this;
+    const page = this.#page;
+    const look = () => {
+      session.refreshRooms();
+      this.#takeOver();
+    };
+    page.addEventListener("storage", ({ key }) => {
+      if (key === storedAs("login")) this.#identify();
+      else if (key === storedAs("owner")) this.#owner.follow();
+      else if (key === storedAs("seen") || key?.startsWith(storedAs("changes."))) session.readElsewhere();
+    });
+    // A machine that wakes up fires any of online, focus and visibilitychange.
+    page.addEventListener("online", () => chat.wake(true));
+    page.addEventListener("focus", () => chat.wake());
+    page.addEventListener("pagehide", () => session.leave());
+    page.document.addEventListener("visibilitychange", () => {
+      // Phones end a hidden page without another event.
+      if (page.document.hidden) return session.leave();
+      chat.wake();
+      return look();
+    });
+    // No event tells a visible tab that another tab was closed.
+    setInterval(() => page.document.hidden || look(), LOOK_MS);
+  }
+
+  #identify() {
+    this.#isIdentified = true;
+    return this.chat.identify().catch(() => (this.#isIdentified = false));
+  }
+
+  // Guests can administer only on a node's own machine. Elsewhere that matters only to those who cannot get in.
+  async #findKeeper() {
+    const { chat, store } = this;
+    const isNear = /^(localhost|127\..*|\[::1\])$/.test(this.#base.hostname);
+    const keeper = !store.account && (isNear || store.barred) ? await guestsKeep(new AccountsApi(chat)) : "";
+    store.setKeeper(store.account ? "" : keeper);
+  }
+}

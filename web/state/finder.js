@@ -1,0 +1,86 @@
+// Asks the server for the people and messages that fit a text, once the typing pauses. Does not know the document.
+
+import { written } from "../text/names.js";
+import { words } from "../text/words.js";
+
+export const MENTIONS = "mentions:me";
+export const HERE = "in:."; // the open direct room, whose name is random. No room is called "."
+const PAUSE_MS = 200;
+const PAGE = 20;
+const PEOPLE_MAX = 5;
+
+// The last word may be unfinished, unless it is quoted, excluded or a filter.
+export function asQuery(text) {
+  const isQuoted = text.split('"').length % 2 === 0;
+  return !isQuoted && /(^|\s)[\p{L}\p{M}\p{N}]{2,}$/u.test(text) ? `${text}*` : text.trim();
+}
+
+export class Finder {
+  people = []; // names
+  results = []; // { RoomName, Post, Marks }
+  next = null; // where more results begin
+  problem = "";
+  busy = false;
+  #app;
+  #changed;
+  #text = "";
+  #timer = 0;
+  #turn = 0; // rises with each text, which makes answers under way stale
+  #work = null;
+
+  constructor(app, changed) {
+    this.#app = app;
+    this.#changed = changed;
+  }
+
+  // What was found stays until there is an answer, so that the list does not flicker.
+  ask(text) {
+    clearTimeout(this.#timer);
+    this.#turn += 1;
+    [this.#text, this.#work] = [text, null];
+    Object.assign(this, { busy: text.trim() !== "", next: null, problem: "" });
+    if (this.busy) this.#timer = setTimeout(() => this.finish(), PAUSE_MS);
+    else Object.assign(this, { people: [], results: [] });
+  }
+
+  // Skips the pause. Resolves when the answer is there.
+  finish() {
+    if (this.busy) this.#work ??= this.#load(this.#findPeople(), []);
+    return this.#work;
+  }
+
+  more() {
+    if (this.busy || this.next === null) return null;
+    this.busy = true;
+    return (this.#work = this.#load(this.people, this.results));
+  }
+
+  drop(isGone) {
+    this.results = this.results.filter((result) => !isGone(result));
+    this.#changed();
+  }
+
+  async #load(asked, earlier) {
+    const { store, chat } = this.#app;
+    const turn = this.#turn;
+    const options = { limit: PAGE, before: this.next };
+    const query = asQuery(this.#text).split(" ").map((term) => (term === HERE ? `in:${store.room}` : term)).join(" ");
+    const page = query === MENTIONS ? chat.mentions(options) : chat.search(query, options);
+    const failed = (problem) => {
+      // Older nodes take /search for the name of a room.
+      const text = words(problem.status === 404 ? { code: "upgrade_pending" } : problem);
+      return { results: [], next: this.next, problem: text };
+    };
+    const [people, { results, next, problem = "" }] = await Promise.all([asked, page.catch(failed)]);
+    if (turn !== this.#turn) return;
+    Object.assign(this, { people, results: [...earlier, ...results], next, problem, busy: false });
+    this.#changed();
+  }
+
+  async #findPeople() {
+    const { store, accounts } = this.#app;
+    if (!store.mayDirect || this.#text.includes(":")) return [];
+    const found = await accounts.people(written(this.#text).replace(/^@/, ""), PEOPLE_MAX).catch(() => []);
+    return found.map(({ User }) => User).filter((name) => name !== store.name);
+  }
+}

@@ -1,0 +1,117 @@
+// Read marks that the browser keeps for all its tabs: a guest's, and an account's on older nodes.
+
+import { read, readText, write } from "./storage.js";
+
+const INHERITED = "inherited";
+
+export class ReadMarks {
+  #name;
+  #max;
+  #text = null; // what was stored when it was last looked at
+  #epoch = 0; // the cluster's epoch, which rises with a restore; 0: unknown
+  #from = 0; // the log index at the first visit
+  #lowered = 0; // how often a mark was lowered; tells other tabs to replace theirs
+  #rooms = new Map(); // name → ID, the one that was set last at the end
+
+  constructor(name = "seen", max = 2000) {
+    this.#name = name;
+    this.#max = max;
+    this.refresh();
+    // Set aside on the first run. Later marks may be a guest's, who must not mark an account's rooms as read.
+    if (readText(INHERITED) === null) write(INHERITED, { ...read(name, {}), owner: read("owner", 0) });
+  }
+
+  get epoch() {
+    return this.#epoch;
+  }
+
+  // What an earlier version of the page stored: { epoch, from, rooms }, or null. It is handed out once: to the account
+  // that used that page, or else to the first that asks.
+  inherit(account) {
+    const old = read(INHERITED, {});
+    if (!old.rooms || (old.owner && old.owner !== account)) return null;
+    write(INHERITED, {});
+    return old;
+  }
+
+  // Whether `upTo` means anything yet.
+  covers(room) {
+    return this.#from > 0 || this.#rooms.has(room);
+  }
+
+  lower(room, id) {
+    this.refresh();
+    this.#rooms.set(room, id);
+    this.#lowered += 1;
+    this.#keep();
+  }
+
+  // 0: nobody has read there yet.
+  get(room) {
+    return this.#rooms.get(room) ?? 0;
+  }
+
+  // The mark or, in a room that was never read, the log index at the first visit.
+  upTo(room) {
+    return this.#rooms.get(room) ?? this.#from;
+  }
+
+  // Only raises the mark. Beyond the limit, the oldest marks are merged into `#from`.
+  set(room, id) {
+    this.refresh();
+    const mark = Math.max(id, this.get(room));
+    this.#rooms.delete(room);
+    this.#rooms.set(room, mark);
+    while (this.#rooms.size > this.#max) {
+      const [oldest, covered] = this.#rooms.entries().next().value;
+      this.#rooms.delete(oldest);
+      this.#from = Math.max(this.#from, covered);
+    }
+    this.#keep();
+  }
+
+  // Notes the cluster's epoch (0: unknown) and log index.
+  visit(epoch, index) {
+    this.refresh();
+    const before = [this.#epoch, this.#from].join();
+    if (epoch > this.#epoch) {
+      if (this.#epoch) this.#forget();
+      this.#epoch = epoch;
+    }
+    this.#from ||= index;
+    if ([this.#epoch, this.#from].join() !== before) this.#keep();
+  }
+
+  // Drops the marks of another epoch, unless another tab has done so.
+  restored(epoch) {
+    this.refresh();
+    if (epoch === this.#epoch) return;
+    this.#forget();
+    this.#epoch = epoch;
+    this.#keep();
+  }
+
+  // Another tab may have stored something.
+  refresh() {
+    const text = readText(this.#name);
+    if (text === this.#text) return;
+    this.#text = text;
+    const { epoch = 0, from = 0, lowered = 0, rooms = [] } = read(this.#name, {});
+    if (epoch < this.#epoch) return;
+    if (epoch > this.#epoch && this.#epoch) this.#forget();
+    this.#epoch = epoch;
+    this.#from = Math.max(this.#from, from);
+    if (lowered > this.#lowered) [this.#lowered, this.#rooms] = [lowered, new Map(rooms)];
+    for (const [room, id] of rooms) if (id > this.get(room)) this.#rooms.set(room, id);
+  }
+
+  #forget() {
+    this.#from = 0;
+    this.#rooms.clear();
+  }
+
+  #keep() {
+    write(this.#name, { epoch: this.#epoch, from: this.#from, lowered: this.#lowered, rooms: [...this.#rooms] });
+    this.#text = readText(this.#name);
+  }
+}

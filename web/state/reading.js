@@ -1,0 +1,18 @@
+// Chooses the consistency of reads.
+
+const LOCAL = { consistency: "local" };
+
+// Returns a function that runs `call(freshness)`. A node that may have no leader is read locally, to avoid waiting.
+// doubt(): a request failed, so the node may not be ready.
+export function reader(store, doubt) {
+  return async (call) => {
+    if (!store.ready) return call(LOCAL);
+    try {
+      return await call({});
+    } catch (problem) {
+      if (problem.status === 0 || problem.status >= 500) doubt();
+      if (!problem.passing) throw problem;
+      return call(LOCAL);
+    }
+  };
+}

@@ -1,0 +1,81 @@
+// Predicts what a person may do, so that the page can explain a refusal beforehand. The server still decides.
+
+import { messagesText, sizeText } from "../text/units.js";
+import { words } from "../text/words.js";
+
+export const isRefusal = ({ status }) => status === 401 || status === 403;
+
+// Resolves to the answer or the refusal. Other failures are thrown.
+async function unlessRefused(asked) {
+  try {
+    return { answer: await asked, refusal: null };
+  } catch (problem) {
+    if (!isRefusal(problem)) throw problem;
+    return { answer: null, refusal: problem };
+  }
+}
+
+// Loads { facts, keep, refusal } through a RoomApi. `keep` is the room's retention policy, or null with a `refusal`.
+// Whoever may read that policy may also change it and delete the room.
+export async function standing(api, room) {
+  const { answer: keep, refusal } = await unlessRefused(api.policy(room));
+  let facts = await api.facts(room);
+  // Administrators see other people's private rooms only on request.
+  if (!facts && keep) facts = (await unlessRefused(api.facts(room, { all: true }))).answer;
+  return { facts, keep, refusal };
+}
+
+// { isPrivate, role, makePrivate, open, members, keep, needsLogin }. Each action has the reason why it is refused,
+// or "". `auth` is the nodes' --auth mode, "" if unknown. `account` is null for a guest.
+export function rights({ auth, account }, { facts, refusal }) {
+  const isPrivate = Boolean(facts?.Private);
+  const role = facts?.Role ?? "";
+  const keep = refusal ? words(refusal) : "";
+  const open = () => {
+    if (auth === "open") return words({ code: "auth_open" });
+    return keep || (facts.FirstID ? words({ code: "room_not_empty" }) : "");
+  };
+  // The error code that the server would answer.
+  const makePrivate = () => {
+    if (auth === "open") return "auth_open";
+    if (!account) return "login_required";
+    return facts && account.Role !== "admin" ? "room_in_use" : "";
+  };
+  const refused = isPrivate ? "" : makePrivate();
+  return {
+    isPrivate,
+    role,
+    makePrivate: refused && words({ code: refused }),
+    open: isPrivate ? open() : "",
+    members: isPrivate && !role ? keep : "",
+    keep,
+    needsLogin: [refused, refusal?.code].includes("login_required"),
+  };
+}
+
+// { edit, delete } for a message in `room`. Names prove nothing for guests or with --auth open. A message older than
+// the account belongs to an earlier user of the name.
+export function messageRights({ account, auth, keeper, name, room, rooms }, { ID, User }) {
+  if (!account) return { edit: false, delete: keeper === "here" && User === name };
+  const own = auth !== "open" && User === name && ID > account.ID;
+  return { edit: own, delete: own || account.Role === "admin" || rooms.get(room)?.role === "owner" };
+}
+
+// Where guests may administer while there is no administrator: "here", "elsewhere" (only on the node's machine),
+// or "" (nowhere, or unknown). api: AccountsApi.
+export async function guestsKeep(api) {
+  try {
+    await api.users(null, 1);
+    return "here";
+  } catch ({ code }) {
+    return code === "loopback_only" ? "elsewhere" : "";
+  }
+}
+
+// Describes the room in one line.
+export function aboutText({ isPrivate, role }, facts) {
+  if (!facts) return "This room has no messages yet, or it is private and you are not in it.";
+  const own = role ? `you are ${role === "owner" ? "an owner" : "a member"}` : "you are not in it";
+  const kind = isPrivate ? `Private room · ${own}` : "Public room";
+  return `${kind} · ${messagesText(facts.Messages)} (${sizeText(facts.Bytes)})`;
+}

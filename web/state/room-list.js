@@ -1,0 +1,195 @@
+// Loads the room list, page by page: an account's from /me/rooms, else from /rooms. Does not know the document.
+
+import { plain } from "../text/names.js";
+import { isUnsupported } from "./room-changes.js";
+
+const RETRY_MS = 2000;
+const PAUSE_MS = 500; // between pages, because all clients of a restarted node load at once
+const AGE_MAX_MS = 5 * 60_000;
+const ROOMS_MAX = 10_000; // rooms beyond are loaded when they are looked for
+
+export class RoomList {
+  #store;
+  #chat;
+  #read;
+  #unread;
+  #now;
+  #next = 0;
+  #loadedAt = 0;
+  #loads = 0;
+  #complete = false; // the background load has finished once
+  isKnown = false; // the first page has arrived
+  #first = null; // the latest request for the first page, until one of this era has arrived
+  #isCurrent = false;
+  #guess = null; // while the user is unknown: { identified, isAccount }
+  isOnePage = true;
+  index = 0; // the log index of the first page
+  era = 0; // rises when answers under way become worthless
+
+  // read: a `reader`; now(): ms
+  constructor(store, chat, { read, unread, now }) {
+    this.#store = store;
+    this.#chat = chat;
+    this.#read = read;
+    this.#unread = unread;
+    this.#now = now;
+  }
+
+  // Called at start and after each reconnection. Resolves with the first page; the rest follows in the background.
+  load() {
+    this.#loads += 1;
+    this.#loadedAt = this.#now();
+    if (!this.#store.rooms.size) this.#complete = false;
+    const loaded = this.#loadAfter("", 0, this.#loads);
+    if (!this.#isCurrent) this.#first = loaded;
+    return loaded;
+  }
+
+  // Lets the list be requested before the promise `identified` has told whether the user has an account.
+  expect(identified, isAccount) {
+    this.#guess = { isAccount, identified: identified.then(() => (this.#guess = null)) };
+  }
+
+  get isGuessing() {
+    return this.#guess !== null;
+  }
+
+  // The account or the epoch has changed.
+  invalidate() {
+    this.era += 1;
+    this.#isCurrent = false;
+  }
+
+  // Waits for the room's read mark. Resolves to false if the list could not be read.
+  async knows(name) {
+    for (let awaited = null; this.#first && awaited !== this.#first; ) await (awaited = this.#first);
+    const { rooms, roomsAfter } = this.#store;
+    if (this.#unread.isShared && roomsAfter !== null && !rooms.has(name)) await this.lookUp(name);
+    return this.#isCurrent;
+  }
+
+  lookUp(name) {
+    return this.#findInto({ prefix: name, limit: 1 });
+  }
+
+  async #fetch(query) {
+    const [guess, era] = [this.#guess, this.era];
+    const isAccount = () => this.#store.account !== null;
+    let asked = this.#ask(query, guess?.isAccount ?? isAccount());
+    if (guess) {
+      asked.catch(() => {});
+      await guess.identified;
+      if (guess.isAccount !== isAccount()) asked = this.#ask(query, isAccount());
+    }
+    const page = await asked;
+    if (era !== this.era) throw new Error("the list is of another account or epoch");
+    return page;
+  }
+
+  #ask(query, isAccount) {
+    return this.#read(async (freshness) => {
+      try {
+        if (isAccount) return { ...(await this.#chat.myRooms({ ...query, ...freshness })), isShared: true };
+      } catch (problem) {
+        if (!isUnsupported(problem)) throw problem;
+      }
+      return this.#chat.rooms({ ...query, ...freshness });
+    });
+  }
+
+  // No frame reports a deleted room, so a visible page reloads the list now and then.
+  refresh() {
+    const awaitsUpgrade = this.#store.account && !this.#unread.isShared;
+    if (!this.#store.barred && (awaitsUpgrade || this.#now() - this.#loadedAt >= AGE_MAX_MS)) this.load();
+  }
+
+  // count: how many rooms the pages before had.
+  async #loadAfter(after, count, load) {
+    const store = this.#store;
+    const before = new Set(store.rooms.keys());
+    clearTimeout(this.#next);
+    try {
+      const page = await this.#fetch(after ? { after } : {});
+      const last = page.rooms.at(-1)?.Name ?? "";
+      const there = new Set(page.rooms.map(({ Name }) => Name));
+      // A room that was listed before, and would be in this page, is gone. Code points are how the server sorts.
+      const isHere = (name) => byCodePoints(name, after) > 0 && (!page.more || byCodePoints(name, last) < 0);
+      for (const name of before) if (!there.has(name) && isHere(name)) store.rooms.delete(name);
+      if (!after) [this.index, this.isOnePage] = [page.index, !page.more];
+      this.#take(page);
+      const loaded = count + page.rooms.length;
+      const ends = !page.more || loaded >= ROOMS_MAX;
+      // A complete list stays complete while it is reloaded.
+      if (ends || !this.#complete) store.roomsAfter = page.more ? last : null;
+      this.#complete ||= ends;
+      this.isKnown = this.#isCurrent = true;
+      this.#first = null;
+      if (ends) this.#unread.carryOver();
+      store.changed("rooms");
+      if (!ends) this.#later(PAUSE_MS, () => this.#loadAfter(last, loaded, load), load);
+    } catch {
+      this.#later(RETRY_MS, () => store.connection.name === "open" && this.#loadAfter(after, count, load), load);
+    }
+  }
+
+  // Only the latest load continues.
+  #later(delay, call, load) {
+    if (load !== this.#loads) return;
+    clearTimeout(this.#next);
+    this.#next = setTimeout(call, delay);
+  }
+
+  async more() {
+    const store = this.#store;
+    const after = store.roomsAfter;
+    if (after === null) return;
+    await this.#findInto({ after }, (page) => {
+      if (store.roomsAfter === after) store.roomsAfter = page.more ? page.rooms.at(-1).Name : null;
+    });
+  }
+
+  // Tries several spellings, because the server compares exactly.
+  async find(text) {
+    if (this.#store.roomsAfter === null || !text) return;
+    const spellings = new Set([text, text.normalize("NFD"), text.toLowerCase(), plain(text)]);
+    await Promise.all([...spellings].map((prefix) => this.#findInto({ prefix, limit: 100 })));
+  }
+
+  async #findInto(query, then = () => {}) {
+    try {
+      const page = await this.#fetch(query);
+      this.#take(page);
+      then(page);
+      this.#store.changed("rooms");
+    } catch {
+      // The list stays as it is; the connection's state tells that something is wrong.
+    }
+  }
+
+  #take({ rooms, index, isShared = false }) {
+    this.#unread.visit(index, isShared);
+    for (const listed of rooms) this.note(listed, index);
+  }
+
+  // One room, as it was at that log index.
+  note(listed, index) {
+    const { Name, FirstID, LastID, LastPostedAt, Role } = listed;
+    const room = this.#store.noteRoom(Name);
+    room.role = Role ?? "";
+    if (!room.isTopicLive) room.topic = listed.Topic ?? "";
+    room.firstID = FirstID;
+    if (LastID > room.lastID) Object.assign(room, { lastID: LastID, lastAt: LastPostedAt ?? "" });
+    this.#unread.listed(listed, index);
+  }
+}
+
+const isSurrogate = (unit) => unit >= 0xd800 && unit < 0xe000;
+
+// JavaScript compares UTF-16 units, which sorts surrogate pairs too early.
+export function byCodePoints(a, b) {
+  let at = 0;
+  while (at < a.length && a.charCodeAt(at) === b.charCodeAt(at)) at += 1;
+  if (at === a.length || at === b.length) return a.length - b.length;
+  const [left, right] = [a.charCodeAt(at), b.charCodeAt(at)];
+  return Number(isSurrogate(left)) - Number(isSurrogate(right)) || left - right;
+}

@@ -1,0 +1,189 @@
+// The page's state and its listeners. Does not know the network or the document.
+
+import { Timeline } from "./timeline.js";
+
+// These pages have a code in their address, and need no login.
+export const LINK_PAGES = ["setup", "invite"];
+
+const newRoom = () => ({
+  unread: 0, // messages of others above `readID`
+  some: false, // there may be more unread messages than `unread` says
+  mentions: 0, // the unread messages that mention the user
+  joined: true,
+  starred: false,
+  notify: "mentions", // all, mentions, nothing (muted)
+  direct: null, // the names of a direct room's people
+  topic: "",
+  isTopicLive: false, // the stream has told it
+  readID: 0,
+  firstID: 0,
+  lastID: 0,
+  lastAt: "",
+  role: "", // owner or member of a private room; "" in a public one
+});
+
+export class Store {
+  #listeners = new Map();
+  #wasRefused = false;
+
+  constructor({ user = "", owner = 0 } = {}) {
+    this.page = ""; // room, cluster, account, users
+    this.timeline = new Timeline(); // the main one; its room changes
+    this.timeline.on((detail) => this.#timelineChanged(detail));
+    this.rooms = new Map(); // name → see `newRoom`
+    this.roomsAfter = null; // where the list of rooms goes on; null: it is complete
+    this.outbox = new Map(); // key → unsent entry; its `seen` is the ID of a matching message in the stream
+    this.online = new Set(); // names
+    this.typing = new Map(); // name → { room, timer }
+    this.connection = { name: "connecting", node: null, retryAt: null };
+    this.other = false; // connected to another node than the page came from
+    this.ready = null; // whether the node takes posts; null: not known
+    this.user = user; // a guest's name
+    this.owner = owner; // the ID of the account whose drafts and unsent messages are shown; 0: a guest's
+    this.account = null; // { User, Role, … }; null: a guest
+    this.ended = null; // the Problem by which a login ended, until the next one
+    this.barred = false; // nothing can be read without a login
+    this.team = { Name: "", Logo: null };
+    this.auth = ""; // open, optional, required; "": not known yet
+    this.keeper = ""; // where guests administer, as of `guestsKeep`; "" for accounts
+  }
+
+  // Listeners are called at once, in order. Returns a function that unsubscribes. The topics:
+  // - page, room, rooms, messages, outbox, connection, user, account, owner, presence, typing, team, invites: it has changed
+  // - arrived ({ room, message, own, mentioned }), read (room), rights (room)
+  // - amended ({ room, id, message }): a message has changed, or is deleted (null); typed (room): the user is writing
+  // - meant (room): the open room exists under this similar name
+  // - logout: the user logged out; chosen: the user chose a room or page, perhaps the current one
+  on(topic, listener) {
+    this.#listeners.set(topic, [...(this.#listeners.get(topic) ?? []), listener]);
+    return () => this.#listeners.set(topic, this.#listeners.get(topic).filter((each) => each !== listener));
+  }
+
+  #timelineChanged(detail) {
+    this.changed("messages", detail);
+    if (this.#wasRefused === this.timeline.refused) return;
+    this.#wasRefused = this.timeline.refused;
+    this.changed("rooms");
+  }
+
+  changed(topic, detail) {
+    for (const listener of this.#listeners.get(topic) ?? []) listener(detail);
+  }
+
+  // The open room.
+  get room() {
+    return this.timeline.room;
+  }
+
+  // The name under which the user posts.
+  get name() {
+    return this.account?.User ?? this.user;
+  }
+
+  // The page to show: the login page if nothing else is allowed.
+  get shown() {
+    return this.barred && !LINK_PAGES.includes(this.page) ? "account" : this.page;
+  }
+
+  // login, connecting, live, waiting (open, but the node cannot post), closed
+  get state() {
+    if (this.connection.name === "login") return "login";
+    if (this.connection.name === "waiting" || this.connection.name === "stopped") return "closed";
+    if (this.connection.name === "connecting" || this.ready === null) return "connecting";
+    return this.ready ? "live" : "waiting";
+  }
+
+  // Muted rooms, and those that the user has not joined, do not count.
+  get unread() {
+    let sum = 0;
+    for (const room of this.rooms.values()) if (room.joined && room.notify !== "nothing") sum += room.unread;
+    return sum;
+  }
+
+  setPage(page) {
+    this.page = page;
+    this.changed("page");
+  }
+
+  setReady(ready) {
+    if (ready === this.ready) return;
+    this.ready = ready;
+    this.changed("connection");
+  }
+
+  setConnection(state, other) {
+    this.connection = state;
+    this.other = other;
+    // The next connection may find another node, or another state.
+    if (state.name === "waiting") this.ready = null;
+    this.changed("connection");
+  }
+
+  setUser(user) {
+    this.user = user;
+    this.changed("user");
+  }
+
+  setOwner(owner) {
+    this.owner = owner;
+    this.changed("owner");
+  }
+
+  // problem: why a login ended, if one did.
+  setAccount(account, problem = null) {
+    this.account = account;
+    this.ended = account ? null : (problem ?? this.ended);
+    if (account) this.barred = false;
+    this.changed("account");
+    this.changed("page");
+  }
+
+  setTeam(change) {
+    this.team = { ...this.team, ...change };
+    this.changed("team");
+  }
+
+  setAuth(auth) {
+    this.auth = auth;
+    this.changed("account");
+  }
+
+  setKeeper(keeper) {
+    if (keeper === this.keeper) return;
+    this.keeper = keeper;
+    this.changed("account");
+  }
+
+  // With --auth open a name proves nothing, so there are no direct messages.
+  get mayDirect() {
+    return this.account !== null && this.auth !== "open";
+  }
+
+  // This guest may create the first administrator.
+  get makesFirst() {
+    return this.keeper === "here" && this.auth === "required";
+  }
+
+  // A login is required: forget what was visible.
+  bar() {
+    this.barred = true;
+    this.rooms.clear();
+    this.roomsAfter = null;
+    this.changed("rooms");
+    this.changed("account");
+    this.changed("page");
+  }
+
+  setRoom(room) {
+    this.timeline.reset(room);
+    this.changed("room");
+    this.changed("rooms");
+    this.timeline.changed();
+  }
+
+  noteRoom(name) {
+    const known = this.rooms.get(name) ?? newRoom();
+    this.rooms.set(name, known);
+    return known;
+  }
+}

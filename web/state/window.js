@@ -1,0 +1,190 @@
+// A stretch of one room's messages without a gap, of bounded length: what is loaded of an endless history.
+// Does not know where messages come from or how they look.
+
+const ARRIVED_MAX = 200; // more than come while a page is on its way
+const CHANGED_MAX = 200; // likewise
+
+export class MessageWindow {
+  #max;
+  #upTo; // the log index that the newest page reached
+  #arrived; // the latest that came live, whether or not they adjoin what is here: by ascending ID
+  #forgotten; // the last ID that came live and is not among them any more
+  #changed; // the latest changes that were told: ID → { message: null if it is gone, index: of the log, if known }
+
+  constructor(max = 400) {
+    this.#max = max;
+    this.clear();
+  }
+
+  clear() {
+    this.generation = (this.generation ?? 0) + 1; // lets a request notice that the window was replaced
+    this.#arrived = [];
+    this.#forgotten = 0;
+    this.#changed = new Map();
+    this.messages = []; // by ascending ID
+    this.hasOlder = false;
+    this.hasNewer = false;
+    this.#upTo = 0;
+  }
+
+  get first() {
+    return this.messages[0]?.ID ?? 0;
+  }
+
+  get last() {
+    return this.messages.at(-1)?.ID ?? 0;
+  }
+
+  // No message up to this ID follows the window. Above `last` if later messages were deleted.
+  get end() {
+    return this.hasNewer ? this.last : Math.max(this.last, this.#upTo);
+  }
+
+  // The message; null if it is known to be deleted; else undefined.
+  find(id) {
+    const found = this.messages.findLast(({ ID }) => ID === id);
+    return found ?? (this.#changed.get(id)?.message === null ? null : undefined);
+  }
+
+  // Up to this ID nothing is newer than what is here.
+  reach(index = 0) {
+    this.#upTo = Math.max(this.#upTo, index);
+  }
+
+  // A page takes the place of everything.
+  replace(messages, { hasOlder, hasNewer, index }) {
+    this.generation += 1;
+    this.messages = this.#asNow(messages, index);
+    this.hasOlder = hasOlder;
+    this.#join(hasNewer, index);
+  }
+
+  prepend(messages, hasOlder, index) {
+    const first = this.messages.length ? this.first : Infinity;
+    this.messages = [...this.#asNow(messages, index).filter(({ ID }) => ID < first), ...this.messages];
+    this.hasOlder = hasOlder;
+    if (this.messages.length > this.#max) {
+      this.messages.length = this.#max;
+      this.hasNewer = true;
+    }
+  }
+
+  append(messages, { hasNewer, index }) {
+    const last = this.last;
+    this.messages.push(...this.#asNow(messages, index).filter(({ ID }) => ID > last));
+    this.#join(hasNewer, index);
+    this.#dropOldest();
+  }
+
+  // Updates the window from a page that was read after that ID. Returns the page's messages that the window lacks.
+  renew(after, { messages, hasNewer, index = 0 }) {
+    const last = messages.at(-1)?.ID ?? 0;
+    const end = hasNewer ? last : Math.max(last, index);
+    const read = new Map(this.#asNow(messages, index).map((message) => [message.ID, message]));
+    const isRead = ({ ID }) => ID > after && ID <= end;
+    const known = new Set(this.messages.map(({ ID }) => ID));
+    const renewed = (all) =>
+      all.filter((each) => !isRead(each) || read.has(each.ID)).map((each) => read.get(each.ID) ?? each);
+    const until = this.hasNewer ? this.last : Infinity;
+    this.#arrived = renewed(this.#arrived);
+    this.messages = renewed(this.messages);
+    return [...read.values()].filter(({ ID }) => !known.has(ID) && ID < until);
+  }
+
+  // Appends what arrived since the newest page was read. If some of that was dropped, there is a gap.
+  #join(hasNewer, index = 0) {
+    const end = Math.max(this.last, index);
+    this.hasNewer = hasNewer || this.#forgotten > end;
+    this.#upTo = this.hasNewer ? 0 : end;
+    if (!this.hasNewer) for (const message of this.#arrived) if (message.ID > end) this.messages.push(message);
+  }
+
+  // Drops the messages above that ID, because a gap precedes them.
+  cut(id) {
+    this.messages = this.messages.filter(({ ID }) => ID <= id);
+    this.hasNewer = true;
+  }
+
+  // Adds a live message. Returns "known", "shown", or "beyond" if it does not adjoin the window. A full window stays as
+  // it is unless the reader follows the end.
+  arrive(told, following) {
+    const [message] = this.#asNow([told]);
+    if (!message) return "known";
+    this.#remember(message);
+    if (message.ID <= this.last) {
+      const place = this.messages.findIndex(({ ID }) => ID >= message.ID);
+      if (this.messages[place].ID === message.ID) return "known";
+      if (place === 0 && this.hasOlder) return "beyond";
+      this.messages.splice(place, 0, message);
+      this.#dropOldest();
+      return "shown";
+    }
+    if (this.hasNewer || (!following && this.messages.length >= this.#max)) {
+      this.hasNewer = true;
+      return "beyond";
+    }
+    this.messages.push(message);
+    this.reach(message.ID);
+    this.#dropOldest();
+    return "shown";
+  }
+
+  // Applies the known changes to messages that were read at that log index.
+  #asNow(messages, readAt = 0) {
+    const now = (read) => {
+      if (!this.#changed.has(read.ID)) return read;
+      const { message, index } = this.#changed.get(read.ID);
+      const isOutdated = message && (index ? index < readAt : message.EditedAt <= read.EditedAt);
+      return isOutdated ? read : message;
+    };
+    return messages.map(now).filter(Boolean);
+  }
+
+  #note(id, message, index = 0) {
+    this.#changed.delete(id);
+    this.#changed.set(id, { message, index });
+    if (this.#changed.size > CHANGED_MAX) this.#changed.delete(this.#changed.keys().next().value);
+  }
+
+  // Replaces a message, also in pages under way. Returns whether the message is in the window.
+  change(message, index) {
+    const known = this.#changed.get(message.ID)?.message;
+    if (known === null || known?.EditedAt > message.EditedAt) return false;
+    this.#note(message.ID, message, index);
+    const change = (messages) => {
+      const place = messages.findIndex(({ ID }) => ID === message.ID);
+      if (place >= 0) messages[place] = message;
+      return place >= 0;
+    };
+    change(this.#arrived);
+    return change(this.messages);
+  }
+
+  // The user's own post is shown before the stream brings it with what the server has added, such as mentions.
+  // Returns whether it was replaced.
+  confirm(message) {
+    return this.find(message.ID)?.isProvisional === true && this.change(message, message.ID);
+  }
+
+  // Whether it was here.
+  remove(id) {
+    const before = this.messages.length;
+    this.#note(id, null);
+    this.#arrived = this.#arrived.filter(({ ID }) => ID !== id);
+    this.messages = this.messages.filter(({ ID }) => ID !== id);
+    return this.messages.length < before;
+  }
+
+  #remember(message) {
+    const after = this.#arrived.findLastIndex(({ ID }) => ID <= message.ID);
+    if (this.#arrived[after]?.ID === message.ID) return;
+    this.#arrived.splice(after + 1, 0, message);
+    if (this.#arrived.length > ARRIVED_MAX) this.#forgotten = this.#arrived.shift().ID;
+  }
+
+  #dropOldest() {
+    if (this.messages.length <= this.#max) return;
+    this.messages.splice(0, this.messages.length - this.#max);
+    this.hasOlder = true;
+  }
+}

@@ -1,0 +1,154 @@
+// The pages behind links: #//setup/CODE creates the first administrator, #//invite/CODE a member.
+
+import { written } from "../text/names.js";
+import { words } from "../text/words.js";
+import { permalink } from "../ui/element.js";
+import { Form, NAME, NEW_PASSWORD } from "../ui/form.js";
+import { html } from "../ui/render.js";
+import { logo, teamName } from "./brand.js";
+
+const TEAM = { name: "team", label: "Team name", maxlength: 60, autocomplete: "organization" };
+const OWN_NAME = { ...NAME, label: "Your name", autocomplete: "username", hint: "Others see it, and you log in with it." };
+const AGAIN = { name: "again", label: "Repeat password", type: "password", autocomplete: "new-password" };
+
+const isDeadLink = (problem) => /^(setup|invite)_/.test(problem?.code);
+
+// Subclasses give `title()`, `intro(facts)`, `fields`, `action` and `arrived(values)`.
+class LinkPage {
+  #kind;
+  #draw;
+  #form;
+  #code = null;
+  #facts = null;
+  #problem = null;
+  #attempted = ""; // the name of an account that may exist, although its answer was lost
+
+  constructor(app, draw, kind) {
+    this.app = app;
+    this.#kind = kind;
+    this.#draw = draw;
+    this.#form = new Form(`${kind}-form`, draw);
+    app.store.on("team", draw);
+    // Another link of the same kind does not enter the page again.
+    addEventListener("hashchange", () => location.hash.startsWith(`#//${kind}/`) && this.enter());
+  }
+
+  enter() {
+    const code = /^#\/\/\w+\/(\w*)/.exec(location.hash)?.[1] ?? "";
+    if (code !== this.#code && !this.#form.busy) this.#check(code);
+  }
+
+  leave() {
+    if (this.#form.busy) return;
+    this.#code = this.#facts = this.#problem = null;
+    this.#form.reset();
+  }
+
+  async #check(code) {
+    [this.#code, this.#facts, this.#problem] = [code, null, null];
+    this.#draw();
+    const asked = this.app.chat.team.check({ [this.#kind]: code });
+    const outcome = await asked.then((facts) => [facts, null], (problem) => [null, problem]);
+    if (code !== this.#code) return;
+    [this.#facts, this.#problem] = outcome;
+    this.#draw();
+    if (matchMedia("(pointer: fine)").matches) this.app.find(this.#form.id)?.elements[0].focus();
+  }
+
+  async #submit(values) {
+    const given = { user: written(values.user), password: values.password };
+    if (!given.user) return this.#form.reject({ user: "Enter a name." });
+    if (values.password !== values.again) return this.#form.reject({ again: "The passwords do not match." });
+    const [room = "general"] = this.#facts.Rooms;
+    if (!(await this.#form.run(() => this.#getIn(given)))) return false;
+    // The back button must not lead to a spent link.
+    history.replaceState(null, "", permalink(room));
+    dispatchEvent(new HashChangeEvent("hashchange"));
+    this.arrived?.(values);
+    return true;
+  }
+
+  async #getIn(given) {
+    const { chat } = this.app;
+    try {
+      await chat.register({ ...given, [this.#kind]: this.#code });
+      this.#attempted = given.user;
+    } catch (problem) {
+      if (problem.passing) this.#attempted = given.user;
+      else if (this.#attempted === given.user && (await chat.login(given).catch(() => null))) return;
+      if (isDeadLink(problem)) this.#problem = problem;
+      throw problem;
+    }
+    await chat.login(given);
+  }
+
+  view() {
+    if (this.#code === null) return null;
+    const title = isDeadLink(this.#problem) ? "This link does not work" : this.title();
+    return html`<div class="entrance form">${logo(this.app.store)}<h2>${title}</h2>${this.#content()}</div>`;
+  }
+
+  #content() {
+    const [form, problem, { account }] = [this.#form, this.#problem, this.app.store];
+    const other = html`<a class="button" href=${account ? "#/" : "#//account"}>
+      ${account ? `Continue as ${account.User}` : "I already have an account"}
+    </a>`;
+    if (problem) {
+      const again = html`<button type="button" @click=${() => this.#check(this.#code)}>Try again</button>`;
+      return html`<p class="said bad" role="alert">${words(problem)}</p>${isDeadLink(problem) ? other : again}`;
+    }
+    if (!this.#facts) return html`<p class="help" role="status">Checking the link…</p>`;
+    return html`
+      <p class="help">${this.intro(this.#facts)}</p>
+      ${form.view((values) => this.#submit(values), html`
+        ${this.fields.map((field) => form.field(field))}
+        ${form.submitButton(this.action)}
+        ${form.status()}
+      `)}
+      ${this.#kind === "invite" && other}`;
+  }
+}
+
+export class SetupPage extends LinkPage {
+  fields = [TEAM, OWN_NAME, NEW_PASSWORD, AGAIN];
+  action = "Create team";
+
+  constructor(app, draw) {
+    super(app, draw, "setup");
+  }
+
+  title() {
+    return "Set up your team";
+  }
+
+  intro() {
+    return "You become the administrator. Then you get a link to invite the others.";
+  }
+
+  async arrived({ team }) {
+    const { store, chat, notice, invite } = this.app;
+    try {
+      store.setTeam(await chat.team.rename(team));
+    } catch (problem) {
+      notice(`The team's name was not saved. ${words(problem)} You can set it under Team in the main menu.`);
+    }
+    invite({ atOnce: true });
+  }
+}
+
+export class InvitePage extends LinkPage {
+  fields = [OWN_NAME, NEW_PASSWORD, AGAIN];
+  action = "Join";
+
+  constructor(app, draw) {
+    super(app, draw, "invite");
+  }
+
+  title() {
+    return html`Join <bdi>${teamName(this.app.store)}</bdi>`;
+  }
+
+  intro({ InvitedBy }) {
+    return html`<bdi>${InvitedBy || "An administrator"}</bdi> invited you. Choose a name and a password.`;
+  }
+}

@@ -1,0 +1,113 @@
+// Lets an administrator create an invite link, and shows it once, with its QR code.
+
+import { Dialog } from "../dialogs/dialog.js";
+import { FormDialog } from "../dialogs/form-dialog.js";
+import { checkbox } from "../ui/controls.js";
+import { copy } from "../ui/copy.js";
+import { momentText } from "../ui/element.js";
+import { html, keyed } from "../ui/render.js";
+
+export const LOOPBACK = /^((.*\.)?localhost|127(\.\d+){3}|\[::1\])$/;
+const LIFETIMES = { "1h": "1 hour", "1d": "1 day", "7d": "7 days", "30d": "30 days", "365d": "1 year" };
+const USES = { 0: "No limit", 1: "1 person", 5: "5 people", 25: "25 people", 100: "100 people" };
+const ADDRESS = {
+  name: "address",
+  label: "Address of this chat",
+  hint: "Others cannot open a local address. Enter this server's name on the network.",
+  codes: /^address_/,
+};
+const ROOM = "room/"; // starts the name of a room's checkbox
+
+const ownAddress = () => new URL("./", document.baseURI);
+
+function qrCode(rows) {
+  const runs = (row, y) => [...row.matchAll(/1+/g)].map(({ index, 0: { length } }) => `M${index} ${y + 0.5}h${length}`);
+  return html`<svg class="qr" viewBox="0 0 ${rows.length} ${rows.length}" role="img" aria-label="QR code of the link">
+    <path d=${rows.flatMap(runs).join("")}></path>
+  </svg>`;
+}
+
+export class NewInvite {
+  #request;
+  #result;
+  #invite = null;
+
+  constructor({ store, chat, notice }) {
+    const view = () => this.#resultView();
+    this.#result = new Dialog({ name: "invite-link", view, closed: () => (this.#invite = null) });
+    this.#request = new FormDialog({
+      name: "new-invite",
+      title: "Invite people",
+      yes: "Create link",
+      fields: (form) => fieldsView(form, store),
+      send: ({ expires, uses, address = ownAddress().href, ...checked }) => {
+        const rooms = Object.keys(checked).map((name) => name.slice(ROOM.length));
+        return chat.team.invite({ expiresIn: expires, uses: Number(uses) || null, rooms, address, qr: true });
+      },
+      done: (_, invite) => {
+        this.#invite = invite;
+        this.#result.show("#invite-copy");
+        store.changed("invites");
+      },
+      failed: (problem) => notice(problem.message),
+    });
+    store.on("account", () => {
+      if (store.account?.Role === "admin") return;
+      this.#request.discard();
+      this.#result.close();
+    });
+  }
+
+  // atOnce: create a link with the defaults, without asking.
+  show({ atOnce = false } = {}) {
+    this.#request.show();
+    if (atOnce) this.#request.submit({});
+  }
+
+  #resultView() {
+    const { URL: url, QR, ExpiresAt, Uses } = this.#invite;
+    const { hostname } = new URL(url);
+    return html`
+      ${this.#result.heading("Your invite link")}
+      <div class="form">
+        <p class="help">
+          ${Uses ? USES[Uses] : "Anyone"} with this link can create an account until ${momentText(new Date(ExpiresAt))}.
+          Copy it now: it is shown only once.
+        </p>
+        <div class="form-pair">
+          <input id="invite-url" aria-label="Invite link" readonly .value=${url}
+            @focus=${({ target }) => target.select()} />
+          <button class="yes" id="invite-copy" type="button"
+            @click=${({ currentTarget }) => copy(url, currentTarget)}>Copy</button>
+        </div>
+        <p class="said" ?hidden=${!LOOPBACK.test(hostname)}>
+          This link works only on this computer. For others, replace ${hostname} with the server's name on the network.
+        </p>
+        ${qrCode(QR)}
+        <div class="buttons trailing">
+          <a class="button" href="#//team" @click=${() => this.#result.close()}>Logo and invites</a>
+          <button type="button" @click=${() => this.#result.close()}>Done</button>
+        </div>
+      </div>`;
+  }
+}
+
+function fieldsView(form, store) {
+  const select = (name, label, options, chosen) => form.labelled({ name, label }, ({ id }) => html`
+    <select id=${id} name=${name}>
+      ${Object.entries(options).map(([value, text]) =>
+        html`<option value=${value} ?selected=${value === chosen}>${text}</option>`)}
+    </select>`);
+  const rooms = [...store.rooms].filter(([, { role, direct }]) => role && !direct).map(([name]) => name);
+  return html`
+    <p class="help">People open the link, choose a name and a password, and see all public rooms.</p>
+    ${select("expires", "Valid for", LIFETIMES, "7d")}
+    ${select("uses", "Number of people", USES, "0")}
+    ${LOOPBACK.test(ownAddress().hostname) && form.labelled(ADDRESS, ({ id, invalid, noteID }) => html`
+      <input id=${id} name="address" type="url" required value=${ownAddress().href} aria-invalid=${invalid}
+        aria-describedby=${noteID} />`)}
+    ${rooms.length > 0 && html`<fieldset class="invite-rooms">
+      <legend>Also add them to private rooms</legend>
+      ${keyed(rooms, String, (name) => checkbox(ROOM + name, name))}
+    </fieldset>`}`;
+}

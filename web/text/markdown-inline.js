@@ -1,0 +1,123 @@
+// Markdown inside a block: marks, code, links and escapes. Marks pair up as in CommonMark, except where that would eat
+// what people paste into a chat: arithmetic, file patterns, Windows paths, `__init__` and the shrug.
+//
+// A part is a string, { kind: "code", text }, { kind: "link", href, inline }
+// or { kind: "strong" | "emphasis" | "struck", inline }.
+
+const OPEN_MARKS_MAX = 8; // bounds the depth of the tree, and the search for an opening mark
+const either = (...patterns) => patterns.map((pattern) => pattern.source ?? pattern).join("|");
+
+const PATH_START = either(/(?<![\p{L}\p{N}])[A-Za-z]:\\|(?<!\S)\.\.?\\/u, /%\w{1,30}%\\|\\\\?(?=[\p{L}\p{N}])/u);
+const PATH_REST = /(?:[\p{L}\p{N}_.$~()[\] -]{1,60}(?<! )\\)*(?:\*\.\*?|\*(?!\*))?[\p{L}\p{N}_.$-]*(?![\w:])/u.source;
+const HREF = /https?:\/\/(?:[^\s<>"'()]|\([^\s<>"'()]*\))+/.source;
+const TOKEN = new RegExp(
+  either(
+    // These have no named group, so they stay as typed.
+    /\\_\(.{1,12}?\)_\/|(?<!\w)__[a-z][a-z\d_]{0,30}__(?!\w)|(?<!\S)[-^>*]_+[-^<*](?!\w)/u,
+    `(?:${PATH_START})${PATH_REST}`,
+    // A backslash is an escape only before a character that could mean something there.
+    /\\(?<escaped>[*_~`[\]]|\\(?=[*_~`[])|(?<=^ *\\)[-+#>|]|(?<=^ *\d+\\)[.)](?= ))/u,
+    /(?<!`)(?<ticks>`{1,8})(?!`)(?<code>.+?)(?<!`)\k<ticks>(?!`)/u,
+    String.raw`\[(?<label>(?:[^[\]\n]|\[[^[\]\n]{0,50}\]){1,300})\]\((?<href>${HREF})(?: "[^"\n]*")?\)`,
+    /<(?<bracketed>https?:\/\/[^\s<>"'`|]+)>/u,
+    /(?<url>https?:\/\/[\p{L}\p{N}[][^\s<>"'`]*)/u,
+    /(?<mark>\*+|_+|~+)|(?<newline>\n\s*)/u,
+  ),
+  "gmu",
+);
+
+const SPACE = /\s/;
+const PUNCTUATION = /[\p{P}$+<=>^`|~]/u;
+const WORD = /[\p{L}\p{N}]/u;
+const UNSPACED_SCRIPT = /[\p{sc=Han}\p{sc=Hiragana}\p{sc=Katakana}\p{sc=Hangul}\p{sc=Thai}]/u;
+
+// A URL without the punctuation after it. A closing parenthesis belongs to it only if it has the opening one.
+function trimURL(url) {
+  let surplus = url.split(")").length - url.split("(").length;
+  let end = url.length;
+  while (url[end - 1] === ")" ? surplus-- > 0 : ".,;:!?]}*_~".includes(url[end - 1])) end -= 1;
+  return url.slice(0, end);
+}
+
+// Whether a run of marks between these two characters can open a span, and whether it can close one.
+function roles(mark, before = " ", after = " ") {
+  if (mark[0] === "~" ? mark.length !== 2 : mark.length > 3) return {};
+  const isStrict = mark === "*" || mark[0] === "_"; // never inside a word
+  const fits = (inside, outside) => {
+    if (SPACE.test(inside)) return false;
+    if (!WORD.test(outside)) return true;
+    return !isStrict && (!PUNCTUATION.test(inside) || inside === ":" || UNSPACED_SCRIPT.test(outside));
+  };
+  const isFilePattern = before === "/" ? "./".includes(after) : mark === "*" && "./".includes(after);
+  const isPower = mark === "**" && /[A-Za-z\d)]/.test(before) && /\d/.test(after);
+  return {
+    opens: fits(after, before) && !isFilePattern && !isPower && !")],".includes(after),
+    closes: fits(before, after) && !"([".includes(before) && !(before === "/" && (isFilePattern || mark === "*")),
+  };
+}
+
+// CommonMark's "rule of three": in *a**b**c* the first ** does not close the *.
+const isPair = (opener, closer) =>
+  opener.mark[0] === closer.mark[0] &&
+  !((opener.closes || closer.opens) && opener.mark.length + closer.mark.length === 3);
+
+function joinStrings(parts) {
+  const joined = [];
+  for (const part of parts) {
+    if (typeof part === "string" && typeof joined.at(-1) === "string") joined[joined.length - 1] += part;
+    else if (part) joined.push(part);
+  }
+  return joined;
+}
+
+// Closes as many open spans as `run` can. The rest of it is added as text, which a later run may use to open a span.
+function addMark(run, parts, openers) {
+  let rest = run.mark;
+  while (rest && run.closes) {
+    const n = openers.findLastIndex((opener) => isPair(opener, run));
+    if (n < 0) break;
+    const { at } = openers[n];
+    const used = Math.min(2, rest.length, parts[at].length);
+    const kind = rest[0] === "~" ? "struck" : used === 2 ? "strong" : "emphasis";
+    parts.push({ kind, inline: joinStrings(parts.splice(at + 1)) });
+    parts[at] = parts[at].slice(used);
+    rest = rest.slice(used);
+    openers.length = parts[at] ? n + 1 : n;
+  }
+  if (rest && run.opens) {
+    run.at = parts.length;
+    if (openers.push(run) > OPEN_MARKS_MAX) openers.shift();
+  }
+  parts.push(rest);
+}
+
+// One space on each side lets code begin or end with a backtick.
+const unpad = (code) => (code[0] === " " && code.at(-1) === " " && code.trim() ? code.slice(1, -1) : code);
+
+function partOf({ escaped, code, label, href, bracketed, url }, typed, inLink) {
+  if (escaped) return escaped;
+  if (code) return { kind: "code", text: unpad(code) };
+  if (inLink) return typed;
+  if (label) return { kind: "link", href, inline: inline(label, true) };
+  if (bracketed || url) return { kind: "link", href: bracketed ?? typed, inline: [bracketed ?? typed] };
+  return typed;
+}
+
+export function inline(text, inLink = false) {
+  const parts = [];
+  let openers = [];
+  let end = 0;
+  for (;;) {
+    TOKEN.lastIndex = end;
+    const token = TOKEN.exec(text);
+    if (!token) return joinStrings([...parts, text.slice(end)]);
+    const { mark, url, newline } = token.groups;
+    const typed = url ? trimURL(url) : token[0];
+    parts.push(text.slice(end, token.index));
+    end = token.index + typed.length;
+    // A single mark ends with its line, others with their paragraph.
+    if (newline) openers = openers.filter((opener) => opener.mark.length > 1 && !newline.includes("\n", 1));
+    if (mark) addMark({ mark, ...roles(mark, text[token.index - 1], text[end]) }, parts, openers);
+    else parts.push(partOf(token.groups, typed, inLink));
+  }
+}

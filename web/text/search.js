@@ -1,0 +1,11 @@
+// Finds people by part of a name.
+
+import { looks } from "./names.js";
+
+const folded = (text) => looks(text).normalize("NFKD").replace(/[\u0300-\u036f]/g, "");
+
+// The people whose `User` contains `text`. Case, accents and width do not matter.
+export function matching(people, text) {
+  const part = folded(text);
+  return people.filter(({ User }) => folded(User).includes(part));
+}

@@ -1,0 +1,33 @@
+// Small templates that pages and dialogs share.
+
+import { words } from "../text/words.js";
+import { icon } from "./icons.js";
+import { showMenu } from "./menu.js";
+import { html } from "./render.js";
+
+export const checkbox = (name, label) =>
+  html`<label class="form-check"><input name=${name} type="checkbox" />${label}</label>`;
+
+export const searchField = (id, label, value, search) => html`
+  <div class="filter" id=${id}>
+    ${icon("search")}
+    <input type="search" aria-label=${label} placeholder=${label} maxlength="255" dir="auto" autocomplete="off"
+      .value=${value} @input=${(event) => search(event.target.value)} />
+  </div>
+`;
+
+// The button that opens the actions of a row. `items()` are as for `showMenu`.
+export const rowMenu = (subject, busy, items) => html`
+  <button class="icon-button" type="button" aria-haspopup="menu" aria-label="Actions for ${subject}"
+    aria-disabled=${busy} @click=${(event) => busy || showMenu(event.currentTarget, items())}>${icon("more")}</button>
+`;
+
+// Replaces the content of a page that the server refuses.
+export const refusalView = (page, problem) => html`
+  <div class="refusal" id="${page}-barred">
+    ${icon("lock")}
+    <h2>This page is for administrators</h2>
+    <p class="help" id="${page}-barred-why">${words(problem)}</p>
+    <a class="button yes" id="${page}-login" href="#//account" ?hidden=${problem.code !== "login_required"}>Log in</a>
+  </div>
+`;

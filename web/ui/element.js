@@ -1,0 +1,55 @@
+// Small helpers for views: elements, deferred drawing, dates and addresses.
+
+export function element(name, { className = "", text, ...attributes } = {}, ...children) {
+  const made = document.createElement(name);
+  if (className) made.className = className;
+  if (text !== undefined) made.textContent = text;
+  for (const [key, value] of Object.entries(attributes)) {
+    if (value === true) made.setAttribute(key, "");
+    else if (value !== false && value !== null) made.setAttribute(key, value);
+  }
+  made.append(...children);
+  return made;
+}
+
+// One of twelve hues, always the same for the same name.
+export function hue(name) {
+  let sum = 0;
+  for (const character of name) sum = (sum * 31 + character.codePointAt(0)) % 9973;
+  return `hue-${sum % 12}`;
+}
+
+// Returns a function that schedules one `draw` for the next frame. Hidden tabs have no frames, and use a timer.
+export function soon(draw) {
+  let scheduled = false;
+  return () => {
+    if (scheduled) return;
+    scheduled = true;
+    const run = () => {
+      scheduled = false;
+      draw();
+    };
+    if (document.hidden) setTimeout(run, 250);
+    else requestAnimationFrame(run);
+  };
+}
+
+const full = new Intl.DateTimeFormat(undefined, { dateStyle: "full", timeStyle: "medium" });
+const clock = new Intl.DateTimeFormat(undefined, { timeStyle: "short" });
+const short = new Intl.DateTimeFormat(undefined, { day: "numeric", month: "short" });
+const date = new Intl.DateTimeFormat(undefined, { dateStyle: "medium" });
+const moment = new Intl.DateTimeFormat(undefined, { dateStyle: "medium", timeStyle: "short" });
+export const dateText = (at) => date.format(at);
+export const momentText = (at) => moment.format(at);
+export const fullText = (date) => full.format(date);
+export const clockText = (date) => clock.format(date);
+
+// The time if it is today, else the date.
+export function briefText(date) {
+  return date.toDateString() === new Date().toDateString() ? clock.format(date) : short.format(date);
+}
+
+// The address of a room, or of a message in it.
+export function permalink(room, id = 0) {
+  return `#/${encodeURIComponent(room)}${id ? `/${id}` : ""}`;
+}

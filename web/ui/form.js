@@ -1,0 +1,130 @@
+// The state of a form or a group of actions: one request at a time, its outcome, and errors beside their fields.
+// A busy button is only `aria-disabled`, because a disabled one would lose the focus.
+
+import { words } from "../text/words.js";
+import { html } from "./render.js";
+
+export const NAME = { name: "user", label: "Name", maxlength: 255, codes: /^(user_|name_|account_)/ };
+export const NEW_PASSWORD = {
+  name: "password",
+  label: "Password",
+  type: "password",
+  autocomplete: "new-password",
+  minlength: 8,
+  hint: "At least 8 characters.",
+  codes: /^password_/,
+};
+
+function invalidText({ validity, minLength, validationMessage }) {
+  if (validity.valueMissing) return "Fill in this field.";
+  return validity.tooShort ? `Use at least ${minLength} characters.` : validationMessage;
+}
+
+export function focusInvalid(form) {
+  const field = form.querySelector('[aria-invalid="true"]');
+  field?.focus();
+  if (field?.type === "password") field.select();
+}
+
+export class Form {
+  busy = false;
+  text = "";
+  bad = false;
+  errors = {}; // field name → text
+  #codes = new Map(); // field name → pattern of the server's error codes that concern it
+  #resets = 0;
+  #draw;
+
+  constructor(id, draw) {
+    this.id = id;
+    this.#draw = draw;
+  }
+
+  say(text, bad = false) {
+    Object.assign(this, { text, bad, errors: {} });
+    this.#draw();
+  }
+
+  reject(errors) {
+    Object.assign(this, { text: "", bad: false, errors });
+    this.#draw();
+  }
+
+  fail(problem) {
+    const [name] = [...this.#codes].find(([, codes]) => codes.test(problem.code)) ?? [];
+    if (name) this.reject({ [name]: words(problem) });
+    else this.say(words(problem), true);
+  }
+
+  // Also drops the outcome of a request that is under way.
+  reset() {
+    this.#resets += 1;
+    this.busy = false;
+    this.say("");
+  }
+
+  // Resolves to whether `call(isCurrent)` succeeded. Then the form says `done`.
+  async run(call, done = "") {
+    if (this.busy) return false;
+    const resets = this.#resets;
+    const isCurrent = () => resets === this.#resets;
+    this.busy = true;
+    this.say("Working…");
+    let problem = null;
+    try {
+      await call(isCurrent);
+    } catch (thrown) {
+      problem = thrown;
+    }
+    if (!isCurrent()) return false;
+    this.busy = false;
+    if (problem) this.fail(problem);
+    else this.say(done);
+    return !problem;
+  }
+
+  // The <form>. `submit(values)` gets valid fields by name. If it resolves to true, the fields are emptied.
+  view(submit, content) {
+    const onSubmit = async (event) => {
+      event.preventDefault();
+      if (this.busy) return;
+      const form = event.target;
+      const invalid = [...form.querySelectorAll("input:invalid")];
+      if (invalid.length) this.reject(Object.fromEntries(invalid.map((input) => [input.name, invalidText(input)])));
+      else if (await submit(Object.fromEntries(new FormData(form)))) form.reset();
+      focusInvalid(form);
+    };
+    const onInput = ({ target: { name } }) => this.errors[name] && this.reject({ ...this.errors, [name]: "" });
+    return html`<form class="form" id=${this.id} novalidate @submit=${onSubmit} @input=${onInput}>${content}</form>`;
+  }
+
+  // A label, `control({ id, invalid, noteID })`, and below it the error or else the hint.
+  labelled({ name, label, hint, codes }, control) {
+    if (codes) this.#codes.set(name, codes);
+    const id = `${this.id}-${name}`;
+    const error = this.errors[name];
+    return html`<div class="form-field">
+      <label for=${id}>${label}</label>
+      ${control({ id, invalid: Boolean(error), noteID: `${id}-note` })}
+      <small id="${id}-note">${error ? html`<span class="form-error" role="alert">${error}</span>` : hint}</small>
+    </div>`;
+  }
+
+  field(options) {
+    const { name, type = "text", autocomplete = "off", optional, minlength, maxlength, min, max } = options;
+    return this.labelled(options, ({ id, invalid, noteID }) => html`
+      <input id=${id} name=${name} type=${type} autocomplete=${autocomplete} ?required=${!optional} dir="auto"
+        minlength=${minlength} maxlength=${maxlength} min=${min} max=${max} autocapitalize="none" spellcheck="false"
+        aria-invalid=${invalid} aria-describedby=${noteID} />
+    `);
+  }
+
+  submitButton(label) {
+    return html`<button class="yes" type="submit" aria-disabled=${this.busy}>${label}</button>`;
+  }
+
+  // Stays in the document while empty: screen readers announce only changes of a region that they know.
+  status() {
+    return html`<p class=${this.bad ? "said bad" : "said"} id="${this.id}-said" role="status">${this.text}</p>`;
+  }
+}

@@ -1,0 +1,5 @@
+// Keyboard events in text fields.
+
+// Whether the key belongs to an input method, like the Enter that confirms Chinese, Japanese or Korean text.
+// Safari reports that Enter after the composition has ended, and marks it only by this code.
+export const isComposed = (event) => event.isComposing || event.keyCode === 229;

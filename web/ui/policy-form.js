@@ -1,0 +1,146 @@
+// The form for the retention limits of a room or the cluster. It saves only what was previewed and confirmed.
+
+import { fromField, previewText, roomPreviewText, toField } from "../text/policy.js";
+import { countText } from "../text/units.js";
+import { permalink } from "./element.js";
+import { focusInvalid, Form } from "./form.js";
+import { html, keyed } from "./render.js";
+
+const SHOWN_MAX = 100;
+const TOO_LONG = "Only administrators can keep messages longer than the default.";
+
+export class PolicyForm {
+  loaded = false; // until then nothing can be saved: empty fields would erase the stored limits
+  fields = {}; // name → { text, unit, units }
+  preview = null; // the answer of a dry run
+  #options;
+  #turn = 0;
+
+  // api: policy(), tryPolicy(policy), setPolicy(policy), removePolicy(). `subject()` names what the limits are for.
+  constructor({ id, limits, api, subject, aboutDefault, ask, draw, saved = () => {} }) {
+    this.#options = { limits, api, subject, aboutDefault, ask, draw, saved };
+    this.form = new Form(id, draw);
+    this.#fill(null);
+  }
+
+  #fill(policy) {
+    this.loaded = Boolean(policy);
+    this.preview = null;
+    for (const limit of this.#options.limits) this.fields[limit.name] = toField(limit, policy?.[limit.name]);
+  }
+
+  // Starts over with a stored policy, or with null. Whatever is under way is dropped.
+  show(policy) {
+    this.#turn += 1;
+    this.#fill(policy);
+    this.form.reset();
+  }
+
+  edit(name, change) {
+    Object.assign(this.fields[name], change);
+    this.preview = null;
+    if (!this.form.busy) this.form.reject({ ...this.form.errors, [name]: "" });
+    else this.#options.draw();
+  }
+
+  load() {
+    return this.#receive(() => this.#options.api.policy());
+  }
+
+  #receive(request, done) {
+    return this.form.run(async (isCurrent) => {
+      const policy = await request();
+      if (isCurrent()) this.#fill(policy);
+    }, done);
+  }
+
+  // Previews the fields. Resolves to their policy if that worked.
+  async dryRun() {
+    if (!this.loaded || this.form.busy) return;
+    const [policy, errors] = [{}, {}];
+    for (const limit of this.#options.limits) {
+      ({ value: policy[limit.name], error: errors[limit.name] } = fromField(limit, this.fields[limit.name]));
+      if (limit.optional && policy[limit.name] === null) delete policy[limit.name];
+    }
+    if (Object.values(errors).some(Boolean)) return this.form.reject(errors);
+    const isAnswered = await this.form.run(async (isCurrent) => {
+      const preview = await this.#options.api.tryPolicy(policy).catch((problem) => {
+        // The server has no code of its own for this refusal.
+        if (problem.code === "admin_only" && /longer/.test(problem.message)) return null;
+        throw problem;
+      });
+      if (isCurrent()) this.preview = preview && policy.MaxFileBytes ? { ...preview, limitsFiles: true } : preview;
+    });
+    if (isAnswered) return this.preview ? policy : this.form.reject({ MaxAge: TOO_LONG });
+  }
+
+  async save() {
+    const { api, subject } = this.#options;
+    const policy = await this.dryRun();
+    if (!policy) return;
+    const explain = `${previewText(this.preview)} From then on, whatever exceeds a limit is deleted permanently.`;
+    const texts = { question: `Save these limits for ${subject()}?`, explain, yes: "Save", done: "Saved." };
+    await this.#change(texts, () => api.setPolicy(policy));
+  }
+
+  async useDefault() {
+    if (!this.loaded || this.form.busy) return;
+    const { api, subject, aboutDefault: explain } = this.#options;
+    const question = `Use the default for ${subject()}?`;
+    const texts = { question, explain, yes: "Use default", done: "The default now applies." };
+    await this.#change(texts, () => api.removePolicy().then(() => api.policy()));
+  }
+
+  async #change({ question, explain, yes, done }, request) {
+    const turn = this.#turn;
+    if (!(await this.#options.ask(question, { explain, yes, danger: true }))) return;
+    if (turn !== this.#turn) this.form.say("Nothing was changed, because the form was reloaded. Try again.", true);
+    else if (await this.#receive(request, done)) this.#options.saved();
+  }
+
+  view() {
+    const { form } = this;
+    const dryRun = ({ target }) => this.dryRun().then(() => focusInvalid(target.form));
+    return form.view(() => this.save(), html`
+      <fieldset class="form limits" id="${form.id}-fields" aria-label="Limits" ?disabled=${!this.loaded}>
+        ${this.#options.limits.map((limit) => this.#field(limit))}
+        <div class="buttons">
+          ${form.submitButton("Save")}
+          <button id="${form.id}-try" type="button" aria-disabled=${form.busy}
+            @click=${dryRun}>Preview</button>
+          <button id="${form.id}-remove" type="button" aria-disabled=${form.busy}
+            @click=${() => this.useDefault()}>Use default</button>
+        </div>
+      </fieldset>
+      ${form.status()}
+      <div class="said goes" id="${form.id}-goes" role="status">${this.preview && previewView(this.preview)}</div>
+    `);
+  }
+
+  #field({ name, label, empty }) {
+    const { text, unit, units } = this.fields[name];
+    const option = (each) => html`<option value=${each} .selected=${each === unit}>${each}</option>`;
+    return this.form.labelled({ name, label }, ({ id, invalid, noteID }) => html`
+      <div class="form-pair">
+        <input id=${id} name=${name} inputmode=${unit ? "decimal" : "numeric"} placeholder=${empty} autocomplete="off"
+          aria-invalid=${invalid} aria-describedby=${noteID} ?readonly=${this.form.busy} .value=${text}
+          @input=${({ target }) => this.edit(name, { text: target.value })} />
+        ${unit && html`
+          <select name="${name}Unit" aria-label="${label}: unit" ?disabled=${this.form.busy}
+            @change=${({ target }) => this.edit(name, { unit: target.value })}>${keyed(units, String, option)}</select>
+        `}
+      </div>
+    `);
+  }
+}
+
+function previewView(preview) {
+  const { Rooms } = preview;
+  const row = (room) =>
+    html`<li><a href=${permalink(room.Name)} dir="auto">${room.Name}</a>: ${roomPreviewText(room)}</li>`;
+  return html`
+    ${previewText(preview)}
+    ${Rooms.length > 0 && html`<ul>${Rooms.slice(0, SHOWN_MAX).map(row)}</ul>`}
+    ${Rooms.length > SHOWN_MAX && `and ${countText(Rooms.length - SHOWN_MAX, "more room")}`}
+  `;
+}
