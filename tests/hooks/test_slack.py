@@ -87,6 +87,23 @@ def test_names_of_emoji() -> None:
     assert [emoji_of(name) for name in names] == ["👍", "👎", "👍🏻", "❤️", "🇩🇪", "🟢", "🛑", None]
 
 
+@pytest.mark.parametrize(
+    ("name", "char"),
+    [
+        ("+1_light_skin_tone", "👍🏻"),  # As Mattermost names tones.
+        ("wave_medium_light_skin_tone", "👋🏼"),
+        ("v_medium_dark_skin_tone", "✌🏾"),
+        ("our_logo_dark_skin_tone", None),
+        ("female-doctor::skin-tone-4", "👩🏽‍⚕️"),
+        ("woman-heart-man", "👩‍❤️‍👨"),
+        ("keycap_star", "*️⃣"),
+        ("beetle", "🪲"),  # GitHub has this name for another one.
+    ],
+)
+def test_names_of_emoji_that_the_library_lacks(name: str, char: str | None) -> None:
+    assert emoji_of(name) == char
+
+
 MEMBERS = st.sampled_from(["type", "text", "elements", "fields", "blocks", "style", "rows", "color", "url", "indent"])
 KINDS = st.sampled_from(["table", "context", "button", "emoji", "link", "rich_text_list", "rich_text_section"])
 VALUES = st.recursive(

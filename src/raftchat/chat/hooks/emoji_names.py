@@ -1,4 +1,4 @@
-"""Turns Slack's short names of emoji into characters.
+"""Turns Slack's and Mattermost's short names of emoji into characters.
 
 The `emoji` library knows Unicode's and GitHub's names. Slack's differ from these in a few regular ways.
 """
@@ -14,6 +14,9 @@ _NAME = re.compile(r":?([\w+'-]{1,80})(?:::skin-tone-([2-6])(?:-[2-6])?)?:?")
 _RUN = re.compile(r"(?<![A-Za-z0-9:])(?::[a-z0-9_+'-]{1,80}:)+(?![A-Za-z0-9])")
 _ONE = re.compile(r":[^:]+:(?::skin-tone-[2-6]:)?")
 _TONES = {"2": "\U0001f3fb", "3": "\U0001f3fc", "4": "\U0001f3fd", "5": "\U0001f3fe", "6": "\U0001f3ff"}
+_TONE_WORDS = {"light": "2", "medium_light": "3", "medium": "4", "medium_dark": "5", "dark": "6"}
+_TONE_IN_WORDS = re.compile(f"(.+?)_({'|'.join(_TONE_WORDS)})_skin_tone")
+"""As Mattermost has it: `+1_light_skin_tone`."""
 _PREFIXES = (("", ""), ("large_", ""), ("male_", "man_"), ("female_", "woman_"), ("", "family_"), ("", "person_"))
 """How a name begins at Slack, and how in the library."""
 _IRREGULAR = {
@@ -33,16 +36,51 @@ _IRREGULAR = {
     "partly_sunny_rain": "🌦️",
     "knife_fork_plate": "🍽️",
     "smiling_face_with_3_hearts": "🥰",
+    "bald_person": "🧑‍🦲",
+    "beetle": "🪲",
+    "curly_haired_person": "🧑‍🦱",
+    "eject": "⏏️",
+    "email": "✉️",
+    "female_doctor": "👩‍⚕️",
+    "flag_sark": "🇨🇶",
+    "keycap_star": "*️⃣",
+    "lightning_cloud": "🌩️",
+    "male_doctor": "👨‍⚕️",
+    "man_heart_man": "👨‍❤️‍👨",
+    "man_kiss_man": "👨‍❤️‍💋‍👨",
+    "man_with_beard": "🧔‍♂️",
+    "man_with_bunny_ears_partying": "👯‍♂️",
+    "man_wrestling": "🤼‍♂️",
+    "men_with_bunny_ears_partying": "👯‍♂️",
+    "red_haired_person": "🧑‍🦰",
+    "snowman": "☃️",
+    "sun_behind_cloud": "🌥️",
+    "sun_small_cloud": "🌤️",
+    "tornado_cloud": "🌪️",
+    "umbrella": "☂️",
+    "white_haired_person": "🧑‍🦳",
+    "woman_heart_man": "👩‍❤️‍👨",
+    "woman_heart_woman": "👩‍❤️‍👩",
+    "woman_kiss_man": "👩‍❤️‍💋‍👨",
+    "woman_kiss_woman": "👩‍❤️‍💋‍👩",
+    "woman_with_beard": "🧔‍♀️",
+    "woman_with_bunny_ears_partying": "👯‍♀️",
+    "woman_wrestling": "🤼‍♀️",
+    "womans_flat_shoe": "🥿",
+    "women_with_bunny_ears_partying": "👯‍♀️",
 }
 
 
 def emoji_of(name: str) -> str | None:
     """The character of `+1`, `:tada:` or `thumbsup::skin-tone-2`. None for an unknown or custom emoji."""
     found = _NAME.fullmatch(name)
-    if found is None or (char := _find(_normal(found[1]))) is None:
+    if found is None:
         return None
-    if found[2]:
-        toned = char[0] + _TONES[found[2]] + char[1:].removeprefix("\ufe0f")
+    char, tone = _find(_normal(found[1])), found[2]
+    if char is None and (words := _TONE_IN_WORDS.fullmatch(_normal(found[1]))):
+        char, tone = _find(words[1]), _TONE_WORDS[words[2]]
+    if char is not None and tone:
+        toned = char[0] + _TONES[tone] + char[1:].removeprefix("\ufe0f")
         return _qualified(toned) or char
     return char
 
@@ -67,6 +105,8 @@ def _find(name: str) -> str | None:
             return char
     if re.fullmatch("flag_[a-z]{2}", name):
         return _qualified("".join(chr(ord("🇦") + ord(letter) - ord("a")) for letter in name[-2:]))
+    if name in ("flag_england", "flag_scotland", "flag_wales"):
+        return _by_name().get(name.removeprefix("flag_"))
     try:
         return _qualified(unicodedata.lookup(name.replace("_", " ")))
     except KeyError:
