@@ -5,6 +5,7 @@ import json
 import os
 import time
 from datetime import datetime
+from hashlib import sha256
 
 import httpx2
 import pytest
@@ -13,6 +14,7 @@ from raftchat.datadir import identity
 from raftchat.datadir.errors import StorageError
 from raftchat.migration import staging
 from raftchat.migration.archive import Archive
+from raftchat.migration.exporting import export
 from tests.faults.cluster import Cluster, command, wait_for
 from tests.migration.support import Outcome, exported, imported, lines, said, slack, ts, write_zip
 
@@ -110,6 +112,16 @@ def test_two_exports_are_merged_by_time(tmp_path):
     for name in ("zoe", "yan", ""):
         text = exported(tmp_path / "data", seen_by=name).read_text()
         assert ("secret" in text, "kept" in text) == (name == "zoe", False)
+
+
+def test_an_export_names_a_damaged_file(tmp_path):
+    files = [{"id": name, "name": name} for name in "ab"]
+    more = {"__uploads/a/a": b"rots", "__uploads/b/b": b"stays"}
+    imported(tmp_path / "data", slack(tmp_path, said(1, "", files=files), more=more))
+    (tmp_path / "data/files" / sha256(b"rots").hexdigest()).write_bytes(b"rats")
+    counts, missing = export(str(tmp_path / "data"), str(tmp_path / "team.jsonl"), lambda done, total: None)
+    assert (counts.files, [what.split(",")[0] for what in missing]) == (1, ["a in general"])
+    assert [path.read_bytes() for path in (tmp_path / "team.files").iterdir()] == [b"stays"]
 
 
 def test_a_hook_keeps_its_icons(tmp_path):

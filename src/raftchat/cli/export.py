@@ -44,6 +44,6 @@ def export(destination: str, node_id: int, data_dir: str | None, account: str | 
         counts, missing = exporting.export(source, destination, on_progress, seen_by="" if public else account)
     work.say(f"{destination}: {counts}" + (f" in {exporting.files_folder(destination)}" if counts.files else ""))
     for what in missing:
-        work.say(f"missing on this node: {what}", is_bad=True)
+        work.say(f"missing or damaged on this node: {what}", is_bad=True)
     if missing:
         raise SystemExit(CORRUPT)

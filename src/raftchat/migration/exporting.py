@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
+import hashlib
 import heapq
 import os
 import shutil
 from collections.abc import Iterator
-from contextlib import closing
+from contextlib import closing, suppress
 from pathlib import Path
 from typing import Any
 
@@ -23,7 +24,8 @@ from raftchat.chat.files.commands import LOGO
 from raftchat.chat.state import ChatState
 from raftchat.datadir import snapshot
 from raftchat.datadir.errors import CorruptFile, StorageError
-from raftchat.datadir.file_store import FileStore
+from raftchat.datadir.file_store import STEP_BYTES, FileStore
+from raftchat.datadir.files import sync_directory
 from raftchat.migration.jsonl import VERSION
 from raftchat.migration.model import Counts
 from raftchat.migration.passwords import private_opener
@@ -38,7 +40,7 @@ def files_folder(destination: str) -> Path:
 def export(
     data_dir: str, destination: str, on_progress: OnProgress, *, seen_by: str | None = None
 ) -> tuple[Counts, list[str]]:
-    """Returns what was written, and the files that this node lacks. The node may be running.
+    """Returns what was written, and the files that this node lacks or has damaged. The node may be running.
 
     `seen_by`: only what this account may read; empty: only public rooms. Raises StorageError, LogError, OSError.
     """
@@ -57,11 +59,14 @@ def export(
                     file.write(orjson.dumps(line, option=orjson.OPT_APPEND_NEWLINE))
                 file.flush()
                 os.fsync(file)
+            if files_folder(destination).exists():
+                sync_directory(str(files_folder(destination)))
         except BaseException:
             shutil.rmtree(files_folder(destination), ignore_errors=True)
             Path(destination + ".tmp").unlink(missing_ok=True)
             raise
     os.rename(destination + ".tmp", destination)
+    sync_directory(os.path.dirname(os.path.abspath(destination)))
     return writer.counts(), writer.missing
 
 
@@ -155,12 +160,26 @@ class _Export:
     def _copy(self, digest: str, what: str) -> str:
         if digest not in self._copied:
             self._folder.mkdir(0o700, exist_ok=True)
-            try:
-                shutil.copyfile(self._store.path(digest), self._folder / digest)
+            if _copy_intact(self._store.path(digest), self._folder / digest, digest):
                 self._copied.add(digest)
-            except FileNotFoundError:
+            else:
                 self.missing.append(what)
         return f"{self._folder.name}/{digest}"
+
+
+def _copy_intact(source: str, target: Path, digest: str) -> bool:
+    """False if the file is missing or damaged. The import would notice that, but perhaps after the cluster is gone."""
+    found = hashlib.sha256()
+    with suppress(FileNotFoundError), open(source, "rb") as original, open(target, "wb") as copy:
+        while piece := original.read(STEP_BYTES):
+            found.update(piece)
+            copy.write(piece)
+        if found.hexdigest() == digest:
+            copy.flush()
+            os.fsync(copy)
+            return True
+    target.unlink(missing_ok=True)
+    return False
 
 
 def _given(**members: Any) -> dict[str, Any]:
