@@ -85,3 +85,15 @@ def test_code_and_names_in_other_scripts_read_as_before(tmp_path):
     said = line("post", team="a", channel=name, **post(1, code + ":tada:"))
     out = Outcome(tmp_path, ("mattermost", lines(tmp_path / "x.jsonl", channel, said)))
     assert (out.column("RoomName"), out.column("Message")) == (["上海"], [code + "🎉"])
+
+
+def test_archived_and_muted_channels_stay_out_of_the_way(tmp_path):
+    channels = [{"name": "old"}, {"name": "loud", "notify_props": {"desktop": "all", "mark_unread": "mention"}}]
+    export = [
+        line("channel", team="a", name="old", type="P", deleted_at=5),
+        line("channel", team="a", name="loud", type="O", deleted_at=0),
+        line("user", username="zoe", teams=[{"name": "a", "channels": channels}]),
+    ]
+    rooms = Outcome(tmp_path, ("mattermost", lines(tmp_path / "x.jsonl", *export))).rooms
+    (old,), (loud,) = rooms["old"]["Members"], rooms["loud"]["Members"]
+    assert (old["Joined"], loud["Joined"], loud["Notify"]) == (False, True, "nothing")

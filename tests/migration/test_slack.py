@@ -88,11 +88,14 @@ def test_an_export_that_a_mac_packed_again(tmp_path):
 
 
 def test_files_come_from_the_zip_or_are_downloaded_or_named(tmp_path, monkeypatch):
-    statuses = {"/b": [500, 200], "/c": [451]}
+    statuses = {"/b": [*[500] * reader.ATTEMPTS, 429, 200], "/c": [451]}
+    pauses = []
+    monkeypatch.setattr(reader, "sleep", pauses.append)
 
     class Files(BaseHTTPRequestHandler):
         def do_GET(self):
-            self.send_response(statuses[self.path].pop(0))
+            self.send_response(status := statuses[self.path].pop(0))
+            self.send_header("Retry-After", "30" if status == 429 else "")
             self.end_headers()
             self.wfile.write(b"fetched")
 
@@ -109,6 +112,21 @@ def test_files_come_from_the_zip_or_are_downloaded_or_named(tmp_path, monkeypatc
     assert [out.bytes_of(file) for file in out.messages[0]["Files"]] == [b"packed", b"fetched"]
     assert out.column("Message") == ["(file not imported: c.txt)"]
     assert "Slack answers 451\tc.txt" in out.report
+    assert pauses == [1, 2, 4, 8, 30]
+
+
+def test_canvases_and_lists_come_as_files_or_are_named(tmp_path):
+    plan = {"id": "F1", "name": "Untitled", "title": "Plan", "mimetype": "application/vnd.slack-docs"}
+    more = {
+        "__uploads/F1/canvas": b"<h1>Plan</h1>",
+        "canvases.json": [plan, {"id": "F2", "title": "Handbook"}],
+        "lists.json": [{"id": "F3", "name": "Tasks"}],
+        "huddle_transcripts.json": [""],
+    }
+    out = Outcome(tmp_path, slack(tmp_path, said(1, "", files=[plan]), more=more))
+    assert [(file["Name"], file["Type"]) for file in out.messages[0]["Files"]] == [("Plan.html", "text/html")]
+    named = [line.split("\t")[1] for line in out.report.splitlines() if "unless a message has it" in line]
+    assert named == ["Plan (F1)", "Handbook (F2)", "Tasks (F3)"]
 
 
 def test_the_token_of_the_export_reaches_no_message(tmp_path):

@@ -47,7 +47,9 @@ class MattermostReader:
             topic = text(given.get("header") or given.get("purpose"))
             team, name = text(given["team"]), text(given["name"])
             shown = text(given.get("display_name")) if _RANDOM_NAME.fullmatch(name) else ""
-            yield Room(f"{team}/{name}", shown or name, access, topic, team=team)
+            yield Room(
+                f"{team}/{name}", shown or name, access, topic, team=team, archived=bool(given.get("deleted_at"))
+            )
         elif kind in ("user", "bot"):
             yield from _user(given, is_bot=kind == "bot")
         elif kind == "direct_channel":
@@ -75,7 +77,9 @@ def _user(given: dict[str, Any], *, is_bot: bool) -> Iterator[Item]:
     yield person
     for team in given.get("teams") or ():
         for channel in team.get("channels") or ():
-            wish = (channel.get("notify_props") or {}).get("desktop", "")
+            wishes = channel.get("notify_props") or {}
+            is_muted = wishes.get("mark_unread") == "mention"
+            wish = "none" if is_muted else wishes.get("desktop", "")
             yield Member(
                 f"{team['name']}/{channel['name']}",
                 name,

@@ -51,6 +51,8 @@ class Room:
     retention: dict[str, Any] | None = None
     team: str = ""
     """A team's `ref`."""
+    archived: bool = False
+    """Its members can read it, but do not have it in their list of rooms."""
 
 
 @dataclass(slots=True)

@@ -141,6 +141,7 @@ class Roster:
             self.keys[ref] = key
             self._describe(key, room)
             for id, member in members[ref].items():
+                member.joined &= not room.archived
                 self._marks.setdefault((id, key), member)
 
     def _closed_teams(self) -> dict[tuple[int, str], list[Account]]:

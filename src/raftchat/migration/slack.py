@@ -18,6 +18,7 @@ import urllib.request
 from collections.abc import Iterator
 from decimal import Decimal
 from functools import partial
+from time import sleep
 from typing import IO, Any
 
 from raftchat.chat.hooks.emoji_names import emoji_of
@@ -27,6 +28,11 @@ from raftchat.migration.model import BadExport, Deletion, Item, Loss, Member, Me
 
 FILES_URL = "https://files.slack.com/"
 """Links to other places are not downloaded."""
+ATTEMPTS = 5
+"""For one download. Among thousands, some fail for a moment."""
+_PAUSE_MAX_S = 120
+_DOCUMENTS = ("canvases.json", "lists.json", "huddle_transcripts.json")
+_CANVAS = "application/vnd.slack-docs"
 _KINDS = {"channels.json": "public", "groups.json": "private", "dms.json": "direct", "mpims.json": "direct"}
 _NOTICES = ("channel_", "group_", "pinned_item", "unpinned_item", "bot_add", "bot_remove")
 _GONE = frozenset(range(400, 500)) - {407, 408, 429}
@@ -92,6 +98,14 @@ class SlackReader:
                 yield Person(self._names[id], admin=is_admin, disabled=is_guest or bool(user.get("deleted")))
         for room, kind in self._rooms:
             yield from checked(self._room(room, kind), f"conversation {room['id']}")
+        for name in (os.path.join(self._root, name) for name in _DOCUMENTS):
+            if name in self._archive.names:
+                yield from checked(self._documents(name), name)
+
+    def _documents(self, name: str) -> Iterator[Item]:
+        for one in filter(None, self._archive.document(name)):
+            title = one.get("title") or one.get("name") or "untitled"
+            yield Loss("canvas, list or transcript, unless a message has it as a file", f"{title} ({one.get('id')})")
 
     def _is_bot(self, id: str) -> bool:
         return id == "USLACKBOT" or bool(self._people.get(id, {}).get("is_bot"))
@@ -101,9 +115,10 @@ class SlackReader:
         topic = markdown_of({"text": about[0] or (about[1] if kind != "direct" else "")}, self._names, self._channels)
         kind = "private" if kind == "public" and room.get("is_private") else kind
         users = {id: self._names.get(id) or text(id) for id in room.get("members") or ()}
-        yield Room(room["id"], str(room.get("name") or ",".join(users.values()) or room["id"]), kind, topic)
+        name = str(room.get("name") or ",".join(users.values()) or room["id"])
+        yield Room(room["id"], name, kind, topic, archived=bool(room.get("is_archived")))
         for id, user in users.items():
-            yield Member(room["id"], user, owner=id == room.get("creator"), joined=not room.get("is_archived"))
+            yield Member(room["id"], user, owner=id == room.get("creator"))
 
     def _day(self, name: str, room: dict[str, Any] | None) -> Iterator[Item]:
         if room is None:  # It may be private.
@@ -161,6 +176,8 @@ class SlackReader:
                 continue
             path = self._uploads.get(file.get("id")) or file.get("url_private_download") or file.get("url_private")
             about = {"Type": text(file.get("mimetype")), "Alt": text(file.get("alt_txt"))}
+            if about["Type"] == _CANVAS:  # It is downloaded as HTML, and its name is often "Untitled".
+                name, about["Type"] = f"{text(file.get('title')) or name}.html", "text/html"
             size = {"Width": file.get("original_w"), "Height": file.get("original_h")}
             message.files.append({"Path": text(path), "Name": name, **about, **size})
         message.text = _TOKEN.sub("", message.text)
@@ -185,16 +202,23 @@ class SlackReader:
             return self._archive.open(path)
         if not self._download:
             raise FileNotFoundError(errno.ENOENT, "the export has only a link; --download-files fetches it")
-        try:
-            return _downloaded(path)
-        except urllib.error.HTTPError as error:
-            if error.code in _GONE:
-                raise FileNotFoundError(errno.ENOENT, f"Slack answers {error.code}") from None
-            why = f"it answers {error.code}"
-        except (FileNotFoundError, http.client.InvalidURL, UnicodeError):
-            raise FileNotFoundError(errno.ENOENT, "its link is not valid any more") from None
-        except (OSError, http.client.HTTPException) as error:
-            why = str(error)
+        pause_s = 0
+        for attempt in range(ATTEMPTS):
+            if pause_s:
+                sleep(min(pause_s, _PAUSE_MAX_S))
+            pause_s = 1 << attempt
+            try:
+                return _downloaded(path)
+            except urllib.error.HTTPError as error:
+                if error.code in _GONE:
+                    raise FileNotFoundError(errno.ENOENT, f"Slack answers {error.code}") from None
+                why = f"it answers {error.code}"
+                if wished := re.fullmatch("[0-9]{1,9}", error.headers.get("Retry-After", "")):
+                    pause_s = max(pause_s, int(wished[0]))
+            except (FileNotFoundError, http.client.InvalidURL, UnicodeError):
+                raise FileNotFoundError(errno.ENOENT, "its link is not valid any more") from None
+            except (OSError, http.client.HTTPException) as error:
+                why = str(error)
         raise BadExport(f"cannot download from {FILES_URL}: {why}; the same command goes on from here")
 
 
