@@ -48,7 +48,8 @@ def at(time: datetime) -> str:
 def show(event: Event) -> None:
     match event:
         case Arrival(room, message):
-            tell(f"{at(message.posted_at)} [{room}] {message.user}: ", message.text)
+            parts = message.text, *(f"[{file.name}]" for file in message.files)
+            tell(f"{at(message.posted_at)} [{room}] {message.user}: ", " ".join(filter(None, parts)))
         case Edited(room, message):
             tell(f"--- [{room}] {message.user} has edited what was said at {at(message.posted_at)}: ", message.text)
         case Deleted(room, number):

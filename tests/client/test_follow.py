@@ -14,7 +14,7 @@ from typing import Any
 import pytest
 from websockets.asyncio.server import ServerConnection
 
-from raftchat.client import Arrival, Edited, Message
+from raftchat.client import Arrival, Edited, File, Message
 from tests.client.support import hello, node, post
 
 EXAMPLES = Path(__file__).parents[2] / "examples"
@@ -83,3 +83,9 @@ def test_what_people_wrote_is_shown_as_text(
         assert rest == shown + "\n"
         assert head.isprintable()
         assert r"eve\x1b]0;x\x07\nann" in head
+
+
+def test_files_are_shown_by_name(example: dict[str, Any], capsys: pytest.CaptureFixture[str]) -> None:
+    files = (File("0" * 64, "office.jpg", "image/jpeg", 3),)
+    example["show"](Arrival("general", Message(2, "ann", "", datetime.now(UTC), files=files)))
+    assert capsys.readouterr().out.endswith("[general] ann: [office.jpg]\n")
