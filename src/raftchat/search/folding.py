@@ -1,4 +1,4 @@
-"""What each character counts as in a search: case, accents and width are folded away.
+"""What each character counts as in a search: case, accents, width and the script of digits are folded away.
 
 Scripts without spaces between words have one term for each character. A word in them is searched as a phrase, which
 needs no dictionary. A change of these rules needs a new `index_file.VERSION`.
@@ -17,6 +17,7 @@ _IGNORED = re.compile(
     "["
     r"\u0300-\u036f\u1ab0-\u1aff\u1dc0-\u1dff\u20d0-\u20ff"  # accents
     r"\u0591-\u05bd\u05bf\u05c1\u05c2\u05c7\u0640\u064b-\u065f\u0670"  # Hebrew points, Arabic vowel signs and tatweel
+    r"\u093c"  # Devanagari's nukta, which many writers leave out
     r"\u00ad\u200c-\u200f\u2060\ufe00-\ufe0f\U0001f3fb-\U0001f3ff"  # soft hyphen, joiners, variants, skin tones
     "]"
 )
@@ -28,7 +29,13 @@ _UNSPACED = re.compile(
 )
 _SYLLABLE_REST = re.compile(r"[\u1160-\u11ff]")
 """The vowel and the last consonant of a Korean syllable."""
-_UNDECOMPOSED = str.maketrans({"ø": "o", "ł": "l", "đ": "d", "ħ": "h", "\u0131": "i", "æ": "ae", "œ": "oe"})
+_LONE_JAMO = re.compile(r"[\u3131-\u318e]")
+"""Korean letters outside a syllable, as in the emoticon ㅠㅠ. They decompose to the same as those inside one."""
+_UNDECOMPOSED = str.maketrans(
+    {"ø": "o", "ł": "l", "đ": "d", "ħ": "h", "\u0131": "i", "æ": "ae", "œ": "oe"}
+    | {"\u02bb": "'", "\u02bc": "'"}  # apostrophes that count as letters, in Uzbek and Ukrainian
+    | {"\u06a9": "\u0643", "\u06cc": "\u064a", "\u0649": "\u064a"}  # kaf and yeh of Persian and Arabic keyboards
+)
 
 
 def fold(character: str) -> str:
@@ -36,7 +43,8 @@ def fold(character: str) -> str:
     plain = unicodedata.normalize("NFKD", unicodedata.normalize("NFKD", character).casefold())
     folded = "".join(map(_classified, plain.translate(_UNDECOMPOSED))).replace(BREAK + JOIN, "")
     # "™" becomes "tm", which is no part of the word before it.
-    return BREAK + folded.strip(BREAK) + BREAK if unicodedata.category(character) == "So" else folded
+    stands_alone = unicodedata.category(character) == "So" or _LONE_JAMO.match(character)
+    return BREAK + folded.strip(BREAK + JOIN) + BREAK if stands_alone else folded
 
 
 def _classified(character: str) -> str:
@@ -45,6 +53,8 @@ def _classified(character: str) -> str:
     category = unicodedata.category(character)
     if category in ("So", "Cn"):  # Emoji, also those that are newer than this Python.
         return BREAK + character + BREAK
+    if category == "Nd":
+        return str(unicodedata.decimal(character))
     if category[0] not in "LNM":
         return BREAK
     if _UNSPACED.match(character):

@@ -19,7 +19,7 @@ from raftchat._log import TERMS_SUFFIX, Mapped
 from raftchat.search._runs import EXACT_TERM_MAX_BYTES, STEP_RECORDS, Damaged, build_tables, look_up
 from raftchat.search.query import Clause
 
-VERSION = 1
+VERSION = 2
 _MAGIC = b"rc-trm\n"
 _UNICODE = bytes(map(int, unicodedata.unidata_version.split("."))).ljust(4, b"\0")
 """Another version of Unicode may fold a character differently."""
