@@ -132,6 +132,26 @@ def test_a_byte_order_mark_is_no_part_of_a_body(house: House, route: tuple[str, 
     assert marked.status_code < 300, marked.text
 
 
+@pytest.mark.parametrize(
+    ("route", "member", "written"),
+    [
+        (("post", "/rooms/{room}"), "Message", "message"),
+        (("post", "/rooms/{room}"), "Message", "Message "),
+        (("post", "/login"), "User", "user"),
+        (("post", "/users"), "Password", "password"),
+        (("put", "/me/password"), "NewPassword", "new_password"),
+        (("put", "/team/profile"), "Name", "name"),
+    ],
+)
+def test_a_member_in_another_spelling_is_named(house: House, route: tuple[str, str], member: str, written: str) -> None:
+    """Else the answer seems to deny what the body plainly has."""
+    body = dict(BODIES[route])
+    value, code = body.pop(member), f"{member.lower()}_missing"
+    assert told(house.ask(route, to_bytes(body)), 422, code) == f"The body has no member {member}."
+    said = told(house.ask(route, to_bytes(body | {written: value})), 422, code)
+    assert said == f"The body has no member {member}. It has {written!r}, but the spelling must be exact."
+
+
 FORM = b"Content-Type: application/x-www-form-urlencoded"
 
 

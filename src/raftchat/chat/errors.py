@@ -2,6 +2,12 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
+from itertools import islice
+
+_CHECKED_MEMBERS_MAX = 20
+_MEMBER_NAME_MAX = 40
+
 
 class Refused(ValueError):
     """Input that breaks a rule: `code` is stable and for programs, `detail` for people."""
@@ -10,6 +16,14 @@ class Refused(ValueError):
         super().__init__(detail)
         self.code = code
         self.detail = detail
+
+
+def no_member(name: str, body: Iterable[str]) -> str:
+    """Say that a JSON body lacks this member, and name one that differs only in case, spaces or separators."""
+    for written in islice(body, _CHECKED_MEMBERS_MAX):
+        if len(written) <= _MEMBER_NAME_MAX and "".join(filter(str.isalnum, written)).lower() == name.lower():
+            return f"The body has no member {name}. It has {written!r}, but the spelling must be exact."
+    return f"The body has no member {name}."
 
 
 class UnknownKind(Exception):
