@@ -70,8 +70,18 @@ def test_an_administrator_and_a_colleague_get_in(new_context: NewContext, new_cl
     sign_up(late, "invite", "Carol")
     expect(late.get_by_role("alert")).to_contain_text("used up")
 
-    wish = {"ExpiresIn": "1ms", "Address": setup.partition("#")[0]}
-    expired = asked(node, "POST", "/invites", token_of(node, "Ada"), wish).json()["URL"]
+    token, wish = token_of(node, "Ada"), {"Address": setup.partition("#")[0]}
+    # People come back by the link that they were sent.
+    bob.goto(asked(node, "POST", "/invites", token, wish).json()["URL"])
+    expect(bob.locator("#invite-page")).to_contain_text("You are logged in as Bob")
+    expect(bob.locator("#invite-form")).to_be_hidden()
+    looks_right(bob)
+    bob.get_by_role("button", name="Create another account").click()
+    expect(bob.locator("#invite-form")).to_be_visible()
+    bob.get_by_role("link", name="Continue as Bob").click()
+    expect(bob.locator(".message .text")).to_have_text(["Welcome"])
+
+    expired = asked(node, "POST", "/invites", token, wish | {"ExpiresIn": "1ms"}).json()["URL"]
     for link, why in ((first, "revoked"), (single, "used up"), (expired, "expired"), (setup, "has an administrator")):
         late.goto(link)
         expect(late.get_by_role("alert")).to_contain_text(why)

@@ -21,6 +21,7 @@ class LinkPage {
   #code = null;
   #facts = null;
   #problem = null;
+  #wantsAnother = false; // account, although somebody is logged in
   #attempted = ""; // the name of an account that may exist, although its answer was lost
 
   constructor(app, draw, kind) {
@@ -29,6 +30,7 @@ class LinkPage {
     this.#draw = draw;
     this.#form = new Form(`${kind}-form`, draw);
     app.store.on("team", draw);
+    app.store.on("account", draw);
     // Another link of the same kind does not enter the page again.
     addEventListener("hashchange", () => location.hash.startsWith(`#//${kind}/`) && this.enter());
   }
@@ -45,12 +47,21 @@ class LinkPage {
   }
 
   async #check(code) {
-    [this.#code, this.#facts, this.#problem] = [code, null, null];
+    [this.#code, this.#facts, this.#problem, this.#wantsAnother] = [code, null, null, false];
     this.#draw();
     const asked = this.app.chat.team.check({ [this.#kind]: code });
     const outcome = await asked.then((facts) => [facts, null], (problem) => [null, problem]);
     if (code !== this.#code) return;
     [this.#facts, this.#problem] = outcome;
+    this.#drawAndFocus();
+  }
+
+  #showForm() {
+    this.#wantsAnother = true;
+    this.#drawAndFocus();
+  }
+
+  #drawAndFocus() {
     this.#draw();
     if (matchMedia("(pointer: fine)").matches) this.app.find(this.#form.id)?.elements[0].focus();
   }
@@ -98,6 +109,13 @@ class LinkPage {
       return html`<p class="said bad" role="alert">${words(problem)}</p>${isDeadLink(problem) ? other : again}`;
     }
     if (!this.#facts) return html`<p class="help" role="status">Checking the link…</p>`;
+    // People come back by the link that they were sent.
+    if (this.#kind === "invite" && account && !this.#wantsAnother && !form.busy) {
+      return html`
+        <p class="help">You are logged in as <bdi>${account.User}</bdi>.</p>
+        <a class="button yes" href="#/">Continue as ${account.User}</a>
+        <button type="button" @click=${() => this.#showForm()}>Create another account</button>`;
+    }
     return html`
       <p class="help">${this.intro(this.#facts)}</p>
       ${form.view((values) => this.#submit(values), html`
