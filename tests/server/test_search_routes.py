@@ -175,6 +175,21 @@ def test_client_and_command_follow_pages(team: Team) -> None:
     assert (command("has:hat").exit_code, command("cafe", "--jsno").exit_code) == (1, 2)
 
 
+def test_the_command_shows_a_long_text_around_its_first_mark(team: Team) -> None:
+    team.say("hall", "hay " * 500 + "needle " + "hay " * 500 + "needle")
+    line = CliRunner().invoke(main, ["search", "--url", f"http://127.0.0.1:{team.worker.port}", "needle"]).stdout
+    assert line.partition("guest: ")[2] == "…" + "hay " * 10 + "needle " + ("hay " * 40)[:153] + "…\n"
+
+
+def test_in_with_a_name_means_the_direct_room_with_that_person(team: Team) -> None:
+    room = team.ask("POST", "/direct", team.zoe, {"Users": ["yan"]}).json()["Name"]
+    direct, public = (team.post(team.zoe, "mango", name).json()["ID"] for name in (room, "hall"))
+    assert pages(team, team.zoe, q="mango in:@Yan") == pages(team, team.yan, q="in:@zoe") == [[direct]]
+    assert pages(team, team.zoe, q="mango -in:@yan") == [[public]]
+    for token, name in ((team.bob, "zoe"), ("", "zoe"), (team.zoe, "bob"), (team.zoe, "zoe"), (team.zoe, "nobody")):
+        assert pages(team, token, q=f"in:@{name}") == [[]]
+
+
 def test_a_mention_by_somebody_whose_name_differs_in_an_accent(team: Team) -> None:
     other, own = (team.post(token, "@zoe", "hall").json()["ID"] for token in (member(team.worker, "zoé"), team.zoe))
     team.ask("PATCH", f"/rooms/hall/messages/{own}", team.zoe, {"Message": "@all"}).raise_for_status()

@@ -14,6 +14,8 @@ import click
 from raftchat.cli import api, work
 from raftchat.console import terminal
 
+_EXCERPT, _BEFORE_MARK = 200, 40
+"""Characters."""
 EPILOG = api.example(
     "raft-chat search 'deploy* -staging from:zoe'",
     """raft-chat search '"release notes" in:general after:2026-11-30'""",
@@ -32,8 +34,9 @@ EPILOG = api.example(
 def search(url: str, query: tuple[str, ...], limit: int, as_json: bool) -> None:
     """Find messages, newest first.
 
-    QUERY has words, "a phrase", begin*, -without, from:NAME, in:ROOM, mentions:me, has:file, has:link, thread:ID, and
-    before:, after: or on: with a date. Private rooms need a member's token in RAFTCHAT_TOKEN or RAFTCHAT_TOKEN_FILE.
+    QUERY has words, "a phrase", begin*, -without, from:NAME, in:ROOM, in:@NAME, mentions:me, has:file, has:link,
+    thread:ID, and before:, after: or on: with a date. Private rooms need a member's token in RAFTCHAT_TOKEN or
+    RAFTCHAT_TOKEN_FILE. Long texts are cut; --json has them whole.
     """
     if query == ("-h",):
         click.echo(click.get_current_context().get_help())
@@ -58,12 +61,17 @@ def _results(url: str, query: str, limit: int) -> Iterator[dict[str, Any]]:
 
 def _line(found: dict[str, Any]) -> str:
     post = found["Post"]
-    text = post["Message"].replace("\n", " ")
-    edges = [0, *(edge for mark in found["Marks"] for edge in mark), len(text)]
-    parts = [terminal.as_text(text[start:end]) for start, end in pairwise(edges)]
-    parts[1::2] = [click.style(part, bold=True, underline=True) for part in parts[1::2]]
-    parts += [terminal.as_text(f" [{file['Name']}]") for file in post.get("Files", ())]
     at = datetime.fromisoformat(post["PostedAt"]).astimezone()
-    return terminal.as_text(f"{post['ID']}  {at:%Y-%m-%d %H:%M}  #{found['RoomName']}  {post['User']}: ") + "".join(
-        parts
-    )
+    head = f"{post['ID']}  {at:%Y-%m-%d %H:%M}  #{found['RoomName']}  {post['User']}: "
+    files = "".join(f" [{file['Name']}]" for file in post.get("Files", ()))
+    return terminal.as_text(head) + _excerpt(post["Message"], found["Marks"]) + terminal.as_text(files)
+
+
+def _excerpt(text: str, marks: list[list[int]]) -> str:
+    """One line with the marked parts in bold. A long text is cut around the first of them."""
+    first = max(0, min(marks[0][0] - _BEFORE_MARK, len(text) - _EXCERPT)) if marks else 0
+    last = first + _EXCERPT
+    edges = [first, *(edge for mark in marks for edge in mark if edge < last), last]
+    parts = [terminal.as_text(text[start:end].replace("\n", " ")) for start, end in pairwise(edges)]
+    parts[1::2] = [click.style(part, bold=True, underline=True) for part in parts[1::2]]
+    return "".join(["…" if first else "", *parts, "…" if last < len(text) else ""])

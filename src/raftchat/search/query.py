@@ -24,9 +24,11 @@ PARTS_MAX = 32
 MARKS_MAX = 50
 _DAY_MS = 86_400_000
 _QUOTES = '"“”„'
+# Chinese and Japanese keyboards type the signs in full width.
+_MINUS, _COLON, _STARS = "-\uff0d", ":\uff1a", ("*", "\uff0a")
 _PART = re.compile(
-    rf"(-?)(?:((?ai:from|in|before|after|on|has|mentions|thread)):)?"
-    rf"(?:[{_QUOTES}]([^{_QUOTES}]*)[{_QUOTES}]?(\*?)|([^\s{_QUOTES}]+))"
+    rf"([{_MINUS}]?)(?:((?ai:from|in|before|after|on|has|mentions|thread))[{_COLON}])?"
+    rf"(?:[{_QUOTES}]([^{_QUOTES}]*)[{_QUOTES}]?([{''.join(_STARS)}]?)|([^\s{_QUOTES}]+))"
 )
 
 
@@ -101,11 +103,11 @@ class _Parser:
 
     def words(self, text: str, *, negated: bool) -> None:
         if (pattern := words_of(text)).strip():
-            self._query.clauses.append(Clause((pattern[:-1] if text.endswith("*") else pattern,), negated))
+            self._query.clauses.append(Clause((pattern[:-1] if text.endswith(_STARS) else pattern,), negated))
 
     def operator(self, name: str, value: str, *, negated: bool) -> None:
         if name in ("from", "in"):
-            patterns = self._authors(value) if name == "from" else _rooms(value)
+            patterns = self._authors(value) if name == "from" else self._rooms(value)
             if negated:
                 self._query.clauses.append(Clause(tuple(patterns), True))
             else:
@@ -133,6 +135,14 @@ class _Parser:
     def _authors(self, value: str) -> list[bytes]:
         names = {self._me().name} if value.lower() == "me" else {value, value.removeprefix("@")}
         return [_author(name) for name in sorted(names)]
+
+    def _rooms(self, value: str) -> list[bytes]:
+        """People may put `#` in front. `@zoe` is also the direct room with Zoe, whose own name is random."""
+        keys = {value.encode(), value.removeprefix("#").encode()}
+        other = self._state.accounts.meant(value[1:]) if value.startswith("@") else None
+        if self._account and other and (direct := self._state.directs.key_of((self._account.id, other.id))):
+            keys.add(direct)
+        return [field_term(b":r", key, folds=True) for key in sorted(keys)]
 
     def _mentions(self, value: str, negated: bool) -> None:
         if value.lower() != "me":
@@ -162,12 +172,6 @@ class _Parser:
         # First what probably leaves the fewest candidates.
         query.clauses.sort(key=lambda clause: (clause.negated, -len(clause.patterns[0])))
         return query
-
-
-def _rooms(value: str) -> list[bytes]:
-    """People may put `#` in front."""
-    names = {value, value.removeprefix("#")}
-    return [field_term(b":r", name.encode(), folds=True) for name in sorted(names)]
 
 
 def _midnight_ms(operator: str, value: str) -> int:

@@ -104,9 +104,9 @@ def _search(config: Config, results: Json, paging: list[Json]) -> Json:
         "q",
         {"type": "string", "minLength": 1, "maxLength": language.QUERY_MAX_CHARACTERS},
         f'At most {language.PARTS_MAX} of: a word, `"a phrase"`, `begin*`, `from:zoe`, `from:me`, `in:general`,'
-        " `mentions:zoe`, `mentions:me`, `has:file`, `has:link`, `thread:ID`; each of these with `-` in front;"
-        " `on:2026-12-01`, and `before:` and `after:`, which exclude that day. All must hold, but of several"
-        " `from:` or `in:` only one.",
+        " `in:@zoe` (the direct room with her), `mentions:zoe`, `mentions:me`, `has:file`, `has:link`, `thread:ID`;"
+        " each of these with `-` in front; `on:2026-12-01`, and `before:` and `after:`, which exclude that day."
+        " All must hold, but of several `from:` or `in:` only one.",
     )
     offset = {"type": "integer", "minimum": -_UTC_OFFSET_MAX_MINUTES, "maximum": _UTC_OFFSET_MAX_MINUTES, "default": 0}
     return operation(
