@@ -124,6 +124,12 @@ def test_an_export_names_a_damaged_file(tmp_path):
     assert [path.read_bytes() for path in (tmp_path / "team.files").iterdir()] == [b"stays"]
 
 
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-16"])
+def test_progress_counts_bytes(tmp_path, encoding):
+    path = lines(tmp_path / "a.jsonl", {"Room": "上海"}, encoding=encoding, end="\r\n")
+    assert sum(part.size_bytes for part in Archive(path).line_parts("a.jsonl", lambda *_: ())) == os.path.getsize(path)
+
+
 def test_a_hook_keeps_its_icons(tmp_path):
     hook = {"ID": 0, "Icon": "🔥", "IconURL": "https://example.org/a.png"}
     post = {"RoomName": "ops", "PostedAt": "2020-09-13", "Hook": hook, "User": "ci", "Message": "up"}

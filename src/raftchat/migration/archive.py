@@ -22,7 +22,7 @@ from raftchat.migration.model import BadExport, Item, Part, checked
 DOCUMENT_MAX_BYTES = 256 << 20
 """Of one line or one JSON file, which is held in memory."""
 DAMAGED = (zipfile.BadZipFile, zlib.error, EOFError)
-_PART_BYTES = 1 << 20
+_PART_CHARACTERS = 1 << 20
 _UTF8_NAME = 0x800
 """The flag of a ZIP entry whose name is declared as UTF-8."""
 
@@ -107,21 +107,21 @@ class Archive:
         with self.open(name) as start:
             encoding = json.detect_encoding(start.read(4))
         lines: list[tuple[str, int]] = []
-        size = 0
+        characters = done_bytes = 0
         with io.TextIOWrapper(self.open(name), encoding) as file:
             try:
                 for number, line in enumerate(iter(partial(file.readline, DOCUMENT_MAX_BYTES), ""), 1):
                     if len(line) == DOCUMENT_MAX_BYTES:
                         raise BadExport(f"{name}, line {number} is longer than {DOCUMENT_MAX_BYTES >> 20} MiB")
-                    size += len(line)
+                    characters += len(line)
                     if line.strip():
                         lines.append((line, number))
-                    if size >= _PART_BYTES:
-                        yield Part(size, partial(items, lines))
-                        lines, size = [], 0
+                    if characters >= _PART_CHARACTERS:
+                        yield Part(file.buffer.tell() - done_bytes, partial(items, lines))
+                        lines, characters, done_bytes = [], 0, file.buffer.tell()
             except UnicodeError:
                 raise BadExport(f"{name} is not text in UTF-8: unpack it, or save it as UTF-8") from None
-        yield Part(size, partial(items, lines))
+        yield Part(self.size_of(name) - done_bytes, partial(items, lines))
 
 
 def _decoded(data: bytes | str) -> Any:
