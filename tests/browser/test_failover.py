@@ -121,12 +121,14 @@ def test_a_browser_that_was_offline_comes_back_by_itself(new_context: NewContext
     enter(page, "before")
     expect(page.locator(".message[data-id] .text")).to_have_text(["before"])
     context.set_offline(True)
+    expect(page.locator("#state-text")).to_contain_text("Offline")
     enter(page, "written offline")
     expect(page.locator(".pending .why")).to_contain_text("tried again")
     node.must_post("general", "meanwhile")
     context.set_offline(False)
     expect(page.locator(".pending")).to_have_count(0, timeout=20_000)
     expect(page.locator(".message[data-id]")).to_have_count(3)
+    expect(page.locator("#state-text")).to_have_text("Live")
     assert [text for _, text in shown(page)] == node.texts("general")
 
 

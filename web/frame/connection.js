@@ -6,6 +6,7 @@ const TEXTS = {
   connecting: "Connecting…",
   login: "Not logged in",
 };
+const OFFLINE = "Offline: trying again";
 const PATIENCE_MS = 1500; // connecting is worth showing only if it takes longer
 
 // Returns a function that gives { text, countdown, quiet }. Screen readers announce `text`, so it stays the same
@@ -21,8 +22,9 @@ export function connectionReporter(store) {
     if (!isConnecting) isDown = state === "closed";
     if (isDown) {
       const seconds = Math.ceil((connection.retryAt - now) / 1000);
-      return { text: "Offline: trying again", countdown: seconds > 0 ? ` in ${seconds} s` : "…", quiet: false };
+      return { text: OFFLINE, countdown: seconds > 0 ? ` in ${seconds} s` : "…", quiet: false };
     }
+    if (state === "waiting" && !store.isReachable) return { text: OFFLINE, countdown: "…", quiet: false };
     const where = other && !isConnecting ? ` on another node, ${connection.node.host}` : "";
     const quiet = isConnecting ? now - connectingSince < PATIENCE_MS : state !== "waiting";
     return { text: TEXTS[state] + where, countdown: "", quiet };

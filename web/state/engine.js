@@ -39,10 +39,7 @@ export class Engine {
     this.#page = page;
     this.#owner = new Owner(this.store, this.chat, outbox);
     this.#takeOver = heir(outbox, this.chat, (other) => tabs.isOpen(other));
-    this.#readiness = new Readiness(
-      () => this.chat.request("readyz", {}, {}, READY_TIMEOUT_MS).then(Boolean, () => false),
-      (ready) => this.session.setReady(ready),
-    );
+    this.#readiness = new Readiness(() => this.#isReady(), (ready) => this.session.setReady(ready));
     this.#followStream();
     followPresence(this.store, this.chat);
     followTopics(this.store, this.chat);
@@ -125,6 +122,8 @@ export class Engine {
     });
     // A machine that wakes up fires any of online, focus and visibilitychange.
     page.addEventListener("online", () => chat.wake(true));
+    // Asked, not assumed: a node on the same machine needs no network.
+    page.addEventListener("offline", () => this.#readiness.doubt());
     page.addEventListener("focus", () => chat.wake());
     page.addEventListener("pagehide", () => session.leave());
     page.document.addEventListener("visibilitychange", () => {
@@ -135,6 +134,12 @@ export class Engine {
     });
     // No event tells a visible tab that another tab was closed.
     setInterval(() => page.document.hidden || look(), LOOK_MS);
+  }
+
+  async #isReady() {
+    const problem = await this.chat.request("readyz", {}, {}, READY_TIMEOUT_MS).then(() => null, (error) => error);
+    this.store.setReachable(!problem || Boolean(problem.status));
+    return !problem;
   }
 
   #identify() {

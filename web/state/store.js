@@ -38,6 +38,7 @@ export class Store {
     this.connection = { name: "connecting", node: null, retryAt: null };
     this.other = false; // connected to another node than the page came from
     this.ready = null; // whether the node takes posts; null: not known
+    this.isReachable = true; // false: the last request for `ready` got no answer, whatever the socket says
     this.user = user; // a guest's name
     this.owner = owner; // the ID of the account whose drafts and unsent messages are shown; 0: a guest's
     this.account = null; // { User, Role, … }; null: a guest
@@ -108,6 +109,12 @@ export class Store {
   setReady(ready) {
     if (ready === this.ready) return;
     this.ready = ready;
+    this.changed("connection");
+  }
+
+  setReachable(isReachable) {
+    if (isReachable === this.isReachable) return;
+    this.isReachable = isReachable;
     this.changed("connection");
   }
 
