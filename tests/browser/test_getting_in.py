@@ -44,6 +44,12 @@ def test_an_administrator_and_a_colleague_get_in(new_context: NewContext, new_cl
     looks_right(ada)
     first = ada.input_value("#invite-url")
     ada.get_by_role("button", name="Done").click()
+    expect(ada.locator("#empty h2")).to_have_text("Welcome to Acme")
+    ada.click("#to-settings")
+    ada.get_by_role("button", name="Add a topic").click()
+    ada.keyboard.type("For everybody\n")
+    expect(ada.locator("#settings-topic-why")).to_have_text("For everybody")
+    ada.click("#settings-close")
     enter(ada, "Welcome")
     expect(ada).to_have_title("general · Acme")
 

@@ -11,6 +11,7 @@ export function mountDialogs(app) {
   const ask = (question, options) => confirm.ask(question, options);
   const members = new Members({ ...app, ask });
   const hooks = new RoomHooks({ ...app, ask });
-  const settings = new RoomSettings({ ...app, ask, members, hooks, rooms: new RoomApi(app.chat) });
+  const editTopic = (room) => app.editTopic(room); // the frame adds it later
+  const settings = new RoomSettings({ ...app, ask, members, hooks, editTopic, rooms: new RoomApi(app.chat) });
   return { ask, showSettings: () => settings.show(app.store.room), showMembers: () => members.show(app.store.room) };
 }

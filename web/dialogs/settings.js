@@ -1,4 +1,4 @@
-// A room's settings: who can see it, how long it keeps messages, and deleting it.
+// A room's settings: its topic, who can see it, how long it keeps messages, and deleting it.
 // What a person may not do is disabled, with the reason from `rights.js`.
 
 import { aboutText, rights, standing } from "../state/rights.js";
@@ -47,6 +47,7 @@ export class RoomSettings {
     for (const topic of ["room", "page", "account"]) store.on(topic, follow);
     store.on("rights", (room) => room === this.room && this.#load());
     store.on("account", () => this.#load());
+    store.on("rooms", () => this.dialog.open && this.#draw());
   }
 
   get form() {
@@ -154,9 +155,14 @@ export class RoomSettings {
     const showHooks = () => this.#app.hooks.show(this.room, may.role === "owner");
     const membersOnly = may.isPrivate && !may.role ? "Only members can add webhooks." : "";
     const noHooks = this.#app.store.account ? membersOnly : "Webhooks need an account.";
+    const listed = this.#app.store.rooms.get(this.room);
     const audience = may.isPrivate ? "Only its members." : "Everyone who can use this chat.";
     return html`<div id="settings-facts">
       ${may.needsLogin && html`<p class="help" id="settings-login"><a href="#//account">Log in</a> to change more.</p>`}
+      ${listed && this.#app.store.account && html`<section class="section-head">
+        <div><h3>Topic</h3>${why("settings-topic", html`<bdi>${listed.topic || "What this room is about."}</bdi>`)}</div>
+        ${button("topic", listed.topic ? "Edit topic" : "Add a topic", "", () => this.#app.editTopic(this.room))}
+      </section>`}
       <section class="section-head">
         <div><h3>Who can see this room</h3>${why("settings-privacy", may.makePrivate || may.open || audience)}</div>
         <div class="buttons">

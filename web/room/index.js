@@ -31,13 +31,14 @@ function welcome(app) {
       <h2>Your conversation with <bdi>${titleOf(app.store, room)}</bdi></h2>
       <p>Nobody else can join it. Write the first message below.</p>`;
   }
+  const isFirst = !rooms.size || (rooms.size === 1 && room === "general" && rooms.has(room));
   return html`
     <span class="emblem">${icon(role ? "lock" : "hash")}</span>
-    <h2>Welcome to ${rooms.size ? html`#<bdi>${room}</bdi>` : teamName(app.store)}</h2>
+    <h2>Welcome to ${isFirst ? teamName(app.store) : html`#<bdi>${room}</bdi>`}</h2>
     <p>No messages yet. Write the first one below.</p>
     <div class="offers">
       <button class="yes" type="button" @click=${() => (role ? app.showMembers() : app.invite())}>
-        ${icon("users")}<span>${role === "member" ? "Show members" : "Invite people"}</span>
+        ${icon("users")}<span>${{ member: "Show members", owner: "Add people" }[role] ?? "Invite people"}</span>
       </button>
       <button type="button" @click=${() => app.createRoom()}>${icon("plus")}<span>Create a room</span></button>
     </div>`;

@@ -144,7 +144,9 @@ export class SetupPage extends LinkPage {
   }
 
   async arrived({ team }) {
-    const { store, chat, notice, invite } = this.app;
+    const { store, session, chat, notice, invite } = this.app;
+    // Else the first room could have no topic, and would leave the list. If this fails, its first message creates it.
+    if (!store.rooms.has(store.room)) session.createRoom(store.room).catch(() => {});
     try {
       store.setTeam(await chat.team.rename(team));
     } catch (problem) {
