@@ -236,3 +236,31 @@ def test_an_old_thread_keeps_the_readers_place_and_is_read_aloud(new_context: Ne
     expect(row(page, first)).to_be_in_viewport()
     ben.say("Anyone?", ReplyTo=first)
     expect(page.locator("#aloud")).to_have_text("Ben: Anyone?")
+
+
+def test_a_message_leads_to_its_rooms_and_its_author(new_context: NewContext, node: Node) -> None:
+    ben = Colleague(node, "Ben")
+    node.must_post("ops.eu", "hello")
+    said = ben.say("See #ops.eu. Not `#ops.eu`, a#ops.eu, #12 or #plans")
+    page = as_ada(new_context().pages[0], node)
+    links = row(page, said).locator(".text a")
+    expect(links).to_have_text(["#ops.eu"])
+    node.must_post("plans", "hello")
+    expect(links).to_have_text(["#ops.eu", "#plans"])
+
+    page.locator("#message").press_sequentially(":tada: :nosuch: #op\nand #plans\n:+1:\n")
+    texts = page.locator("[data-id] .text")
+    expect(texts).to_contain_text(["See", "🎉 :nosuch: #ops.eu and #plans", "👍"])
+    usual, large = (texts.nth(n).evaluate("text => parseFloat(getComputedStyle(text).fontSize)") for n in (1, 2))
+    assert large > 1.5 * usual
+    assert_accessible(page)
+
+    links.first.press("Enter")
+    expect(page.locator("#title")).to_have_text("ops.eu")
+    open_room(page, "general")
+    row(page, said).locator(".byline strong").click()
+    page.get_by_role("menuitem", name="Mention").click()
+    expect(page.locator("#message")).to_have_value("@Ben ")
+    expect(page.locator("#message")).to_be_focused()
+    choose(row(page, said), "Message Ben")
+    expect(page.locator("#title")).to_have_text("Ben")

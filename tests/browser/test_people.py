@@ -121,6 +121,7 @@ def test_search_mentions_and_dates_lead_to_their_message(page: Page, node: Node)
     page.fill("#switcher-name", "before:never")
     expect(page.locator("#switcher-said")).to_contain_text("date")
     page.fill("#switcher-name", "cafe nine")
+    expect(results.locator("time")).to_have_text(re.compile(r"^\d+:\d\d"))  # today's needs no date
     expect(results.locator("mark")).to_have_text(["Café", "nine"])
     expect(results.locator("p")).to_have_text("😀 the Café <i>opens</i> at nine, @Ada")
     press(page, "Enter")

@@ -7,7 +7,9 @@ import { Problem, RaftChat } from "../../web/raftchat.js";
 import { reactionText } from "../../web/room/conversation.js";
 import { findEmoji, toned } from "../../web/room/emoji.js";
 import { layOut } from "../../web/room/layout.js";
-import { suggestPeople, unfinished } from "../../web/room/suggestions.js";
+import { namedEmoji, suggestPeople, suggestRooms, unfinished } from "../../web/room/suggestions.js";
+import { roomTags } from "../../web/text/room-names.js";
+import { briefText } from "../../web/ui/element.js";
 import { isMentioned, mentions } from "../../web/state/mentions.js";
 import { StoredOutbox } from "../../web/state/outbox.js";
 import { Pins } from "../../web/state/pins.js";
@@ -153,4 +155,22 @@ test("a name is completed right after Chinese text", () => {
 
 test("@here promises the same as @all", () => {
   assert.equal(suggestPeople("here", [])[0].note, suggestPeople("all", [])[0].note);
+});
+
+test("rooms are completed and linked, but not numbers, headings or parts of addresses", () => {
+  const rooms = new Map(Object.entries({ "ops-eu": {}, ops: {}, "ops room": {}, "ops-dm": { direct: [] }, 日本: {} }));
+  assert.deepEqual(unfinished("@ben in #op"), { start: 8, sign: "#", query: "op" });
+  for (const text of ["#", "# ", "#12", "a#op", "x.org/#op", "`#op"]) assert.equal(unfinished(text), null);
+  assert.deepEqual(suggestRooms("OP", rooms).map(({ text }) => text), ["#ops", "#ops-eu"]);
+  const linked = roomTags("#ops. (#ops-eu) #日本 #opsx #ops-us /#ops ##ops a#ops", rooms);
+  assert.deepEqual(linked.map(([, name]) => name), ["ops", "ops-eu", "日本"]);
+});
+
+test("only the whole name of an emoji is replaced", () => {
+  const typed = ["tada:", "thumbsup:", "thumbs_up:", "+1:", "smile:", "tad:", "tada"];
+  assert.deepEqual(typed.map(namedEmoji), ["🎉", "👍", "👍", "👍", "😄", null, null]);
+});
+
+test("a date of another year says which", () => {
+  assert.match(briefText(new Date(2001, 1, 3)), /2001/);
 });

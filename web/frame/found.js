@@ -2,8 +2,8 @@
 
 import { looks, written } from "../text/names.js";
 import { snippet } from "../text/snippet.js";
-import { momentText } from "../ui/element.js";
 import { avatar } from "../ui/avatar.js";
+import { briefText, fullText } from "../ui/element.js";
 import { html } from "../ui/render.js";
 import { face, goTo, roomSign } from "./parts.js";
 import { describe, fit, isMuted, isUnused, partnerOf, roomOf, titleOf } from "./rooms.js";
@@ -41,6 +41,7 @@ export const personOption = ({ store, openDirect }, name) => ({
 export function messageOption({ store }, result) {
   const { RoomName, Post } = result;
   const place = roomOf(store, RoomName).direct ? "with " : "in #";
+  const posted = new Date(Post.PostedAt);
   result.parts ??= snippet(result);
   return {
     key: `message ${Post.ID}`,
@@ -48,7 +49,7 @@ export function messageOption({ store }, result) {
     view: html`${avatar(Post.User)}<div>
       <small><strong><bdi>${Post.User}</bdi></strong>${Post.Hook && " (bot)"} ·
         ${place}<bdi>${titleOf(store, RoomName)}</bdi> ·
-        <time datetime=${Post.PostedAt}>${momentText(new Date(Post.PostedAt))}</time></small>
+        <time datetime=${Post.PostedAt} title=${fullText(posted)}>${briefText(posted)}</time></small>
       <p dir="auto">${result.parts.map(({ text, marked }) => (marked ? html`<mark>${text}</mark>` : text))}</p>
     </div>`,
     run: () => goTo(store, RoomName, Post.ID),

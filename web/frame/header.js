@@ -56,7 +56,7 @@ export function mountHeader(app) {
       ${!hidden && room.topic && topicView(app, room.topic)}
       ${connection()}
       <button class="switch" id="switch" type="button" aria-label="Search" aria-haspopup="dialog"
-        aria-keyshortcuts="Control+K Meta+K" ?hidden=${store.barred} @click=${app.showSwitcher}>
+        aria-keyshortcuts="Control+K Meta+K" ?hidden=${store.barred} @click=${() => app.showSwitcher()}>
         ${icon("search")}<span>Search</span><kbd>${shortcut}</kbd>
       </button>
       ${pinsButton(app)}

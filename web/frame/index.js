@@ -24,7 +24,7 @@ export function mountFrame(app) {
   app.editTopic = mountTopic(app);
   app.jumpToDate = mountJump(app);
   const [switcher, direct] = [new Switcher(app), new DirectDialog(app)];
-  app.showSwitcher = () => switcher.show();
+  app.showSwitcher = (query) => switcher.show(query);
   app.showMentions = () => switcher.show(`${MENTIONS} `);
   app.newDirect = () => direct.show();
   app.openDirect = (users) => openDirect(app, users).catch((problem) => app.notice(words(problem)));

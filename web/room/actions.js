@@ -1,5 +1,6 @@
 // What the buttons and the menu of a message do.
 
+import { partnerOf, roomOf } from "../frame/rooms.js";
 import { messageRights } from "../state/rights.js";
 import { excerpt } from "../text/excerpt.js";
 import { words } from "../text/words.js";
@@ -51,6 +52,27 @@ export class MessageActions {
 
   thread({ ID, Thread = ID }) {
     this.#app.beside.open(Thread);
+  }
+
+  // The menu of a message's author.
+  author(message, opener) {
+    const { User, Hook } = message;
+    const mention = () => this.#composer.insert(`@${User} `);
+    const search = () => this.#app.showSwitcher(`from:${User.includes(" ") ? `"${User}"` : User} `);
+    this.#closeMenu = showMenu(opener, [
+      { heading: User },
+      this.#directItem(message),
+      this.canWrite && !Hook && { label: "Mention", icon: "at", run: mention },
+      { label: "Find their messages", icon: "search", run: search },
+    ], User);
+  }
+
+  // If the author is a guest, the server says so.
+  #directItem({ User, Hook }) {
+    const { store, openDirect } = this.#app;
+    const isOther = store.mayDirect && !Hook && User !== store.name;
+    if (!isOther || partnerOf(store, roomOf(store, this.#timeline.room)) === User) return null;
+    return { label: `Message ${User}`, icon: "user", run: () => openDirect([User]) };
   }
 
   // Scrolls to a quoted message.
@@ -112,6 +134,7 @@ export class MessageActions {
       !thread && { label: "Open thread", icon: "thread", run: () => this.thread(message) },
       thread && { label: "Show in room", icon: "hash", run: () => this.#app.beside.showInRoom(ID) },
       this.hasAccount && { label: Pinned ? "Unpin" : "Pin", icon: "pin", run: () => this.#togglePin(room, message) },
+      this.#directItem(message),
       "-",
       this.mayEdit(message) && { label: "Edit message", icon: "edit", run: () => this.edit(message) },
       this.canWrite && { label: "Quote", icon: "quote", run: () => this.quote(message) },

@@ -1,10 +1,12 @@
-// The list above a composer that completes mentions and emoji. The focus stays in the field.
+// The list above a composer that completes mentions, rooms and emoji. The focus stays in the field.
 
 import { coalesced } from "../state/coalesce.js";
 import { avatar } from "../ui/avatar.js";
 import { icon } from "../ui/icons.js";
 import { html } from "../ui/render.js";
-import { suggestEmoji, suggestPeople, unfinished } from "./suggestions.js";
+import { namedEmoji, suggestEmoji, suggestPeople, suggestRooms, unfinished } from "./suggestions.js";
+
+const signOf = ({ emoji, sign, note, name }) => emoji ?? (sign || note ? icon(sign ?? "users") : avatar(name));
 
 export class Completion {
   #app;
@@ -47,6 +49,13 @@ export class Completion {
     if (typed.sign === "@" && this.#app.store.account) this.#lookUp();
   }
 
+  // Replaces a whole name, such as ":tada:", with its emoji.
+  finishEmoji() {
+    const { start, sign, query } = this.#typed ?? {};
+    const emoji = sign === ":" && namedEmoji(query);
+    if (emoji) this.#replace(start, start + 1 + query.length, emoji);
+  }
+
   close() {
     if (!this.#typed) return;
     this.#typed = this.#accounts = null;
@@ -67,7 +76,7 @@ export class Completion {
     const option = options[this.#active];
     if (!option) return false;
     // Nothing is left to complete, so Enter sends.
-    if (key === "Enter" && !this.#chosen && option.text === `@${this.#typed.query}`) return false;
+    if (key === "Enter" && !this.#chosen && option.text === this.#typed.sign + this.#typed.query) return false;
     if (key === "Enter" || key === "Tab") this.#pick(option);
     else if (key === "Escape") this.#dismiss();
     else if (key === "ArrowDown") this.#choose(options[(this.#active + 1) % options.length]);
@@ -108,7 +117,8 @@ export class Completion {
 
   #offer() {
     const { sign, query } = this.#typed;
-    this.#options = sign === "@" ? suggestPeople(query, this.#names()) : suggestEmoji(query);
+    if (sign === "@") this.#options = suggestPeople(query, this.#names());
+    else this.#options = sign === "#" ? suggestRooms(query, this.#app.store.rooms) : suggestEmoji(query);
     this.#draw();
   }
 
@@ -128,7 +138,7 @@ export class Completion {
     const count = this.#options.length;
     const row = (option, n) => html`
       <div id="${this.id}-${n}" role="option" aria-selected=${n === this.#active} @click=${() => this.#pick(option)}>
-        <span class="sign" aria-hidden="true">${option.emoji ?? (option.note ? icon("users") : avatar(option.name))}</span>
+        <span class="sign" aria-hidden="true">${signOf(option)}</span>
         <bdi>${option.name}</bdi> <small>${option.note}</small>
       </div>`;
     return html`

@@ -93,6 +93,12 @@ export class Composer {
     this.#field.scrollTop = this.#field.scrollHeight;
   }
 
+  // Adds a word at the end of what is written.
+  insert(text) {
+    const { length } = this.#field.value;
+    this.#replace(length, length, /\S$/.test(this.#field.value) ? ` ${text}` : text);
+  }
+
   // Puts an entry of the outbox above the draft. Resolves to false if the user goes on with an edit instead.
   async takeBack(entry) {
     const { text, replyTo, thread } = entry;
@@ -274,7 +280,7 @@ export class Composer {
           aria-label=${thread ? "Reply in thread" : `Message to ${title}`}
           aria-describedby="${prefix}reply-to ${prefix}size" aria-invalid=${tooLong} aria-autocomplete="list"
           aria-controls=${completion.id} aria-activedescendant=${completion.activeID} @blur=${closeList} @click=${closeList}
-          enterkeyhint=${this.#touch.matches ? "enter" : "send"} @input=${() => this.#onInput()}
+          enterkeyhint=${this.#touch.matches ? "enter" : "send"} @input=${(event) => this.#onInput(event)}
           @keydown=${(event) => this.#onKey(event)} @paste=${(event) => this.#onPaste(event)}></textarea>
         <button class="icon-button" id="${prefix}emoji" type="button" aria-label="Insert emoji" title="Insert emoji"
           aria-haspopup="dialog" @click=${({ currentTarget }) => this.#insertEmoji(currentTarget)}>
@@ -318,7 +324,7 @@ export class Composer {
 
   // ---- events
 
-  #onInput() {
+  #onInput({ data } = {}) {
     if (this.#edit) this.#edit = { ...this.#edit, text: this.#field.value };
     else this.#draft = this.#field.value;
     this.#persistTimer ||= setTimeout(() => this.#persist(), PERSIST_AFTER_MS);
@@ -326,6 +332,8 @@ export class Composer {
     this.#completion.update(this.#text.slice(0, this.#field.selectionEnd));
     this.showError("");
     this.#fit();
+    // Only when it is typed, so that pasting and undoing leave a name as it is.
+    if (data === ":") this.#completion.finishEmoji();
   }
 
   #onKey(event) {

@@ -36,10 +36,12 @@ function catalogue() {
     title,
     items: [...list.matchAll(/([^\s;]+) ([^;]+)/g)].map(([, emoji, name]) => ({ emoji, name })),
   }));
-  groups.push({ title: "Flags", items: flags() });
+  groups.push({ title: "Flags", sign: "🚩", items: flags() });
   const all = groups.flatMap(({ items }) => items);
   return (parsed = { groups, all, byEmoji: new Map(all.map((item) => [bare(item.emoji), item])) });
 }
+
+export const allEmoji = () => catalogue().all;
 
 const itemOf = (emoji) => ({ emoji, name: catalogue().byEmoji.get(bare(emoji))?.name ?? emoji });
 
@@ -161,7 +163,7 @@ class EmojiPicker {
       </div>`);
     const shortcut = (each) => html`
       <button type="button" aria-label=${each.title} title=${each.title} @click=${() => this.#jumpTo(each)}>
-        ${each.items[0].emoji}
+        ${each.sign ?? each.items[0].emoji}
       </button>`;
     const toneOption = ([name, value]) => html`
       <option value=${value} aria-label=${name} ?selected=${value === tone}>${toned("✋", value)}</option>`;

@@ -58,7 +58,7 @@ export class PinsView {
     const time = html`<time class="when" datetime=${PostedAt} title=${fullText(posted)}>${briefText(posted)}</time>`;
     return html`
       <li class="message" tabindex="-1">
-        ${content(message, time, false, store.name)}
+        ${content(message, time, false, { me: store.name, rooms: store.rooms })}
         <p class="delivery">
           <button type="button" @click=${() => beside.showInRoom(ID)}>Show in room</button>
           <button type="button" ?hidden=${!store.account} @click=${() => this.#unpin(ID)}>Unpin</button>

@@ -3,14 +3,27 @@
 
 import { addresses, mentionPattern } from "../state/mentions.js";
 import { blocks, isLong } from "../text/markdown.js";
-import { element } from "../ui/element.js";
+import { roomTags } from "../text/room-names.js";
+import { element, permalink } from "../ui/element.js";
 
 const LINK = { target: "_blank", rel: "noopener noreferrer nofollow" };
 const SCROLLER = { tabindex: "0", role: "group" };
 const MENTIONS_MAX = 100; // highlighted in one message
+const ONLY_EMOJI = /^(?:\p{Emoji_Presentation}|\p{Extended_Pictographic}[\ufe0f\p{EMod}]|[\u200d\ufe0f ]){1,16}$/u;
+
+function withRooms(text, { rooms }) {
+  if (!rooms) return text;
+  const nodes = [];
+  let end = 0;
+  for (const { 0: tag, 1: name, index } of roomTags(text, rooms)) {
+    nodes.push(text.slice(end, index), element("a", { className: "room-link", href: permalink(name) }, tag));
+    end = index + tag.length;
+  }
+  return [...nodes, text.slice(end)];
+}
 
 function withMentions(text, context) {
-  if (!context.names || !text.includes("@")) return text;
+  if (!context.names || !text.includes("@")) return [text];
   const nodes = [];
   let end = 0;
   for (const { 0: mention, index } of text.matchAll(mentionPattern(...context.names))) {
@@ -77,8 +90,10 @@ const BLOCKS = {
   table,
 };
 
+const drawText = (text, context) =>
+  withMentions(text, context).flatMap((part) => (typeof part === "string" ? withRooms(part, context) : part));
 const drawInline = (parts, context) =>
-  parts.flatMap((part) => (typeof part === "string" ? withMentions : INLINE[part.kind])(part, context));
+  parts.flatMap((part) => (typeof part === "string" ? drawText : INLINE[part.kind])(part, context));
 const drawBlocks = (tree, context) => tree.map((block) => BLOCKS[block.kind](block, context));
 
 function foldButton(body) {
@@ -94,8 +109,10 @@ function foldButton(body) {
 }
 
 // New nodes on each call, so use it inside `memo`. The `mentioned` names are highlighted, `me` most of all.
-export function rich(text, { me = "", mentioned = [me] } = {}) {
-  const content = drawBlocks(blocks(text), { me, names: mentioned, mentions: 0, outline: [] });
-  const body = element("div", { className: "text", dir: "auto" }, ...content);
+// "#name" is a link if `rooms` has that name.
+export function rich(text, { me = "", mentioned = [me], rooms = null } = {}) {
+  const content = drawBlocks(blocks(text), { me, names: mentioned, mentions: 0, outline: [], rooms });
+  const className = ONLY_EMOJI.test(text) ? "text only-emoji" : "text";
+  const body = element("div", { className, dir: "auto" }, ...content);
   return isLong(text) ? [body, foldButton(body)] : [body];
 }

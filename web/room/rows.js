@@ -1,6 +1,7 @@
 // Templates for the days and rows that layout.js produces. A row keeps its elements when its message changes.
 
 import { filesView } from "../files/list.js";
+import { linkCount } from "../text/room-names.js";
 import { words } from "../text/words.js";
 import { avatar } from "../ui/avatar.js";
 import { clockText, fullText, permalink } from "../ui/element.js";
@@ -11,14 +12,16 @@ import { dayLabel } from "./layout.js";
 import { rich } from "./rich.js";
 
 const OPENS = { more: "menu", react: "dialog" };
+const AUTHOR = ".message > .avatar, .byline > strong";
 
 const keyOf = ({ key }) => key;
 const classes = (flags) => Object.keys(flags).filter((name) => flags[name]).join(" ");
 const hookIcon = ({ Icon }) => html`<span class="avatar hook" data-initials=${Icon} aria-hidden="true"></span>`;
 
 // A grouped row shows only its time, in the margin. Screen readers still get the name.
-export function content(message, time, grouped, me, quote = null, tabIndex = 0) {
+export function content(message, time, grouped, { me, rooms }, quote = null, tabIndex = 0) {
   const { User, Message, Mentions, Hook } = message;
+  const text = () => rich(Message, { me, mentioned: Mentions, rooms });
   return html`
     ${!grouped && (Hook?.Icon ? hookIcon(Hook) : avatar(User))}
     <p class=${grouped ? "gutter" : "byline"}>
@@ -26,11 +29,12 @@ export function content(message, time, grouped, me, quote = null, tabIndex = 0) 
       ${Hook && html`<span class=${grouped ? "hidden" : "bot"} title="Posted by a program">bot</span>`}${time}
     </p>
     ${quote}
-    <div class="body">${memo([Message, me, String(Mentions)], () => rich(Message, { me, mentioned: Mentions }))}</div>
+    <div class="body">${memo([Message, me, String(Mentions), linkCount(message, rooms)], text)}</div>
     ${filesView(message.Files, tabIndex)}`;
 }
 
-function messageRow({ key, message, grouped, quotes }, { timeline, me, actions, currentKey, hoveredKey, markedID }) {
+function messageRow({ key, message, grouped, quotes }, context) {
+  const { timeline, me, rooms, actions, currentKey, hoveredKey, markedID } = context;
   const { ID, PostedAt, EditedAt, Pinned, Reactions, Replies } = message;
   const { room, thread } = timeline;
   const { hasAccount } = actions;
@@ -41,8 +45,12 @@ function messageRow({ key, message, grouped, quotes }, { timeline, me, actions, 
   // Only a row in use has the whole bar. The others keep a bare "More actions" for screen readers and long presses.
   const inUse = key === currentKey || key === hoveredKey;
   const mayEdit = inUse && actions.mayEdit(message);
-  return memo([message, room, me, grouped, tabIndex, marked, editing, inUse, mayEdit, hasAccount, parent], () => {
+  const looks = [grouped, tabIndex, marked, editing, inUse, mayEdit, hasAccount, linkCount(message, rooms)];
+  return memo([message, room, me, parent, ...looks], () => {
     const posted = new Date(PostedAt);
+    const quote = quotes > 0 && quoteView(quotes, parent, actions, tabIndex);
+    // A short cut for pointers. Keyboards and screen readers have the message's menu.
+    const onClick = ({ target }) => target.matches(AUTHOR) && actions.author(message, target);
     const time = html`
       <a class="when" href=${permalink(room, ID)} tabindex=${tabIndex}>
         <time datetime=${PostedAt} title=${fullText(posted)}>${clockText(posted)}</time>
@@ -53,9 +61,9 @@ function messageRow({ key, message, grouped, quotes }, { timeline, me, actions, 
         @click=${({ currentTarget }) => actions[name](message, currentTarget)}>${inUse && icon(name)}</button>`;
     return html`
       <li class=${classes({ message, grouped, marked, "in-edit": editing, "in-use": inUse })}
-        data-key=${key} data-id=${ID} data-quotes=${quotes || null} tabindex="-1">
+        data-key=${key} data-id=${ID} data-quotes=${quotes || null} tabindex="-1" @click=${onClick}>
         ${Pinned && pinView()}
-        ${content(message, time, grouped, me, quotes > 0 && quoteView(quotes, parent, actions, tabIndex), tabIndex)}
+        ${content(message, time, grouped, context, quote, tabIndex)}
         ${EditedAt && html`<small class="edited" title=${fullText(new Date(EditedAt))}>edited</small>`}
         ${Reactions?.length > 0 && reactionsView(message, me, actions, tabIndex)}
         ${Replies > 0 && !thread && repliesView(message, actions, tabIndex)}
@@ -70,7 +78,8 @@ function messageRow({ key, message, grouped, quotes }, { timeline, me, actions, 
   });
 }
 
-function unsentRow({ entry, grouped, held, quotes }, { timeline, me, actions }) {
+function unsentRow({ entry, grouped, held, quotes }, context) {
+  const { timeline, actions } = context;
   const { key, state, problem, user, text, local } = entry;
   const quote = quotes > 0 && quoteView(quotes, timeline.quotes.get(quotes), actions, -1);
   const failed = state === "failed";
@@ -82,7 +91,7 @@ function unsentRow({ entry, grouped, held, quotes }, { timeline, me, actions }) 
   return html`
     <li class="message pending ${classes({ [state]: true, grouped })}" data-key=${key} data-quotes=${quotes || null}
       tabindex="-1">
-      ${content({ User: user, Message: text, Files: local }, null, grouped, me, quote)}
+      ${content({ User: user, Message: text, Files: local }, null, grouped, context, quote)}
       <p class=${classes({ delivery: true, quiet: !held })}>
         <span class="why">${status}</span>
         ${failed && button("retry", "Try again")}
@@ -97,7 +106,7 @@ function rowView(row, context) {
   return row.entry ? unsentRow(row, context) : html`<li class=${row.line}><span>${row.text}</span></li>`;
 }
 
-// context: { timeline, me, now, actions, currentKey: the keyboard's row, hoveredKey, markedID: a link's target }
+// context: { timeline, me, rooms, now, actions, currentKey: the keyboard's row, hoveredKey, markedID: a link's row }
 export function daysView(days, context) {
   return keyed(days, keyOf, ({ date, rows }) => html`
     <div class="day-group">

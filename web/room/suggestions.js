@@ -1,24 +1,27 @@
-// What the composer offers for "@" and ":". Does not know the document.
+// What the composer offers for "@", "#" and ":". Does not know the document.
 
 import { WORD } from "../state/mentions.js";
 import { looks } from "../text/names.js";
+import { isTaggable } from "../text/room-names.js";
 import { matching } from "../text/search.js";
-import { findEmoji, toned } from "./emoji.js";
+import { allEmoji, findEmoji, toned } from "./emoji.js";
 
 const SHOWN_MAX = 8;
 // A name may have spaces. An emoji needs two letters, so that ":D" stays as it is.
 const MENTION = new RegExp(`(?<!${WORD}|/)@(?:[^\\s@]+(?: [^\\s@]+){0,2})?$`, "u");
 const EMOJI = /(?<!\S):(?:[a-z]{2}[\w-]*|[+-]1):?$/;
+// A room needs a letter, so that "#12" and a heading stay as they are.
+const ROOM = /(?<![^\s(])#\p{L}[\p{L}\p{M}\p{N}_.-]*$/u;
 const TYPED_MAX = 64;
 const EVERYONE = [
   { User: "here", note: "Notify everyone in this room" },
   { User: "all", note: "Notify everyone in this room" },
 ];
 
-// The unfinished mention or emoji at the end of `text`: { start, sign, query }, or null. Code has neither.
+// The unfinished mention, room or emoji at the end of `text`: { start, sign, query }, or null. Code has none.
 export function unfinished(text) {
   const end = text.slice(-TYPED_MAX);
-  const typed = (EMOJI.exec(end) ?? MENTION.exec(end))?.[0];
+  const typed = (EMOJI.exec(end) ?? ROOM.exec(end) ?? MENTION.exec(end))?.[0];
   if (!typed || text.match(/`+/g)?.length % 2) return null;
   return { start: text.length - typed.length, sign: typed[0], query: typed.slice(1) };
 }
@@ -32,6 +35,23 @@ export function suggestPeople(query, names) {
   const people = matching([...new Set(names)].map((User) => ({ User })), query).sort(byRank);
   const found = [...people.slice(0, SHOWN_MAX - groups.length), ...groups].sort(byRank);
   return found.map(({ User, note }) => ({ text: `@${User}`, name: note ? `@${User}` : User, note }));
+}
+
+// Returns [{ text, name, sign }] for the rooms that begin so, the shortest first.
+export function suggestRooms(query, rooms) {
+  const typed = query.toLowerCase();
+  return [...rooms]
+    .filter(([name, { direct }]) => !direct && name.toLowerCase().startsWith(typed) && isTaggable(name))
+    .sort(([a], [b]) => a.length - b.length)
+    .slice(0, SHOWN_MAX)
+    .map(([name, { role }]) => ({ text: `#${name}`, name, sign: role ? "lock" : "hash" }));
+}
+
+// The emoji with exactly this name, as in "thumbs_up:", or null. A name can be written without its spaces.
+export function namedEmoji(query) {
+  const joined = (name) => name.replace(/[ _:]/g, "");
+  const found = query.endsWith(":") && allEmoji().find(({ name }) => joined(name).split(",").includes(joined(query)));
+  return found ? toned(found.emoji) : null;
 }
 
 // Returns [{ text, name, emoji }].

@@ -10,6 +10,7 @@ import { daysView } from "./rows.js";
 import { keepingFocus, step } from "./walk.js";
 
 const END_PX = 40; // this close to the end counts as the end
+const FAR_PX = 300; // from here on, a button leads back to the end
 const PRELOAD_PX = 900;
 const MARKED_MS = 4000;
 const TOAST_MS = 2500;
@@ -35,6 +36,8 @@ export class RoomView {
   #wasSeen = false;
   #hiddenAfter = 0; // the last ID when the room was hidden with nothing unread
   #isCovered = false;
+  #isFar = false;
+  #roomCount = 0;
   #drawSoon = soon(() => this.#lifetime.signal.aborted || this.#draw());
 
   // Becomes the first child of `parent`. Options: `prefix` for element IDs, `label` for screen readers, `composer` for
@@ -96,7 +99,7 @@ export class RoomView {
       this.#store.on("account", this.#drawSoon),
       this.#store.on("user", this.#drawSoon),
       this.#store.on("team", this.#drawSoon),
-      this.#store.on("rooms", () => this.#rows.length || this.#drawSoon()),
+      this.#store.on("rooms", () => this.#onRooms()),
       this.#store.on("page", () => this.#onVisibility()),
     ];
     document.addEventListener("visibilitychange", () => this.#onVisibility(), { signal });
@@ -112,7 +115,8 @@ export class RoomView {
     const now = new Date();
     const days = layOut(timeline, [...this.#store.outbox.values()], now);
     const singledOut = { currentKey: this.#currentKey, hoveredKey: this.#hoveredKey, markedID: this.#markedID };
-    const context = { timeline, now, me: this.#store.name, actions: this.#actions, ...singledOut };
+    const { name: me, rooms } = this.#store;
+    const context = { timeline, now, me, rooms, actions: this.#actions, ...singledOut };
     const notice = problem || (!days.length && (loading ? html`<span class="loading">Loading…</span>` : empty()));
     return html`
       <div class="scroll" id="${prefix}scroll" tabindex="0" role="region" aria-label=${label}
@@ -126,7 +130,7 @@ export class RoomView {
       <div class="overlay">
         <div role="status">${this.#toast && html`<p class="toast">${this.#toast}</p>`}</div>
         <button class="yes newest" id="${prefix}newest" type="button"
-          ?hidden=${following || !(below || window.hasNewer)}
+          ?hidden=${following || !(below || window.hasNewer || this.#isFar)}
           @click=${() => this.#jumpToEnd()}>${below ? `${below} new ↓` : "Jump to latest ↓"}</button>
       </div>`;
   }
@@ -223,9 +227,11 @@ export class RoomView {
   #updateFollowing() {
     const timeline = this.#timeline;
     const following = !timeline.window.hasNewer && this.#fromEnd < END_PX;
+    const isFar = this.#fromEnd > FAR_PX;
     if (following) timeline.below = 0;
-    if (following !== timeline.following) this.#drawSoon();
+    if (following !== timeline.following || isFar !== this.#isFar) this.#drawSoon();
     timeline.following = following;
+    this.#isFar = isFar;
   }
 
   #loadMore() {
@@ -291,6 +297,13 @@ export class RoomView {
       timeline.divider = last;
       this.#hiddenAfter = last;
     }
+  }
+
+  // The notice of an empty room depends on the list, and so do the links to other rooms.
+  #onRooms() {
+    const { size } = this.#store.rooms;
+    if (!this.#rows.length || size !== this.#roomCount) this.#drawSoon();
+    this.#roomCount = size;
   }
 
   #onFocus({ target }) {

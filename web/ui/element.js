@@ -44,9 +44,11 @@ export const momentText = (at) => moment.format(at);
 export const fullText = (date) => full.format(date);
 export const clockText = (date) => clock.format(date);
 
-// The time if it is today, else the date.
-export function briefText(date) {
-  return date.toDateString() === new Date().toDateString() ? clock.format(date) : short.format(date);
+// The time if it is today, else the date, with its year if that is another.
+export function briefText(at) {
+  const now = new Date();
+  if (at.toDateString() === now.toDateString()) return clock.format(at);
+  return (at.getFullYear() === now.getFullYear() ? short : date).format(at);
 }
 
 // The address of a room, or of a message in it.
