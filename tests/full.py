@@ -114,7 +114,7 @@ FULL = {
     ),
     "scroll": Full(
         "100,000 messages scrolled there and back in a browser",
-        ("tests/browser/test_reading.py::test_ten_thousand_messages_are_walked_to_the_start_and_some_of_the_way_back",),
+        ("tests/browser/test_reading.py::test_thousands_of_messages_are_walked_to_the_start_and_some_of_the_way_back",),
         {"RAFTCHAT_TEST_SCROLL": 100_000, "RAFTCHAT_TEST_SCROLL_BACK": 100_000},
     ),
 }

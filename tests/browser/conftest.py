@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
-import asyncio
+import json
 import shutil
 from collections.abc import Callable, Iterator, Sequence
-from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack, closing
 from functools import cache
-from urllib.parse import quote
+from http.client import HTTPConnection
+from typing import Literal
+from urllib.parse import quote, urlsplit
 
 import httpx2
 import pytest
@@ -27,6 +29,7 @@ ARGUMENTS = [
 ]
 
 PASSWORD = "correct horse"
+POSTERS = 32
 
 # How long it takes says nothing but how busy the machine is; Playwright's own 5 s are too few on a slow one.
 expect.set_options(timeout=20_000)
@@ -34,14 +37,19 @@ expect.set_options(timeout=20_000)
 NewContext = Callable[..., BrowserContext]
 
 
-@pytest.fixture(scope="module")
+def browser_scope(fixture_name: str, config: pytest.Config) -> Literal["session", "module"]:
+    """Playwright runs an event loop, beside which no other test can start its own. `-m browser` has no such test."""
+    marker, *others = config.getoption("markexpr").split(" ")
+    return "session" if marker == "browser" and "or" not in others else "module"
+
+
+@pytest.fixture(scope=browser_scope)
 def playwright() -> Iterator[Playwright]:
-    """Not for the session: while it runs, an event loop does, and no other test could start one of its own."""
     with sync_playwright() as started:
         yield started
 
 
-@pytest.fixture(scope="module")
+@pytest.fixture(scope=browser_scope)
 def launch(playwright: Playwright) -> Iterator[Callable[..., Browser]]:
     """Debian's Chromium, started once for the same arguments: that takes longer than many a test.
 
@@ -189,19 +197,18 @@ def log_in(page: Page, node: Node, user: str, password: str = PASSWORD) -> None:
 
 
 def post_all(node: Node, posts: Sequence[tuple[str, str, str]]) -> None:
-    """Room, user and text of each; many at once, so in no certain order."""
+    """Room, user and text of each; many at once, so in no certain order.
 
-    async def work() -> None:
-        async with httpx2.AsyncClient(base_url=node.url, timeout=30, verify=node.verify) as client:
-            left = iter(posts)
-
-            async def poster() -> None:
-                for room, user, text in left:
-                    response = await client.post(f"/rooms/{room}", json={"Message": text, "User": user})
-                    assert response.status_code == 201
-
-            await asyncio.gather(*(poster() for _ in range(32)))
-
-    # Playwright's own loop runs in this thread.
-    with ThreadPoolExecutor(1) as thread:
-        thread.submit(asyncio.run, work()).result()
+    With the standard library's client: httpx would take several times the work of the node.
+    """
+    address = urlsplit(node.url).netloc
+    with ExitStack() as stack:
+        connections = [stack.enter_context(closing(HTTPConnection(address, timeout=30))) for _ in range(POSTERS)]
+        for start in range(0, len(posts), POSTERS):
+            batch = list(zip(connections, posts[start : start + POSTERS], strict=False))
+            for connection, (room, user, text) in batch:
+                connection.request("POST", f"/rooms/{room}", json.dumps({"Message": text, "User": user}).encode())
+            for connection, _ in batch:
+                response = connection.getresponse()
+                body = response.read()
+                assert response.status == 201, body

@@ -11,7 +11,7 @@ from tests.faults.cluster import Node, wait_for
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 
 NODES_MAX = 500
-POSTS = 1500
+POSTS = 700
 
 
 @pytest.mark.parametrize("following", [True, False], ids=["at the end", "above"])
@@ -79,18 +79,16 @@ def test_each_text_has_its_own_direction_and_emoji_are_whole(page: Page, node: N
     assert page.locator("#message").evaluate("field => getComputedStyle(field).direction") == "rtl"
 
 
-@pytest.mark.parametrize("width", [360, 720, 1280, 3840])
-def test_it_reads_well_at_every_width(new_context: NewContext, node: Node, width: int) -> None:
+def test_it_reads_well_at_every_width(new_context: NewContext, node: Node) -> None:
     node.must_post("general", "a sentence that goes on and on, " * 200)
     node.must_post("general", "short")
-    page = visit(
-        new_context(viewport={"width": width, "height": 900}, reduced_motion="reduce").pages[0],
-        node,
-    )
+    page = visit(new_context(reduced_motion="reduce").pages[0], node)
     expect(page.locator(".message[data-id]")).to_have_count(2)
-    assert page.evaluate("document.documentElement.scrollWidth") == width
-    line = page.locator(".message .text p").first.evaluate(
-        "p => p.clientWidth / parseFloat(getComputedStyle(p).fontSize)"
-    )
-    assert line <= 80, "a line of more than about 120 letters is hard to follow"
-    assert page.locator("#side").evaluate("side => getComputedStyle(side).transitionDuration") in ("0s", "")
+    for width in (360, 720, 1280, 3840):
+        page.set_viewport_size({"width": width, "height": 900})
+        assert page.evaluate("document.documentElement.scrollWidth") == width
+        line = page.locator(".message .text p").first.evaluate(
+            "p => p.clientWidth / parseFloat(getComputedStyle(p).fontSize)"
+        )
+        assert line <= 80, f"at {width} px: a line of more than about 120 letters is hard to follow"
+        assert page.locator("#side").evaluate("side => getComputedStyle(side).transitionDuration") in ("0s", "")

@@ -1,10 +1,12 @@
-"""Every screen fits, and axe-core finds no violation in it, in both themes. Pictures go to test-output/web.
+"""Every screen fits, and axe-core finds no violation in it, in both themes.
 
+RAFTCHAT_TEST_PICTURES=1 writes a picture of each to test-output/web.
 The dialogs of accounts and administration are in test_admin_looks.py.
 """
 
 from __future__ import annotations
 
+import os
 from pathlib import Path
 
 import httpx2
@@ -72,7 +74,6 @@ class Screens:
     def __init__(self, page: Page) -> None:
         if not axe.is_there():
             pytest.skip(axe.MISSING)
-        PICTURES.mkdir(parents=True, exist_ok=True)
         self.page = page
         self.found: list[str] = []
 
@@ -84,7 +85,8 @@ class Screens:
             for scheme in ("light", "dark"):
                 page.emulate_media(color_scheme=scheme)  # type: ignore[arg-type]
                 page.evaluate(AT_REST)
-                page.screenshot(path=PICTURES / f"{name}-{size}-{scheme}.png")
+                if os.environ.get("RAFTCHAT_TEST_PICTURES"):
+                    page.screenshot(path=PICTURES / f"{name}-{size}-{scheme}.png")
                 found = axe.complaints(page, colours_only=scheme == "dark")
                 self.found.extend(f"{name} {size} {scheme}: {each}" for each in found)
             fits(page, width)

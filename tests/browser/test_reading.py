@@ -16,12 +16,14 @@ from tests.faults.cluster import Node, wait_for
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 
-MESSAGES = int(os.environ.get("RAFTCHAT_TEST_SCROLL", "10000"))
+MESSAGES = int(os.environ.get("RAFTCHAT_TEST_SCROLL", "3000"))
 BACK = int(os.environ.get("RAFTCHAT_TEST_SCROLL_BACK", "500"))  # so many of them again on the way back
 SCROLL_MS = 180_000 * max(1, MESSAGES // 10_000)
 NODES_MAX = 500
 JUMP_MAX_PX = 2
 HEAP_MAX_MB = 10
+HEAP_MAX_AFTER = 10_000  # messages; the growth of a shorter walk is extrapolated
+WARM_UP = 1000  # messages, after which the window is full and the script compiled
 
 
 def fill(node: Node, room: str, count: int) -> None:
@@ -57,7 +59,7 @@ SCROLL = """async ({up, until, ms}) => {
 
 
 @pytest.mark.timeout(60 + 3 * SCROLL_MS // 1000)
-def test_ten_thousand_messages_are_walked_to_the_start_and_some_of_the_way_back(
+def test_thousands_of_messages_are_walked_to_the_start_and_some_of_the_way_back(
     new_context: NewContext, node: Node, figure: Callable[[str], None]
 ) -> None:
     fill(node, "long", MESSAGES)
@@ -65,18 +67,28 @@ def test_ten_thousand_messages_are_walked_to_the_start_and_some_of_the_way_back(
     assert len(ids) == MESSAGES
     page = visit(new_context(viewport={"width": 900, "height": 700}).pages[0], node, "/#/long")
     expect(page.locator(f'.message[data-id="{ids[-1]}"]')).to_be_in_viewport()
-    for up, until, count in ((True, ids[0], MESSAGES), (False, ids[BACK - 1], BACK)):
+    devtools = page.context.new_cdp_session(page)
+
+    def walk(until: int, count: int, *, up: bool) -> tuple[float, float]:
+        """Returns the MB that the script and the document hold afterwards."""
         found = page.evaluate(SCROLL, {"up": up, "until": until, "ms": SCROLL_MS})
         assert found["reached"], found
         assert found["seen"] >= count * 0.99, found  # what is loaded and dropped between two looks is not counted
         assert found["most"] <= NODES_MAX, found
         assert found["jump"] <= JUMP_MAX_PX, found
-    devtools = page.context.new_cdp_session(page)
-    devtools.send("HeapProfiler.collectGarbage")
-    heap = devtools.send("Runtime.getHeapUsage")
-    script_mb, document_mb = (heap.get(part, 0) / 1e6 for part in ("usedSize", "embedderHeapUsedSize"))
-    figure(f"{MESSAGES} messages scrolled: {script_mb:.1f} MB of script heap, {document_mb:.1f} MB for the document")
-    assert script_mb <= HEAP_MAX_MB
+        devtools.send("HeapProfiler.collectGarbage")
+        heap = devtools.send("Runtime.getHeapUsage")
+        return heap["usedSize"] / 1e6, heap.get("embedderHeapUsedSize", 0) / 1e6
+
+    warm_mb, warm_document_mb = walk(ids[-WARM_UP], WARM_UP, up=True)
+    walk(ids[0], MESSAGES - WARM_UP, up=True)
+    end_mb, document_mb = walk(ids[BACK - 1], BACK, up=False)
+    expected_mb = warm_mb + (end_mb - warm_mb) * max(1, (HEAP_MAX_AFTER - WARM_UP) / (MESSAGES - WARM_UP))
+    figure(
+        f"{WARM_UP} and {MESSAGES} messages scrolled: {warm_mb:.1f} and {end_mb:.1f} MB of script heap, "
+        f"{warm_document_mb:.1f} and {document_mb:.1f} MB for the document"
+    )
+    assert max(end_mb, expected_mb) <= HEAP_MAX_MB
 
 
 def test_news_do_not_move_whoever_reads_above(new_context: NewContext, node: Node) -> None:
@@ -86,6 +98,7 @@ def test_news_do_not_move_whoever_reads_above(new_context: NewContext, node: Nod
     page.locator("#scroll").evaluate("element => element.scrollTop = 300")
     expect(page.locator(".message")).to_have_count(120)
     expect(page.locator(".day").first).to_be_in_viewport()  # it sticks to the top
+    expect(page.get_by_role("button", name="Jump to latest")).to_be_visible()
     before = page.locator("#scroll").evaluate("element => element.scrollTop")
     node.must_post("long", "news")
     node.must_post("long", "more news")

@@ -6,7 +6,6 @@ import http.server
 import re
 import threading
 from collections.abc import Iterator
-from pathlib import Path
 from typing import ClassVar
 
 import httpx2
@@ -244,13 +243,10 @@ def test_it_can_be_used_with_the_keyboard_and_is_named_for_readers(page: Page, n
     expect(page.locator("#title")).to_have_text("general")
 
 
-@pytest.mark.parametrize("scheme", ["light", "dark"])
-def test_on_a_phone_the_rooms_are_a_drawer_and_nothing_sticks_out(
-    new_context: NewContext, node: Node, scheme: str
-) -> None:
+def test_on_a_phone_the_rooms_are_a_drawer_and_nothing_sticks_out(new_context: NewContext, node: Node) -> None:
     node.must_post("general", "a-very-long-word-" * 40)
     node.must_post("ops", "x")
-    context = new_context(viewport={"width": 360, "height": 640}, has_touch=True, color_scheme=scheme)
+    context = new_context(viewport={"width": 360, "height": 640}, has_touch=True)
     page = visit(context.pages[0], node)
     expect(page.locator(".message")).to_have_count(1)
     assert page.evaluate("document.documentElement.scrollWidth") == 360
@@ -263,14 +259,16 @@ def test_on_a_phone_the_rooms_are_a_drawer_and_nothing_sticks_out(
     page.locator("#rooms a", has_text="ops").tap()
     expect(page.locator("#side")).to_be_hidden()
     expect(page.locator("#title")).to_have_text("ops")
-    background = page.evaluate("getComputedStyle(document.body).backgroundColor")
-    brightness = sum(int(part) for part in background.removeprefix("rgb(").removesuffix(")").split(","))
-    assert (brightness > 382) == (scheme == "light")
+    for scheme in ("light", "dark"):
+        page.emulate_media(color_scheme=scheme)
+        background = page.evaluate("getComputedStyle(document.body).backgroundColor")
+        brightness = sum(int(part) for part in background.removeprefix("rgb(").removesuffix(")").split(","))
+        assert (brightness > 382) == (scheme == "light")
 
 
 @pytest.mark.parametrize(("width", "height"), [(390, 844), (1280, 800)])
 def test_long_names_and_words_push_nothing_off_the_page(
-    new_context: NewContext, node: Node, tmp_path: Path, width: int, height: int
+    new_context: NewContext, node: Node, width: int, height: int
 ) -> None:
     room = "r" * 255
     assert node.post(room, "w" * 5000, user="u" * 255).status_code == 201
@@ -285,7 +283,6 @@ def test_long_names_and_words_push_nothing_off_the_page(
     expect(page.locator(".message")).to_have_count(2)
     assert page.evaluate("document.documentElement.scrollWidth") == width
     assert page.evaluate("document.querySelector('#scroll').scrollWidth") <= width
-    page.screenshot(path=tmp_path / f"long-{width}.png")
 
 
 class _Prefix(http.server.BaseHTTPRequestHandler):
