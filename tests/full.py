@@ -59,6 +59,11 @@ FULL = {
         ("tests/faults/test_files.py", "tests/sim/test_files.py"),
         {"FILES_UPLOADS": 200, "FILES_LARGEST_BYTES": 100_000_000, "FILES_SECONDS": 100, "FILES_SEEDS": 300},
     ),
+    "proxies": Full(
+        "the largest upload through nginx, Caddy and HAProxy",
+        ("tests/deploy/test_proxies.py",),
+        {"PROXY_UPLOAD_MIB": 100},
+    ),
     "rounds": Full(
         "100 things that happen to members, under posts",
         ("tests/faults/test_rounds.py",),

@@ -25,7 +25,8 @@ from tests.faults.cluster import HOST, Cluster, free_port, wait_for
 pytestmark = pytest.mark.process
 
 ACCOUNT = {"User": "zoe", "Password": "correct horse"}
-UPLOAD_BYTES = 100 << 20
+UPLOAD_BYTES = int(os.environ.get("PROXY_UPLOAD_MIB", "12")) << 20
+"""More than the 1 MiB that nginx takes by default, and the 10 MiB that people often allow."""
 AROUND_NGINX = """
 daemon off; pid nginx.pid; error_log stderr;
 events {{}}
@@ -109,7 +110,7 @@ def test_everything_works_through_the_proxy(
         check_strangers(site, browser)
         for below in ("/chat/", "/") if proxy is nginx else ("/",):
             check_chatting(site, browser, below)
-        check_largest_upload(browser)
+        check_large_upload(browser)
         check_failover(site, browser)
         if proxy is not caddy:
             # Malformed, so that no limit of a node counts them.
@@ -155,7 +156,7 @@ def check_chatting(site: Site, browser: httpx2.Client, below: str) -> None:
     assert urljoin(f"{base}openapi.json", paths["servers"][0]["url"]) == base
 
 
-def check_largest_upload(browser: httpx2.Client) -> None:
+def check_large_upload(browser: httpx2.Client) -> None:
     parts = [os.urandom(UPLOAD_BYTES // 1024)] * 1024
     digest = hashlib.sha256(b"".join(parts)).hexdigest()
     headers = {"Content-Length": str(UPLOAD_BYTES), "Content-Type": "application/octet-stream"}
