@@ -22,6 +22,8 @@ pytestmark = [pytest.mark.packaging, pytest.mark.wheels, pytest.mark.timeout(360
 
 NATIVE = platform.machine()
 FOREIGN = "aarch64" if NATIVE == "x86_64" else "x86_64"
+EMULATED_START_S = 300
+"""An emulated Python imports a node's modules many times slower."""
 
 
 def first_message(root: Path, python: str, wheel: Path) -> str:
@@ -100,13 +102,16 @@ def test_the_other_machines_wheel_under_qemu(emulated_python: Path, figure: Call
         foreign = cluster[1]
         foreign.command = [str(emulated_python), "-m", "raftchat", *foreign.command[1:]]
         foreign.environment = {"PYTHONPATH": ""}
-        cluster.start()
+        for node in cluster:
+            node.start()
+        for node in cluster:
+            node.wait_ready(EMULATED_START_S)
         texts = [f"{number} grün 上海 {'m' * 20_000}" for number in range(120)]
         for number, text in enumerate(texts):
             cluster[number % 3 + 1].must_post("general", text)
         foreign.kill()
         foreign.start()
-        foreign.wait_ready()
+        foreign.wait_ready(EMULATED_START_S)
         cluster[2].kill()
         wait_for("the two others go on", lambda: foreign.post("other", "hello").status_code == 201, 60)
         assert foreign.texts("general", limit=1000) == cluster[3].texts("general", limit=1000) == texts
