@@ -8,11 +8,12 @@ import signal
 import threading
 import time
 from collections.abc import Callable
+from pathlib import Path
 
 import httpx2
-import psutil
 import pytest
 
+from tests import released
 from tests.faults.checker import check
 from tests.faults.cluster import Cluster, wait_for
 from tests.faults.history import Outcome
@@ -175,25 +176,26 @@ def test_one_directory_has_one_owner(new_cluster: Callable[..., Cluster]) -> Non
     cluster[1].must_post("general", "still here")
 
 
-@pytest.mark.alone
-def test_an_idle_cluster_costs_less_than_two_percent_of_a_core_per_node(
-    three_nodes: Cluster, figure: Callable[[str], None]
-) -> None:
-    three_nodes.leader()
-    three_nodes[2].must_post("general", "hello")
+@pytest.mark.calm
+def test_an_idle_cluster_costs_about_as_much_as_one_of_the_released_program(figure: Callable[[str], None]) -> None:
+    """Both idle in the same seconds: what a wake-up costs differs threefold between machines."""
 
-    def spent(processes: list[psutil.Process]) -> float:
-        return sum(sum(process.cpu_times()[:2]) for process in processes)
+    def spent_ns(cluster: Cluster) -> int:
+        """From the scheduler: `cpu_times` counts in steps of 10 ms, which is all that a process uses here."""
+        processes = [process for node in cluster for process in node.wait_processes().all()]
+        threads = [path for process in processes for path in Path(f"/proc/{process.pid}/task").glob("*/schedstat")]
+        return sum(int(path.read_text().split()[0]) for path in threads)
 
-    processes = {node.id: node.wait_processes().all() for node in three_nodes}
+    with Cluster(3) as ours, Cluster(3, command=released.command()) as theirs:
+        for cluster in (ours, theirs):
+            cluster.start()[2].must_post("general", "hello")
 
-    def measure(seconds: float) -> dict[int, float]:
-        began, before = time.monotonic(), {id: spent(p) for id, p in processes.items()}
-        time.sleep(seconds)
-        elapsed = time.monotonic() - began
-        return {id: (spent(p) - before[id]) / elapsed for id, p in processes.items()}
+        def shares(seconds: float) -> list[float]:
+            before = spent_ns(ours), spent_ns(theirs)
+            time.sleep(seconds)
+            return [(spent_ns(each) - ns) / 3e9 / seconds for each, ns in zip((ours, theirs), before, strict=True)]
 
-    wait_for("start-up work has ended", lambda: max(measure(1).values()) < 0.1, 60)
-    shares = measure(10)
-    figure("idle: " + ", ".join(f"node {id} {share:.2%}" for id, share in shares.items()) + " of a core")
-    assert max(shares.values()) < 0.02
+        wait_for("start-up work has ended", lambda: max(shares(1)) < 0.05, 60)
+        own, reference = shares(5)
+    figure(f"idle: {own:.2%} of a core for each node; the released program: {reference:.2%}")
+    assert own < 1.5 * reference

@@ -18,6 +18,7 @@ import httpx2
 import pytest
 
 from bench import history
+from raftchat._log import TERMS_SUFFIX
 from tests.faults.cluster import Cluster, Node, raft_chat, wait_for
 from tests.faults.kept import (
     Rooms,
@@ -85,6 +86,8 @@ def test_space_of_what_a_policy_drops_comes_back_while_posts_go_on(
             HISTORY_MIB,
             0.2,
         )
+        wait_for(f"node {node.id} can search", lambda node=node: is_searchable(node), HISTORY_MIB, 0.2)
+    history_bytes = max(occupied_bytes(node.data_dir / "log") for node in cluster)
     # One room keeps everything, so that nearly every segment is rewritten rather than dropped.
     put(cluster[1], f"/rooms/{history.room_name(0)}/retention", {"MaxAge": "3650d"})
     steady = Steady(cluster.nodes, RATE_PER_S, lambda number: f"steady-{number % 3}", POST_BYTES)
@@ -104,8 +107,9 @@ def test_space_of_what_a_policy_drops_comes_back_while_posts_go_on(
         def posted() -> int:
             return POST_BYTES * len(steady.sent)
 
-        # A twelfth of seven rooms and all of the eighth; besides what is posted while nodes compact in their turns.
-        limit = (0.25 * HISTORY_MIB + 3 * SEGMENT_MIB) * MIB
+        # A twelfth of seven rooms and all of the eighth stay: a fifth, with its indexes. Besides that, the ballast, a
+        # spare segment, and what is posted while nodes compact in their turns.
+        limit = 0.22 * history_bytes + 4 * SEGMENT_MIB * MIB
         wait_for("the space", lambda: max(left()) - posted() < limit, 100 + HISTORY_MIB // 2, 0.25)
         took_s = time.monotonic() - removing
         after = steady.since(removing)
@@ -125,6 +129,12 @@ def test_space_of_what_a_policy_drops_comes_back_while_posts_go_on(
     crowded = max(1.0, os.getloadavg()[0] / (os.cpu_count() or 1))
     assert worst.took_s - 2 * machine.held_up_s(worst) <= SLOWER_MAX * median_s(before) * crowded, text
     assert median_s(after) <= 2 * median_s(before) * crowded, text
+
+
+def is_searchable(node: Node) -> bool:
+    """Every sealed segment has its index of terms."""
+    log = node.data_dir / "log"
+    return len(list(log.glob(f"*{TERMS_SUFFIX}"))) >= len(list(log.glob("*.log"))) - 1
 
 
 def told_ms(posts: Sequence[Sent]) -> str:
