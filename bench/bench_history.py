@@ -1,6 +1,6 @@
-"""What a long history costs: starting, memory, pages from its end and its middle, warm and cold.
+"""What a long history costs: starting, memory, pages from its end and its middle, and a policy that removes half of it.
 
-RAFTCHAT_BENCH_MESSAGES says how long it is; a million unless told otherwise.
+RAFTCHAT_BENCH_MESSAGES and RAFTCHAT_BENCH_ROOMS say how large it is; a million in a thousand unless told otherwise.
 """
 
 from __future__ import annotations
@@ -16,14 +16,19 @@ from typing import Any
 import httpx2
 import pytest
 
-from bench import history
+from bench import history, report
 from bench.bench_restart import start_s
 from tests.faults.cluster import Cluster, Node, wait_for
+from tests.faults.kept import is_indexed, put
+from tests.faults.steady import Steady, median_s
 
 MESSAGES = int(os.environ.get("RAFTCHAT_BENCH_MESSAGES", "1_000_000"))
-ROOMS = 1_000
+ROOMS = int(os.environ.get("RAFTCHAT_BENCH_ROOMS", "1_000"))
 SIZE_BYTES = 130
 PAGE = 50
+PATIENCE_S = 300 + MESSAGES // 20_000
+
+pytestmark = pytest.mark.timeout(3 * PATIENCE_S)
 
 
 @pytest.fixture(scope="module")
@@ -33,9 +38,9 @@ def grown() -> Iterator[Node]:
         node = cluster[1]
         history.make(node.data_dir, messages=MESSAGES, rooms=ROOMS, size_bytes=SIZE_BYTES, urls=cluster.peers)
         node.start()
-        node.wait_ready(300)
-        wait_for("every sealed segment has its index", lambda: indexed(node.data_dir / "log"), 300)
-        wait_for("there is a snapshot", lambda: node.get("/raft").json()["Store"]["SnapshotIndex"], 300)
+        node.wait_ready(PATIENCE_S)
+        wait_for("every sealed segment has its indexes", lambda: is_indexed(node), PATIENCE_S, 0.5)
+        wait_for("there is a snapshot", lambda: node.get("/raft").json()["Store"]["SnapshotIndex"], PATIENCE_S, 0.5)
         yield node
 
 
@@ -45,8 +50,13 @@ def empty() -> Iterator[Node]:
         yield cluster.start()[1]
 
 
-def indexed(log: Path) -> bool:
-    return len(list(log.glob("*[0-9].idx"))) >= len(list(log.glob("*.log"))) - 1
+@pytest.fixture(autouse=True)
+def shown(benchmark: Any, capsys: pytest.CaptureFixture[str]) -> Iterator[None]:
+    """Print each figure at once: `make full` makes no table."""
+    yield
+    if "figure" in (info := benchmark.extra_info):
+        with capsys.disabled():
+            print(f"\n{info['name']}: {report.number(info['figure'])} {info['unit']}; {info['reference']}")
 
 
 def own_memory_bytes(node: Node) -> dict[str, int]:
@@ -97,13 +107,14 @@ def test_own_memory(benchmark: Any, grown: Node, empty: Node, process: str) -> N
     with httpx2.Client(base_url=grown.url) as client:
         for number in range(0, ROOMS, 7):
             client.get(f"/rooms/{history.room_name(number)}", params={"limit": PAGE}).raise_for_status()
-    more = own_memory_bytes(grown)[process] - own_memory_bytes(empty)[process]
+    without = own_memory_bytes(empty)[process]
+    more = own_memory_bytes(grown)[process] - without
     benchmark.pedantic(lambda: None, rounds=1)
     benchmark.extra_info.update(
         name=f"own memory of the {process} process, {MESSAGES:,} messages",
         figure=round(more / 2**20, 1),
         unit="MiB more",
-        reference="the same of an empty node",
+        reference=f"an empty node ({without / 2**20:.1f} MiB)",
         aim="<= 64",
     )
 
@@ -134,4 +145,30 @@ def test_page(benchmark: Any, grown: Node, where: str, cache: str) -> None:
         unit="ms",
         reference="median",
         aim="< 5",
+    )
+
+
+def test_a_policy_removes_half(benchmark: Any, grown: Node) -> None:
+    """Under the posts of one client. The last test: it changes the history."""
+
+    def live_bytes() -> int:
+        return int(grown.get("/raft").json()["Store"]["LiveBytes"])
+
+    def remove() -> None:
+        put(grown, "/retention", {"MaxAge": history.SPAN_MS // 2000})
+        wait_for("half is gone", lambda: live_bytes() - 200 * len(steady.sent) < 0.51 * whole_bytes, PATIENCE_S, 0.2)
+
+    whole_bytes = live_bytes()
+    steady = Steady([grown], 1000, lambda number: "steady", 60)
+    with steady.running():
+        wait_for("posts", lambda: len(steady.sent) > 3000, 60, 0.2)
+        before, began = steady.since(0), time.monotonic()
+        benchmark.pedantic(remove, rounds=1)
+        took_s, during = time.monotonic() - began, steady.since(began)
+    benchmark.extra_info.update(
+        name=f"a policy removes {MESSAGES // 2:,} messages",
+        figure=round(took_s, 1),
+        unit="s",
+        reference=f"{len(during):,} posts meanwhile: median {median_s(during) * 1e3:.2f} ms "
+        f"(before: {median_s(before) * 1e3:.2f}), slowest {max(post.took_s for post in during) * 1e3:.0f} ms",
     )

@@ -8,12 +8,13 @@ first start. Rooms are drawn at random, the time of posting goes on steadily and
 
 from __future__ import annotations
 
+import functools
 import random
 import secrets
 import sys
 import time
 from collections.abc import Iterator, Sequence
-from itertools import islice
+from itertools import accumulate, islice
 from pathlib import Path
 
 import click
@@ -29,6 +30,7 @@ BATCH = 5_000
 POOL = 20_000
 POOL_BYTES = 4_000_000
 """So many different records, or as many as this; a batch is a random choice of them."""
+WORDS = 50_000
 TERM = 1
 SPAN_MS = 365 * 24 * 3600 * 1000
 """The history's first message was posted this long ago."""
@@ -101,10 +103,19 @@ def make(
     return last_index
 
 
+@functools.cache
+def _vocabulary() -> tuple[list[str], list[float]]:
+    """Made-up words and their cumulative weights by Zipf's law: random letters would make the search index huge."""
+    rng = random.Random(0)
+    words = ["".join(rng.choices("abcdefghijklmnopqrstuvwxyz", k=rng.randint(2, 9))) for _ in range(WORDS)]
+    return words, list(accumulate(1 / rank for rank in range(1, WORDS + 1)))
+
+
 def _record(rng: random.Random, room: str, size_bytes: int, config: Config) -> bytes:
     user = f"user-{rng.randrange(500):03}"
     empty = len(post_value({"User": user, "Message": "x"}, config)) - 1
-    text = "".join(rng.choices("abcdefghijklmnopqrstuvwxyz     ", k=max(1, size_bytes - empty)))
+    size, (words, weights) = max(1, size_bytes - empty), _vocabulary()
+    text = " ".join(rng.choices(words, cum_weights=weights, k=size // 3 + 1))[:size].ljust(size)
     return _log.pack(_log.KIND_POST, room.encode(), post_value({"User": user, "Message": f"{text[:-1]}."}, config))
 
 

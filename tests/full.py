@@ -74,6 +74,11 @@ FULL = {
         ("tests/faults/test_retention.py::test_space_of_what_a_policy_drops_comes_back_while_posts_go_on",),
         {"RETENTION_MIB": 1_400, "RETENTION_SEGMENT_MIB": 64},
     ),
+    "history": Full(
+        "100 million messages in 10,000 rooms (25 GB of disk): start, memory, pages, a policy that removes half",
+        ("bench/bench_history.py",),
+        {"RAFTCHAT_BENCH_MESSAGES": 100_000_000, "RAFTCHAT_BENCH_ROOMS": 10_000},
+    ),
     "failover": Full(
         "100 leaders killed: how long until the next post goes through",
         ("tests/faults/test_failover.py::test_a_killed_leader_is_replaced_within_two_election_timeouts",),

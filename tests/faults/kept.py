@@ -15,6 +15,7 @@ from typing import Any
 import httpx2
 
 from raftchat import _log
+from raftchat._log import TERMS_SUFFIX
 from raftchat.chat.message import post_value
 from raftchat.config import Config
 from tests.faults.cluster import Node, wait_for
@@ -24,6 +25,13 @@ Message = dict[str, Any]
 Rooms = dict[str, list[Message]]
 PAGE = 7
 CONFIG = Config()
+
+
+def is_indexed(node: Node) -> bool:
+    """Every sealed segment has its index of rooms, and one of terms is at least begun."""
+    names = set(os.listdir(node.data_dir / "log"))
+    sealed = sorted(name.removesuffix(".log") for name in names if name.endswith(".log"))[:-1]
+    return all({f"{name}.idx", name + TERMS_SUFFIX} <= names for name in sealed)
 
 
 def occupied_bytes(directory: Path) -> int:

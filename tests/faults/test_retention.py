@@ -18,13 +18,13 @@ import httpx2
 import pytest
 
 from bench import history
-from raftchat._log import TERMS_SUFFIX
 from tests.faults.cluster import Cluster, Node, raft_chat, wait_for
 from tests.faults.kept import (
     Rooms,
     details,
     dry_run,
     held_by_all,
+    is_indexed,
     left_by_age,
     left_by_amount,
     left_by_rooms,
@@ -79,14 +79,7 @@ def test_space_of_what_a_policy_drops_comes_back_while_posts_go_on(
     grow(cluster, messages=HISTORY_MIB * 512, rooms=8, size_bytes=2000, segment_size_bytes=SEGMENT_MIB * MIB)
     cluster.start()
     for node in cluster:
-        log = node.data_dir / "log"
-        wait_for(
-            f"indexes of node {node.id}",
-            lambda log=log: len(list(log.glob("*[0-9].idx"))) >= len(list(log.glob("*.log"))) - 1,
-            HISTORY_MIB,
-            0.2,
-        )
-        wait_for(f"node {node.id} can search", lambda node=node: is_searchable(node), HISTORY_MIB, 0.2)
+        wait_for(f"indexes of node {node.id}", lambda node=node: is_indexed(node), HISTORY_MIB, 0.2)
     history_bytes = max(occupied_bytes(node.data_dir / "log") for node in cluster)
     # One room keeps everything, so that nearly every segment is rewritten rather than dropped.
     put(cluster[1], f"/rooms/{history.room_name(0)}/retention", {"MaxAge": "3650d"})
@@ -129,12 +122,6 @@ def test_space_of_what_a_policy_drops_comes_back_while_posts_go_on(
     crowded = max(1.0, os.getloadavg()[0] / (os.cpu_count() or 1))
     assert worst.took_s - 2 * machine.held_up_s(worst) <= SLOWER_MAX * median_s(before) * crowded, text
     assert median_s(after) <= 2 * median_s(before) * crowded, text
-
-
-def is_searchable(node: Node) -> bool:
-    """Every sealed segment has its index of terms."""
-    log = node.data_dir / "log"
-    return len(list(log.glob(f"*{TERMS_SUFFIX}"))) >= len(list(log.glob("*.log"))) - 1
 
 
 def told_ms(posts: Sequence[Sent]) -> str:
