@@ -37,7 +37,7 @@ help:
 	@echo "make mutants      planted bugs: how many of the simulator's seeds find each"
 	@echo "make soak         real nodes, one fault after the other, with a report and a plot (MINUTES=60)"
 	@echo "make bench        benchmarks, as one table;   make bench-peers: beside etcd and NATS JetStream"
-	@echo "make bench-released   this program beside the released one, in alternation;   make trace: one batch of posts, step by step"
+	@echo "make bench-released   this program beside the released one, in alternation;   make trace: a batch of posts and removals, step by step"
 	@echo "make lint types   ruff; mypy"
 	@echo "make reference    docs/reference.md, from the descriptions in the code"
 	@echo "make clean        remove what was built (no node's data)"
@@ -168,6 +168,7 @@ bench-released: $(VENV)/.installed-test
 trace: $(VENV)/.installed-test
 	@scripts/prerequisites bench
 	@$(BIN)/python -m bench.trace $(TRACE_ARGS)
+	@$(BIN)/python -m bench.trace.removal
 
 bench-peers: $(VENV)/.installed-test
 	@sh scripts/prerequisites bench

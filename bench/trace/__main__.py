@@ -8,16 +8,12 @@ in full. All nodes are on one machine, so their clocks are one.
 from __future__ import annotations
 
 import argparse
-import os
 import statistics
-import tempfile
 from bisect import bisect_left
-from collections import defaultdict
-from pathlib import Path
-from typing import NamedTuple
 
 from bench import wrk
 from bench.bench_rest import POST
+from bench.trace.recording import Event, Events, recorded
 from tests.faults.cluster import Cluster, Node
 
 STEPS = (
@@ -35,24 +31,6 @@ STEPS = (
     ("worker-answered", "clients are answered"),
 )
 """In the order in which they are shown. The leader's own flush goes on beside what stands above it."""
-
-
-class Event(NamedTuple):
-    ns: int
-    first: int
-    last: int
-
-
-Events = dict[str, list[Event]]
-
-
-def read(directory: Path, pid: int) -> Events:
-    events: Events = defaultdict(list)
-    for line in (directory / str(pid)).read_text().splitlines():
-        ns, step, *numbers = line.split()
-        if len(numbers) == 2:  # The last line may be cut off.
-            events[step].append(Event(int(ns), int(numbers[0]), int(numbers[1])))
-    return events
 
 
 def reached(events: list[Event], index: int, since_ns: int) -> int | None:
@@ -111,13 +89,7 @@ def main() -> None:
     parser.add_argument("--seconds", type=float, default=3.0)
     parser.add_argument("--connections", type=int, default=64)
     options = parser.parse_args()
-    with tempfile.TemporaryDirectory() as directory, Cluster(3) as cluster:
-        traced = {
-            "PYTHONPATH": f"{Path(__file__).parent}{os.pathsep}{os.environ.get('PYTHONPATH', '')}",
-            "RAFTCHAT_TRACE": directory,
-        }
-        for node in cluster:
-            node.environment = traced
+    with Cluster(3) as cluster, recorded(cluster) as events_of:
         cluster.start()
         leader = cluster.leader()
         rate = wrk.run(
@@ -133,7 +105,7 @@ def main() -> None:
             found = node.processes()
             process = found.raft if part == "raft" else found.workers[0]
             assert process is not None
-            return read(Path(directory), process.pid)
+            return events_of(process.pid)
 
         followers = [events(node, "raft") for node in cluster if node is not leader]
         batches = follow(events(leader, "worker"), events(leader, "raft"), followers)

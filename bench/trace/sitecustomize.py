@@ -1,7 +1,8 @@
-"""Writes down when a process of a node does one of the steps of a post. Python imports this by itself at its start.
+"""Writes down when a process of a node does a step of a post or a removal. Python imports this at its start.
 
 The program under trace is not changed: its methods are wrapped as soon as their module is there. Each line is the
-monotonic time in ns, the step, and two numbers that say which entries, or which batch, it is about.
+monotonic time in ns, the step, and two numbers that say which entries, or which batch, it is about. For a
+step of a removal, the second number is its duration in ns.
 """
 
 from __future__ import annotations
@@ -46,6 +47,21 @@ def _after(owner: Any, name: str, step: str, numbers: Callable[..., tuple[int, i
         result = original(self, *arguments, **keywords)
         if (found := numbers(self, result)) is not None:
             _note(step, *found)
+        return result
+
+    setattr(owner, name, traced)
+
+
+def _timed(owner: Any, name: str, step: str, counts: Callable[..., bool] = lambda *_: True) -> None:
+    original = getattr(owner, name)
+
+    @functools.wraps(original)
+    def traced(*arguments: Any, **keywords: Any) -> Any:
+        began_ns = time.monotonic_ns()
+        result = original(*arguments, **keywords)
+        if counts(result, *arguments):
+            _OUTPUT.write(f"{began_ns} {step} 0 {time.monotonic_ns() - began_ns}\n")
+            _OUTPUT.flush()
         return result
 
     setattr(owner, name, traced)
@@ -116,7 +132,30 @@ def _trace_workers(module: Any) -> None:
     _before(module.Workers, "commit", "committed", lambda self, index: (0, index))
 
 
+def _trace_apply(module: Any) -> None:
+    from raftchat.chat.commands import KIND_REMOVE_ROOM, KIND_TRIM
+
+    removes = (KIND_REMOVE_ROOM, KIND_TRIM)
+    _timed(module, "apply_command", "removal-applied", lambda _, state, entry: entry.kind in removes)
+
+
+def _trace_files(module: Any) -> None:
+    _timed(module.StoreFiles, "write_snapshot", "snapshot-written")
+    _timed(module.StoreFiles, "live_bytes", "counted")
+
+
+def _trace_reclaim(module: Any) -> None:
+    _timed(module.Reclaim, "_drop", "dropped")
+    _timed(module.Reclaim, "_rewrite", "rewritten")
+
+
 _MODULES = {
+    "raftchat.chat.retention": lambda module: _timed(module, "plan", "planned", lambda plan, *_: bool(plan.commands)),
+    "raftchat.chat.apply": _trace_apply,
+    "raftchat.maintenance.files": _trace_files,
+    "raftchat.maintenance.reclaim": _trace_reclaim,
+    "raftchat.node.maintenance_thread": lambda module: _timed(module.LogOwnerProxy, "unlink", "unlinked"),
+    "raftchat.raft.append": lambda module: _timed(module, "_truncate", "truncated"),
     "raftchat.server.services.link": _trace_link,
     "raftchat.server.services.replica": _trace_replica,
     "raftchat.node.driver": _trace_driver,
