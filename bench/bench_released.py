@@ -2,7 +2,7 @@
 
     make bench-released
 
-Both run as users start them, three nodes each, on the same machine and in the same minute; one of them idles while the
+Both run as users start them, on the same machine and in the same minute; one of them idles while the
 other is measured. The CPU time is that of all their processes.
 """
 
@@ -12,8 +12,8 @@ import json
 import subprocess
 import sys
 import time
-from collections.abc import Iterator
-from typing import Any, NamedTuple
+from functools import partial
+from typing import Any
 
 import pytest
 from websockets.sync.client import connect
@@ -24,39 +24,18 @@ from bench.turns import Load, by_turns
 from tests import released
 from tests.faults.cluster import Cluster, wait_for
 
-SECONDS = 3.0
-ROUNDS = 8
+SECONDS = 2.0
+ROUNDS = 5
 CONNECTIONS = 64
-SOCKETS = 200
+SOCKETS = 500
 MESSAGES = 4000
 TEXT = "The quick brown fox jumps over the lazy dog, again and again."
 AIM = "its CPU time <= 1.05 ×"
 
 
-class Pair(NamedTuple):
-    ours: Cluster
-    theirs: Cluster
-
-
-@pytest.fixture(scope="module")
-def pair() -> Iterator[Pair]:
-    with Cluster(3) as ours, Cluster(3, command=released.command()) as theirs:
-        for cluster in (ours, theirs):
-            cluster.start()
-            for n in range(50):
-                cluster[1].must_post("page", f"message {n} of a page that has some text in it")
-        yield Pair(ours, theirs)
-
-
-def post(cluster: Cluster) -> wrk.Rate:
-    return wrk.run(
-        [cluster.leader().url],
-        seconds=SECONDS,
-        connections=CONNECTIONS,
-        method="POST",
-        path="/rooms/bench",
-        body=POST,
-    )
+def post(cluster: Cluster, *, spread: bool = False) -> wrk.Rate:
+    urls = [node.url for node in (cluster if spread else [cluster.leader()])]
+    return wrk.run(urls, seconds=SECONDS, connections=CONNECTIONS, method="POST", path="/rooms/bench", body=POST)
 
 
 def read(cluster: Cluster) -> wrk.Rate:
@@ -83,14 +62,30 @@ def deliver(cluster: Cluster) -> wrk.Rate:
     return wrk.Rate(SOCKETS * MESSAGES / seconds, 0, {"50": 0.0, "99": 0.0, "max": 0.0}, seconds)
 
 
-@pytest.mark.parametrize("load", [post, read, deliver], ids=["posts", "pages", "deliveries"])
-def test_beside_the_released_program(pair: Pair, benchmark: Any, load: Any) -> None:
-    by_turns(
-        benchmark,
-        Load(lambda: load(pair.ours), lambda: cpu_s(pair.ours)),
-        Load(lambda: load(pair.theirs), lambda: cpu_s(pair.theirs)),
-        rounds=ROUNDS,
-        name={"post": "posts", "read": "pages of 50", "deliver": "deliveries"}[load.__name__] + ", 3 nodes",
-        reference_name=f"the released program ({released.COMMIT})",
-        aim=AIM,
-    )
+LOADS = {
+    "posts to the leader of 3 nodes": (3, post),
+    "posts to all 3 nodes": (3, partial(post, spread=True)),
+    "posts, 1 node": (1, post),
+    "pages of 50, 3 nodes": (3, read),
+    "pages of 50, 1 node": (1, read),
+    f"deliveries to {SOCKETS} sockets, 1 node": (1, deliver),
+}
+
+
+@pytest.mark.parametrize("name", LOADS)
+def test_beside_the_released_program(benchmark: Any, name: str) -> None:
+    size, load = LOADS[name]
+    with Cluster(size) as ours, Cluster(size, command=released.command()) as theirs:
+        for cluster in (ours, theirs):
+            cluster.start()
+            for n in range(50):
+                cluster[1].must_post("page", f"message {n} of a page that has some text in it")
+        by_turns(
+            benchmark,
+            Load(lambda: load(ours), lambda: cpu_s(ours)),
+            Load(lambda: load(theirs), lambda: cpu_s(theirs)),
+            rounds=ROUNDS,
+            name=name,
+            reference_name=f"the released program ({released.COMMIT})",
+            aim=AIM,
+        )

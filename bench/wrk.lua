@@ -1,5 +1,5 @@
 -- One request over and over, each thread to its own node; the result as one line of JSON.
--- Arguments after `--`: method, path, body, URL per thread.
+-- Arguments after `--`: method, path, body, mean pause of a connection in milliseconds, URL per thread.
 
 local threads = 0
 
@@ -9,7 +9,7 @@ function setup(thread)
 end
 
 function init(args)
-   local host, port = args[3 + number]:match("^http://([^:/]+):(%d+)")
+   local host, port = args[4 + number]:match("^http://([^:/]+):(%d+)")
    for _, address in ipairs(wrk.lookup(host, port)) do
       if wrk.connect(address) then
          wrk.thread.addr = address
@@ -22,6 +22,12 @@ function init(args)
       wrk.headers["Content-Type"] = "application/json"
    end
    prepared = wrk.format(args[1], args[2], nil, body)
+   local pause_ms = tonumber(args[4])
+   if pause_ms > 0 then
+      math.randomseed(number)
+      -- wrk waits whole milliseconds. Rounding at random keeps the mean.
+      delay = function() return math.floor(math.random() * 2 * pause_ms + math.random()) end
+   end
 end
 
 function request()

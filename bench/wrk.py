@@ -33,15 +33,19 @@ def run(
     path: str = "/",
     body: str = "",
     headers: Sequence[str] = (),
+    pause_ms: float = 0,
 ) -> Rate:
-    """Load all `urls` evenly: one thread for each, the connections shared out between them."""
+    """Load all `urls` evenly: one thread for each, the connections shared out between them.
+
+    `pause_ms`: the mean of a connection's random pause before each request.
+    """
     wrk = shutil.which("wrk")
     if wrk is None:
         raise RuntimeError("wrk is not installed: scripts/prerequisites bench")
     threads = len(urls)
     command = [wrk, f"-t{threads}", f"-c{connections // threads * threads}", f"-d{seconds:g}s", "--timeout", "10s"]
     command += [part for header in headers for part in ("-H", header)]
-    arguments = [method, path, body, *urls]
+    arguments = [method, path, body, str(pause_ms), *urls]
     done = subprocess.run(
         [*command, "-s", str(SCRIPT), urls[0], "--", *arguments],
         capture_output=True,

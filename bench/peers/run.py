@@ -1,22 +1,27 @@
 """Three-node posts beside etcd's puts and NATS JetStream's publishes, in one run, on one machine and one disk.
 
-    make bench-peers        python -m bench.peers.run --strict: exit code 1 below 4 × etcd's puts; the aim is 8 ×
+    make bench-peers        python -m bench.peers.run --strict: exit code 1 if a floor is missed
 
 raft-chat acknowledges after fsync on a majority, and so does etcd; JetStream (its defaults) acknowledges what a
 majority has received and syncs every two minutes. raft-chat and etcd are loaded by the same wrk with 64 connections,
-JetStream by 64 publishes in flight on one connection. Rounds alternate, and the disk is at rest before each; each
-system's best round counts. As the others are Debian's builds, the Python should be one, too, or another that was built
-with optimizations: `make PYTHON=/usr/bin/python3 bench-peers`, where there is no virtual environment yet.
+JetStream by 64 publishes in flight on one connection. Rounds alternate, the disk is at rest before each, and the median
+counts. Latency is measured with each system at half of its own greatest rate.
+
+As the others are Debian's builds, the Python should be one, too, or another that was built with optimizations:
+`make PYTHON=/usr/bin/python3 bench-peers`, where there is no virtual environment yet.
 """
 
 from __future__ import annotations
 
 import json
 import os
+import statistics
 import sys
 import tempfile
 from collections.abc import Callable
+from functools import partial
 from pathlib import Path
+from typing import NamedTuple
 
 import uvloop
 
@@ -27,10 +32,26 @@ from bench.report import table, tell_missed
 from tests.faults.cluster import HOST, Cluster
 
 CONNECTIONS = 64
-SECONDS = 6.0
-ROUNDS = 3
-FLOOR_ETCD, AIM_ETCD = 4, 8
-"""Times etcd's rate."""
+SECONDS = 4.0
+ROUNDS = 5
+
+Load = Callable[..., wrk.Rate]
+"""`wrk.run`, with all but the duration and the pause."""
+
+
+class Pair(NamedTuple):
+    """Rates of alternating rounds. `floor` and `aim` are multiples of the other system's rate; 0: none."""
+
+    work: str
+    other: str
+    ours: list[float]
+    theirs: list[float]
+    floor: float = 0
+    aim: float = 0
+
+    @property
+    def ratio(self) -> float:
+        return statistics.median(a / b for a, b in zip(self.ours, self.theirs, strict=True))
 
 
 def main(*, strict: bool = False) -> int:
@@ -42,59 +63,63 @@ def main(*, strict: bool = False) -> int:
         servers.nats(Path(name)) as nats_ports,
     ):
         cluster.start()
-        leader = cluster.leader()
         uvloop.run(jetstream.create_stream(HOST, nats_ports[0]))
-        put = servers.etcd_put("/rooms/bench", message)
-
-        def post(urls: list[str]) -> float:
-            return without_errors(wrk.run(urls, seconds=SECONDS, method="POST", path="/rooms/bench", body=POST))
-
-        def etcd(urls: list[str]) -> float:
-            return without_errors(wrk.run(urls, seconds=SECONDS, method="POST", path="/v3/kv/put", body=put))
-
-        def nats() -> float:
-            return uvloop.run(jetstream.publish_rate(HOST, nats_ports[0], message.encode(), CONNECTIONS, SECONDS))
-
-        runs: dict[str, Callable[[], float]] = {
-            "raft-chat, posts to all nodes": lambda: post([node.url for node in cluster]),
-            "raft-chat, posts to the leader": lambda: post([leader.url]),
-            "etcd, puts to all nodes": lambda: etcd(etcd_urls),
-            "etcd, puts to the leader": lambda: etcd(etcd_urls[:1]),
-            "NATS JetStream R3, publishes": nats,
-        }
-        rates: dict[str, list[float]] = {name: [] for name in runs}
+        post = partial(wrk.run, method="POST", path="/rooms/bench", body=POST)
+        put = partial(wrk.run, method="POST", path="/v3/kv/put", body=servers.etcd_put("/rooms/bench", message))
+        to_leader = partial(post, [cluster.leader().url]), partial(put, etcd_urls[:1])
+        to_all = partial(post, [node.url for node in cluster]), partial(put, etcd_urls)
+        leader = Pair("posts to the leader", "etcd", [], [], floor=4, aim=8)
+        spread = Pair("posts to all nodes", "etcd", [], [], floor=3, aim=6)
+        nats = Pair("posts to the leader", "NATS, no fsync", leader.ours, [])
         for _ in range(ROUNDS):
-            for name, run in runs.items():
-                rates[name].append(run())
-                # What one has left unflushed is not for the next one to wait for.
-                os.sync()
-    return report(rates, strict=strict)
+            for pair, (ours, theirs) in ((leader, to_leader), (spread, to_all)):
+                pair.ours.append(measure(ours).per_s)
+                pair.theirs.append(measure(theirs).per_s)
+            publishing = jetstream.publish_rate(HOST, nats_ports[0], message.encode(), CONNECTIONS, SECONDS)
+            nats.theirs.append(uvloop.run(publishing))
+        exit_code = report([leader, spread, nats], strict=strict)
+        latencies({"raft-chat": (to_leader[0], leader.ours), "etcd": (to_leader[1], leader.theirs)})
+    return exit_code
 
 
-def without_errors(rate: wrk.Rate) -> float:
+def measure(load: Load, seconds: float = SECONDS, pause_ms: float = 0) -> wrk.Rate:
+    os.sync()  # What one system has left unflushed is not for the next one to wait for.
+    rate = load(seconds=seconds, pause_ms=pause_ms)
     if rate.errors:
         raise RuntimeError(f"{rate.errors} requests failed")
-    return rate.per_s
+    return rate
 
 
-def report(rates: dict[str, list[float]], *, strict: bool = False) -> int:
-    """The table, and the exit code."""
-    best = {name: max(values) for name, values in rates.items()}
-    ours = max(rate for name, rate in best.items() if name.startswith("raft-chat"))
-    fsync = {"raft-chat": "yes", "etcd": "yes", "NATS": "no"}
-    rows = [("three nodes, 64 in flight", "per second", "rounds", "fsync before ack", "raft-chat is", "floor", "aim")]
-    missed = []
-    for name, rate in best.items():
-        rounds = " ".join(f"{value:.0f}" for value in rates[name])
-        ratio = "" if name.startswith("raft-chat") else f"{ours / rate:.2f} ×"
-        bounds = (f"{FLOOR_ETCD} ×", f"{AIM_ETCD} ×") if name.startswith("etcd") else ("", "")
-        if name.startswith("etcd") and ours < FLOOR_ETCD * rate:
-            missed.append(name)
-        rows.append(
-            (name, f"{rate:,.0f}", rounds, next(v for k, v in fsync.items() if name.startswith(k)), ratio, *bounds)
-        )
+def pause_for(load: Load, per_s: float) -> float:
+    """The pause at which the connections reach that rate. Each of them spends the rest of its period waiting."""
+    period_ms = CONNECTIONS / per_s * 1e3
+    pause_ms = period_ms / 2
+    for _ in range(3):
+        pause_ms = max(0.1, pause_ms + period_ms - CONNECTIONS / measure(load, 1, pause_ms).per_s * 1e3)
+    return pause_ms
+
+
+def latencies(systems: dict[str, tuple[Load, list[float]]]) -> None:
+    """Print the table. `systems`: name → its load, and its greatest rates."""
+    pauses_ms = {name: pause_for(load, statistics.median(rates) / 2) for name, (load, rates) in systems.items()}
+    rounds = [{name: measure(load, SECONDS, pauses_ms[name]) for name, (load, _) in systems.items()} for _ in range(3)]
+    rows = [("at half its greatest rate", "per second", "median ms", "99 % ms")]
+    for name in systems:
+        per_s = statistics.median(each[name].per_s for each in rounds)
+        median, most = (statistics.median(each[name].latency_ms[share] for each in rounds) for share in ("50", "99"))
+        rows.append((name, f"{per_s:,.0f}", f"{median:.2f}", f"{most:.2f}"))
+    print(f"\n{table(rows)}")
+
+
+def report(pairs: list[Pair], *, strict: bool = False) -> int:
+    """Print the table of rates, and return the exit code."""
+    rows = [("3 nodes, 64 in flight", "per second", "beside", "its rate", "ratio", "floor", "aim")]
+    for pair in pairs:
+        ours, theirs = (f"{statistics.median(rates):,.0f}" for rates in (pair.ours, pair.theirs))
+        bounds = (f"{bound} ×" if bound else "" for bound in (pair.floor, pair.aim))
+        rows.append((pair.work, ours, pair.other, theirs, f"{pair.ratio:.2f} ×", *bounds))
     print(table(rows))
-    return tell_missed(missed, strict=strict)
+    return tell_missed((pair.work for pair in pairs if pair.ratio < pair.floor), strict=strict)
 
 
 if __name__ == "__main__":

@@ -51,9 +51,13 @@ def test_a_missed_floor_is_an_exit_code_only_for_who_asks(tmp_path: Path) -> Non
 
 @pytest.mark.parametrize(("etcd", "missed"), [(250.0, False), (251.0, True)])
 def test_beside_etcd(capsys: pytest.CaptureFixture[str], etcd: float, missed: bool) -> None:
-    rates = {"raft-chat, posts": [900.0, 1000.0], "etcd, puts": [200.0, etcd], "NATS JetStream R3": [5000.0]}
-    assert run.report(rates, strict=False) == 0
-    assert run.report(rates, strict=True) == missed
+    """The median of the rounds counts, not the best one."""
+    pairs = [
+        run.Pair("posts", "etcd", [900.0, 1000.0, 5000.0], [250.0, etcd, 250.0], floor=4, aim=8),
+        run.Pair("posts", "NATS", [1000.0], [5000.0]),
+    ]
+    assert run.report(pairs, strict=False) == 0
+    assert run.report(pairs, strict=True) == missed
     out = capsys.readouterr().out
     assert "8 ×" in out
-    assert ("below its floor: etcd, puts" in out) == missed
+    assert ("below its floor: posts" in out) == missed
