@@ -55,7 +55,7 @@ def make(
     given: Iterator[bytes] | None = None,
 ) -> int:
     """Fill an empty directory: the index of its last entry. `size_bytes`: of each message as JSON members. `long`: the
-    share of the messages that is in the first room, beside what falls to it by chance. `given`: the records to use.
+    share of the messages that is in the first room, beside its even share. `given`: the records to use.
 
     Members of one cluster are given the same `seed` and `ends_ms`, the time of the last message; it is now otherwise.
     """
@@ -71,7 +71,7 @@ def make(
         segment_size_bytes=segment_bytes,
     )
     different = max(1, min(POOL, POOL_BYTES // size_bytes, messages))
-    drawn = (0 if long and rng.random() < long else rng.randrange(rooms) for _ in range(different))
+    drawn = (0 if long and rng.random() < long else number % rooms for number in range(different))
     pool = [_record(rng, room_name(room), size_bytes, config) for room in drawn]
     # Every room has at least one.
     first = [_record(rng, room_name(number), size_bytes, config) for number in range(min(rooms, messages))]
