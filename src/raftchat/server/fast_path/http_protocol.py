@@ -24,6 +24,7 @@ from raftchat.server.http.limits import Connections
 from raftchat.server.http.problems import Problem
 from raftchat.server.http.security import API_HEADERS, Headers
 from raftchat.server.http.slow_clients import Progress, SlowClients
+from raftchat.server.services._fast_connection import FastConnection
 from raftchat.server.services._fast_posts import FastPosts
 
 log = logging.getLogger(__name__)
@@ -44,7 +45,7 @@ class _Flow(FlowControl):
             super().resume_reading()
 
 
-class HttpProtocol(HttpToolsProtocol):
+class HttpProtocol(FastConnection, HttpToolsProtocol):
     limits: ClassVar[Config]
     select_cycle: ClassVar[CycleSelector]
     head_cache: ClassVar[RequestHeadCache]
@@ -52,14 +53,10 @@ class HttpProtocol(HttpToolsProtocol):
     addresses: ClassVar[Connections]
     slow_clients: ClassVar[SlowClients]
     parser: Any
-    cycle: Any
 
     def __init__(self, *arguments: Any, **keywords: Any) -> None:
         super().__init__(*arguments, **keywords)
-        self.arriving_since_s: float | None = None
-        """Loop time at which the request that is arriving began (or the connection, before the first one)."""
-        self.idle_since_s = 0.0
-        """Loop time of the last answer."""
+        self.begin_fast = self.fast_posts.begin
         self._in_head = False
         self._made_progress = False
         """The last read contained body bytes or the end of a request."""
@@ -108,11 +105,8 @@ class HttpProtocol(HttpToolsProtocol):
         self.slow_clients.end(self)
         super().resume_writing()
 
-    def data_received(self, data: bytes) -> None:
-        if self.transport.is_closing():
-            return
-        if self.fast_posts.begin(self, data):
-            return
+    def parse(self, data: bytes) -> None:
+        """Take what the fast path has left."""
         cycle = self.cycle
         in_between = self.arriving_since_s is None and (cycle is None or cycle.response_complete)
         self._parse(data)

@@ -8,6 +8,7 @@ from raftchat.ipc.outcome import Outcome
 from raftchat.server.access.identity import Credential
 from raftchat.server.fast_path.cycle import Connection, FastCycle
 from raftchat.server.fast_path.request_head_cache import Known
+from raftchat.server.services._fast_connection import FastConnection
 from raftchat.server.services.link import RaftLink
 from raftchat.server.services.pending import Resolve
 
@@ -86,7 +87,7 @@ class FastPosts:
         command is applied. `end(head, keep_alive, protocol, began_s, outcome)`: answers in the unusual cases.
         `observe(seconds)`: records latencies. `text_max`: in bytes. `created`: the constant header lines of a 201."""
 
-    def begin(self, protocol: Connection, data: bytes) -> bool:
+    def begin(self, protocol: FastConnection, data: bytes) -> bool:
         """Handle `data` if it is exactly one request with a cached head. False: the caller must parse it."""
 
     def tell(self, waiting: list[Resolve], index: int, posted_at: bytes) -> None:

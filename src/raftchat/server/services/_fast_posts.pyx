@@ -15,6 +15,7 @@ cdef extern from "string.h" nogil:
     void *memmem(const void *haystack, size_t size, const void *needle, size_t needle_size)
 
 from raftchat.log.record cimport HEADER_BYTES, KIND_POST_, Record
+from raftchat.server.services._fast_connection cimport FastConnection
 from raftchat.server.services._fast_reads cimport PageHead
 
 from raftchat.ipc.outcome import Posted
@@ -195,7 +196,7 @@ cdef class FastPost:
     cdef readonly bint response_started
     cdef readonly bint response_complete
     cdef PostHead head
-    cdef object protocol
+    cdef FastConnection protocol
     cdef object end
     cdef double began_s
 
@@ -261,7 +262,7 @@ cdef class FastPosts:
         self.text_max = text_max
         self.created = created
 
-    def begin(self, protocol, bytes data not None):
+    def begin(self, FastConnection protocol not None, bytes data not None):
         """Handle `data` if it is exactly one request with a cached head. False: the caller must parse it."""
         cdef const char *start = PyBytes_AS_STRING(data)
         cdef const char *end
@@ -282,7 +283,7 @@ cdef class FastPosts:
         known = self.find(PyBytes_FromStringAndSize(start, body_at))
         if known is None:
             return False
-        make, body_size_bytes = known
+        make, body_size_bytes = <tuple>known
         if <Py_ssize_t>body_size_bytes != PyBytes_GET_SIZE(data) - body_at:
             return False
         if type(make) is PageHead and (<PageHead>make).join(protocol):
@@ -295,7 +296,7 @@ cdef class FastPosts:
             cycle.run()
         return True
 
-    cdef bint _take(self, protocol, PostHead head, bytes data, Py_ssize_t body_at) except -1:
+    cdef bint _take(self, FastConnection protocol, PostHead head, bytes data, Py_ssize_t body_at) except -1:
         """Propose the post in `data`. False: it needs a `PostCycle`, and nothing was done."""
         cdef const char *start = PyBytes_AS_STRING(data)
         cdef Text message, user
@@ -354,14 +355,15 @@ cdef class FastPosts:
         cdef uint64_t applied_index = self.replica.state.applied_index
         cdef double now_s = self.clock_s()
         cdef list seconds = []
-        cdef object loop_s = None
+        cdef double loop_s = 0
         for resolve in waiting:
             if type(resolve) is FastPost and (<FastPost>resolve).keep_alive:
                 post = <FastPost>resolve
                 post.response_started = post.response_complete = True
                 if not post.disconnected:
-                    if loop_s is None:
+                    if not seconds:
                         loop_s = post.protocol.loop.time()
+                        self._renew_lines(post.protocol)
                     seconds.append(now_s - post.began_s)
                     self._answer(post, index, posted_at, applied_index, loop_s)
             else:
@@ -371,21 +373,21 @@ cdef class FastPosts:
             post.protocol.server_state.total_requests += len(seconds)
         self.observe(seconds)
 
-    cdef _answer(self, FastPost post, uint64_t index, bytes posted_at, uint64_t applied_index, loop_s):
+    cdef _renew_lines(self, protocol):
+        headers = protocol.server_state.default_headers
+        if headers is not self.default_headers:
+            self.default_headers = headers
+            self.lines = protocol.default_lines + self.created
+
+    cdef _answer(self, FastPost post, uint64_t index, bytes posted_at, uint64_t applied_index, double loop_s):
         cdef char tail[TAIL_BYTES]
         cdef char number[DIGITS_MAX]
         cdef size_t digits, prefix_size
         cdef char *at = tail
         cdef bytes answer
         cdef PostHead head = post.head
-        protocol = post.protocol
-        transport = protocol.transport
-        if transport.is_closing():
+        if post.protocol.transport.is_closing():
             return
-        headers = protocol.server_state.default_headers
-        if headers is not self.default_headers:
-            self.default_headers = headers
-            self.lines = protocol.default_lines + self.created
         if head.lines is not self.lines:
             head.lines = self.lines
             head.answer = b"HTTP/1.1 201 Created\r\n%blocation: /rooms/%b?around=" % (self.lines, head.segment)
@@ -403,8 +405,4 @@ cdef class FastPosts:
         prefix_size = PyBytes_GET_SIZE(head.answer)
         answer = PyBytes_FromStringAndSize(NULL, prefix_size + (at - tail))
         _put(_put(PyBytes_AS_STRING(answer), PyBytes_AS_STRING(head.answer), prefix_size), tail, at - tail)
-        transport.write(answer)
-        if protocol.pipeline or protocol.flow.read_paused:
-            protocol.go_on()
-        else:
-            protocol.idle_since_s = loop_s
+        post.protocol.answer(answer, loop_s)

@@ -1,5 +1,7 @@
 """Declarations for `_fast_posts`, which looks up the heads of reads as well."""
 
+from raftchat.server.services._fast_connection cimport FastConnection
+
 
 cdef class Waiting:
     cdef readonly list reads
@@ -10,5 +12,5 @@ cdef class PageHead:
     cdef object make, may_ask, answer, link, message_event
     cdef Waiting waiting
 
-    cdef bint join(self, protocol) except -1
+    cdef bint join(self, FastConnection protocol) except -1
     cdef int answer_all(self, list asking, index) except -1

@@ -30,7 +30,7 @@ cdef class PageHead:
     def __call__(self, protocol):
         return self.make(protocol)
 
-    cdef bint join(self, protocol) except -1:
+    cdef bint join(self, FastConnection protocol) except -1:
         """Add a complete request to the next round. False: it needs a `PageCycle`, and nothing was done."""
         cdef UsualRead read
         if self.may_ask is not None and not self.may_ask():
@@ -49,7 +49,7 @@ cdef class PageHead:
 
     cdef int answer_all(self, list asking, index) except -1:
         cdef UsualRead read = asking[0]
-        cdef object loop_s
+        cdef double loop_s
         cdef size_t answered = 0
         answer = self.answer(read.protocol.default_lines, index, len(asking))
         if answer is None:
@@ -58,17 +58,10 @@ cdef class PageHead:
             return 0
         server_state, loop_s = read.protocol.server_state, read.protocol.loop.time()
         for read in asking:
-            protocol = read.protocol
-            transport = protocol.transport
-            if transport.is_closing():
-                continue
-            read.response_started = read.response_complete = True
-            transport.write(answer)
-            answered += 1
-            if protocol.pipeline or protocol.flow.read_paused:
-                protocol.go_on()
-            else:
-                protocol.idle_since_s = loop_s
+            if not read.protocol.transport.is_closing():
+                read.response_started = read.response_complete = True
+                read.protocol.answer(answer, loop_s)
+                answered += 1
         server_state.total_requests += answered
         return 0
 
@@ -83,7 +76,7 @@ cdef class UsualRead:
     cdef readonly bint response_started
     cdef readonly bint response_complete
     cdef PageHead head
-    cdef object protocol
+    cdef FastConnection protocol
 
     more_body = False
     body = b""

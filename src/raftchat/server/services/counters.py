@@ -6,7 +6,7 @@ Counters are plain integers, published once a second if they changed. `server/ro
 from __future__ import annotations
 
 import mmap
-from bisect import bisect_left
+from bisect import bisect_left, bisect_right
 from collections.abc import Mapping
 
 from raftchat.ipc.child import COUNTED_BYTES
@@ -62,18 +62,16 @@ class Counters:
         self._post_buckets[bisect_left(SECONDS_BOUNDS, seconds)] += 1
 
     def observe_posts(self, seconds: list[float]) -> None:
-        """`observe_post` for a batch. Posts that are answered together usually fall into one bucket."""
-        if not seconds:
-            return
-        longest, shortest = max(seconds), min(seconds)
-        bucket = bisect_left(SECONDS_BOUNDS, longest)
-        if bisect_left(SECONDS_BOUNDS, shortest) != bucket:
-            for each in seconds:
-                self.observe_post(each)
-            return
+        """`observe_post` for a batch: one step for each bucket that it touches."""
         self.posts_committed += len(seconds)
         self._post_seconds += sum(seconds)
-        self._post_buckets[bucket] += len(seconds)
+        ascending, start = sorted(seconds), 0
+        while start < len(ascending):
+            bucket = bisect_left(SECONDS_BOUNDS, ascending[start])
+            is_last = bucket == len(SECONDS_BOUNDS)
+            stop = len(ascending) if is_last else bisect_right(ascending, SECONDS_BOUNDS[bucket])
+            self._post_buckets[bucket] += stop - start
+            start = stop
 
     def snapshot(self, **others: int) -> dict[str, int | float]:
         """All values by name. `others`: those that other services count. Buckets are not cumulative."""

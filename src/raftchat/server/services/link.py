@@ -350,7 +350,11 @@ class RaftLink(asyncio.Protocol):
     def _send_outbox(self) -> None:
         if self.outbox and self.connected:
             deadline_ms = self._deadline_ms()
+            total_bytes = self.outbox.size_bytes
             records, waiting = self.outbox.empty()
+            if total_bytes <= self._config.proposal_batch_max_bytes:
+                self._propose(records, waiting, total_bytes, deadline_ms)
+                return
             for part, size_bytes in self._parts(records):
                 self._propose(records[part], waiting[part], size_bytes, deadline_ms)
 

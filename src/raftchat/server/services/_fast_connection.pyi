@@ -1,0 +1,20 @@
+"""The C base class of `HttpProtocol`: a request on the fast path is read and answered without a Python frame."""
+
+from collections.abc import Callable
+from typing import Any
+
+class FastConnection:
+    """A subclass provides `parse(data)` for all other requests, and `go_on()` for pipelined ones."""
+
+    cycle: Any
+    transport: Any
+    flow: Any
+    pipeline: Any
+    arriving_since_s: float | None
+    """Loop time at which the request that is arriving began (or the connection, before the first one)."""
+    idle_since_s: float
+    """Loop time of the last answer."""
+    begin_fast: Callable[[FastConnection, bytes], bool]
+    """`FastPosts.begin`."""
+
+    def data_received(self, data: bytes) -> None: ...
