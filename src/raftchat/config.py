@@ -72,10 +72,12 @@ class Config:
     """Records in one frame from a worker, or in one forward to the leader."""
     post_gather_max_ms: int = 4
     """While posts are in flight, a worker holds a new post at most this long to batch it with others."""
-    post_return_max_ms: int = 5
+    post_return_max_ms: int = 2
     """After an answer to many posts, a batch waits this long for the next posts of the same clients."""
     post_return_min_posts: int = 8
     """This many posts answered together count as many for `post_return_max_ms`."""
+    group_commit_max_ms: int = 2
+    """After committing large batches of several workers or nodes, a leader waits this long for all of them."""
     read_return_max_ms: int = 4
     """After an answer to linearizable reads, the next round waits this long for the same clients."""
     ipc_frame_max_bytes: int = 4 * MIB

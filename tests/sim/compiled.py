@@ -17,7 +17,8 @@ SOURCES = Path(__file__).parents[2] / "src"
 MODULES = {
     "raft": "*",
     "maintenance": "ballast compaction maintenance reclaim retention retry_tracker",
-    "node": "driver forward full_disk key_table leader_contact log_clock notices proposing reading step_down waiting",
+    "node": "driver forward full_disk group_commit key_table leader_contact log_clock notices proposing reading "
+    "step_down waiting",
     "node/membership": "requests rules",
     "chat": "apply keys",
     "datadir": "hard_state snapshot",

@@ -87,6 +87,8 @@ def draw(seed: int) -> Plan:
     random = stream(seed, "plan")
     voters = random.choices((1, 2, 3, 4, 5, 6, 7), (3, 4, 54, 6, 27, 3, 3))[0]
     config = _config(random)
+    if seed % 10 == 3:  # Batches are small here, and turns are slow.
+        config = replace(config, post_return_min_posts=1, group_commit_max_ms=30)
     timeout_us = config.election_timeout_ms * MS
     changes = stream(seed, "plan/changes")
     plan = Plan(
@@ -140,6 +142,7 @@ def _config(random: Random) -> Config:
         inflight_max_messages=random.choice((1, 2, 8, 64)),
         uncommitted_max_bytes=random.choice((4, 16, 256)) * KIB,
         commit_notice_interval_ms=5,  # Not the default: seeds are to stay what they are when that is tuned.
+        group_commit_max_ms=0,
         store_interval_ms=random.choice((50, 300, 1000)),
         retention_interval_ms=random.choice((1000, 4000)),
         roll_interval_ms=random.choice((1000, 5000, 20_000)),

@@ -86,6 +86,7 @@ class Driver:
             node_id,
             raft,
             node_log,
+            network,
             self._leader_contact,
             self._full_disk,
             self._step_down,
@@ -249,9 +250,8 @@ class Driver:
 
     def _step(self, sender: int, message: ForClients) -> None:
         match message:
-            case Forward(request, records):
-                # If the answer cannot be sent, the follower times out and reports LOST.
-                self._network.send(sender, self._proposing.forwarded(request, records, self.log_time_ms))
+            case Forward():
+                self._proposing.forwarded(sender, message)
                 self._notices.asked(sender, self._now_ms)
             case ForwardAccepted():
                 self._forwards.accepted(message)

@@ -11,14 +11,15 @@ from collections.abc import Callable
 
 from raftchat.config import Config
 from raftchat.ipc.frames import Accepted, Refusal
-from raftchat.node.driver_ports import NodeLog
+from raftchat.node.driver_ports import Network, NodeLog
 from raftchat.node.forward import Forwards
 from raftchat.node.full_disk import FullDisk
+from raftchat.node.group_commit import GroupCommit
 from raftchat.node.key_table import KeyTable
 from raftchat.node.leader_contact import LeaderContact
 from raftchat.node.step_down import StepDownPolicy, StepDownReason
 from raftchat.node.waiting import Client, Proposal, Waiting
-from raftchat.peers.codec import Buffer, ForwardAccepted, ForwardRefused, WireMessage
+from raftchat.peers.codec import Buffer, Forward, ForwardAccepted, ForwardRefused, WireMessage
 from raftchat.raft import NotLeader, Overloaded, Raft
 
 log = logging.getLogger(__name__)
@@ -31,6 +32,7 @@ class Proposing:
         node_id: int,
         raft: Raft,
         node_log: NodeLog,
+        network: Network,
         contact: LeaderContact,
         full_disk: FullDisk,
         step_down: StepDownPolicy,
@@ -43,6 +45,7 @@ class Proposing:
         self._node_id = node_id
         self._raft = raft
         self._log = node_log
+        self._network = network
         self._leader_contact = contact
         self._full_disk = full_disk
         self._step_down = step_down
@@ -50,6 +53,8 @@ class Proposing:
         self._keys = keys
         self._check_unstamped = check_unstamped
         self._new: list[tuple[Client, int, Buffer, bytes]] = []
+        self._forwarded: list[tuple[int, Forward]] = []
+        self._group = GroupCommit(config)
         self._waiting: Waiting[Proposal] = Waiting(config.leader_wait_max_bytes)
         self._arrivals = 0
         self.batches = 0
@@ -58,10 +63,30 @@ class Proposing:
     def propose(self, client: Client, batch: int, records: Buffer, others: bytes = b"") -> None:
         """Queue a batch for the next turn. See `Driver.propose`."""
         self._new.append((client, batch, records, others))
+        self._group.arrived(client)
+
+    def forwarded(self, sender: int, forward: Forward) -> None:
+        """Queue a follower's batch for the next `ask`."""
+        self._forwarded.append((sender, forward))
+        self._group.arrived(sender)
 
     def ask(self, wall_ms: int) -> None:
-        """Append or forward the waiting batches, then the new ones. Without a leader they keep waiting."""
+        """Append or forward the waiting batches, then the new ones. Without a leader they keep waiting.
+
+        A leader may hold new batches for a moment (`group_commit.py`).
+        """
         now_ms = self._leader_contact.now_ms
+        if self._raft.leader != self._node_id or self._leader_contact.stopping:
+            self._group.reset()
+        elif not self._waiting.items:
+            self._group.committed(self._raft.commit_index, now_ms)
+            if self._group.holds(now_ms):
+                return
+        if self._forwarded:
+            forwarded, self._forwarded = self._forwarded, []
+            for sender, forward in forwarded:
+                # If the answer cannot be sent, the follower times out and reports LOST.
+                self._network.send(sender, self._append_forwarded(sender, forward, wall_ms))
         if self._waiting.items:
             self._waiting.drain(lambda proposal: self._try(proposal, wall_ms))
             for late in self._waiting.expired(now_ms):
@@ -80,11 +105,12 @@ class Proposing:
             if (self._waiting.items or not self._try(proposal, wall_ms)) and not self._waiting.put(proposal):
                 client.refused(batch, Refusal.OVERLOADED)
 
-    def forwarded(self, request: int, records: Buffer, wall_ms: int) -> WireMessage:
+    def _append_forwarded(self, sender: int, forward: Forward, wall_ms: int) -> WireMessage:
         """Append a batch from a follower, and return the answer."""
+        request, records = forward.request, forward.records
         if not self._valid(records):
             return ForwardRefused(request, Refusal.BAD)
-        match self._append(records, wall_ms):
+        match self._append(sender, records, wall_ms):
             case Accepted(_, first_index, term, time_ms):
                 return ForwardAccepted(request, first_index, term, time_ms)
             case Refusal() as reason:
@@ -95,14 +121,16 @@ class Proposing:
 
     @property
     def deadline_ms(self) -> float:
-        """When a waiting batch must be retried or expires; inf if none waits."""
+        """When a waiting batch must be appended or retried, or expires; inf if none waits."""
+        if self._new or self._forwarded:
+            return self._group.deadline_ms
         deadline_ms = self._waiting.deadline_ms
         return self._leader_contact.next_try_ms(deadline_ms) if self._waiting.items else deadline_ms
 
     def _try(self, proposal: Proposal, wall_ms: int) -> bool:
         """Return True if the proposal was answered or forwarded, False if it must wait for a leader."""
         client, batch = proposal.client, proposal.batch
-        match self._append(proposal.records, wall_ms):
+        match self._append(client, proposal.records, wall_ms):
             case Accepted(_, first_index, term, time_ms):
                 client.accepted(Accepted(batch, first_index, term, time_ms))
             case Refusal() as reason:
@@ -119,7 +147,7 @@ class Proposing:
                     )
         return True
 
-    def _append(self, records: Buffer, wall_ms: int) -> Accepted | Refusal | NotLeader:
+    def _append(self, sender: object, records: Buffer, wall_ms: int) -> Accepted | Refusal | NotLeader:
         """Append as the leader: the answer without its batch number."""
         if self._leader_contact.stopping:
             return Refusal.SHUTTING_DOWN
@@ -134,7 +162,7 @@ class Proposing:
             elif not self._raft.has_room and self._holds_posts(records):
                 return Refusal.DISK_FULL  # It would be in this log, and never be committed.
         try:
-            first_index, _ = self._raft.propose(records, wall_ms)
+            first_index, last_index = self._raft.propose(records, wall_ms)
         except NotLeader as error:
             return error
         except Overloaded:
@@ -143,6 +171,7 @@ class Proposing:
             self._full_disk.raise_unless_disk_full(error)
             return self._no_room()
         self.batches += 1
+        self._group.appended(sender, first_index, last_index)
         return Accepted(0, first_index, self._raft.term, self._log.last_time_ms)
 
     def _holds_posts(self, records: Buffer) -> bool:
