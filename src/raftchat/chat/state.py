@@ -600,6 +600,8 @@ class CommandKind(NamedTuple):
     """Its effect depends on earlier posts, so a restore rechecks it if posts are missing (`backup/recount.py`)."""
     may_change_rights: bool = True
     """False keeps the permissions that the fast path of posts has cached (`ChatState.commands`)."""
+    needs_space: bool = False
+    """A full disk refuses it like a post. Propose it alone, or beside posts and changes of messages."""
 
 
 COMMANDS = {
@@ -613,12 +615,25 @@ COMMANDS = {
         CommandKind(KIND_DELETE, "delete", ChatState.apply_change),
         CommandKind(KIND_ACCESS, "access", ChatState.apply_access, posts_matter=True),
         CommandKind(feature_level.KIND_LEVEL, "feature level", ChatState.apply_level, since_level=2),
-        CommandKind(my_rooms.KIND_MARKS, "marks", ChatState.apply_marks, my_rooms.LEVEL, may_change_rights=False),
-        CommandKind(my_rooms.KIND_CREATE_ROOM, "create room", ChatState.apply_creation, my_rooms.LEVEL),
-        CommandKind(KIND_REACTION, "reaction", ChatState.apply_toggle, since_level=2, may_change_rights=False),
-        CommandKind(KIND_PIN, "pin", ChatState.apply_toggle, since_level=2, may_change_rights=False),
-        CommandKind(direct.KIND_DIRECT, "direct room", ChatState.apply_direct, direct.LEVEL),
-        CommandKind(topics.KIND_TOPIC, "topic", ChatState.apply_topic, topics.LEVEL, may_change_rights=False),
+        CommandKind(
+            my_rooms.KIND_MARKS,
+            "marks",
+            ChatState.apply_marks,
+            my_rooms.LEVEL,
+            may_change_rights=False,
+            needs_space=True,
+        ),
+        CommandKind(
+            my_rooms.KIND_CREATE_ROOM, "create room", ChatState.apply_creation, my_rooms.LEVEL, needs_space=True
+        ),
+        CommandKind(
+            KIND_REACTION, "reaction", ChatState.apply_toggle, since_level=2, may_change_rights=False, needs_space=True
+        ),
+        CommandKind(KIND_PIN, "pin", ChatState.apply_toggle, since_level=2, may_change_rights=False, needs_space=True),
+        CommandKind(direct.KIND_DIRECT, "direct room", ChatState.apply_direct, direct.LEVEL, needs_space=True),
+        CommandKind(
+            topics.KIND_TOPIC, "topic", ChatState.apply_topic, topics.LEVEL, may_change_rights=False, needs_space=True
+        ),
         CommandKind(
             file_commands.KIND_UPLOAD, "upload", ChatState.apply_upload, file_commands.LEVEL, may_change_rights=False
         ),

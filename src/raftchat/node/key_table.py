@@ -11,11 +11,8 @@ from collections.abc import Callable
 from typing import Protocol
 
 from raftchat import _log
-from raftchat.chat.conversation.commands import KIND_PIN, KIND_REACTION
 from raftchat.chat.keys import KEY_SIZE_BYTES, META_SIZE_BYTES, Keys
-from raftchat.chat.my_rooms import KIND_CREATE_ROOM, KIND_MARKS
-from raftchat.chat.social.direct import KIND_DIRECT
-from raftchat.chat.social.topics import KIND_TOPIC
+from raftchat.chat.state import COMMANDS
 from raftchat.config import Config
 from raftchat.ipc.frames import Accepted, Refusal
 from raftchat.maintenance.ports import Start
@@ -25,6 +22,7 @@ from raftchat.raft.messages import Batch
 log = logging.getLogger(__name__)
 
 _KIND_OFFSET = 20
+_NEED_SPACE = frozenset(kind for kind, row in COMMANDS.items() if row.needs_space)
 _SLICE_MAX_BYTES = 4 << 20
 _TOLD_INTERVAL_MS = 3_600_000
 
@@ -146,10 +144,8 @@ class KeyTable:
         return records
 
     def holds_posts(self, records: Buffer) -> bool:
-        """Whether the batch contains posts, edits, deletes or marks, or creates a room: a full disk refuses these."""
-        if records[_KIND_OFFSET] in (KIND_MARKS, KIND_CREATE_ROOM, KIND_DIRECT, KIND_TOPIC):  # Alone in their batch.
-            return True
-        if records[_KIND_OFFSET] in (KIND_REACTION, KIND_PIN):  # These share batches only with posts and changes.
+        """Whether the batch has posts, edits, deletes or a command that needs space: a full disk refuses these."""
+        if records[_KIND_OFFSET] in _NEED_SPACE:
             return True
         return any(self._keyed(records, size_bytes)[1] for size_bytes in (0, META_SIZE_BYTES))
 
