@@ -88,7 +88,7 @@ test: $(VENV)/.installed-test
 # other: what only computes shares both cores, and so does most of what starts real nodes and browsers; what measures
 # time has the machine for itself, or, where it waits most of the time, with one other such.
 test-deep: $(VENV)/.installed-test prerequisites
-	@$(call steps,"sim SEEDS=$(DEEP_SEEDS)" deep package-test beside browser calm alone)
+	@$(call steps,"-k -j2 -O deep $(SIM)/.compiled" "sim SEEDS=$(DEEP_SEEDS)" package-test beside browser calm alone)
 
 define steps
 failed=; for step in $(1); do \
