@@ -79,7 +79,18 @@ def test_nothing_is_held_after_small_batches(leader: Node) -> None:
     assert sent(leader, ForwardAccepted)
 
 
-def test_later_commits_do_not_prolong_a_wait(leader: Node) -> None:
+def test_a_lone_sender_does_not_wait_for_itself(leader: Node) -> None:
+    leader.driver.receive(2, Forward(1, LARGE))
+    leader.settle()
+    last_index = leader.log.last_index
+    leader.driver.receive(2, Forward(2, LARGE))
+    leader.driver.receive(2, AppendReply(2, 1, True, last_index, 0))
+    leader.turn()
+    assert leader.log.last_index > last_index
+
+
+@pytest.mark.parametrize("early_ms", [0, 1])
+def test_later_commits_do_not_prolong_a_wait(leader: Node, early_ms: int) -> None:
     for follower in (2, 3):
         leader.driver.receive(follower, Forward(1, LARGE))
         leader.settle()
@@ -87,10 +98,10 @@ def test_later_commits_do_not_prolong_a_wait(leader: Node) -> None:
     leader.driver.receive(2, AppendReply(2, 1, True, last_index - CONFIG.post_return_min_posts, 0))
     leader.driver.propose(leader, 1, post())
     leader.turn()
-    leader.driver.receive(2, AppendReply(2, 1, True, last_index, 0))
-    leader.turn(CONFIG.group_commit_max_ms - 1)
     assert leader.log.last_index == last_index
-    leader.turn(1)
+    leader.driver.receive(2, AppendReply(2, 1, True, last_index, 0))
+    leader.turn(CONFIG.group_commit_max_ms - early_ms)
+    leader.turn(early_ms)
     assert leader.log.last_index == last_index + 1
 
 

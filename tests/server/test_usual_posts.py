@@ -17,6 +17,7 @@ from raftchat.chat.message import post_value
 from raftchat.config import Config
 from raftchat.ipc.outcome import Failure, Outcome, Posted
 from raftchat.server.fast_path.request_head_cache import Known
+from raftchat.server.services._fast_connection import FastConnection
 from raftchat.server.services._fast_posts import FastPost, FastPosts, Outbox, PostHead
 
 KEY = "général".encode()
@@ -69,7 +70,7 @@ class Cycle:
         self.ran += 1
 
 
-class Connection:
+class Connection(FastConnection):
     """The part of the HTTP protocol that is used."""
 
     server_state = ServerState()

@@ -21,36 +21,37 @@ class GroupCommit:
         self._in_flight: dict[object, int] = {}
         """Sender → last index of its latest large batch."""
         self._returning: set[object] = set()
-        self._until_ms = -inf
+        self._returning_until_ms = -inf
+        self._queued: set[object] = set()
+        self.deadline_ms = inf
+        """When the held batches must leave; inf: none is held."""
+
+    def arrived(self, sender: object) -> None:
+        self._queued.add(sender)
 
     def appended(self, sender: object, first_index: int, last_index: int) -> None:
         if last_index - first_index + 1 >= self._posts_min:
             self._in_flight[sender] = last_index
 
-    def committed(self, index: int, now_ms: float) -> None:
-        if not self._in_flight:
-            return
-        answered = [sender for sender, last_index in self._in_flight.items() if last_index <= index]
-        # A wait that is under way is not extended, so no batch is held for longer than one wait.
-        if answered and not self.holds(now_ms):
+    def holds(self, commit_index: int, now_ms: float) -> bool:
+        """Whether the batches that have arrived should wait. If not, the caller appends them. Ask in every turn."""
+        if now_ms >= self._returning_until_ms:
             self._returning.clear()
-            self._until_ms = now_ms + self._wait_ms
-        for sender in answered:
+        for sender in [sender for sender, last_index in self._in_flight.items() if last_index <= commit_index]:
             del self._in_flight[sender]
             self._returning.add(sender)
-
-    def arrived(self, sender: object) -> None:
-        self._returning.discard(sender)
-
-    def holds(self, now_ms: float) -> bool:
-        return bool(self._returning) and now_ms < self._until_ms
-
-    @property
-    def deadline_ms(self) -> float:
-        """When held batches must leave."""
-        return self._until_ms
+            self._returning_until_ms = now_ms + self._wait_ms
+        self._returning -= self._queued
+        # Later commits do not extend a wait that has begun.
+        deadline_ms = min(self.deadline_ms, self._returning_until_ms)
+        if self._queued and self._returning and now_ms < deadline_ms:
+            self.deadline_ms = deadline_ms
+            return True
+        self._queued.clear()
+        self.deadline_ms = inf
+        return False
 
     def reset(self) -> None:
-        """This node does not lead, or stops."""
+        """Wait for nobody."""
         self._in_flight.clear()
         self._returning.clear()

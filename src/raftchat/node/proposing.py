@@ -76,12 +76,10 @@ class Proposing:
         A leader may hold new batches for a moment (`group_commit.py`).
         """
         now_ms = self._leader_contact.now_ms
-        if self._raft.leader != self._node_id or self._leader_contact.stopping:
+        if self._raft.leader != self._node_id or self._leader_contact.stopping or self._waiting.items:
             self._group.reset()
-        elif not self._waiting.items:
-            self._group.committed(self._raft.commit_index, now_ms)
-            if self._group.holds(now_ms):
-                return
+        if self._group.holds(self._raft.commit_index, now_ms):
+            return
         if self._forwarded:
             forwarded, self._forwarded = self._forwarded, []
             for sender, forward in forwarded:
@@ -122,10 +120,9 @@ class Proposing:
     @property
     def deadline_ms(self) -> float:
         """When a waiting batch must be appended or retried, or expires; inf if none waits."""
-        if self._new or self._forwarded:
-            return self._group.deadline_ms
-        deadline_ms = self._waiting.deadline_ms
-        return self._leader_contact.next_try_ms(deadline_ms) if self._waiting.items else deadline_ms
+        if self._waiting.items:
+            return self._leader_contact.next_try_ms(self._waiting.deadline_ms)
+        return self._group.deadline_ms
 
     def _try(self, proposal: Proposal, wall_ms: int) -> bool:
         """Return True if the proposal was answered or forwarded, False if it must wait for a leader."""
