@@ -149,7 +149,10 @@ def test_page(benchmark: Any, grown: Node, where: str, cache: str) -> None:
 
 
 def test_a_policy_removes_half(benchmark: Any, grown: Node) -> None:
-    """Under the posts of one client. The last test: it changes the history."""
+    """Under the posts of one client. The last test: it changes the history.
+
+    Until no client sees those messages. Their files go after `--delete-grace`: `bench/trace/removal.py` times that.
+    """
 
     def live_bytes() -> int:
         return int(grown.get("/raft").json()["Store"]["LiveBytes"])

@@ -131,7 +131,9 @@ def tail_cut() -> None:
         began_ns = time.monotonic_ns()
         old.start()
         old.wait_ready()
-        show("A former leader starts again, with an entry that nobody else has", events_of(raft_pid(old)), began_ns)
+        events = events_of(raft_pid(old))
+        assert events["truncated"], "the old leader had nothing to cut"
+        show("A former leader starts again, with an entry that nobody else has", events, began_ns)
 
 
 def main() -> None:
