@@ -62,6 +62,8 @@ class BuildModules(build_ext):
             raise PlatformError("raft-chat runs on Linux; on Windows, in WSL 2")
         for extension, made in zip(self.extensions, translate(self.extensions), strict=True):
             extension.sources = made.sources
+        # Not among the options of `setup`: an editable install forgets those.
+        self.parallel = self.parallel or PARALLEL
         try:
             super().run()
         except (CCompilerError, ExecError, PlatformError) as error:
@@ -95,5 +97,4 @@ setup(
         for source in SOURCES
     ],
     cmdclass={"build_ext": BuildModules, "build_py": BuildPackage},
-    options={"build_ext": {"parallel": PARALLEL}},
 )
