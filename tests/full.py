@@ -64,6 +64,11 @@ FULL = {
         ("tests/deploy/test_proxies.py",),
         {"PROXY_UPLOAD_MIB": 100},
     ),
+    "kills": Full(
+        "200 kills of any process under posts, and 100 copies of a running node",
+        ("tests/faults/test_kills.py", "tests/faults/test_hot_copies.py"),
+        {"RANDOM_KILLS": 200, "HOT_COPIES": 100},
+    ),
     "rounds": Full(
         "100 things that happen to members, under posts",
         ("tests/faults/test_rounds.py",),

@@ -2,7 +2,7 @@
 
 Every fifth is made by `backup` instead.
 
-HOT_COPIES says how many copies are made (100).
+HOT_COPIES says how many copies are made (50).
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ from tests.plain import NO_TLS
 
 pytestmark = pytest.mark.process
 
-COPIES = int(os.environ.get("HOT_COPIES", "100"))
+COPIES = int(os.environ.get("HOT_COPIES", "50"))
 SEGMENT_SIZE = "260KiB"
 FLAGS = (
     "--segment-size", SEGMENT_SIZE, "--delete-grace", "8s", "--max-messages", "400", "--empty-room-age", "2s"
@@ -43,7 +43,7 @@ def texts(directory: Path) -> dict[str, dict[int, str]]:
     }
 
 
-@pytest.mark.timeout(60 + 4 * COPIES)
+@pytest.mark.timeout(260 + 4 * COPIES)
 def test_each_copy_holds_what_was_acknowledged_before_it(
     new_cluster: Callable[..., Cluster], tmp_path: Path, figure: Callable[[str], None]
 ) -> None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import os
 import time
 from collections import Counter
 from collections.abc import Callable
@@ -16,7 +17,7 @@ from tests.faults.cluster import Cluster, Node
 from tests.faults.load import Load, until
 
 pytestmark = pytest.mark.process
-KILLS = 200
+KILLS = int(os.environ.get("RANDOM_KILLS", "100"))
 SEED = 20
 RESUME_TIMEOUT_S = 60.0
 ACKS_PER_S = 100
@@ -67,8 +68,8 @@ class Killer:
         await until(f"node {node.id} has all its processes", probe, 60)
 
 
-@pytest.mark.timeout(900)
-def test_200_kills_at_random_under_posts_cost_nothing_acknowledged(
+@pytest.mark.timeout(500 + 2 * KILLS)
+def test_kills_at_random_under_posts_cost_nothing_acknowledged(
     new_cluster: Callable[..., Cluster], figure: Callable[[str], None]
 ) -> None:
     cluster = new_cluster(3).start()
