@@ -100,9 +100,9 @@ def test_space_of_what_a_policy_drops_comes_back_while_posts_go_on(
         def posted() -> int:
             return POST_BYTES * len(steady.sent)
 
-        # A twelfth of seven rooms and all of the eighth stay: a fifth, with its indexes. Besides that, the ballast, a
-        # spare segment, and what is posted while nodes compact in their turns.
-        limit = 0.22 * history_bytes + 4 * SEGMENT_MIB * MIB
+        # A twelfth of seven rooms and all of the eighth stay: a fifth, with its indexes. Besides that, the ballast,
+        # and what is posted while nodes compact in their turns.
+        limit = 0.25 * history_bytes + 3 * SEGMENT_MIB * MIB
         wait_for("the space", lambda: max(left()) - posted() < limit, 100 + HISTORY_MIB // 2, 0.25)
         took_s = time.monotonic() - removing
         after = steady.since(removing)
