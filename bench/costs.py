@@ -1,4 +1,4 @@
-"""The figures of docs/reliability.md that hold on a machine that does other things, too: CPU time, and the pause when a
+"""Figures that hold on a machine that does other things, too: CPU time, and the pause when a
 leader fails.
 
     .venv/bin/python -m bench.costs
