@@ -33,7 +33,7 @@ def server_context(cert: str, key: str) -> ssl.SSLContext:
 def renewed_server_context(cert: str, key: str, now: datetime) -> ssl.SSLContext:
     """A server context from replaced files. Raises BadCertificate if the old certificate should stay in use."""
     context = server_context(cert, key)
-    require_better(cert, "--tls-cert", now)
+    check_renewal(cert, "--tls-cert", now)
     return context
 
 
@@ -123,7 +123,7 @@ def _read(flag: str, path: str) -> tuple[bytes, str]:
         raise BadCertificate(f"{flag}: {error}") from None
 
 
-def require_better(cert: str, flag: str, now: datetime) -> None:
+def check_renewal(cert: str, flag: str, now: datetime) -> None:
     """Raise BadCertificate if clients would refuse a renewed certificate: expired, not yet valid, or cut off."""
     _, text = _read(flag, cert)
     begins, until = _validity(cert, text)
@@ -136,12 +136,12 @@ def require_better(cert: str, flag: str, now: datetime) -> None:
         raise BadCertificate(f"{flag}: {cert} ends in the middle of a certificate: it may still be being written")
 
 
-def ends(path: str) -> datetime:
+def expiry(path: str) -> datetime:
     """When the first certificate of a file expires. Raises BadCertificate."""
     return _validity(path, _read("certificate", path)[1])[1]
 
 
-def last_ends(path: str) -> datetime:
+def latest_expiry(path: str) -> datetime:
     """The latest expiry in a file of authorities, of which one valid one is enough. Raises BadCertificate."""
     _, text = _read("certificate", path)
     begins = [_BEGIN + part for part in text.split(_BEGIN)[1:]] or [text]

@@ -23,7 +23,7 @@ FEATURE_LEVEL = 2
 | level | came with it |
 |---|---|
 | 1 | all that has no level of its own |
-| 2 | the entry that raises the level (`chat/feature_level.py`); marks and created rooms (`chat/my_rooms.py`) |
+| 2 | the entry that raises the level (`chat/feature_level.py`); marks and created rooms (`chat/rooms/my_rooms.py`) |
 """
 
 

@@ -11,7 +11,7 @@ import pytest
 
 from raftchat import _log
 from raftchat.backup.copies import Copy
-from raftchat.backup.restored_files import _keys_of
+from raftchat.backup.directory_writer import _keys_of
 from raftchat.backup.verify import verify
 from raftchat.chat.state import ChatState
 from raftchat.config import MIB

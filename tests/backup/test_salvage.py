@@ -12,7 +12,6 @@ import orjson
 import pytest
 
 from raftchat import _log
-from raftchat.chat.access_commands import make_private, open_to_all
 from raftchat.chat.account_commands import LOCAL_ADMIN, By, Role, SessionKind, begin_session, register
 from raftchat.chat.commands import (
     KIND_EDIT,
@@ -24,7 +23,8 @@ from raftchat.chat.commands import (
     trim_json,
     trim_rooms,
 )
-from raftchat.chat.my_rooms import Mark, create_room, set_marks
+from raftchat.chat.rooms.access_commands import make_private, open_to_all
+from raftchat.chat.rooms.my_rooms import Mark, create_room, set_marks
 from raftchat.config import Config
 from raftchat.datadir import identity, segment_files
 from raftchat.datadir.errors import CorruptFile, StorageError

@@ -8,7 +8,8 @@ import orjson
 
 from raftchat.chat.commands import KIND_POST
 from raftchat.chat.conversation.commands import KIND_PIN, KIND_REACTION
-from raftchat.chat.state import ChatState, Entry
+from raftchat.chat.entries import Entry
+from raftchat.chat.state import ChatState
 
 MEMBERS = ("Pinned", "Replies", "LastReplyID", "Reactions")
 

@@ -7,12 +7,13 @@ from typing import Any
 import orjson
 import pytest
 
-from raftchat.chat import access, access_commands, account_commands, commands
-from raftchat.chat.access_commands import KIND_ACCESS, RoomRole
+from raftchat.chat import account_commands, commands
 from raftchat.chat.account_commands import LOCAL_ADMIN, LOOPBACK, By, Role
 from raftchat.chat.apply import advance
 from raftchat.chat.errors import BadCommand
 from raftchat.chat.policy import Policy
+from raftchat.chat.rooms import access, access_commands
+from raftchat.chat.rooms.access_commands import KIND_ACCESS, RoomRole
 from raftchat.chat.state import ChatState
 
 from .test_accounts import HERE, Story
@@ -232,9 +233,9 @@ def test_what_was_asked_for_in_a_session_that_is_over_by_then_is_void() -> None:
     until = story.accounts.by_id[story.zoe].sessions[own].expires_ms
     let_in = access_commands.set_member(b"r", story.bob, MEMBER, by(story.zoe))
     let_go = access_commands.remove_member(b"r", story.bob, by(story.zoe))
-    story.done(account_commands.asked_in(let_in, story.zoe, own))
-    assert story.do(account_commands.asked_in(let_go, story.zoe, own), until)[1] == "token_invalid"
-    assert story.do(account_commands.asked_in(let_go, story.bob, own))[1] == "token_invalid"
+    story.done(account_commands.bind_to_session(let_in, story.zoe, own))
+    assert story.do(account_commands.bind_to_session(let_go, story.zoe, own), until)[1] == "token_invalid"
+    assert story.do(account_commands.bind_to_session(let_go, story.bob, own))[1] == "token_invalid"
     assert story.bob in story.roles()
     story.done(let_go)
 
@@ -244,9 +245,9 @@ def test_commands_that_are_applied_apart_end_a_slice_before_them() -> None:
     first = story.log.post(b"a")
     change = story.log.command(access_commands.remove_member(b"r", story.yan, by(story.zoe)))
     last = story.log.post(b"r")
-    advance(story.state, story.log, first, last, apart=(KIND_ACCESS,))
+    advance(story.state, story.log, first, last, stop_before=(KIND_ACCESS,))
     assert story.state.applied_index == first == change - 1
-    advance(story.state, story.log, change, last, apart=(KIND_ACCESS,))
+    advance(story.state, story.log, change, last, stop_before=(KIND_ACCESS,))
     assert story.state.applied_index == last
     assert story.roles() == {story.zoe: "owner"}
 

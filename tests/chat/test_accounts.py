@@ -10,9 +10,9 @@ from raftchat.chat import accounts as accounts_module
 from raftchat.chat.account_commands import KIND_ACCOUNT, LOCAL_ADMIN, LOOPBACK, By, Role, SessionKind
 from raftchat.chat.accounts import AUDIT_MAX, SESSIONS_MAX, Accounts
 from raftchat.chat.apply import advance
-from raftchat.chat.errors import UnknownKind
+from raftchat.chat.errors import NewerState, UnknownKind
 from raftchat.chat.names import skeletons
-from raftchat.chat.state import VERSION, ChatState, NewerState
+from raftchat.chat.state import VERSION, ChatState
 
 from .memory_log import MemoryLog
 
@@ -75,16 +75,16 @@ def test_names_that_were_registered_before_are_guarded_too_and_all_of_them_are_f
     assert story.accounts.guards("O‘NEIL").id == phone
     assert story.accounts.guards("ONeil") is None
     assert story.accounts.named("O'Neil") is None
-    assert story.accounts.meant("o'neil").id == phone
+    assert story.accounts.resolve("o'neil").id == phone
     # An entry means what it always did.
     desk = story.registered_before("O'Neil")
-    assert story.accounts.meant("O’Neil").id == phone
-    assert story.accounts.meant("O'Neil").id == desk
-    assert story.accounts.meant("O‘Neil") is None
+    assert story.accounts.resolve("O’Neil").id == phone
+    assert story.accounts.resolve("O'Neil").id == desk
+    assert story.accounts.resolve("O‘Neil") is None
     restored = ChatState.decode(story.state.encode()).accounts
-    assert (restored.meant("O’Neil").id, restored.guards("O‘Neil").name) == (phone, "O'Neil")
+    assert (restored.resolve("O’Neil").id, restored.guards("O‘Neil").name) == (phone, "O'Neil")
     story.done(commands.delete(desk, HERE))
-    assert story.accounts.meant("O'Neil").id == phone
+    assert story.accounts.resolve("O'Neil").id == phone
     story.done(commands.delete(phone, HERE))
     assert story.accounts.guards("O’Neil") is None
     story.register("O'Neil")
@@ -93,17 +93,17 @@ def test_names_that_were_registered_before_are_guarded_too_and_all_of_them_are_f
 def test_a_name_that_only_looks_like_it_in_some_letters_is_not_meant():
     story = Story()
     story.register("O’Neil")
-    assert story.accounts.meant("O'NeiI") is None
-    assert story.accounts.meant("x" * 300) is None
+    assert story.accounts.resolve("O'NeiI") is None
+    assert story.accounts.resolve("x" * 300) is None
 
 
 @pytest.mark.parametrize(("name", "lookalike"), [("coco", "сосо"), ("zoe", "ｚｏｅ"), ("x2", "x²")])
 def test_a_lookalike_is_found_by_its_password_alone(name, lookalike):
     story = Story()
     account = story.register(lookalike)
-    assert story.accounts.named(name) is story.accounts.meant(name) is None
-    assert story.accounts.named(lookalike).id == story.accounts.meant(lookalike).id == account
-    assert story.accounts.logging_in(name).id == account
+    assert story.accounts.named(name) is story.accounts.resolve(name) is None
+    assert story.accounts.named(lookalike).id == story.accounts.resolve(lookalike).id == account
+    assert story.accounts.resolve_for_login(name).id == account
 
 
 def test_a_lookalike_does_not_hide_the_account_that_is_meant():
@@ -111,7 +111,7 @@ def test_a_lookalike_does_not_hide_the_account_that_is_meant():
     story = Story()
     story.registered_before("со'со")
     latin = story.registered_before("co’co")
-    assert story.accounts.meant("co'co").id == story.accounts.logging_in("co'co").id == latin
+    assert story.accounts.resolve("co'co").id == story.accounts.resolve_for_login("co'co").id == latin
 
 
 def test_a_name_belongs_to_the_first_entry_that_asks_for_it():
@@ -192,7 +192,7 @@ def test_what_was_asked_for_in_a_session_that_is_over_by_then_is_void():
     by = By(root, "")
 
     def asks(session, account=root):
-        return commands.asked_in(commands.set_role(bob, Role.ADMIN, by), account, session)
+        return commands.bind_to_session(commands.set_role(bob, Role.ADMIN, by), account, session)
 
     story.done(asks(own))
     story.done(asks(short))
@@ -209,7 +209,7 @@ def test_what_was_asked_for_in_a_session_that_is_over_by_then_is_void():
         commands.set_password(root, "new", if_password=root, keep=own),
         commands.record("remove room", "r", by),
     ):
-        assert story.do(commands.asked_in(command, root, own))[1] == "token_invalid"
+        assert story.do(commands.bind_to_session(command, root, own))[1] == "token_invalid"
     assert len(story.accounts.audit) == audit
     story.done(token)
 
@@ -421,8 +421,8 @@ def test_what_is_no_state_is_refused():
         (b"", commands.revoke(1, [2]).value.replace(b"[2]", b'["2"]')),
         (b"", commands.begin_session(1, b"short", SessionKind.LOGIN, lifetime_ms=1).value),
         (b"", commands.begin_session(1, digest(1), SessionKind.LOGIN, lifetime_ms=0).value),
-        (b"", commands.asked_in(commands.disable(1, HERE), 1, 2).value.replace(b"[1,2]", b"2")),
-        (b"", commands.asked_in(commands.disable(1, HERE), 1, 2).value.replace(b"[1,2]", b"[1,null]")),
+        (b"", commands.bind_to_session(commands.disable(1, HERE), 1, 2).value.replace(b"[1,2]", b"2")),
+        (b"", commands.bind_to_session(commands.disable(1, HERE), 1, 2).value.replace(b"[1,2]", b"[1,null]")),
         (b"general", commands.record("a", "b", HERE).value),
     ],
 )
@@ -458,7 +458,7 @@ ANYWHERE = st.one_of(
     st.builds(commands.revoke, IDS, st.none() | st.lists(IDS)),
     st.builds(commands.record, st.just("x"), st.just("y"), ADMIN),
 )
-COMMANDS = ANYWHERE | st.builds(commands.asked_in, ANYWHERE, IDS, IDS)
+COMMANDS = ANYWHERE | st.builds(commands.bind_to_session, ANYWHERE, IDS, IDS)
 
 
 @given(st.lists(COMMANDS, max_size=40), st.lists(st.integers(1, 40), max_size=5))

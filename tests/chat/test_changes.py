@@ -8,17 +8,14 @@ from typing import Any
 import orjson
 import pytest
 
-from raftchat.chat import access_commands as access
 from raftchat.chat import account_commands as accounts
 from raftchat.chat import message_edits as changes_module
-from raftchat.chat.access_commands import RoomRole
 from raftchat.chat.account_commands import LOOPBACK, By, Role
 from raftchat.chat.apply import apply_command
 from raftchat.chat.commands import (
     KIND_DELETE,
     KIND_EDIT,
     Command,
-    Refused,
     RoomTrim,
     delete_message,
     edit_message,
@@ -27,8 +24,10 @@ from raftchat.chat.commands import (
     trim_json,
     trim_rooms,
 )
-from raftchat.chat.errors import BadCommand, NewerState
-from raftchat.chat.message_edits import EDITS_MAX, Places, Right
+from raftchat.chat.errors import BadCommand, NewerState, Refused
+from raftchat.chat.message_edits import EDITS_MAX, Quota, Right
+from raftchat.chat.rooms import access_commands as access
+from raftchat.chat.rooms.access_commands import RoomRole
 from raftchat.chat.state import VERSION, ChatState
 from raftchat.config import Config
 
@@ -156,12 +155,12 @@ def changed(state: ChatState, command: Command) -> bool:
 def few(monkeypatch: pytest.MonkeyPatch) -> None:
     """Places for few changes."""
     places = {
-        Right.EDIT: Places(5, 3),
-        Right.DELETE: Places(7, 4),
-        Right.OWNER: Places(9, 6),
-        Right.ADMIN: Places(10, 3),
+        Right.EDIT: Quota(5, 3),
+        Right.DELETE: Quota(7, 4),
+        Right.OWNER: Quota(9, 6),
+        Right.ADMIN: Quota(10, 3),
     }
-    monkeypatch.setattr(changes_module, "PLACES", places)
+    monkeypatch.setattr(changes_module, "QUOTAS", places)
 
 
 @pytest.mark.usefixtures("few")

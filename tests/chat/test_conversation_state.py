@@ -17,9 +17,9 @@ from raftchat.chat.conversation import store
 from raftchat.chat.conversation._rows import Rows
 from raftchat.chat.conversation.commands import KIND_PIN, KIND_REACTION, is_emoji, parse_toggle, pin, react
 from raftchat.chat.conversation.mentions import mentions_in
-from raftchat.chat.conversation.served import name_json
 from raftchat.chat.conversation.store import Changed
 from raftchat.chat.message import encode_post
+from raftchat.chat.rendering import name_json
 from raftchat.chat.state import ChatState
 from raftchat.datadir import snapshot
 from tests.chat.conversation_model import Model, members_by_id

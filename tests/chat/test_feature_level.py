@@ -7,9 +7,9 @@ import pytest
 
 from raftchat._log import Entry
 from raftchat.chat.apply import apply_command
-from raftchat.chat.errors import BadCommand
+from raftchat.chat.errors import BadCommand, NewerState
 from raftchat.chat.feature_level import FIRST, KIND_LEVEL, KNOWN, raise_level
-from raftchat.chat.state import COMMANDS, VERSION, ChatState, NewerState
+from raftchat.chat.state import COMMANDS, VERSION, ChatState
 
 
 def command(state: ChatState, key: bytes, value: bytes) -> None:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from raftchat.chat.commands import Refused
+from raftchat.chat.errors import Refused
 from raftchat.chat.text import check_text, check_user, room_key
 from raftchat.config import Config
 

@@ -10,10 +10,10 @@ import orjson
 import pytest
 
 from raftchat.chat import long_json
-from raftchat.chat.access import Member, PrivateRoom
-from raftchat.chat.access_commands import RoomRole
 from raftchat.chat.message_edits import Right
 from raftchat.chat.policy import Policy
+from raftchat.chat.rooms.access import Member, PrivateRoom
+from raftchat.chat.rooms.access_commands import RoomRole
 from raftchat.chat.state import ChatState
 
 from .memory_log import MemoryLog

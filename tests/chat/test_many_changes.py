@@ -11,7 +11,7 @@ import pytest
 
 from raftchat.chat.long_json import dumps
 from raftchat.chat.message_edits import Changes, Right
-from raftchat.chat.room import Room
+from raftchat.chat.rooms.room import Room
 
 ROOMS = [b"a", b"b", b"c"]
 

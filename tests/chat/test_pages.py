@@ -8,7 +8,7 @@ from hypothesis import strategies as st
 
 from raftchat.chat import pages
 from raftchat.chat.pages import Page
-from raftchat.chat.room import Room
+from raftchat.chat.rooms.room import Room
 
 KEY = b"a"
 LAST_INDEX = 130

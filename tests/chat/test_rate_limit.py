@@ -48,10 +48,10 @@ def test_no_stretch_of_time_has_more_than_burst_and_rate_and_waiting_always_help
 def test_what_did_not_count_is_given_back() -> None:
     limit = RateLimit(1.0, 2)
     assert limit.take("a", 0.0) == limit.take("a", 0.0) == 0.0
-    limit.give_back("a", 0.0)
+    limit.refund("a", 0.0)
     assert limit.take("a", 0.0) == 0.0
     assert limit.take("a", 0.0) > 0
-    limit.give_back("a", 50.0)
+    limit.refund("a", 50.0)
     assert len(limit) == 0
 
 

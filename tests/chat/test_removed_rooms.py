@@ -5,10 +5,10 @@ from __future__ import annotations
 import orjson
 import pytest
 
-from raftchat.chat import removed_rooms
 from raftchat.chat.commands import delete_message, remove_room
-from raftchat.chat.removed_rooms import REMEMBERED_MS, RemovedRooms
-from raftchat.chat.room import Room
+from raftchat.chat.rooms import removed_rooms
+from raftchat.chat.rooms.removed_rooms import REMEMBERED_MS, RemovedRooms
+from raftchat.chat.rooms.room import Room
 from raftchat.chat.state import ChatState
 from tests.chat.memory_log import MemoryLog
 from tests.chat.test_state import applied

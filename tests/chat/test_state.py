@@ -20,8 +20,9 @@ from raftchat.chat.commands import (
     trim_json,
     trim_rooms,
 )
+from raftchat.chat.errors import NewerState, UnknownKind
 from raftchat.chat.policy import Policy
-from raftchat.chat.state import VERSION, ChatState, NewerState, UnknownKind
+from raftchat.chat.state import VERSION, ChatState
 
 from .memory_log import MemoryLog
 

@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 
-from tests.cli.test_work import invoke
+from tests.cli.test_offline_commands import invoke
 
 STATUS = {
     "ID": 2,

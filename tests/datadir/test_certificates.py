@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from raftchat.certificates import BadCertificate, _times, ends, last_ends, server_context
+from raftchat.certificates import BadCertificate, _times, expiry, latest_expiry, server_context
 from raftchat.peers.tls import peer_contexts
 from raftchat.supervisor.certificate_watch import CertificateWatch, Shown
 from tests.certificates import Authority
@@ -26,7 +26,7 @@ def authority(tmp_path: Path) -> Authority:
 def test_the_end_of_a_certificate_is_read_in_both_ways_to_write_a_time(authority: Authority, years: int) -> None:
     """From 2050 on a year has four digits (RFC 5280, 4.1.2.5)."""
     end = NOW.replace(year=NOW.year + years)
-    assert ends(authority.issue(ends=end).cert) == end
+    assert expiry(authority.issue(ends=end).cert) == end
 
 
 def test_what_is_no_certificate_is_told_and_nothing_else_happens(authority: Authority, tmp_path: Path) -> None:
@@ -49,9 +49,9 @@ def test_what_is_no_certificate_is_told_and_nothing_else_happens(authority: Auth
     ):
         (tmp_path / "x.pem").write_text(text)
         with pytest.raises(BadCertificate, match=r"x\.pem is no certificate"):
-            ends(str(tmp_path / "x.pem"))
+            expiry(str(tmp_path / "x.pem"))
     with pytest.raises(BadCertificate, match="No such file"):
-        ends(str(tmp_path / "nowhere.pem"))
+        expiry(str(tmp_path / "nowhere.pem"))
 
 
 def watch(*paths: str, now: datetime.datetime = NOW) -> CertificateWatch:
@@ -90,11 +90,11 @@ def test_an_authority_is_good_as_long_as_one_in_its_file_is(tmp_path: Path) -> N
         Authority(tmp_path).issue(f"{days}", ends=NOW + datetime.timedelta(days=days)) for days in (3, 9, 5)
     ]
     authorities.write_text("# several\n" + "".join(Path(one.cert).read_text() for one in certificates))
-    assert last_ends(str(authorities)) == NOW + datetime.timedelta(days=9)
-    assert ends(str(authorities)) == NOW + datetime.timedelta(days=3)
+    assert latest_expiry(str(authorities)) == NOW + datetime.timedelta(days=9)
+    assert expiry(str(authorities)) == NOW + datetime.timedelta(days=3)
     authorities.write_text("")
     with pytest.raises(BadCertificate, match="is no certificate"):
-        last_ends(str(authorities))
+        latest_expiry(str(authorities))
 
 
 def test_only_what_is_good_is_taken_up(authority: Authority, caplog: pytest.LogCaptureFixture) -> None:
@@ -133,11 +133,11 @@ def test_files_for_clients_are_tried_before_they_are_used(authority: Authority) 
 @pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16", "utf-16-le"])
 def test_files_that_windows_saved_are_used_like_others(authority: Authority, encoding: str) -> None:
     own = authority.issue()
-    end = ends(own.cert)
+    end = expiry(own.cert)
     for path in (own.cert, own.key, own.ca):
         text = "# für alle\n" + Path(path).read_text()
         Path(path).write_bytes(text.replace("\n", "\r\n").encode(encoding))
-    assert ends(own.cert) == end
+    assert expiry(own.cert) == end
     server_context(own.cert, own.key)
     assert len(peer_contexts(own.cert, own.key, own.ca).dials.get_ca_certs()) == 1
 

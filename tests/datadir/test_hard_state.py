@@ -145,8 +145,8 @@ def test_a_rotten_slot_is_mended_when_it_is_found() -> None:
     HardStateFile(disk).write(4, 2, 8)
     for byte in (8, SLOT_STRIDE_BYTES + 8):
         disk.now[byte] ^= 1
-        assert HardStateFile(disk).mended
-    assert not HardStateFile(disk).mended
+        assert HardStateFile(disk).repaired
+    assert not HardStateFile(disk).repaired
     assert values(HardStateFile(disk)) == (4, 2, 8)
 
 

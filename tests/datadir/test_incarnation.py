@@ -13,7 +13,7 @@ import orjson
 import pytest
 
 from raftchat.backup.backup import backup
-from raftchat.datadir import hard_state, identity, incarnation, lock, marker
+from raftchat.datadir import copy_detection, hard_state, identity, incarnation, lock
 from raftchat.datadir.errors import StorageError
 from tests.backup.data_dir import DataDir
 
@@ -30,10 +30,10 @@ def directory(tmp_path: Path) -> str:
 @pytest.fixture
 def told(monkeypatch: pytest.MonkeyPatch) -> Callable[[bool], None]:
     """Whether the file system tells times of birth from now on."""
-    born_ns = marker._born_ns
+    born_ns = copy_detection._born_ns
 
     def tell(tells: bool) -> None:
-        monkeypatch.setattr(marker, "_born_ns", born_ns if tells else lambda path: 0)
+        monkeypatch.setattr(copy_detection, "_born_ns", born_ns if tells else lambda path: 0)
 
     return tell
 

@@ -11,7 +11,7 @@ import pytest
 from raftchat import _log
 from raftchat.config import Config
 from raftchat.console.exits import CANNOT_START, NodeFailed
-from raftchat.datadir.mapping_limit import Mappings, explained, limit
+from raftchat.datadir.mapping_limit import MappingMonitor, explain, limit
 from raftchat.node.endings import ending_of
 from raftchat.node.opening import open_directory
 from tests.backup.data_dir import DataDir
@@ -32,13 +32,13 @@ class Proc:
 
 def test_it_is_told_well_before_and_again_as_it_gets_closer(tmp_path: Path, caplog: pytest.LogCaptureFixture) -> None:
     proc = Proc(tmp_path)
-    mappings = Mappings(str(tmp_path))
+    mappings = MappingMonitor(str(tmp_path))
     told = []
     for segments, count in enumerate([799, 800, 820, 850, 700, 810], 1):
         proc.has(count)
         caplog.clear()
-        mappings.look(segments)
-        mappings.look(segments)
+        mappings.check(segments)
+        mappings.check(segments)
         told.append(len(caplog.records))
     assert told == [0, 1, 0, 1, 0, 1]
     assert "81 % of the mappings that the kernel allows it, 1000 (vm.max_map_count)" in caplog.text
@@ -49,17 +49,17 @@ def test_where_the_kernel_does_not_tell_nothing_is_said(
     tmp_path: Path, caplog: pytest.LogCaptureFixture, allowed: str
 ) -> None:
     Proc(tmp_path, allowed).has(10**5)
-    Mappings(str(tmp_path)).look(1)
-    Mappings(str(tmp_path / "nowhere")).look(1)
+    MappingMonitor(str(tmp_path)).check(1)
+    MappingMonitor(str(tmp_path / "nowhere")).check(1)
     assert not caplog.records
 
 
 def test_an_error_names_the_limit_and_how_to_raise_it(tmp_path: Path) -> None:
     Proc(tmp_path)
-    words = explained(NO_MEMORY, str(tmp_path))
+    words = explain(NO_MEMORY, str(tmp_path))
     assert "allows a process 1000 (vm.max_map_count)" in words
     assert "sysctl -w vm.max_map_count=" in words
-    assert explained(OSError(errno.EIO, "Input/output error")) == "[Errno 5] Input/output error"
+    assert explain(OSError(errno.EIO, "Input/output error")) == "[Errno 5] Input/output error"
 
 
 def test_at_the_start_and_while_it_runs(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -10,7 +10,7 @@ from raftchat import _log
 from raftchat.config import Config
 from raftchat.console.exits import CANNOT_START, CORRUPT, NodeFailed
 from raftchat.datadir import incarnation, removed
-from raftchat.datadir.cluster_view import View
+from raftchat.datadir.cluster_view import ClusterView
 from raftchat.datadir.ownership import Ask, bootstrap, examine
 from raftchat.node.opening import open_directory
 from tests.backup.data_dir import DataDir
@@ -63,7 +63,7 @@ def test_a_removed_member_does_not_start_again_and_is_told_how_to_come_back(tmp_
 
 def asked(cluster_id: str, members: dict[int, str], at: int = 9, epoch: int = 1) -> Ask:
     """Everybody else says this."""
-    return lambda url: View(cluster_id, epoch, at, members, "http://127.0.0.1:12380", is_new=False)
+    return lambda url: ClusterView(cluster_id, epoch, at, members, "http://127.0.0.1:12380", is_new=False)
 
 
 def test_a_directory_of_which_nothing_came_is_anybodys(tmp_path: Path) -> None:

@@ -10,7 +10,7 @@ from pathlib import Path
 from raftchat import _log
 from raftchat.chat.state import ChatState
 from raftchat.datadir import segment_files, snapshot
-from raftchat.datadir.give_back import given_back_in_steps
+from raftchat.datadir.deallocation import freed_in_steps
 from tests.faults.crash_found import Found
 from tests.faults.crash_kit import Operation, Say, filled
 
@@ -99,7 +99,7 @@ class Compact(Operation):
             log.install(_log.place(str(root / "data" / "log"), made))
             say("installed")
         for segment in log.retired():
-            with given_back_in_steps(segment.path, lambda: False, 1024):
+            with freed_in_steps(segment.path, lambda: False, 1024):
                 log.unlink([segment])
         say("unlinked")
         log.close()

@@ -15,7 +15,7 @@ from standardwebhooks import Webhook
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.hooks import registry
 from raftchat.chat.hooks.commands import Progress, create_hook, report_progress
-from raftchat.chat.social.direct import open_direct
+from raftchat.chat.rooms.direct import open_direct
 from raftchat.chat.state import ChatState
 from raftchat.client import Client
 from raftchat.server.hooks import sender

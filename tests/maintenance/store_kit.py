@@ -11,11 +11,11 @@ from pathlib import Path
 from typing import Any, cast
 
 from raftchat import _log
-from raftchat.chat.retention import Command
+from raftchat.chat.commands import Command
 from raftchat.chat.state import ChatState
 from raftchat.config import KIB, Config
 from raftchat.datadir import ownership
-from raftchat.datadir.give_back import give_back_end
+from raftchat.datadir.deallocation import free_unused_tail
 from raftchat.datadir.hard_state import OsFile
 from raftchat.maintenance.files import StoreFiles
 from raftchat.maintenance.maintenance import Maintenance
@@ -146,7 +146,7 @@ class Owner:
         self.rolls += 1
         path, used_bytes = self.log.segments()[-1].path, self.log.active_used_bytes
         self.log.roll()
-        give_back_end(path, used_bytes)
+        free_unused_tail(path, used_bytes)
 
     def posts_wait(self, wait: bool) -> None:
         self.waits = wait

@@ -12,7 +12,7 @@ import pytest
 
 from raftchat import _log
 from raftchat.console.exits import CORRUPT, NodeFailed
-from raftchat.datadir import snapshot, unlinked
+from raftchat.datadir import file_rescue, snapshot
 from raftchat.datadir.hard_state import OsFile
 from raftchat.maintenance.log_watch import LogWatch
 from tests.backup.data_dir import DataDir, new_segment_id
@@ -184,14 +184,14 @@ def test_what_the_node_removes_itself_is_no_alarm(node: DataDir, monkeypatch: py
 def test_what_was_let_go_meanwhile_does_not_come_back(node: DataDir, monkeypatch: pytest.MonkeyPatch) -> None:
     """A segment without those around it would keep the log from being opened."""
     first = node.log.segments()[0]
-    save = unlinked.save
+    save = file_rescue.save
 
     def slow(path: str, size_bytes: int, known: int | None) -> str:
         saved = save(path, size_bytes, known)
         node.log.unlink(node.log.drop_prefix(first.last_index + 1))
         return saved
 
-    monkeypatch.setattr(unlinked, "save", slow)
+    monkeypatch.setattr(file_rescue, "save", slow)
     os.unlink(first.path)
     assert look(node) == []
     assert first.path not in everything(node)
@@ -205,7 +205,7 @@ def test_without_room_the_node_goes_on_until_there_is_some(
     before = everything(node)
     os.unlink(node.log.segments()[0].path)
     with monkeypatch.context() as full:
-        full.setattr(unlinked, "save", failing(28, "No space left on device"))
+        full.setattr(file_rescue, "save", failing(28, "No space left on device"))
         assert look(node) == []
     assert "do not stop this node" in caplog.text
     assert look(node) == []
@@ -213,7 +213,7 @@ def test_without_room_the_node_goes_on_until_there_is_some(
 
 
 def test_what_cannot_be_written_back_ends_the_node(node: DataDir, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(unlinked, "save", failing(5, "Input/output error"))
+    monkeypatch.setattr(file_rescue, "save", failing(5, "Input/output error"))
     os.unlink(node.log.segments()[0].path)
     (failure,) = look(node)
     assert "Input/output error" in str(failure)

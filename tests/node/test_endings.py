@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from raftchat._log import CorruptLog
-from raftchat.chat.state import UnknownKind
+from raftchat.chat.errors import UnknownKind
 from raftchat.console.exits import CANNOT_START, CORRUPT, RUNTIME, NodeFailed
 from raftchat.node.endings import ending_of
 

@@ -8,7 +8,7 @@ from collections.abc import Mapping
 import pytest
 
 from raftchat.datadir import identity
-from raftchat.datadir.cluster_view import View
+from raftchat.datadir.cluster_view import ClusterView
 from raftchat.datadir.identity import Identity
 from raftchat.node.membership import existing_cluster
 from raftchat.node.membership.existing_cluster import ExistingCluster, judge
@@ -20,8 +20,8 @@ MINE = identity.bootstrap(3, [A, B, C])
 
 def view(
     members: Mapping[int, str], *, at: int = 5, cluster: str = "c1", epoch: int = 1, is_new: bool | None = False
-) -> View:
-    return View(cluster, epoch, at, dict(members), "http://127.0.0.1:12380", is_new)
+) -> ClusterView:
+    return ClusterView(cluster, epoch, at, dict(members), "http://127.0.0.1:12380", is_new)
 
 
 HAS_ME = {1: A, 3: C, 4: D}
@@ -69,21 +69,23 @@ IN_THE_WAY = {
 
 
 @pytest.mark.parametrize(("told", "words"), IN_THE_WAY.values(), ids=IN_THE_WAY.keys())
-def test_what_is_in_the_way_is_told_with_the_remedy(told: dict[str, View], words: str) -> None:
+def test_what_is_in_the_way_is_told_with_the_remedy(told: dict[str, ClusterView], words: str) -> None:
     found, problem = judge(MINE, told)
     assert found is None
     assert words in problem
 
 
-def looked(answers: list[dict[str, View]], monkeypatch: pytest.MonkeyPatch, patience: int = 100) -> list[Identity]:
+def looked(
+    answers: list[dict[str, ClusterView]], monkeypatch: pytest.MonkeyPatch, patience: int = 100
+) -> list[Identity]:
     """What is joined when the others answer with one of these after the other."""
     monkeypatch.setattr(existing_cluster, "ASK_INTERVAL_S", 0)
     joined: list[Identity] = []
     rounds = iter(answers)
-    now: dict[str, View] = {}
+    now: dict[str, ClusterView] = {}
     left = patience
 
-    def ask(url: str) -> View:
+    def ask(url: str) -> ClusterView:
         nonlocal now
         if url == A:
             now = next(rounds, now)

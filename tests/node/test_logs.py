@@ -55,7 +55,7 @@ def test_json_lines_are_one_object_each() -> None:
 def test_json_lines_carry_the_node_once_it_is_known(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(logs, "_node_id", 0)
     assert "Node" not in json.loads(written(io.StringIO(), "json").splitlines()[0])
-    logs.belong_to(3)
+    logs.set_node_id(3)
     assert [json.loads(line)["Node"] for line in written(io.StringIO(), "json").splitlines()] == [3, 3]
 
 

@@ -15,7 +15,7 @@ import pytest
 
 from raftchat import _log
 from raftchat.config import MIB, Config
-from raftchat.datadir.give_back import give_back_end
+from raftchat.datadir.deallocation import free_unused_tail
 from raftchat.maintenance.files import used_bytes
 from raftchat.node.catch_up import better_below
 from raftchat.node.maintenance_thread import LogOwnerProxy
@@ -141,7 +141,7 @@ def test_a_segment_that_was_sealed_early_occupies_what_is_in_it(tmp_path: Path) 
     log.roll()
     (sealed, _) = log.segments()
     assert used_bytes(sealed) == SEGMENT_BYTES, "its blocks are reserved"
-    give_back_end(sealed.path, 5000)
+    free_unused_tail(sealed.path, 5000)
     assert used_bytes(sealed) == 8192
     os.unlink(sealed.path)
     assert used_bytes(sealed) == SEGMENT_BYTES

@@ -8,7 +8,7 @@ from unittest.mock import Mock
 
 from raftchat import _log
 from raftchat.chat.keys import Keys
-from raftchat.chat.my_rooms import KIND_MARKS, Mark, create_room, parse_marks, set_marks
+from raftchat.chat.rooms.my_rooms import KIND_MARKS, Mark, create_room, parse_marks, set_marks
 from raftchat.config import Config
 from raftchat.ipc.frames import Accepted, Refusal
 from raftchat.node.key_table import KeyTable

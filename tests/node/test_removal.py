@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from raftchat.datadir import removed
-from raftchat.datadir.cluster_view import View
+from raftchat.datadir.cluster_view import ClusterView
 from raftchat.datadir.identity import joined
 from raftchat.node.membership.removal import RemovalDetector
 from raftchat.peers import cluster_info
@@ -77,4 +77,4 @@ def test_a_peer_that_is_ahead_knows_better(member: Member) -> None:
 def test_others_are_told_what_is_committed(member: Member) -> None:
     member.commits(20, members([1, 4]))
     view = cluster_info.decode(member.belonging.describe())
-    assert view == View("c1", 2, 20, {1: "http://node1", 4: "http://node4"}, "http://api", False)
+    assert view == ClusterView("c1", 2, 20, {1: "http://node1", 4: "http://node4"}, "http://api", False)

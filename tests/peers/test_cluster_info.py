@@ -11,7 +11,7 @@ import pytest
 from raftchat.config import Config
 from raftchat.console.exits import CANNOT_START, NodeFailed
 from raftchat.datadir import identity, ownership, removed
-from raftchat.datadir.cluster_view import View
+from raftchat.datadir.cluster_view import ClusterView
 from raftchat.datadir.errors import CorruptFile
 from raftchat.node import opening
 from raftchat.peers import cluster_info
@@ -23,21 +23,21 @@ THREE = dict(enumerate(URLS[:3], start=1))
 FOUR = dict(enumerate(URLS, start=1))
 
 
-def view(members: dict[int, str], at: int = 5, cluster: str = "c1") -> View:
-    return View(cluster, 1, at, members, "http://127.0.0.1:12380")
+def view(members: dict[int, str], at: int = 5, cluster: str = "c1") -> ClusterView:
+    return ClusterView(cluster, 1, at, members, "http://127.0.0.1:12380")
 
 
 class Patience(Exception):
     """The test has waited long enough."""
 
 
-def waits(answers: dict[str, list[View | Exception]], node: int = 4, urls: list[str] = URLS) -> View:
+def waits(answers: dict[str, list[ClusterView | Exception]], node: int = 4, urls: list[str] = URLS) -> ClusterView:
     """Each node answers with one after the other, and with the last for ever."""
-    turns: dict[str, Iterator[View | Exception]] = {url: iter(told) for url, told in answers.items()}
-    last: dict[str, View | Exception] = {}
+    turns: dict[str, Iterator[ClusterView | Exception]] = {url: iter(told) for url, told in answers.items()}
+    last: dict[str, ClusterView | Exception] = {}
     slept = 0
 
-    def ask(url: str) -> View:
+    def ask(url: str) -> ClusterView:
         last[url] = next(turns[url], last.get(url, OSError("never")))
         answer = last[url]
         if isinstance(answer, Exception):
@@ -55,7 +55,7 @@ def waits(answers: dict[str, list[View | Exception]], node: int = 4, urls: list[
 
 def test_it_is_let_in_once_one_of_the_others_knows(caplog: pytest.LogCaptureFixture) -> None:
     caplog.set_level(logging.INFO)
-    behind: list[View | Exception] = [view(THREE)]
+    behind: list[ClusterView | Exception] = [view(THREE)]
     told = waits(
         {URLS[0]: [OSError("refused"), view(THREE), view(FOUR, 9)], URLS[1]: behind, URLS[2]: [OSError("down")]}
     )
@@ -75,7 +75,7 @@ def test_ids_that_are_gone_are_not_asked() -> None:
 
 def test_it_waits_for_somebody_to_answer(caplog: pytest.LogCaptureFixture) -> None:
     caplog.set_level(logging.INFO)
-    down: list[View | Exception] = [OSError(111, "Connection refused")]
+    down: list[ClusterView | Exception] = [OSError(111, "Connection refused")]
     with pytest.raises(Patience):
         waits(dict.fromkeys(URLS[:3], down))
     assert "Waiting for a node of the cluster to answer" in caplog.text
@@ -96,7 +96,7 @@ def test_two_that_join_wait_for_a_member() -> None:
     ],
 )
 def test_what_waiting_would_not_change_ends_it(members: dict[int, str], words: str) -> None:
-    answers: list[View | Exception] = [view(members)]
+    answers: list[ClusterView | Exception] = [view(members)]
     with pytest.raises(NodeFailed, match=words) as failed:
         waits(dict.fromkeys(URLS[:3], answers))
     assert failed.value.code == CANNOT_START
@@ -104,7 +104,7 @@ def test_what_waiting_would_not_change_ends_it(members: dict[int, str], words: s
 
 def test_one_that_is_new_is_of_no_other_cluster() -> None:
     """It was started with the list that it is to join by, and waits as well."""
-    new = View("c2", 1, 0, FOUR, "http://127.0.0.1:1", is_new=True)
+    new = ClusterView("c2", 1, 0, FOUR, "http://127.0.0.1:1", is_new=True)
     assert waits({URLS[0]: [view(FOUR)], URLS[1]: [new], URLS[2]: [OSError("down")]}) == view(FOUR)
 
 

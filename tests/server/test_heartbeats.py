@@ -11,7 +11,7 @@ from websockets.exceptions import ConnectionClosed
 from websockets.sync.client import ClientConnection
 
 from raftchat import _log
-from raftchat.chat.state import UnknownKind
+from raftchat.chat.errors import UnknownKind
 from raftchat.config import Config
 from raftchat.server import server
 from tests.server.support import record, running

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from raftchat.chat.room import Room
+from raftchat.chat.rooms.room import Room
 from raftchat.server.services.page_cache import PageCache
 from tests.server.support import FakeRaft, Worker, running
 

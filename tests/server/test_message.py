@@ -14,7 +14,7 @@ from websockets.sync.client import connect
 from raftchat import _log
 from raftchat.chat import message_edits
 from raftchat.chat.commands import edit_message
-from raftchat.chat.message_edits import Places, Right
+from raftchat.chat.message_edits import Quota, Right
 from raftchat.config import Config
 from raftchat.ipc.frames import Accepted
 from tests.server.keeper import Keeper
@@ -295,8 +295,8 @@ def test_who_changes_very_much_is_told_so_and_administrators_still_delete(
     worker: Worker, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(message_edits, "EDITS_MAX", 2)
-    monkeypatch.setitem(message_edits.PLACES, Right.EDIT, Places(4, 3))
-    monkeypatch.setitem(message_edits.PLACES, Right.DELETE, Places(5, 4))
+    monkeypatch.setitem(message_edits.QUOTAS, Right.EDIT, Quota(4, 3))
+    monkeypatch.setitem(message_edits.QUOTAS, Right.DELETE, Quota(5, 4))
     admin, anna, ben = member(worker, "root", Role="admin"), member(worker, "anna"), member(worker, "ben")
     ids = [posted(worker, anna, text=str(number)) for number in range(4)]
     bens = [posted(worker, ben, text=str(number)) for number in range(4)]

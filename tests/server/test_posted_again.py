@@ -12,9 +12,9 @@ import pytest
 from websockets.sync.client import connect
 
 from raftchat import _log
-from raftchat.chat import access_commands
 from raftchat.chat.account_commands import By
 from raftchat.chat.commands import Command, RoomTrim, delete_message, remove_room, trim_json, trim_rooms
+from raftchat.chat.rooms import access_commands
 from raftchat.config import Config
 from raftchat.ipc.frames import FrameType
 from tests.server.support import Worker, running, wait_for

@@ -15,10 +15,10 @@ import pytest
 from websockets.sync.client import ClientConnection, connect
 
 from raftchat import _log
-from raftchat.chat import access_commands
 from raftchat.chat.account_commands import By
 from raftchat.chat.commands import RoomTrim, remove_room, trim_json, trim_rooms
 from raftchat.chat.feature_level import raise_level
+from raftchat.chat.rooms import access_commands
 from raftchat.config import Config
 from raftchat.server.openapi import document
 from tests.server.support import Worker, record, running

@@ -373,7 +373,7 @@ def test_an_entry_of_an_unknown_kind_ends_the_worker_and_is_named(
 ) -> None:
     """Row 33: to skip it would be to disagree with newer nodes for ever."""
     from raftchat import _log
-    from raftchat.chat.state import UnknownKind
+    from raftchat.chat.errors import UnknownKind
 
     with Worker(tmp_path) as worker:
         worker.wait_serving()

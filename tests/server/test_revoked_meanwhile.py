@@ -16,8 +16,8 @@ from websockets.sync.client import connect
 
 from raftchat import _log
 from raftchat.chat import account_commands as commands
-from raftchat.chat.access_commands import RoomRole, set_member
 from raftchat.chat.account_commands import By
+from raftchat.chat.rooms.access_commands import RoomRole, set_member
 from raftchat.config import Config
 from raftchat.server.fast_path.posts import PostCycle
 from tests.server.support import TIME_MS, Worker, read_answer, running, wait_for

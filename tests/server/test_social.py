@@ -13,12 +13,12 @@ import httpx2
 import pytest
 from websockets.sync.client import ClientConnection
 
-from raftchat.chat import access_commands, account_commands
-from raftchat.chat.access_commands import RoomRole
+from raftchat.chat import account_commands
 from raftchat.chat.commands import remove_room, set_retention
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.policy import Policy
-from raftchat.chat.social import direct, topics
+from raftchat.chat.rooms import access_commands, direct, topics
+from raftchat.chat.rooms.access_commands import RoomRole
 from raftchat.chat.state import ChatState
 from raftchat.ipc.frames import encode_signal
 from raftchat.server.services.social.presence import EXPIRY_S, INTERVAL_S

@@ -15,8 +15,8 @@ from websockets.exceptions import InvalidStatus
 from websockets.sync.client import connect
 
 from raftchat import _log
-from raftchat.chat.access_commands import make_private
 from raftchat.chat.account_commands import LOOPBACK, By, Role, register
+from raftchat.chat.rooms.access_commands import make_private
 from raftchat.server.services import replica
 from tests.server.support import TIME_MS, FakeRaft, Worker, record, wait_for
 from tests.server.test_login import FAST

@@ -12,7 +12,8 @@ import pytest
 
 from raftchat import _log
 from raftchat.chat.accounts import Session
-from raftchat.chat.commands import KIND_POST, Refused
+from raftchat.chat.commands import KIND_POST
+from raftchat.chat.errors import Refused
 from raftchat.chat.message import post_value
 from raftchat.config import Config
 from raftchat.ipc.outcome import Failure, Outcome, Posted

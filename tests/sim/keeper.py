@@ -12,9 +12,9 @@ from collections.abc import Collection, Mapping, Sequence
 from math import inf
 from typing import TYPE_CHECKING, Any
 
+from raftchat.chat.commands import Command
 from raftchat.chat.feature_level import KNOWN
-from raftchat.chat.retention import Command
-from raftchat.chat.snapshot_references import SnapshotReferences, kept
+from raftchat.chat.snapshot_references import SnapshotReferences, references_of
 from raftchat.chat.state import ChatState
 from raftchat.datadir import snapshot as snapshots
 from raftchat.maintenance import scrub
@@ -263,7 +263,7 @@ class Keeper:
         return path
 
     def kept(self, path: str) -> SnapshotReferences:
-        return kept(ChatState.decode(self._storage.snapshot(path).state))
+        return references_of(ChatState.decode(self._storage.snapshot(path).state))
 
     def drop_incoming(self, commit_index: int) -> bool:
         return False  # A simulated disk has room for what is left over.

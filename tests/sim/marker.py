@@ -5,11 +5,11 @@ from __future__ import annotations
 from random import Random
 from typing import TYPE_CHECKING
 
-from raftchat.chat.account_commands import SessionKind, asked_in, begin_session
+from raftchat.chat.account_commands import SessionKind, begin_session, bind_to_session
 from raftchat.chat.commands import Command
-from raftchat.chat.my_rooms import LEVEL, NOTIFY, Mark, create_room, set_marks
-from raftchat.chat.social.direct import open_direct
-from raftchat.chat.social.topics import set_topic
+from raftchat.chat.rooms.direct import open_direct
+from raftchat.chat.rooms.my_rooms import LEVEL, NOTIFY, Mark, create_room, set_marks
+from raftchat.chat.rooms.topics import set_topic
 from tests.reference_log.log import pack
 
 from .client import Client
@@ -48,7 +48,7 @@ class Marker(Client):
         self.tries.append(asked)
         batch = [asked]
         if sessions:
-            social = asked_in(self._social(), *random.choice(sessions))
+            social = bind_to_session(self._social(), *random.choice(sessions))
             batch.append(Post(len(self.tries) + 1, record=pack(*social)))
             self.tries.append(batch[-1])
         self._send(self._somebody(), batch)
@@ -65,7 +65,7 @@ class Marker(Client):
     def _next(self, sessions: list[tuple[int, int]]) -> Command:
         random = self._random
         if random.random() < 0.2:
-            return asked_in(create_room(self._room().encode()), *random.choice(sessions))
+            return bind_to_session(create_room(self._room().encode()), *random.choice(sessions))
         return set_marks([self._mark(*random.choice(sessions)) for _ in range(random.randint(1, 2))])
 
     def _room(self) -> str:

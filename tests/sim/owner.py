@@ -9,11 +9,11 @@ from __future__ import annotations
 from random import Random
 from typing import TYPE_CHECKING
 
-from raftchat.chat import access_commands as access
 from raftchat.chat import account_commands as accounts
-from raftchat.chat.access_commands import RoomRole
 from raftchat.chat.account_commands import LOOPBACK, By, Role, SessionKind
 from raftchat.chat.commands import Command, remove_room
+from raftchat.chat.rooms import access_commands as access
+from raftchat.chat.rooms.access_commands import RoomRole
 from tests.reference_log.log import pack
 
 from .client import Client

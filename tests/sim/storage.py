@@ -8,7 +8,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from raftchat.chat.keys import Keys
-from raftchat.chat.snapshot_references import kept
+from raftchat.chat.snapshot_references import references_of
 from raftchat.chat.state import ChatState
 from raftchat.datadir import snapshot as snapshots
 from raftchat.datadir.hard_state import HardStateFile, initial
@@ -157,7 +157,7 @@ class Storage:
         newest = self.snapshot(known[-1].path)
         state = ChatState.decode(newest.state)
         path = known[-1].path
-        known[-1] = Taken(newest.index, newest.term, newest.time_ms, newest.membership, path, kept(state))
+        known[-1] = Taken(newest.index, newest.term, newest.time_ms, newest.membership, path, references_of(state))
         keys = Keys.decode(newest.keys, self._plan.config)
         return Start(state, newest.membership, known[-2:], [taken.path for taken in known[:-2]], keys)
 

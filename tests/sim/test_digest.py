@@ -7,9 +7,7 @@ from typing import Any
 import orjson
 import pytest
 
-from raftchat.chat import access_commands as access
 from raftchat.chat import account_commands as accounts
-from raftchat.chat.access_commands import RoomRole
 from raftchat.chat.account_commands import LOOPBACK, By, Role, SessionKind
 from raftchat.chat.apply import apply_command
 from raftchat.chat.commands import KIND_POST, Command, delete_message, edit_message, remove_room, set_retention
@@ -17,10 +15,12 @@ from raftchat.chat.conversation.commands import react
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.files.commands import set_picture
 from raftchat.chat.hooks.commands import create_hook
-from raftchat.chat.my_rooms import Mark, create_room, set_marks
 from raftchat.chat.policy import Policy
-from raftchat.chat.social.direct import open_direct
-from raftchat.chat.social.topics import set_topic
+from raftchat.chat.rooms import access_commands as access
+from raftchat.chat.rooms.access_commands import RoomRole
+from raftchat.chat.rooms.direct import open_direct
+from raftchat.chat.rooms.my_rooms import Mark, create_room, set_marks
+from raftchat.chat.rooms.topics import set_topic
 from raftchat.chat.state import ChatState
 from raftchat.chat.team import commands as team
 from raftchat.config import Config

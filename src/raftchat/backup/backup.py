@@ -216,7 +216,7 @@ class _Copy:
             del self._made[path]
 
     def _life(self) -> None:
-        """Copy `life` unchanged: its markers then show that the backup is a copy."""
+        """Copy `life` unchanged: its fingerprints then show that the backup is a copy."""
         with (
             contextlib.suppress(FileNotFoundError),
             open(os.path.join(self._source, incarnation.FILE_NAME), "rb") as file,

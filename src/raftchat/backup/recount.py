@@ -17,9 +17,7 @@ from typing import Any
 import orjson
 
 from raftchat._log import Segment
-from raftchat.backup.mend import Gap, records
-from raftchat.chat import access_commands
-from raftchat.chat.access_commands import KIND_ACCESS, RoomAct
+from raftchat.backup.segment_repair import Gap, records
 from raftchat.chat.apply import Source, advance, apply_command
 from raftchat.chat.commands import (
     KIND_EDIT,
@@ -32,7 +30,9 @@ from raftchat.chat.commands import (
 )
 from raftchat.chat.entries import Entry
 from raftchat.chat.message_edits import Changes
-from raftchat.chat.room import Room
+from raftchat.chat.rooms import access_commands
+from raftchat.chat.rooms.access_commands import KIND_ACCESS, RoomAct
+from raftchat.chat.rooms.room import Room
 from raftchat.chat.state import COMMANDS, ChatState
 from raftchat.datadir.segment_files import read_header
 

@@ -4,7 +4,7 @@ Live records are checked and copied into compacted segments. The final state bec
 A segment with one no-op entry and a second snapshot follow, because every node keeps two. The active segment is empty.
 Only the chat's data remains: no old membership, no vote, and no entry that an old member could ask for.
 
-This module chooses the recovery candidate; `restored_files.py` writes the files.
+This module chooses the recovery candidate; `directory_writer.py` writes the files.
 """
 
 from __future__ import annotations
@@ -17,8 +17,8 @@ from raftchat import _log
 from raftchat.backup import salvage
 from raftchat.backup.backup import LOST_AND_FOUND, OnProgress, require_empty
 from raftchat.backup.copies import CLEAN_END, NO_CANDIDATE, Copy, Loss, RecoveryCandidate
-from raftchat.backup.restored_files import CandidateRejected, DirectoryWriter
-from raftchat.backup.restored_files import NewCluster as NewCluster
+from raftchat.backup.directory_writer import CandidateRejected, DirectoryWriter
+from raftchat.backup.directory_writer import NewCluster as NewCluster
 from raftchat.backup.salvage import View
 from raftchat.backup.uploaded_files import restore_files
 from raftchat.chat.state import ChatState
@@ -154,7 +154,7 @@ class _Attempts:
         """Restore everything readable, starting from the newest usable snapshot."""
         for path in [*salvage.snapshots(self._source), None]:
             try:
-                view = salvage.mended(self._source, self._view, self._old, path)
+                view = salvage.repaired(self._source, self._view, self._old, path)
             except StorageError:
                 continue  # That snapshot cannot be read, and is among the faults.
             copy = Copy(view.path)

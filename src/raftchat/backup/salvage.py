@@ -15,8 +15,8 @@ from dataclasses import dataclass, field, replace
 import xxhash
 
 from raftchat._log import LogError, NewerFormat
-from raftchat.backup import mend
-from raftchat.backup.mend import Gap, Mended
+from raftchat.backup import segment_repair
+from raftchat.backup.segment_repair import Gap, RepairedSegment
 from raftchat.datadir import hard_state, identity, incoming, lock, segment_files, snapshot
 from raftchat.datadir.errors import CorruptFile, StorageError
 from raftchat.datadir.identity import Identity
@@ -109,7 +109,7 @@ def whole(source: str, path: str, old: Identity) -> View:
     return View(source, path)
 
 
-def mended(source: str, path: str, old: Identity, snapshot_path: str | None) -> View:
+def repaired(source: str, path: str, old: Identity, snapshot_path: str | None) -> View:
     """A view of everything readable, based on a snapshot or, with None, starting at the first entry.
 
     Raises StorageError if the snapshot cannot be read, LogError, OSError.
@@ -149,14 +149,16 @@ def mended(source: str, path: str, old: Identity, snapshot_path: str | None) -> 
     return view
 
 
-def _read(file: SegmentFile, following: SegmentFile | None, covered_index: int, hint: int, named: str) -> Mended:
+def _read(
+    file: SegmentFile, following: SegmentFile | None, covered_index: int, hint: int, named: str
+) -> RepairedSegment:
     if not os.path.exists(file.path):
         gap = Gap(named, None, file.base_index, file.last_index, "the file is missing")
-        return Mended(file, file.start, [gap])
+        return RepairedSegment(file, file.start, [gap])
     last_index = file.last_index
     if not file.revision:
         last_index = following.base_index - 1 if following is not None else INDEX_MAX
-    return mend.read(file, last_index, covered_index, hint)
+    return segment_repair.read(file, last_index, covered_index, hint)
 
 
 def _begin(source: str, path: str, old: Identity) -> None:

@@ -13,20 +13,19 @@ from dataclasses import dataclass, field, replace
 
 from raftchat._log import TERMS_SUFFIX, CorruptLog, LogError, NewerFormat
 from raftchat._log import ForeignFile as LogForeignFile
-from raftchat.backup import shortfall, uploaded_files
+from raftchat.backup import missing_entries, uploaded_files
 from raftchat.backup.backup import OnProgress
 from raftchat.backup.copies import NO_CANDIDATE, Copy, Loss
 from raftchat.datadir import (
     ballast,
     file_store,
-    format_version,
     hard_state,
     identity,
     incarnation,
     incoming,
     index_file,
     lock,
-    oldest,
+    missing_segments,
     removed,
     segment_files,
     segment_records,
@@ -107,7 +106,7 @@ class _Verifier:
         self._oldest_message = oldest_message
         self._total = 0
         self._log_place = "log"
-        self._found = shortfall.Contents("")
+        self._found = missing_entries.Contents("")
         self._snapshots_replaced = False
         """The node replaced its snapshots while the log was read, so they may be ahead of it."""
 
@@ -131,7 +130,7 @@ class _Verifier:
         self._found.log_directory = self._path(self._log_place)
         self._log(log, hint)
         self._snapshots(snapshots, self._path(snapshots_place))
-        self._shortfall()
+        self._missing_entries()
         self._uploads()
         for name in files:
             if name.endswith(".tmp"):
@@ -165,8 +164,8 @@ class _Verifier:
         except CorruptFile as error:
             self._report.corrupt.append(Finding(error.path, None, error.reason))
         except NewerFormat as error:
-            if format_version.has_corrupt_version(error.path):
-                self._report.corrupt.append(Finding(error.path, error.offset, format_version.REASON, remedy))
+            if segment_files.has_corrupt_version(error.path):
+                self._report.corrupt.append(Finding(error.path, error.offset, segment_files.BAD_CHECKSUM, remedy))
             else:
                 newer = Finding(error.path, error.offset, error.reason, "start the newer version")
                 self._report.unreadable.append(newer)
@@ -374,17 +373,17 @@ class _Verifier:
 
     # Checking for missing entries
 
-    def _shortfall(self) -> None:
+    def _missing_entries(self) -> None:
         self._found.last_index = INDEX_MAX if self._snapshots_replaced else self._report.last_index
         if self._report.copied:
             with suppress(StorageError):  # A bad identity is already reported.
                 self._copy(Copy(self._directory))
         elif not self._report.corrupt:
-            for loss in shortfall.of_a_node(self._found):
-                self._lost(loss, oldest.REMEDY)
+            for loss in missing_entries.of_a_node(self._found):
+                self._lost(loss, missing_segments.REMEDY)
 
     def _copy(self, copy: Copy) -> None:
-        report, extent = self._report, shortfall.of_a_copy(copy, self._found)
+        report, extent = self._report, missing_entries.of_a_copy(copy, self._found)
         report.last_index, report.last_term = (extent.last_index, extent.last_term) if extent else (0, 0)
         if extent is None:
             if not report.corrupt:

@@ -5,7 +5,7 @@ hashes.
 
 `By` is the requester, whose permission is checked when the command is applied: an account's ID, LOOPBACK, LOCAL_ADMIN,
 or null if no administrator is needed (one's own account). `From` is the requester's address, for the audit log. A
-request made with a token also has `Session` (`asked_in`).
+request made with a token also has `Session` (`bind_to_session`).
 """
 
 from __future__ import annotations
@@ -159,7 +159,7 @@ def record(what: str, of: str, by: By) -> Command:
     return _command(Act.RECORD, by, What=what, Of=of)
 
 
-def asked_in(command: Command, account: int, session: int) -> Command:
+def bind_to_session(command: Command, account: int, session: int) -> Command:
     """Bind an account or access command to a session: it has no effect if the session ends before it is applied."""
     return command._replace(value=orjson.dumps({**orjson.loads(command.value), "Session": [account, session]}))
 

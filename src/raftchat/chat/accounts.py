@@ -95,7 +95,7 @@ class Record(NamedTuple):
     what: str
     of: str
 
-    def said(self) -> dict[str, Any]:
+    def log_fields(self) -> dict[str, Any]:
         """The fields for a log line."""
         return {"entry": self.id, "by": self.by or "loopback", "from": self.address, "what": self.what, "of": self.of}
 
@@ -161,7 +161,7 @@ class Accounts:
             return None
         return next((account for guard in names.guards(name) for account in self._guarding(guard)), None)
 
-    def meant(self, name: str) -> Account | None:
+    def resolve(self, name: str) -> Account | None:
         """The account that a typed name (any text) means: `named`, else the only one that differs just in quotes and
         hyphens."""
         if (account := self.named(name)) is not None:
@@ -174,10 +174,10 @@ class Accounts:
         found = [account for account in self._guarding(typed) if names.looks(account.name) == look]
         return found[0] if len(found) == 1 else None
 
-    def logging_in(self, name: str) -> Account | None:
-        """The account whose password to check: `meant`, else one with a confusable name, as Japanese keyboards write
+    def resolve_for_login(self, name: str) -> Account | None:
+        """The account whose password to check: `resolve`, else one with a confusable name, as Japanese keyboards write
         `ｚｏｅ`. This is safe because the password must match too."""
-        return self.meant(name) or self._folded(name)
+        return self.resolve(name) or self._folded(name)
 
     def _guarding(self, guard: str) -> Iterator[Account]:
         if guard in self._by_skeleton:
@@ -190,7 +190,7 @@ class Accounts:
         found = self._names[start : start + limit + 1]
         return [self._by_id[id] for _, id in found[:limit]], len(found) > limit
 
-    def is_over(self, session_ref: tuple[int, int] | None, time_ms: int) -> bool:
+    def session_ended(self, session_ref: tuple[int, int] | None, time_ms: int) -> bool:
         """Whether a command's session (account ID, session ID) has ended by the log time `time_ms`."""
         if session_ref is None:
             return False
@@ -203,10 +203,10 @@ class Accounts:
         if not self._expiries or self._expiries[0][0] > time_ms:
             return None
         return next(
-            (s for ends_ms, _, s in self._expiries if log_time_ms < ends_ms <= time_ms and self.is_here(s)), None
+            (s for ends_ms, _, s in self._expiries if log_time_ms < ends_ms <= time_ms and self.is_active(s)), None
         )
 
-    def is_here(self, session: Session) -> bool:
+    def is_active(self, session: Session) -> bool:
         """Whether no command has ended the session yet."""
         return self.sessions.get(session.digest) is session
 
@@ -226,7 +226,7 @@ class Accounts:
         self._expire(time_ms)
         # Look both up first: the command may delete them.
         requester, account = self._by_id.get(given["By"]), self._by_id.get(given.get("Account", 0))
-        if self.is_over(given["Session"], time_ms):
+        if self.session_ended(given["Session"], time_ms):
             refusal: str | None = "token_invalid"
         elif not self._is_authorised(act, given["By"]):
             refusal = "forbidden"
@@ -389,7 +389,7 @@ class Accounts:
     def _expire(self, time_ms: int) -> None:
         while self._expiries and self._expiries[0][0] <= time_ms:
             session = heapq.heappop(self._expiries)[2]
-            if self.is_here(session):
+            if self.is_active(session):
                 self._end(session)
         if len(self._expiries) > 2 * len(self.sessions) + SESSIONS_MAX:
             self._expiries = [(s.expires_ms, s.id, s) for s in self.sessions.values()]

@@ -10,9 +10,10 @@ from raftchat.chat.commands import (
     KIND_NOOP,
     KIND_POST,
 )
+from raftchat.chat.entries import Entry, Run
 from raftchat.chat.errors import BadCommand, UnknownKind
 from raftchat.chat.message import members_in
-from raftchat.chat.state import COMMANDS, ChatState, Entry, Run
+from raftchat.chat.state import COMMANDS, ChatState
 
 _IN_RUNS = (KIND_POST, KIND_NOOP, KIND_MEMBERSHIP)
 
@@ -39,10 +40,12 @@ def apply_command(state: ChatState, entry: Entry) -> None:
     state.applied_time_ms = max(state.applied_time_ms, entry.time_ms)
 
 
-def advance(state: ChatState, source: Source, first_index: int, last_index: int, *, apart: Container[int] = ()) -> None:
+def advance(
+    state: ChatState, source: Source, first_index: int, last_index: int, *, stop_before: Container[int] = ()
+) -> None:
     """Apply the entries `first_index` to `last_index`, which follow those applied so far.
 
-    Stops early, right before a command whose kind is in `apart`, unless that command is the first entry.
+    Stops early, right before a command whose kind is in `stop_before`, unless that command is the first entry.
 
     Posts of different rooms commute, so they are applied in runs between the commands. Raises the log's read errors,
     and UnknownKind with the state as it was before that entry. The process must then halt, or its state would be wrong.
@@ -55,7 +58,7 @@ def advance(state: ChatState, source: Source, first_index: int, last_index: int,
         return
     for index, kind in commands:
         _advance_posts(state, source, index - 1)
-        if kind in apart and index > first_index:
+        if kind in stop_before and index > first_index:
             return
         (entry,) = source.entries(index, index)
         apply_command(state, entry)

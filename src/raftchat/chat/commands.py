@@ -13,8 +13,6 @@ from raftchat.chat.message import MEMBERS, Members, checked_text, members_of
 from raftchat.chat.policy import Policy
 from raftchat.config import Config
 
-__all__ = ["Refused"]
-
 KIND_NOOP = 1
 KIND_MEMBERSHIP = 2
 KIND_POST = 16

@@ -18,7 +18,7 @@ class Refused(ValueError):
         self.detail = detail
 
 
-def no_member(name: str, body: Iterable[str]) -> str:
+def missing_member_detail(name: str, body: Iterable[str]) -> str:
     """Say that a JSON body lacks this member, and name one that differs only in case, spaces or separators."""
     for written in islice(body, _CHECKED_MEMBERS_MAX):
         if len(written) <= _MEMBER_NAME_MAX and "".join(filter(str.isalnum, written)).lower() == name.lower():

@@ -12,7 +12,7 @@ from typing import Any
 
 import orjson
 
-from raftchat.chat.errors import Refused, no_member
+from raftchat.chat.errors import Refused, missing_member_detail
 from raftchat.chat.text import check_text, check_user
 from raftchat.config import Config
 
@@ -66,7 +66,7 @@ def checked_text(text: str, config: Config, members: Members | None) -> str:
 
 def _not_a_string(name: str, body: dict[str, Any]) -> Refused:
     if name not in body:
-        return Refused(f"{name.lower()}_missing", no_member(name, body))
+        return Refused(f"{name.lower()}_missing", missing_member_detail(name, body))
     return Refused(f"{name.lower()}_wrong_type", f"{name} must be a string.")
 
 

@@ -4,7 +4,7 @@ A post stays in the log. Readers look up its later changes here, and so does com
 deleted message still counts until retention removes it, so no count depends on what a node has compacted. Its changes
 are forgotten at that point.
 
-Quotas bound the memory: per message, per account and in total (`PLACES`). They grow from authors to room owners to
+Quotas bound the memory: per message, per account and in total (`QUOTAS`). They grow from authors to room owners to
 administrators, so authors cannot use up the moderators' share. They are not settings: nodes with different values would
 diverge.
 """
@@ -18,7 +18,7 @@ from enum import StrEnum
 from typing import Any, NamedTuple
 
 from raftchat.chat.long_json import element, in_order
-from raftchat.chat.room import Room
+from raftchat.chat.rooms.room import Room
 
 EDITS_MAX = 100
 """Edits per message. It can still be deleted afterwards."""
@@ -38,7 +38,7 @@ class Right(StrEnum):
     """To delete it."""
 
 
-class Places(NamedTuple):
+class Quota(NamedTuple):
     """A change is accepted only while both counts are below these limits. Each takes about 300 bytes of memory."""
 
     all: int
@@ -47,11 +47,11 @@ class Places(NamedTuple):
     """Changes by the requester."""
 
 
-PLACES = {
-    Right.EDIT: Places(200_000, 5_000),
-    Right.DELETE: Places(250_000, 10_000),
-    Right.OWNER: Places(300_000, 20_000),
-    Right.ADMIN: Places(300_001, 100_000),  # The others cannot reach this total.
+QUOTAS = {
+    Right.EDIT: Quota(200_000, 5_000),
+    Right.DELETE: Quota(250_000, 10_000),
+    Right.OWNER: Quota(300_000, 20_000),
+    Right.ADMIN: Quota(300_001, 100_000),  # The others cannot reach this total.
 }
 
 
@@ -163,9 +163,9 @@ class Changes:
         change = self.of.get(message_id)
         if right is Right.EDIT and change is not None and len(change.every()) >= EDITS_MAX:
             return "too_many_edits"
-        if self._shares[_whose(by, right)] >= PLACES[right].own:
+        if self._shares[_whose(by, right)] >= QUOTAS[right].own:
             return "too_many_own_changes"
-        if len(self) - self._shares[ADMINISTRATORS] >= PLACES[right].all:
+        if len(self) - self._shares[ADMINISTRATORS] >= QUOTAS[right].all:
             return "too_many_changes"
         return None
 

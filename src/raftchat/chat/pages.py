@@ -10,7 +10,7 @@ from collections.abc import Sequence
 from typing import NamedTuple, Protocol
 
 from raftchat.chat.message_edits import Changes
-from raftchat.chat.room import Room
+from raftchat.chat.rooms.room import Room
 
 _STEP = 100
 """The fewest IDs fetched per lookup when deleted messages must be skipped."""

@@ -45,7 +45,7 @@ class Policy:
         longer = own_ms is not None and cluster_ms is not None and own_ms > cluster_ms
         return None if self.by_owner and longer else own_ms
 
-    def beside(self, cluster: Policy) -> Policy:
+    def effective(self, cluster: Policy) -> Policy:
         """The effective policy of the room, including the cluster's age limit."""
         own_ms = self.own_age_ms(cluster)
         return replace(self, max_age_ms=cluster.max_age_ms if own_ms is None else own_ms)

@@ -36,7 +36,7 @@ class RateLimit:
         self._forget(now_s)
         return wait_s
 
-    def give_back(self, key: Hashable, now_s: float, cost: float = 1) -> None:
+    def refund(self, key: Hashable, now_s: float, cost: float = 1) -> None:
         """Undo a `take`."""
         full_at_s = self._full_at_s.get(key, now_s) - cost / self._rate_per_s
         if full_at_s > now_s:

@@ -14,11 +14,9 @@ from typing import Any, NamedTuple, Protocol, TypeVar
 
 from raftchat.chat.commands import Command, RoomTrim, remove_room, trim_json, trim_rooms
 from raftchat.chat.entries import Entry
-from raftchat.chat.policy import Policies, Policy
-from raftchat.chat.room import Room
+from raftchat.chat.policy import Policy
+from raftchat.chat.rooms.room import Room
 from raftchat.chat.state import ChatState
-
-__all__ = ["Command", "Plan", "Policies", "Policy", "RoomLoss", "Source", "plan"]
 
 T = TypeVar("T", bytes, tuple[int, bytes])
 

@@ -15,5 +15,5 @@ class SnapshotReferences(NamedTuple):
     """The entries that hold the text of a message, ascending ('Q')."""
 
 
-def kept(state: ChatState) -> SnapshotReferences:
+def references_of(state: ChatState) -> SnapshotReferences:
     return SnapshotReferences(state.floors(), array("Q", state.changes.edits_between(0, state.applied_index)))

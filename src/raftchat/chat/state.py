@@ -16,9 +16,7 @@ from typing import Any, NamedTuple
 import orjson
 import xxhash
 
-from raftchat.chat import feature_level, my_rooms
-from raftchat.chat.access import Access
-from raftchat.chat.access_commands import KIND_ACCESS, RoomRole
+from raftchat.chat import feature_level
 from raftchat.chat.account_commands import KIND_ACCOUNT, LOOPBACK
 from raftchat.chat.accounts import Accounts
 from raftchat.chat.commands import (
@@ -48,14 +46,14 @@ from raftchat.chat.hooks.registry import Hooks
 from raftchat.chat.long_json import dumps, in_order
 from raftchat.chat.message_edits import Changes, Right
 from raftchat.chat.policy import Policies, Policy
-from raftchat.chat.removed_rooms import RemovedRooms
-from raftchat.chat.room import Room
-from raftchat.chat.social import direct, topics
+from raftchat.chat.rooms import direct, my_rooms, topics
+from raftchat.chat.rooms.access import Access
+from raftchat.chat.rooms.access_commands import KIND_ACCESS, RoomRole
+from raftchat.chat.rooms.removed_rooms import RemovedRooms
+from raftchat.chat.rooms.room import Room
 from raftchat.chat.team.apply import apply_team
 from raftchat.chat.team.commands import KIND_TEAM
 from raftchat.chat.team.team import Team
-
-__all__ = ["COMMANDS", "ChatState", "Entry", "NewerState", "Room", "Run", "UnknownKind"]
 
 VERSION = 5
 """Format of the encoded state. 2 added accounts, 3 changed messages, 4 private rooms, 5 all of feature level 2. The
@@ -268,13 +266,13 @@ class ChatState:
                 sees = self.access.role(key, mark.account) is not None
             else:
                 sees = mark.posting or self.is_listed(key)
-            if sees and not self.accounts.is_over((mark.account, mark.session), entry.time_ms):
+            if sees and not self.accounts.session_ended((mark.account, mark.session), entry.time_ms):
                 room = self._rooms.get(key)
                 self.my_rooms.apply(entry.index, mark, 0 if room is None else room.last_id)
 
     def apply_creation(self, entry: Entry) -> None:
         session, key, mine = my_rooms.parse_creation(entry.key, entry.value), entry.key, self.my_rooms
-        if self.accounts.is_over(session, entry.time_ms):
+        if self.accounts.session_ended(session, entry.time_ms):
             self.accounts.refuse(entry.index, "token_invalid")
         elif key in self.access.rooms:
             self.accounts.refuse(entry.index, "room_private")
@@ -320,7 +318,9 @@ class ChatState:
         is_live = (
             room is not None and room.floor <= toggle.id <= room.last_id and not self.changes.is_deleted(toggle.id)
         )
-        if self.accounts.is_over(toggle.session, entry.time_ms) or (toggle.by and toggle.by not in self.accounts.by_id):
+        if self.accounts.session_ended(toggle.session, entry.time_ms) or (
+            toggle.by and toggle.by not in self.accounts.by_id
+        ):
             self.accounts.refuse(entry.index, "token_invalid")
         elif not is_live or (toggle.by and not self.may_read(toggle.by, entry.key)):
             self.accounts.refuse(entry.index, "message_not_found")

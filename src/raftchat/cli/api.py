@@ -17,7 +17,7 @@ from urllib.request import HTTPRedirectHandler, HTTPSHandler, ProxyHandler, Requ
 import click
 
 from raftchat import __version__, text_files
-from raftchat.cli import local_nodes, work
+from raftchat.cli import local_nodes, output
 from raftchat.cli.param_types import expand_home
 from raftchat.cli.settings import Setting
 from raftchat.console.exits import RUNTIME
@@ -155,12 +155,12 @@ def _read_token(path: str) -> str:
 
 
 @contextmanager
-def explained() -> Iterator[None]:
+def exit_on_error() -> Iterator[None]:
     """Turn `RequestFailed` into one line on stderr and an exit code."""
     try:
         yield
     except RequestFailed as error:
-        work.say(f"Error: {error}", err=True, is_bad=True)
+        output.echo(f"Error: {error}", err=True, is_bad=True)
         raise SystemExit(RUNTIME) from None
 
 
@@ -215,7 +215,7 @@ def each(url: str, answer: Any, *members: str) -> list[dict[str, Any]]:
 
 def _answer(url: str, request: Request, timeout_s: float = TIMEOUT_S, *, as_guest: bool = False) -> tuple[Any, str]:
     if isinstance(url, _DiscoveredUrl) and url.notice:
-        work.say(url.notice, err=True)
+        output.echo(url.notice, err=True)
         url.notice = ""
     # Ignore the environment's proxy: a proxy for the web cannot reach a node.
     opener = build_opener(ProxyHandler({}), _NoRedirects(), HTTPSHandler(context=_tls(url)))

@@ -12,7 +12,7 @@ from raftchat.backup import rotation, uploaded_files
 from raftchat.backup.backup import Backup
 from raftchat.backup.backup import backup as make_backup
 from raftchat.backup.verify import Finding, verify
-from raftchat.cli import work
+from raftchat.cli import output
 from raftchat.cli.param_types import GivenPath, Number
 from raftchat.cli.settings import option
 from raftchat.cli.verify import oldest_message
@@ -51,15 +51,15 @@ def backup(destination: str, node_id: int, data_dir: str | None, keep: int | Non
 
     The copy holds everything that was acknowledged before it began.
     """
-    work.begin("backup")
+    output.setup_logging("backup")
     source = data_dir or f"raft-chat-{node_id}"
     if not os.path.isdir(source):
         raise click.UsageError(f"there is no directory {source}; name the node's data directory with --data-dir")
-    with work.explained():
+    with output.exit_on_error():
         if keep is None:
             _report(destination, _copy(source, destination))
             if missing := uploaded_files.missing_files(destination):
-                work.say(f"files missing: {len(missing)} ({uploaded_files.COPY_AGAIN})", is_bad=True)
+                output.echo(f"files missing: {len(missing)} ({uploaded_files.COPY_AGAIN})", is_bad=True)
             return
         with rotation.staged(source, Path(destination)) as new:
             made = _copy(source, str(new))
@@ -67,7 +67,7 @@ def backup(destination: str, node_id: int, data_dir: str | None, keep: int | Non
             path, removed = rotation.rotate(new, keep, datetime.now(UTC), lacking)
         _report(str(path), made)
         for path in removed:
-            work.say(f"{path}: removed")
+            output.echo(f"{path}: removed")
         if lacking:
             raise NodeFailed(
                 CORRUPT,
@@ -77,13 +77,13 @@ def backup(destination: str, node_id: int, data_dir: str | None, keep: int | Non
 
 
 def _copy(source: str, destination: str) -> Backup:
-    with work.progress(f"Backup of {source}") as on_progress:
+    with output.progress(f"Backup of {source}") as on_progress:
         return make_backup(source, destination, on_progress)
 
 
 def _require_sound(source: str, copy: str) -> list[Finding]:
     """Returns the faults of uploaded files. One that is lost for good must not end the backups of all else."""
-    with work.progress("Verifying the backup") as on_progress:
+    with output.progress("Verifying the backup") as on_progress:
         report = verify(copy, on_progress, oldest_message)
     found, uploads = [*report.corrupt, *report.unreadable, *report.warnings], Path(FileStore(copy).directory)
     if faults := [fault for fault in found if Path(fault.path).parent != uploads]:
@@ -95,7 +95,7 @@ def _require_sound(source: str, copy: str) -> list[Finding]:
 
 
 def _report(destination: str, made: Backup) -> None:
-    work.say(
+    output.echo(
         f"{destination}: up to entry {made.last_index}; {made.linked} files linked, {made.copied} copied "
         f"({format_size(made.copied_bytes)})"
     )

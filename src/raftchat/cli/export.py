@@ -6,7 +6,7 @@ import os
 
 import click
 
-from raftchat.cli import work
+from raftchat.cli import output
 from raftchat.cli.param_types import GivenPath, Number
 from raftchat.cli.settings import option
 from raftchat.console.exits import CORRUPT
@@ -34,16 +34,16 @@ Exit codes: 0 done, 2 wrong usage, 3 cannot read or write, 4 corrupt data or mis
 @click.option("--public", is_flag=True, help="Only the public rooms.")
 def export(destination: str, node_id: int, data_dir: str | None, account: str | None, public: bool) -> None:
     """Write people, rooms and messages to FILE, and their files to a folder beside it. The node may be running."""
-    work.begin("export")
+    output.setup_logging("export")
     source = data_dir or f"raft-chat-{node_id}"
     if not os.path.isdir(source):
         raise click.UsageError(f"there is no directory {source}; name the node's data directory with --data-dir")
     if destination == "-" or destination.lower().endswith((".zip", ".gz")):
         raise click.UsageError("an export is a plain file with a folder beside it; name it like team.jsonl")
-    with work.explained(), work.progress(f"Exporting {source}") as on_progress:
+    with output.exit_on_error(), output.progress(f"Exporting {source}") as on_progress:
         counts, missing = exporting.export(source, destination, on_progress, seen_by="" if public else account)
-    work.say(f"{destination}: {counts}" + (f" in {exporting.files_folder(destination)}" if counts.files else ""))
+    output.echo(f"{destination}: {counts}" + (f" in {exporting.files_folder(destination)}" if counts.files else ""))
     for what in missing:
-        work.say(f"missing or damaged on this node: {what}", is_bad=True)
+        output.echo(f"missing or damaged on this node: {what}", is_bad=True)
     if missing:
         raise SystemExit(CORRUPT)

@@ -9,7 +9,7 @@ import click
 
 from raftchat.chat.errors import Refused
 from raftchat.chat.hooks.addresses import allow_list
-from raftchat.cli import api, lookalikes, work
+from raftchat.cli import api, lookalikes, output
 from raftchat.cli.api import example
 from raftchat.cli.param_types import Number
 from raftchat.console import terminal
@@ -60,11 +60,11 @@ def create(url: str, room: str, label: str, to: str | None, word: str) -> None:
         raise click.UsageError("--word needs --to")
     once = "URL" if to is None else "Secret"
     body = {"Label": label} | ({} if to is None else {"Target": to, "Word": word})
-    with api.explained():
+    with api.exit_on_error():
         lookalikes.refuse_lookalike(url, room)
         made = api.one(url, api.send(url, _path(room), "POST", body), "ID", once)
-    work.say(str(made[once]))
-    work.say(f"Hook {made['ID']} is created. Its {'URL' if to is None else 'secret'} is not shown again.", err=True)
+    output.echo(str(made[once]))
+    output.echo(f"Hook {made['ID']} is created. Its {'URL' if to is None else 'secret'} is not shown again.", err=True)
 
 
 @hook.command("list", epilog=example("raft-chat hook list ops"))
@@ -73,18 +73,18 @@ def create(url: str, room: str, label: str, to: str | None, word: str) -> None:
 @api.json_array_option
 def list_hooks(url: str, room: str, as_json: bool) -> None:
     """List the hooks of ROOM."""
-    with api.explained():
+    with api.exit_on_error():
         hooks = _hooks(url, room)
     if as_json:
         click.echo(terminal.as_json(hooks))
         return
     row = "{!s:>12}  {!s:<11}  {!s:<16}  {!s:<20}  {}".format
-    work.say(row("ID", "STATUS", "CREATED BY", "LABEL", "DIRECTION"))
+    output.echo(row("ID", "STATUS", "CREATED BY", "LABEL", "DIRECTION"))
     for each in hooks:
         is_failing = each["Status"] == "active" and any(last["Error"] for last in each.get("Deliveries", [])[:1])
         direction = f"{each.get('Word') or 'all'} to {each['Target']}" if "Target" in each else "incoming"
         status = "failing" if is_failing else each["Status"]
-        work.say(row(each["ID"], status, each["CreatedBy"] or "-", each["Label"], direction))
+        output.echo(row(each["ID"], status, each["CreatedBy"] or "-", each["Label"], direction))
 
 
 @hook.command(epilog=example("raft-chat hook log ops 4711"))
@@ -93,14 +93,14 @@ def list_hooks(url: str, room: str, as_json: bool) -> None:
 @id_argument
 def log(url: str, room: str, number: int) -> None:
     """Show the last deliveries of an outgoing hook."""
-    with api.explained():
+    with api.exit_on_error():
         found = next((each for each in _hooks(url, room) if each["ID"] == number and "Deliveries" in each), None)
         if found is None:
             raise api.RequestFailed(f"{room} has no outgoing hook {number}")
     row = "{!s:>12}  {!s:<24}  {!s:>8}  {}".format
-    work.say(row("MESSAGE", "LAST TRIED", "ATTEMPTS", "RESULT"))
+    output.echo(row("MESSAGE", "LAST TRIED", "ATTEMPTS", "RESULT"))
     for each in found["Deliveries"]:
-        work.say(row(each["MessageID"], each["TriedAt"], each["Attempts"], each["Error"] or "Delivered."))
+        output.echo(row(each["MessageID"], each["TriedAt"], each["Attempts"], each["Error"] or "Delivered."))
 
 
 @hook.command(epilog=example("raft-chat hook retry ops 4711"))
@@ -109,9 +109,9 @@ def log(url: str, room: str, number: int) -> None:
 @id_argument
 def retry(url: str, room: str, number: int) -> None:
     """Let a failing or stopped hook try again now."""
-    with api.explained():
+    with api.exit_on_error():
         api.send(url, f"{_path(room)}/{number}/retry", "POST")
-    work.say(f"Hook {number} tries again.")
+    output.echo(f"Hook {number} tries again.")
 
 
 @hook.command(epilog=example("raft-chat hook remove ops 4711"))
@@ -120,9 +120,9 @@ def retry(url: str, room: str, number: int) -> None:
 @id_argument
 def remove(url: str, room: str, number: int) -> None:
     """Remove a hook. Its messages stay."""
-    with api.explained():
+    with api.exit_on_error():
         api.send(url, f"{_path(room)}/{number}", "DELETE")
-    work.say(f"Hook {number} is removed.")
+    output.echo(f"Hook {number} is removed.")
 
 
 def _entries(ctx: click.Context, param: click.Parameter, given: tuple[str, ...]) -> set[str]:
@@ -158,7 +158,7 @@ def outgoing(url: str, allow: set[str], deny: set[str], enabled: bool | None) ->
     For administrators.
     """
     change: dict[str, Any] = {} if enabled is None else {"Enabled": enabled}
-    with api.explained():
+    with api.exit_on_error():
         policy = api.one(url, api.ask(url, _POLICY), "Allowed", "Enabled")
         if missing := deny - set(policy["Allowed"]):
             raise api.RequestFailed(f"{min(missing)} is not on the list")
@@ -166,6 +166,6 @@ def outgoing(url: str, allow: set[str], deny: set[str], enabled: bool | None) ->
             change["Allowed"] = sorted({*policy["Allowed"], *allow} - deny)
         if change:
             policy = api.one(url, api.send(url, _POLICY, "PUT", change), "Allowed", "Enabled")
-    work.say(f"Outgoing hooks are {'on' if policy['Enabled'] else 'off'}. Allowed:")
+    output.echo(f"Outgoing hooks are {'on' if policy['Enabled'] else 'off'}. Allowed:")
     for entry in policy["Allowed"] or ["nothing"]:
-        work.say(f"  {entry}")
+        output.echo(f"  {entry}")

@@ -7,7 +7,7 @@ import shlex
 
 import click
 
-from raftchat.cli import work
+from raftchat.cli import output
 from raftchat.cli.param_types import GivenPath, Number, PeerUrls, require_no_gaps
 from raftchat.cli.settings import option
 from raftchat.migration.importing import FORMATS, REPORT, Plan, import_exports
@@ -60,30 +60,30 @@ def import_(
 
     FORMAT is slack, mattermost, or jsonl for what `raft-chat export` wrote. FILE may be a ZIP or an unpacked folder.
     """
-    work.begin("import")
+    output.setup_logging("import")
     if node_id > len(cluster):
         raise click.UsageError(f"--id {node_id} is outside --cluster, which names {len(cluster)}")
     require_no_gaps(cluster)
     target = data_dir or f"raft-chat-{node_id}"
     plan = Plan(_pairs(sources), target, node_id, cluster, epoch, passwords, download_files)
-    with work.explained():
-        made = import_exports(plan, work.progress, lambda found: work.say(f"found:    {found}"))
-    work.say(f"imported: {made.counts}")
+    with output.exit_on_error():
+        made = import_exports(plan, output.progress, lambda found: output.echo(f"found:    {found}"))
+    output.echo(f"imported: {made.counts}")
     if made.losses:
-        work.say(f"left out or changed (each is named in {os.path.join(target, REPORT)}):")
+        output.echo(f"left out or changed (each is named in {os.path.join(target, REPORT)}):")
     for what, count in made.losses.most_common():
-        work.say(f"{count:8} {what}")
+        output.echo(f"{count:8} {what}")
     if made.without_password:
-        work.say(f"{made.without_password} people have no password yet: import with --passwords FILE,")
-        work.say("  or give each one a password later with `raft-chat user reset NAME`")
+        output.echo(f"{made.without_password} people have no password yet: import with --passwords FILE,")
+        output.echo("  or give each one a password later with `raft-chat user reset NAME`")
     elif passwords:
-        work.say(f"first passwords: hand them out from {passwords}, then delete that file")
-    work.say(f"cluster {made.identity.cluster_id}, epoch {made.identity.epoch}")
+        output.echo(f"first passwords: hand them out from {passwords}, then delete that file")
+    output.echo(f"cluster {made.identity.cluster_id}, epoch {made.identity.epoch}")
     if len(cluster) > 1:
-        work.say("other nodes: the same command with their --id must print the same cluster")
+        output.echo("other nodes: the same command with their --id must print the same cluster")
     start = ["raft-chat", "--id", str(node_id), "--cluster", ",".join(cluster), "--data-dir", target]
-    work.say(f"start it: {shlex.join(start)} --auth required --port PORT")
-    work.say("  without --auth required, anybody who reaches it can read the public rooms")
+    output.echo(f"start it: {shlex.join(start)} --auth required --port PORT")
+    output.echo("  without --auth required, anybody who reaches it can read the public rooms")
 
 
 def _pairs(words: tuple[str, ...]) -> list[tuple[str, str]]:

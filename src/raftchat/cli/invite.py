@@ -7,7 +7,7 @@ import sys
 import click
 import segno
 
-from raftchat.cli import api, lookalikes, work
+from raftchat.cli import api, lookalikes, output
 from raftchat.cli.api import example
 from raftchat.cli.param_types import Number
 from raftchat.console import terminal
@@ -44,14 +44,14 @@ def create(
 ) -> None:
     """Print a link with which people create their accounts."""
     body = {"ExpiresIn": expires_in, "Uses": uses, "Rooms": list(rooms), **({"Address": address} if address else {})}
-    with api.explained():
+    with api.exit_on_error():
         for room in rooms:
             lookalikes.refuse_lookalike(url, room)
         made = api.one(url, api.send(url, "/invites", "POST", body), "ID", "URL", "ExpiresAt")
-    work.say(str(made["URL"]))
+    output.echo(str(made["URL"]))
     if qr:
         segno.make_qr(made["URL"]).terminal(sys.stderr, compact=True)
-    work.say(f"Invite {made['ID']} lasts until {made['ExpiresAt']}. Its link is shown only once.", err=True)
+    output.echo(f"Invite {made['ID']} lasts until {made['ExpiresAt']}. Its link is shown only once.", err=True)
 
 
 @invite.command("list", epilog=example("raft-chat invite list"))
@@ -59,17 +59,17 @@ def create(
 @api.json_array_option
 def list_invites(url: str, as_json: bool) -> None:
     """List the invites, newest first."""
-    with api.explained():
+    with api.exit_on_error():
         answer = api.ask(url, "/invites?list=true")
         invites = api.each(url, answer, "ID", "State", "Used", "Uses", "ExpiresAt", "By", "Rooms")
     if as_json:
         click.echo(terminal.as_json(invites))
         return
     row = "{:>12}  {:<7}  {:<10}  {:<24}  {:<16}  {}".format
-    work.say(row("ID", "STATE", "USED", "UNTIL", "BY", "ROOMS"))
+    output.echo(row("ID", "STATE", "USED", "UNTIL", "BY", "ROOMS"))
     for each in invites:
         used = f"{each['Used']} of {each['Uses']}" if each["Uses"] else each["Used"]
-        work.say(row(each["ID"], each["State"], used, each["ExpiresAt"], each["By"], ",".join(each["Rooms"])))
+        output.echo(row(each["ID"], each["State"], used, each["ExpiresAt"], each["By"], ",".join(each["Rooms"])))
 
 
 @invite.command(epilog=example("raft-chat invite revoke 4711"))
@@ -77,6 +77,6 @@ def list_invites(url: str, as_json: bool) -> None:
 @click.argument("invite_id", metavar="ID", type=Number(1))
 def revoke(url: str, invite_id: int) -> None:
     """Revoke the invite ID. The accounts that it created stay."""
-    with api.explained():
+    with api.exit_on_error():
         api.send(url, f"/invites/{invite_id}", "DELETE")
-    work.say(f"{invite_id} is revoked.")
+    output.echo(f"{invite_id} is revoked.")

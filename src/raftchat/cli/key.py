@@ -7,7 +7,7 @@ import secrets
 
 import click
 
-from raftchat.cli import work
+from raftchat.cli import output
 from raftchat.cli.param_types import GivenPath
 from raftchat.console.exits import RUNTIME
 from raftchat.peers import key_file
@@ -40,6 +40,6 @@ def new(file: str | None) -> None:
         key_file.make(os.path.abspath(file), made)
     except OSError as error:
         remedy = "; it is kept, because all nodes need the same key" if isinstance(error, FileExistsError) else ""
-        work.say(f"raft-chat: {file}: {error.strerror}{remedy}", err=True)
+        output.echo(f"raft-chat: {file}: {error.strerror}{remedy}", err=True)
         raise SystemExit(RUNTIME) from None
-    work.say(f"{file} has a new key. Copy it to all nodes, and start each with --cluster-key-file.", err=True)
+    output.echo(f"{file} has a new key. Copy it to all nodes, and start each with --cluster-key-file.", err=True)

@@ -40,7 +40,7 @@ done_as_json = click.option("--json", "as_json", is_flag=True, help="Print the c
 
 
 def _change(url: str, path: str, method: str = "POST", body: bytes = b"") -> None:
-    with api.explained():
+    with api.exit_on_error():
         api.ask(url, path, method, body, api.CHANGE_TIMEOUT_S)
 
 
@@ -54,7 +54,7 @@ def _report(as_json: bool, text: str, done: dict[str, Any]) -> None:
 @api.json_array_option
 def list_members(url: str, as_json: bool) -> None:
     """List all members and their replication progress."""
-    with api.explained():
+    with api.exit_on_error():
         info = api.one(url, api.ask(url, "/raft"), *STATUS_FIELDS)
     click.echo(terminal.as_json(info["Members"]) if as_json else table(info))
 

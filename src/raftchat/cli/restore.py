@@ -10,7 +10,7 @@ import click
 from raftchat.backup.restore import NewCluster
 from raftchat.backup.restore import restore as make_directory
 from raftchat.backup.uploaded_files import COPY_AGAIN
-from raftchat.cli import work
+from raftchat.cli import output
 from raftchat.cli.param_types import GivenPath, Number, PeerUrls, require_no_gaps
 from raftchat.cli.settings import option
 
@@ -63,7 +63,7 @@ def restore(
     no_retention: bool,
 ) -> None:
     """Create the data directory for one node of a new cluster, with the messages, rooms and policies of a copy."""
-    work.begin("restore")
+    output.setup_logging("restore")
     if node_id > len(cluster):
         raise click.UsageError(f"--id {node_id} is outside --cluster, which names {len(cluster)}")
     require_no_gaps(cluster)
@@ -75,17 +75,17 @@ def restore(
         lambda: secrets.randbits(64) | 1,
         retention=not no_retention,
     )
-    with work.explained(), work.progress(f"Restoring {source}") as on_progress:
+    with output.exit_on_error(), output.progress(f"Restoring {source}") as on_progress:
         made = make_directory(source, target, new, on_progress, up_to_fault=up_to_fault)
     for fault in made.faults:
-        work.say(f"not used: {fault}")
+        output.echo(f"not used: {fault}")
     for loss in [*made.lost, *made.lost_files]:
-        work.say(f"lost: {loss}", is_bad=True)
+        output.echo(f"lost: {loss}", is_bad=True)
     if made.lost_files:
-        work.say(f"files missing: {len(made.lost_files)} ({COPY_AGAIN})")
+        output.echo(f"files missing: {len(made.lost_files)} ({COPY_AGAIN})")
     if made.lost:
-        work.say(f"messages known to be missing: {made.missing}")
-    work.say(
+        output.echo(f"messages known to be missing: {made.missing}")
+    output.echo(
         f"{target}: {made.messages} messages in {made.rooms} rooms, up to entry {made.last_index} "
         f"({made.ends_because}); cluster {made.identity.cluster_id}, epoch {made.identity.epoch}"
     )
@@ -96,6 +96,6 @@ def restore(
         for other in range(1, len(cluster) + 1):
             if other != node_id:
                 command = ["raft-chat", "restore", source, "--id", str(other), "--cluster", urls, *flags]
-                work.say(f"node {other}: {shlex.join(command)} --epoch {made.identity.epoch}{place}")
+                output.echo(f"node {other}: {shlex.join(command)} --epoch {made.identity.epoch}{place}")
     start = ["raft-chat", "--id", str(node_id), "--cluster", urls, "--data-dir", target]
-    work.say(f"start it: {shlex.join(start)} --port PORT")
+    output.echo(f"start it: {shlex.join(start)} --port PORT")

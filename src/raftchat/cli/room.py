@@ -8,7 +8,7 @@ from urllib.parse import quote, urlencode
 
 import click
 
-from raftchat.cli import api, lookalikes, work
+from raftchat.cli import api, lookalikes, output
 from raftchat.cli.api import example
 from raftchat.console import terminal
 from raftchat.units import format_size
@@ -51,10 +51,10 @@ def path_of(name: str) -> str:
 @click.argument("name")
 def private(url: str, name: str) -> None:
     """Make NAME a private room, with you as its owner."""
-    with api.explained():
+    with api.exit_on_error():
         lookalikes.refuse_lookalike(url, name)
         api.send(url, path_of(name), "PUT", {"Private": True})
-    work.say(f"{name} is private.")
+    output.echo(f"{name} is private.")
 
 
 @room.command("open", epilog=example("raft-chat room open board"))
@@ -62,10 +62,10 @@ def private(url: str, name: str) -> None:
 @click.argument("name")
 def open_room(url: str, name: str) -> None:
     """Make NAME public again. It must have no messages."""
-    with api.explained():
+    with api.exit_on_error():
         lookalikes.refuse_lookalike(url, name)
         api.send(url, path_of(name), "PUT", {"Private": False})
-    work.say(f"{name} is everybody's.")
+    output.echo(f"{name} is everybody's.")
 
 
 @room.command(epilog=example("raft-chat room members board", "raft-chat room members board --json | jq -r '.[].User'"))
@@ -74,14 +74,14 @@ def open_room(url: str, name: str) -> None:
 @api.json_array_option
 def members(url: str, name: str, as_json: bool) -> None:
     """List the members of the private room NAME."""
-    with api.explained():
+    with api.exit_on_error():
         found = _members(url, name)
     if as_json:
         click.echo(terminal.as_json(found))
         return
-    work.say(f"{'ROLE':<8} {'SINCE':<24}  NAME")
+    output.echo(f"{'ROLE':<8} {'SINCE':<24}  NAME")
     for one in found:
-        work.say(f"{one['Role']:<8} {one['Since']:<24}  {one['User']}")
+        output.echo(f"{one['Role']:<8} {one['Since']:<24}  {one['User']}")
 
 
 def _members(url: str, name: str) -> list[dict[str, Any]]:
@@ -93,7 +93,7 @@ def _members(url: str, name: str) -> list[dict[str, Any]]:
         if len(others) != 1:
             raise
         found = api.each(url, api.ask(url, f"{path_of(others[0])}/members"), *MEMBER_FIELDS)
-        work.say(
+        output.echo(
             f"There is no room {lookalikes.as_typed(name)}. These are in {lookalikes.as_typed(others[0])}:", err=True
         )
         return found
@@ -106,12 +106,12 @@ def _members(url: str, name: str) -> list[dict[str, Any]]:
 @click.option("--owner", is_flag=True, help="Make USER an owner. Without this flag, an owner becomes a plain member.")
 def let_in(url: str, name: str, user: str, owner: bool) -> None:
     """Add USER to the private room NAME."""
-    with api.explained(), lookalikes.hints(url, room=name, user=user):
+    with api.exit_on_error(), lookalikes.hints(url, room=name, user=user):
         role = {"Role": "owner" if owner else "member"}
         member = api.one(
             url, api.send(url, f"{path_of(name)}/members/{quote(user, safe='')}", "PUT", role), *MEMBER_FIELDS
         )
-    work.say(f"{member['User']} is in {name}{' and owns it' if owner else ''}.")
+    output.echo(f"{member['User']} is in {name}{' and owns it' if owner else ''}.")
 
 
 @room.command("take-out", epilog=example("raft-chat room take-out board bob"))
@@ -120,9 +120,9 @@ def let_in(url: str, name: str, user: str, owner: bool) -> None:
 @click.argument("user")
 def take_out(url: str, name: str, user: str) -> None:
     """Remove USER from the private room NAME. Name yourself to leave."""
-    with api.explained(), lookalikes.hints(url, room=name, user=user):
+    with api.exit_on_error(), lookalikes.hints(url, room=name, user=user):
         api.send(url, f"{path_of(name)}/members/{quote(user, safe='')}", "DELETE")
-    work.say(f"{user} is not in {name}.")
+    output.echo(f"{user} is not in {name}.")
 
 
 @room.command("list", epilog=EPILOG)
@@ -131,7 +131,7 @@ def take_out(url: str, name: str, user: str) -> None:
 @api.json_array_option
 def list_rooms(url: str, prefix: str, as_json: bool) -> None:
     """List all rooms by name, with message count and size."""
-    with api.explained():
+    with api.exit_on_error():
         pages = _pages(url, prefix)
         if as_json:
             rooms = [room for page in pages for room in page]
@@ -140,7 +140,7 @@ def list_rooms(url: str, prefix: str, as_json: bool) -> None:
         else:
             are_any = _show(pages)
         if not are_any and prefix and (others := lookalikes.rooms_beginning(url, prefix)):
-            work.say(
+            output.echo(
                 f"No room has this prefix. Did you mean {' or '.join(map(lookalikes.as_typed, others))}?", err=True
             )
 
@@ -150,10 +150,10 @@ def _show(pages: Iterator[list[dict[str, Any]]]) -> bool:
     are_any = False
     for number, page in enumerate(pages):
         if number == 0:
-            work.say(f"{'MESSAGES':>10}  {'BYTES':>10}  {'LAST POSTED':<24}  NAME")
+            output.echo(f"{'MESSAGES':>10}  {'BYTES':>10}  {'LAST POSTED':<24}  NAME")
         for room in page:
             size, posted = format_size(room["Bytes"]), room["LastPostedAt"] or ""
-            work.say(f"{room['Messages']:>10}  {size:>10}  {posted:<24}  {lookalikes.as_shown(room['Name'])}")
+            output.echo(f"{room['Messages']:>10}  {size:>10}  {posted:<24}  {lookalikes.as_shown(room['Name'])}")
         are_any = are_any or bool(page)
     return are_any
 

@@ -11,7 +11,7 @@ from urllib.parse import urlencode
 
 import click
 
-from raftchat.cli import api, work
+from raftchat.cli import api, output
 from raftchat.console import terminal
 
 _EXCERPT, _BEFORE_MARK = 200, 40
@@ -43,14 +43,14 @@ def search(url: str, query: tuple[str, ...], limit: int, as_json: bool) -> None:
         return
     if unknown := [word for word in query if word.startswith("--")]:
         raise click.NoSuchOption(unknown[0])
-    with api.explained():
+    with api.exit_on_error():
         found = list(islice(_results(url, " ".join(query), limit), limit))
     if as_json:
         click.echo(terminal.as_json(found))
     elif found:
         click.echo("\n".join(map(_line, found)))
     else:
-        work.say("No message matches.", err=True)
+        output.echo("No message matches.", err=True)
 
 
 def _results(url: str, query: str, limit: int) -> Iterator[dict[str, Any]]:

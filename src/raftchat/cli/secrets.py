@@ -14,7 +14,7 @@ from typing import BinaryIO, TypeVar, cast
 import click
 
 from raftchat import text_files
-from raftchat.cli import work
+from raftchat.cli import output
 from raftchat.cli.api import RequestFailed
 from raftchat.cli.param_types import GivenPath
 from raftchat.cli.settings import F
@@ -50,7 +50,7 @@ def read_password(path: str | None, *, prompt: str = "Password", confirm: bool =
     if not line:
         raise click.UsageError(f"the first line of {name} is empty: it should be the password")
     if confirm and line != line.strip():
-        work.say(f"Note: the password begins or ends with a space, as the first line of {name} does.", err=True)
+        output.echo(f"Note: the password begins or ends with a space, as the first line of {name} does.", err=True)
     return line
 
 
@@ -65,7 +65,7 @@ def try_password(path: str | None, password: str, ask: Callable[[str], T]) -> T:
         if error.code != "login_failed" or path is None or not _has_bom(path):
             raise
     answer = ask(codecs.BOM_UTF8.decode() + password)
-    work.say(
+    output.echo(
         f"Note: this account's password begins with an invisible character, the byte order mark of {path}, and cannot "
         "be typed. Change it: raft-chat user password",
         err=True,

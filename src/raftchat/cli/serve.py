@@ -45,7 +45,7 @@ from raftchat.supervisor.supervisor import NodeSettings, run_node
 from raftchat.units import format_size
 
 if TYPE_CHECKING:
-    from raftchat.datadir.cluster_view import View
+    from raftchat.datadir.cluster_view import ClusterView
 
 log = logging.getLogger(__name__)
 
@@ -208,7 +208,7 @@ def serve(
     config = _config(**limits)
     log_format = logs.choose_format(log_format, sys.stderr)
     shows_bar = log_format == "text" and logs.is_coloured(sys.stderr)
-    logs.belong_to(node_id)
+    logs.set_node_id(node_id)
     logs.setup("node", log_format=log_format, level=log_level)
     warn_of_unknown(serve, os.environ)
     data_dir = os.path.abspath(data_dir or f"raft-chat-{node_id}")
@@ -341,7 +341,7 @@ def progress_bar(what: str, terminal: TextIO) -> OnArrived:
 def _ask_as(node_id: int, security: PeerSecurity) -> ownership.Ask:
     """A function that asks the node at a URL about its cluster."""
 
-    def ask(url: str) -> View:
+    def ask(url: str) -> ClusterView:
         # Imported late: it is rarely needed, and would delay every start.
         from raftchat.peers.cluster_info import fetch
 
@@ -378,7 +378,7 @@ def _join(data_dir: str, node_id: int, cluster: list[str], ask: ownership.Ask) -
 
 
 def _lock_directory(data_dir: str) -> contextlib.closing[DirectoryLock]:
-    with ownership.explained(data_dir):
+    with ownership.as_node_failure(data_dir):
         make_directory_durably(data_dir)
         return contextlib.closing(DirectoryLock(data_dir))
 

@@ -16,7 +16,7 @@ from typing import Any
 import click
 
 from raftchat import text_files
-from raftchat.cli import systemd, work
+from raftchat.cli import output, systemd
 from raftchat.cli.param_types import GivenPath
 from raftchat.cli.serve import check_id, serve
 from raftchat.cli.settings import letters
@@ -70,7 +70,7 @@ def install(dry_run: bool, **given: str | bool | None) -> None:
     Takes the options of a node (raft-chat --help). A later call keeps the options that it does not name, and does not
     restart a running node.
     """
-    with _explained():
+    with _as_click_error():
         stored, named = _stored(), _named(given)
         options = {"data-dir": str(systemd.DATA)} | stored | named
         _check(options)
@@ -94,9 +94,9 @@ def uninstall() -> None:
     _require_root_and_systemd()
     installed = [name for name in systemd.UNITS if (systemd.UNIT_DIRECTORY / name).exists()]
     if not installed:
-        work.say("The service is not installed.")
+        output.echo("The service is not installed.")
         return
-    with _explained():
+    with _as_click_error():
         if systemd.is_running():
             systemd.run("systemctl", "stop", *installed)
         systemd.run("systemctl", "disable", *installed)
@@ -104,11 +104,11 @@ def uninstall() -> None:
             (systemd.UNIT_DIRECTORY / name).unlink()
         if systemd.is_running():
             systemd.run("systemctl", "daemon-reload")
-    work.say(f"Removed the service. The data directory, {systemd.BACKUPS} and {systemd.CONFIG.parent} stay.")
+    output.echo(f"Removed the service. The data directory, {systemd.BACKUPS} and {systemd.CONFIG.parent} stay.")
 
 
 @contextlib.contextmanager
-def _explained() -> Iterator[None]:
+def _as_click_error() -> Iterator[None]:
     try:
         yield
     except (OSError, NodeFailed) as error:
@@ -186,15 +186,15 @@ def _install(texts: dict[Path, str], key: bytes | None, data_dir: Path) -> None:
         only_for = user if path == systemd.KEY else None
         if path.exists() and path.read_bytes() != data:
             systemd.write(Path(f"{path}.old"), path.read_bytes(), only_for)
-            work.say(f"Kept the previous file as {path}.old")
+            output.echo(f"Kept the previous file as {path}.old")
         systemd.write(path, data, only_for)
-        work.say(f"Wrote {path}")
+        output.echo(f"Wrote {path}")
     if new:
         systemd.run("systemctl", "enable", *new)
     if systemd.is_running():
         _start(new)
     else:
-        work.say("systemd does not run here. The node starts at the next boot.")
+        output.echo("systemd does not run here. The node starts at the next boot.")
 
 
 def _start(new: list[str]) -> None:
@@ -202,7 +202,7 @@ def _start(new: list[str]) -> None:
     if systemd.TIMER in new:
         systemd.run("systemctl", "start", "--no-block", systemd.TIMER)
     if systemd.node_state() == "running":
-        work.say("The node runs with its previous options, until: systemctl restart raft-chat")
+        output.echo("The node runs with its previous options, until: systemctl restart raft-chat")
         return
     systemd.run("systemctl", "restart", "--no-block", systemd.NODE)
     deadline_s, state = time.monotonic() + START_WAIT_S, ""
@@ -211,7 +211,7 @@ def _start(new: list[str]) -> None:
         state = systemd.node_state()
         if state in ("failed", "auto-restart"):
             for line in systemd.run("journalctl", "--unit", systemd.NODE, "--lines=10", "--output=cat").splitlines():
-                work.say(line, err=True)
+                output.echo(line, err=True)
             raise click.ClickException("The node could not start. Correct what its log names, and install again.")
-    work.say("The node is ready." if state == "running" else "The node starts. It is ready once there is a leader.")
-    work.say("Its log has the setup link of a new cluster: journalctl -u raft-chat")
+    output.echo("The node is ready." if state == "running" else "The node starts. It is ready once there is a leader.")
+    output.echo("Its log has the setup link of a new cluster: journalctl -u raft-chat")

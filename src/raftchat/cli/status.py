@@ -12,7 +12,7 @@ from typing import Any
 
 import click
 
-from raftchat.cli import api, work
+from raftchat.cli import api, output
 from raftchat.console import terminal
 from raftchat.console.exits import RUNTIME
 from raftchat.units import format_size
@@ -49,9 +49,9 @@ def status(url: str, as_json: bool, watch: bool) -> None:
                 code = 0 if info["Leader"] else RUNTIME
             except api.RequestFailed as error:
                 text, code = "", RUNTIME
-                work.say(f"Error: {error}", err=True, is_bad=True)
+                output.echo(f"Error: {error}", err=True, is_bad=True)
                 if error.code in ("login_required", "token_invalid"):
-                    work.say(f"Without one: {_guest_status(url)}", err=True)
+                    output.echo(f"Without one: {_guest_status(url)}", err=True)
             if watch and not as_json and sys.stdout.isatty():
                 click.clear()
             if text:
@@ -75,7 +75,7 @@ def _guest_status(url: str) -> str:
 def table(info: dict[str, Any]) -> str:
     """Format the answer of `GET /raft`."""
     info = terminal.all_as_text(info)
-    leader = f"node {info['Leader']} leads" if info["Leader"] else work.red("no leader is known")
+    leader = f"node {info['Leader']} leads" if info["Leader"] else output.red("no leader is known")
     store = info.get("Store", {})
     size = format_size(info.get("Log", {}).get("Bytes", 0))
     head = (
@@ -90,7 +90,7 @@ def table(info: dict[str, Any]) -> str:
         head += f"\nof {len(voters)} voters, {up} can be reached from here, and {len(voters) // 2 + 1} are needed"
     recovery = info.get("Recovery")
     if recovery:
-        head += "\n" + work.red(f"node {info['ID']} is recovering ({recovery['Reason']}): {recovery['Waiting']}")
+        head += "\n" + output.red(f"node {info['ID']} is recovering ({recovery['Reason']}): {recovery['Waiting']}")
     lines = [head, f"{'ID':>4}  {'ROLE':<10}  {'MATCH':>12}  {'LAG':>8}  {'LAST CONTACT':>12}  {'LINK':<5}  URL"]
     lines += [_line(member, info.get("LeaderContactMs"), info["ID"]) for member in info["Members"]]
     for member in info["Members"]:
@@ -133,15 +133,15 @@ def _line(member: dict[str, Any], leader_contact_ms: int | None, asked: int) -> 
         contact = f"{leader_contact_ms} ms"
     elif "LastContactMs" in member:
         contact = "never" if member["LastContactMs"] is None else f"{member['LastContactMs']} ms"
-    link = "up" if member.get("Connected") else work.red("down")
+    link = "up" if member.get("Connected") else output.red("down")
     line = (
         f"{member['ID']:>4}  {role:<10}  {member.get('MatchIndex', '-'):>12}  {member.get('Lag', '-'):>8}  "
         f"{contact:>12}  {link:<5}  {member.get('URL', '')}"
     )
     if member.get("DiskFull"):
-        line += "  " + work.red("(its disk is full)")
+        line += "  " + output.red("(its disk is full)")
     if contradiction := member.get("Contradicts"):
-        line += "  " + work.red(f"(contradicts node {asked}: {contradiction}; see its log)")
+        line += "  " + output.red(f"(contradicts node {asked}: {contradiction}; see its log)")
     if snapshot := member.get("Snapshot"):
         line += f"  (snapshot: {format_size(snapshot['SentBytes'])} of {format_size(snapshot['TotalBytes'])} sent)"
     return line + (f"  ({member['Waiting']})" if "Waiting" in member else "")

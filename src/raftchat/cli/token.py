@@ -7,7 +7,7 @@ from typing import Any
 
 import click
 
-from raftchat.cli import api, lookalikes, work
+from raftchat.cli import api, lookalikes, output
 from raftchat.cli.api import example
 from raftchat.cli.param_types import Number
 from raftchat.cli.secrets import check_out, out_option, password_option, read_password, try_password, write_token
@@ -62,7 +62,7 @@ def login(url: str, name: str, password_file: str | None, out: str | None) -> No
     """Log in as NAME, and get a token."""
     check_out(out)
     password = read_password(password_file)
-    with api.explained():
+    with api.exit_on_error():
         # Send no token: the current one may be invalid, or its file may be the one that is written here.
         answer = try_password(
             password_file,
@@ -72,14 +72,14 @@ def login(url: str, name: str, password_file: str | None, out: str | None) -> No
         answer = _with_token(url, answer)
     write_token(answer["Token"], out)
     used = "" if out is None else f" Commands use it by RAFTCHAT_TOKEN_FILE={out}."
-    work.say(f"Logged in as {answer['User']} until {answer['ExpiresAt']}.{used}", err=True)
+    output.echo(f"Logged in as {answer['User']} until {answer['ExpiresAt']}.{used}", err=True)
 
 
 @token.command(epilog=example("raft-chat token logout"))
 @api.url_option
 def logout(url: str) -> None:
     """End the session of the current token."""
-    with api.explained():
+    with api.exit_on_error():
         api.send(url, "/logout", "POST")
     click.echo("The token is no longer valid.")
 
@@ -102,12 +102,12 @@ def create(
     """Create a token for a program."""
     check_out(out)
     body = {"Label": label, "Rooms": list(rooms) or None, "ExpiresIn": expires_in}
-    with api.explained(), lookalikes.hints(url, user=user):
+    with api.exit_on_error(), lookalikes.hints(url, user=user):
         for room in rooms:
             lookalikes.refuse_lookalike(url, room)
         answer = _with_token(url, api.send(url, f"{_account_path(user)}/tokens", "POST", body))
     write_token(answer["Token"], out)
-    work.say(f"Token {answer['ID']} lasts until {answer['ExpiresAt']}.", err=True)
+    output.echo(f"Token {answer['ID']} lasts until {answer['ExpiresAt']}.", err=True)
 
 
 @token.command("list", epilog=example("raft-chat token list", "raft-chat token list --user bob --json"))
@@ -116,17 +116,17 @@ def create(
 @api.json_array_option
 def list_tokens(url: str, user: str | None, as_json: bool) -> None:
     """List the sessions and tokens of an account."""
-    with api.explained(), lookalikes.hints(url, user=user):
+    with api.exit_on_error(), lookalikes.hints(url, user=user):
         answer = api.ask(url, f"{_account_path(user)}/sessions")
         sessions = api.each(url, answer, "ID", "Kind", "Label", "Rooms", "ExpiresAt", "Current")
     if as_json:
         click.echo(terminal.as_json(sessions))
         return
-    work.say(f"{'ID':>12}  {'KIND':<5}  {'UNTIL':<24}  {'ROOMS':<16}  LABEL")
+    output.echo(f"{'ID':>12}  {'KIND':<5}  {'UNTIL':<24}  {'ROOMS':<16}  LABEL")
     for session in sessions:
         rooms = "all" if session["Rooms"] is None else ",".join(session["Rooms"])
         label = session["Label"] + (" (this one)" if session["Current"] else "")
-        work.say(f"{session['ID']:>12}  {session['Kind']:<5}  {session['ExpiresAt']:<24}  {rooms:<16}  {label}")
+        output.echo(f"{session['ID']:>12}  {session['Kind']:<5}  {session['ExpiresAt']:<24}  {rooms:<16}  {label}")
 
 
 @token.command(epilog=example("raft-chat token revoke 4711", "raft-chat token revoke --user bob 4711"))
@@ -135,6 +135,6 @@ def list_tokens(url: str, user: str | None, as_json: bool) -> None:
 @click.argument("session", metavar="ID", type=Number(1))
 def revoke(url: str, user: str | None, session: int) -> None:
     """Revoke the session or token ID."""
-    with api.explained(), lookalikes.hints(url, user=user):
+    with api.exit_on_error(), lookalikes.hints(url, user=user):
         api.send(url, f"{_account_path(user)}/sessions/{session}", "DELETE")
-    work.say(f"{session} is revoked.")
+    output.echo(f"{session} is revoked.")

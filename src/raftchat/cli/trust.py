@@ -7,7 +7,7 @@ from contextlib import closing
 
 import click
 
-from raftchat.cli import work
+from raftchat.cli import output
 from raftchat.cli.param_types import GivenPath
 from raftchat.datadir import identity, incarnation, lock
 from raftchat.datadir.errors import StorageError
@@ -35,8 +35,8 @@ Exit codes: 0 done, 2 wrong usage, 3 the node runs, or this directory has to rec
 @click.argument("directory", type=GivenPath(exists=True, file_okay=False))
 def trust(directory: str) -> None:
     """Declare that a stopped node's DIRECTORY holds everything the node ever stored, although it looks like a copy."""
-    work.begin("trust")
-    with work.explained():
+    output.setup_logging("trust")
+    with output.exit_on_error():
         if identity.load(directory) is None:
             raise StorageError(f"{directory} is not the data directory of a node: it has no identity file")
         with closing(DirectoryLock(directory)):

@@ -7,7 +7,7 @@ from urllib.parse import urlencode
 
 import click
 
-from raftchat.cli import api, lookalikes, work
+from raftchat.cli import api, lookalikes, output
 from raftchat.cli.api import example
 from raftchat.cli.secrets import password_option, read_password, try_password
 from raftchat.console import terminal
@@ -47,9 +47,9 @@ def user() -> None:
 def add(url: str, name: str, admin: bool, password_file: str | None) -> None:
     """Create an account."""
     password = read_password(password_file, confirm=True)
-    with api.explained():
+    with api.exit_on_error():
         api.send(url, "/users", "POST", {"User": name, "Password": password, "Role": "admin" if admin else "member"})
-    work.say(f"{name} has an account{' and may administer' if admin else ''}.")
+    output.echo(f"{name} has an account{' and may administer' if admin else ''}.")
 
 
 @user.command("list", epilog=example("raft-chat user list --json | jq -r '.[] | select(.Disabled) | .User'"))
@@ -58,7 +58,7 @@ def add(url: str, name: str, admin: bool, password_file: str | None) -> None:
 def list_users(url: str, as_json: bool) -> None:
     """List all accounts in order of name."""
     users: list[dict[str, Any]] = []
-    with api.explained():
+    with api.exit_on_error():
         page = None
         while page is None or len(page) == PAGE:
             query = {"limit": PAGE} | ({"after": users[-1]["User"]} if users else {})
@@ -68,10 +68,10 @@ def list_users(url: str, as_json: bool) -> None:
     if as_json:
         click.echo(terminal.as_json(users))
         return
-    work.say(f"{'ROLE':<8} {'STATE':<9} {'SESSIONS':>8}  {'SINCE':<24}  NAME")
+    output.echo(f"{'ROLE':<8} {'STATE':<9} {'SESSIONS':>8}  {'SINCE':<24}  NAME")
     for found in users:
         state = "disabled" if found["Disabled"] else "active"
-        work.say(f"{found['Role']:<8} {state:<9} {found['Sessions']:>8}  {found['CreatedAt']:<24}  {found['User']}")
+        output.echo(f"{found['Role']:<8} {state:<9} {found['Sessions']:>8}  {found['CreatedAt']:<24}  {found['User']}")
 
 
 @user.command(epilog=example("raft-chat user disable bob"))
@@ -79,9 +79,9 @@ def list_users(url: str, as_json: bool) -> None:
 @click.argument("name")
 def disable(url: str, name: str) -> None:
     """End all sessions of NAME, and refuse new logins."""
-    with api.explained(), lookalikes.hints(url, user=name):
+    with api.exit_on_error(), lookalikes.hints(url, user=name):
         api.send(url, f"{api.user_path(name)}/disable", "POST")
-    work.say(f"{name} is disabled.")
+    output.echo(f"{name} is disabled.")
 
 
 @user.command(epilog=example("raft-chat user enable bob"))
@@ -89,9 +89,9 @@ def disable(url: str, name: str) -> None:
 @click.argument("name")
 def enable(url: str, name: str) -> None:
     """Let NAME log in again."""
-    with api.explained(), lookalikes.hints(url, user=name):
+    with api.exit_on_error(), lookalikes.hints(url, user=name):
         api.send(url, f"{api.user_path(name)}/enable", "POST")
-    work.say(f"{name} is enabled.")
+    output.echo(f"{name} is enabled.")
 
 
 @user.command(epilog=example("raft-chat user delete bob"), short_help="Delete the account of NAME permanently.")
@@ -102,9 +102,9 @@ def delete(url: str, name: str) -> None:
 
     Its messages stay, without an owner. Private rooms that have no other member are deleted.
     """
-    with api.explained(), lookalikes.hints(url, user=name):
+    with api.exit_on_error(), lookalikes.hints(url, user=name):
         api.send(url, api.user_path(name), "DELETE")
-    work.say(f"{name} has no account any more.")
+    output.echo(f"{name} has no account any more.")
 
 
 @user.command(epilog=example("raft-chat user role bob admin"))
@@ -113,9 +113,9 @@ def delete(url: str, name: str) -> None:
 @click.argument("role", type=click.Choice(["admin", "member"], case_sensitive=False))
 def role(url: str, name: str, role: str) -> None:
     """Make NAME an administrator or a plain member."""
-    with api.explained(), lookalikes.hints(url, user=name):
+    with api.exit_on_error(), lookalikes.hints(url, user=name):
         api.send(url, f"{api.user_path(name)}/role", "PUT", {"Role": role})
-    work.say(f"{name} is {'an administrator' if role == 'admin' else 'a member'}.")
+    output.echo(f"{name} is {'an administrator' if role == 'admin' else 'a member'}.")
 
 
 @user.command(epilog=example("raft-chat user reset bob", "raft-chat user reset bob --password-file new.txt"))
@@ -125,9 +125,9 @@ def role(url: str, name: str, role: str) -> None:
 def reset(url: str, name: str, password_file: str | None) -> None:
     """Set a new password for NAME, and end all its sessions."""
     password = read_password(password_file, prompt="New password", confirm=True)
-    with api.explained(), lookalikes.hints(url, user=name):
+    with api.exit_on_error(), lookalikes.hints(url, user=name):
         api.send(url, f"{api.user_path(name)}/password", "PUT", {"Password": password})
-    work.say(f"{name} has another password.")
+    output.echo(f"{name} has another password.")
 
 
 @user.command(
@@ -142,7 +142,7 @@ def password(url: str, password_file: str | None, new_password_file: str | None)
     """Change your password, and end all other logins."""
     old = read_password(password_file, prompt="Old password")
     new = read_password(new_password_file, prompt="New password", confirm=True)
-    with api.explained():
+    with api.exit_on_error():
         try_password(
             password_file, old, lambda old: api.send(url, "/me/password", "PUT", {"Password": old, "NewPassword": new})
         )

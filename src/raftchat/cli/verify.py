@@ -8,8 +8,9 @@ import click
 
 from raftchat.backup.verify import Finding, Report
 from raftchat.backup.verify import verify as read_everything
-from raftchat.chat.state import ChatState, NewerState
-from raftchat.cli import work
+from raftchat.chat.errors import NewerState
+from raftchat.chat.state import ChatState
+from raftchat.cli import output
 from raftchat.cli.param_types import GivenPath
 from raftchat.console import terminal
 from raftchat.console.exits import CANNOT_START, CORRUPT, DONE
@@ -36,8 +37,8 @@ def verify(directory: str, as_json: bool) -> None:
 
     Nothing is changed. A node may be running on it: a record that is just being written is no fault.
     """
-    work.begin("verify")
-    with work.explained(), work.progress(f"Reading {directory}") as on_progress:
+    output.setup_logging("verify")
+    with output.exit_on_error(), output.progress(f"Reading {directory}") as on_progress:
         report = read_everything(directory, on_progress, oldest_message)
     click.echo(_json(report) if as_json else _text(report))
     raise SystemExit(_code(report))
@@ -79,14 +80,14 @@ def _json(report: Report) -> str:
 
 def _text(report: Report) -> str:
     lines = [f"note: {terminal.as_text(note)}" for note in report.notes]
-    lines += [f"{work.red('warning:')} {terminal.as_text(warning)}" for warning in report.warnings]
-    lines += [f"{work.red('unreadable:')} {terminal.as_text(finding)}" for finding in report.unreadable]
-    lines += [f"{work.red('corrupt:')} {terminal.as_text(finding)}" for finding in report.corrupt]
+    lines += [f"{output.red('warning:')} {terminal.as_text(warning)}" for warning in report.warnings]
+    lines += [f"{output.red('unreadable:')} {terminal.as_text(finding)}" for finding in report.unreadable]
+    lines += [f"{output.red('corrupt:')} {terminal.as_text(finding)}" for finding in report.corrupt]
     faults = len(report.corrupt) + len(report.unreadable)
     if faults:
-        verdict = work.red(f"{faults} fault{'s' * (faults > 1)}")
+        verdict = output.red(f"{faults} fault{'s' * (faults > 1)}")
     else:
-        verdict = work.red("whole up to there, and not all that there was") if report.warnings else "all is well"
+        verdict = output.red("whole up to there, and not all that there was") if report.warnings else "all is well"
     end = f"up to entry {report.last_index} of term {report.last_term}"
     read = f"{report.files} files, {format_size(report.bytes)}, {report.records} records, {end}"
     return "\n".join([*lines, f"{terminal.as_text(report.directory)}: {read}: {verdict}"])

@@ -43,7 +43,7 @@ def is_coloured(stream: TextIO) -> bool:
     return stream.isatty() and not os.environ.get("NO_COLOR")
 
 
-def belong_to(node_id: int) -> None:
+def set_node_id(node_id: int) -> None:
     """Set the node id for JSON lines, because logs of several nodes get mixed. Call this before `setup`."""
     global _node_id
     _node_id = node_id

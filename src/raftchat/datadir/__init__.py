@@ -7,7 +7,7 @@
 | `files/` | uploaded files by their SHA-256: file_store.py | fetched from the others |
 | `hard-state` | term, vote and commit hint, twice: hard_state.py | repaired from the other; without both, no start |
 | `identity` | which node of which cluster, and the epoch: identity.py | no start; a backup of this node has it |
-| `life` | the incarnation and copy markers: incarnation.py | the node recovers from the others |
+| `life` | the incarnation and copy fingerprints: incarnation.py | the node recovers from the others |
 | `ballast` | space reserved for a full disk: ballast.py | made again when there is space |
 | `incoming/` | a snapshot that is being received: incoming.py | received again |
 | `removed` | this node was removed from its cluster: removed.py | the node finds out again |

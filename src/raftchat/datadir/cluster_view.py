@@ -6,7 +6,7 @@ from dataclasses import dataclass
 
 
 @dataclass(frozen=True, slots=True)
-class View:
+class ClusterView:
     cluster_id: str
     epoch: int
     members_at: int

@@ -3,9 +3,16 @@
 from __future__ import annotations
 
 import errno
+import os
+
+from raftchat import text_files
 
 DISK_FULL = frozenset({errno.ENOSPC, errno.EDQUOT})
 """Values of `OSError.errno` for a full disk. They do not mean that the file is damaged."""
+_REMEDIES = {
+    errno.EROFS: "the kernel remounts read-only when a disk fails: see `dmesg`",
+    errno.EIO: "the disk cannot read or write there: see `dmesg`, and docs/deploy.md before you replace it",
+}
 
 
 class StorageError(Exception):
@@ -32,3 +39,16 @@ class NewerFormat(StorageError):
         super().__init__(f"{path}: written by a newer version of raft-chat (format {version}); start that version")
         self.path = path
         self.version = version
+
+
+def explain_os_error(error: OSError, data_dir: str = "") -> str:
+    """The error with its remedy, for the operator. `data_dir`: the directory that this user should own, if any."""
+    text = f"{error.filename}: {error.strerror}" if error.filename else str(error)
+    if isinstance(error, PermissionError) and error.filename:
+        text, _, _ = text_files.explain(str(error.filename), error).partition(";")
+        if data_dir:
+            me = text_files.user_name(os.geteuid())
+            text += f"; `chown -R {me} {data_dir}` gives that user all of the directory"
+    elif error.errno in _REMEDIES:
+        text += f"; {_REMEDIES[error.errno]}"
+    return text

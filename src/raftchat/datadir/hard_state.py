@@ -105,9 +105,9 @@ class HardStateFile:
         self._sequence, self.term, self.vote, self.commit, self._durable_slot = newer
         # What was read may have come from the page cache of a process that died before its sync.
         file.sync()
-        self.mended = len(valid) < 2
+        self.repaired = len(valid) < 2
         """A slot was torn or corrupt, and was rewritten from the other one."""
-        if self.mended or older[1:3] != newer[1:3]:
+        if self.repaired or older[1:3] != newer[1:3]:
             self._put(self.term, self.vote, self.commit)
 
     def write(self, term: int, vote: int, commit: int, *, sync: bool = True) -> None:

@@ -4,8 +4,9 @@ The file `life` is one line: XXH3-64 of the rest as 16 hex digits, a blank, and 
 
     {"Incarnation":…,"Recovering":"…","Directory":[inode,birth ns],"HardState":[inode,birth ns],"Written":ns}
 
-`Directory` and `HardState` are markers (`marker.py`) taken when the file was written. A copy has other markers, even at
-the same path. If only the files were put back, the marker of `hard-state` differs. Earlier versions omit `Written`.
+`Directory` and `HardState` are fingerprints (`copy_detection.py`) taken when the file was written. A copy has other
+ones, even at the same path. If only the files were put back, that of `hard-state` differs. Earlier versions omit
+`Written`.
 
 A directory without the file was never started and needs no recovery. `lock.py` detects a copy that lacks the file.
 """
@@ -21,10 +22,10 @@ from dataclasses import dataclass, replace
 import orjson
 import xxhash
 
-from raftchat.datadir import hard_state, identity, marker
+from raftchat.datadir import copy_detection, hard_state, identity
+from raftchat.datadir.copy_detection import Fingerprint, fingerprint_of
 from raftchat.datadir.errors import StorageError
 from raftchat.datadir.files import write_durably
-from raftchat.datadir.marker import Marker, marker_of
 
 FILE_NAME = "life"
 WHOLE = ""
@@ -46,15 +47,15 @@ class Incarnation:
     """Random, from 1 and below 2^61, so unique among this member's incarnations."""
     recovering: str
     """Why the member may have lost data; WHOLE: it has lost none."""
-    directory: Marker
-    hard_state: Marker
+    directory: Fingerprint
+    hard_state: Fingerprint
     written_ns: int = 0
     """When the file was written, since 1970; 0: unknown."""
 
 
 def begin(data_dir: str, why: str) -> Incarnation:
     """Start a new incarnation. `hard-state` must exist. Durable on return. Raises OSError."""
-    return _store(data_dir, Incarnation(secrets.randbits(61) | 1, why, *_markers(data_dir)))
+    return _store(data_dir, Incarnation(secrets.randbits(61) | 1, why, *_fingerprints(data_dir)))
 
 
 def resume(data_dir: str) -> Incarnation:
@@ -67,7 +68,10 @@ def resume(data_dir: str) -> Incarnation:
         return begin(data_dir, UNREADABLE)
     if _is_elsewhere(data_dir, life):
         return begin(data_dir, COPIED)
-    now = [marker.merged(*pair) for pair in zip((life.directory, life.hard_state), _markers(data_dir), strict=True)]
+    now = [
+        copy_detection.merged(*pair)
+        for pair in zip((life.directory, life.hard_state), _fingerprints(data_dir), strict=True)
+    ]
     if now != [life.directory, life.hard_state] or not (now[0][1] or _is_untouched(data_dir, life)):
         # The file system reports other values than before. Store them, to detect future copies.
         with contextlib.suppress(OSError):  # On a full disk the incarnation continues anyway.
@@ -102,11 +106,11 @@ def trust(data_dir: str) -> bool:
 
 
 def _is_elsewhere(data_dir: str, life: Incarnation) -> bool:
-    """Whether the markers show a copy. A mount may renumber inodes, so inode numbers decide only if birth times are
-    unknown, and not if the directory's files existed before `life` was written."""
-    there = _markers(data_dir)
+    """Whether the fingerprints show a copy. A mount may renumber inodes, so inode numbers decide only if birth times
+    are unknown, and not if the directory's files existed before `life` was written."""
+    there = _fingerprints(data_dir)
     pairs = zip((life.directory, life.hard_state), there, strict=True)
-    others = [marker.is_another(before, now, life.written_ns) for before, now in pairs]
+    others = [copy_detection.is_different_file(before, now, life.written_ns) for before, now in pairs]
     if True in others:
         return True
     return None in others and (others[0] is False or not _is_untouched(data_dir, life))
@@ -163,5 +167,5 @@ def _checksum(body: bytes) -> bytes:
     return xxhash.xxh3_64_hexdigest(body).encode()
 
 
-def _markers(data_dir: str) -> tuple[Marker, Marker]:
-    return marker_of(data_dir), marker_of(os.path.join(data_dir, hard_state.FILE_NAME))
+def _fingerprints(data_dir: str) -> tuple[Fingerprint, Fingerprint]:
+    return fingerprint_of(data_dir), fingerprint_of(os.path.join(data_dir, hard_state.FILE_NAME))

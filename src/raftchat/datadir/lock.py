@@ -11,10 +11,10 @@ import fcntl
 import os
 import time
 
-from raftchat.datadir import hard_state, incarnation, marker
+from raftchat.datadir import copy_detection, hard_state, incarnation
+from raftchat.datadir.copy_detection import fingerprint_of
 from raftchat.datadir.errors import StorageError
 from raftchat.datadir.files import write_durably
-from raftchat.datadir.marker import marker_of
 
 FILE_NAME = "LOCK"
 OWNER_MAX_BYTES = 64
@@ -42,7 +42,7 @@ class DirectoryLock:
             time.sleep(0.02)
         if _is_copy_without_life_file(directory):
             incarnation.begin(directory, incarnation.MISSING)
-        inode, born_ns = marker_of(os.path.join(directory, FILE_NAME))
+        inode, born_ns = fingerprint_of(os.path.join(directory, FILE_NAME))
         os.ftruncate(self.fd, 0)
         os.pwrite(self.fd, f"{os.getpid()} {inode} {born_ns}\n".encode(), 0)
 
@@ -111,12 +111,12 @@ def _written(directory: str) -> bytes:
 
 
 def _is_elsewhere(directory: str, written: bytes) -> bool:
-    """Whether the marker in `written` belongs to another file than this directory's `LOCK`."""
+    """Whether the fingerprint in `written` belongs to another file than this directory's `LOCK`."""
     numbers = written.split()[1:]
     if not (numbers and all(map(bytes.isdigit, numbers))):
         return bool(numbers)
     before = int(numbers[0]), int(numbers[1]) if len(numbers) > 1 else 0
-    return marker.is_another(before, marker_of(os.path.join(directory, FILE_NAME))) is not False
+    return copy_detection.is_different_file(before, fingerprint_of(os.path.join(directory, FILE_NAME))) is not False
 
 
 def mark_whole(directory: str) -> None:

@@ -35,7 +35,7 @@ def limit(proc: str = PROC) -> int:
         return 0
 
 
-def explained(error: Exception, proc: str = PROC) -> str:
+def explain(error: Exception, proc: str = PROC) -> str:
     """The error's message, with advice if it is "out of memory": the usual cause is the mapping limit."""
     if not isinstance(error, MemoryError) and not (isinstance(error, OSError) and error.errno == errno.ENOMEM):
         return str(error)
@@ -46,7 +46,7 @@ def explained(error: Exception, proc: str = PROC) -> str:
     )
 
 
-class Mappings:
+class MappingMonitor:
     """Watches the number of mappings of this process."""
 
     def __init__(self, proc: str = PROC) -> None:
@@ -54,7 +54,7 @@ class Mappings:
         self._segments = 0
         self._warned_percent = 0
 
-    def look(self, segments: int) -> None:
+    def check(self, segments: int) -> None:
         """Warn if the limit is near. Counting is slow, so it happens only when the number of segments has changed."""
         if segments == self._segments:
             return

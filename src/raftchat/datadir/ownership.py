@@ -14,13 +14,13 @@ import secrets
 from collections.abc import Callable, Iterator, Sequence
 
 from raftchat.console.exits import CANNOT_START, CORRUPT, NodeFailed
-from raftchat.datadir import hard_state, identity, incarnation, mapping_limit, refusals, removed
-from raftchat.datadir.cluster_view import View
-from raftchat.datadir.errors import CorruptFile, StorageError
+from raftchat.datadir import hard_state, identity, incarnation, mapping_limit, removed
+from raftchat.datadir.cluster_view import ClusterView
+from raftchat.datadir.errors import CorruptFile, StorageError, explain_os_error
 from raftchat.datadir.files import make_directory_durably
 from raftchat.datadir.identity import Identity
 
-Ask = Callable[[str], View]
+Ask = Callable[[str], ClusterView]
 log = logging.getLogger(__name__)
 
 
@@ -36,7 +36,7 @@ def hard_state_path(data_dir: str) -> str:
     return os.path.join(data_dir, "hard-state")
 
 
-def _ask_nobody(url: str) -> View:
+def _ask_nobody(url: str) -> ClusterView:
     raise ConnectionError(f"{url} is not asked")
 
 
@@ -46,12 +46,12 @@ def examine(data_dir: str, node_id: int, urls: Sequence[str], ask: Ask = _ask_no
     `ask(url)` returns a peer's view of the cluster, or raises OSError or ValueError. It is called only if this node's
     URL differs from the stored one, to confirm the change.
     """
-    with explained(data_dir):
+    with as_node_failure(data_dir):
         stored = identity.load(data_dir)
         if stored is None:
             _refuse_log_without_identity(data_dir)
             return None
-        if (stored.member_id, list(stored.members.values())) != (node_id, list(urls)) and _is_untouched(data_dir):
+        if (stored.member_id, list(stored.members.values())) != (node_id, list(urls)) and _is_unused(data_dir):
             return None  # The first start had wrong flags, and stored nothing.
         identity.check(stored, data_dir, node_id)
         _refuse_removed(data_dir, node_id, urls)
@@ -63,11 +63,11 @@ def examine(data_dir: str, node_id: int, urls: Sequence[str], ask: Ask = _ask_no
         return stored
 
 
-def _is_untouched(data_dir: str) -> bool:
+def _is_unused(data_dir: str) -> bool:
     # Seldom needed, and imports the log.
-    from raftchat.datadir.untouched import is_untouched
+    from raftchat.datadir.unused_directory import is_unused
 
-    return is_untouched(data_dir)
+    return is_unused(data_dir)
 
 
 def _has_moved(stored: Identity, url: str, urls: Sequence[str], ask: Ask) -> int | None:
@@ -85,7 +85,7 @@ def _has_moved(stored: Identity, url: str, urls: Sequence[str], ask: Ask) -> int
 
 def bootstrap(data_dir: str, node_id: int, urls: Sequence[str]) -> Identity:
     """Initialize the directory for a member of a new cluster. The caller holds its lock. Raises NodeFailed."""
-    with explained(data_dir):
+    with as_node_failure(data_dir):
         mine = identity.bootstrap(node_id, urls, secrets.token_hex(8) if len(urls) == 1 else "")
         make_directory_durably(log_directory(data_dir))
         hard_state.create(hard_state_path(data_dir))
@@ -99,7 +99,7 @@ def bootstrap(data_dir: str, node_id: int, urls: Sequence[str]) -> Identity:
 
 def join(data_dir: str, mine: Identity) -> None:
     """Initialize the directory for a member that was added to a running cluster. The caller holds its lock."""
-    with explained(data_dir):
+    with as_node_failure(data_dir):
         make_directory_durably(log_directory(data_dir))
         hard_state.create(hard_state_path(data_dir))
         join_instead(data_dir, mine)
@@ -126,7 +126,7 @@ def _refuse_removed(data_dir: str, node_id: int, urls: Sequence[str]) -> None:
 
 
 @contextlib.contextmanager
-def explained(data_dir: str) -> Iterator[None]:
+def as_node_failure(data_dir: str) -> Iterator[None]:
     """Translate storage errors into NodeFailed."""
     try:
         yield
@@ -135,7 +135,7 @@ def explained(data_dir: str) -> Iterator[None]:
     except StorageError as error:
         raise NodeFailed(CANNOT_START, str(error)) from error
     except OSError as error:
-        words = mapping_limit.explained(error) if error.errno == errno.ENOMEM else refusals.explain(error, data_dir)
+        words = mapping_limit.explain(error) if error.errno == errno.ENOMEM else explain_os_error(error, data_dir)
         raise NodeFailed(CANNOT_START, words) from error
 
 

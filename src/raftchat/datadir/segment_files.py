@@ -18,6 +18,7 @@ from raftchat._log import CorruptLog, ForeignFile, NewerFormat
 from raftchat.log.check import Place
 
 INDEX_MAX = 2**63 - 1
+BAD_CHECKSUM = "the checksum of the segment header does not match"
 _PLAIN = Struct("<B7sQIIQQQQ")
 _COMPACTED = Struct("<B7sQIIQQQQQQQIIQ")
 _CHECKSUM = Struct("<Q")
@@ -95,17 +96,13 @@ def read_header(path: str) -> SegmentFile:
     if raw[1:8] != _MAGIC:
         raise ForeignFile(path, 0, "not a segment of raft-chat")
     version = raw[0]
-    layout = _COMPACTED if version >= 2 else _PLAIN
-    sums = len(raw) >= layout.size + _CHECKSUM.size and (
-        _CHECKSUM.unpack_from(raw, layout.size)[0] == xxhash.xxh3_64_intdigest(raw[: layout.size])
-    )
     if version > 3:
         raise NewerFormat(path, 0, f"format version {version}, this program knows 3")
-    if not version or not sums:
-        raise CorruptLog(path, 0, "the checksum of the segment header does not match")
-    _, _, segment_id, sequence, prev_sequence, base_index, prev_term, prev_time_ms, size_bytes, *more = (
-        layout.unpack_from(raw)
-    )
+    if not version or not _checksum_matches(raw):
+        raise CorruptLog(path, 0, BAD_CHECKSUM)
+    _, _, segment_id, sequence, prev_sequence, base_index, prev_term, prev_time_ms, size_bytes, *more = _layout(
+        version
+    ).unpack_from(raw)
     last_index, last_term, last_time_ms, revision, edits, records = more or (0, 0, 0, 0, 0, 0)
     if (sequence, base_index, revision) != (int(match[1]), int(match[2]), int(match[3] or 0)):
         raise CorruptLog(path, 0, "the file name disagrees with the segment header")
@@ -118,6 +115,22 @@ def read_header(path: str) -> SegmentFile:
         path, sequence, prev_sequence, base_index, prev_term, prev_time_ms, segment_id, size_bytes, revision,
         last_index, last_term, last_time_ms, records,
     )  # fmt: skip
+
+
+def _layout(version: int) -> Struct:
+    return _COMPACTED if version >= 2 else _PLAIN
+
+
+def _checksum_matches(header: bytes) -> bool:
+    size = _layout(header[0]).size
+    return header[size : size + _CHECKSUM.size] == _CHECKSUM.pack(xxhash.xxh3_64_intdigest(header[:size]))
+
+
+def has_corrupt_version(path: str) -> bool:
+    """Whether a segment only seems newer: its header would be right with a known version. Raises OSError."""
+    with open(path, "rb") as file:
+        header = file.read(_COMPACTED.size + _CHECKSUM.size)
+    return any(_checksum_matches(bytes([version]) + header[1:]) for version in (1, 2, 3))
 
 
 def pack_header(file: SegmentFile, edits: int) -> bytes:

@@ -9,7 +9,7 @@ import threading
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 
 from raftchat import _log
-from raftchat.chat.snapshot_references import SnapshotReferences, kept
+from raftchat.chat.snapshot_references import SnapshotReferences, references_of
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
 from raftchat.datadir import ballast, incoming
@@ -138,7 +138,7 @@ class StoreFiles:
         return snapshots.write(self._snapshots_directory, snapshot)
 
     def kept(self, path: str) -> SnapshotReferences:
-        return kept(ChatState.decode(snapshots.load(path).state))
+        return references_of(ChatState.decode(snapshots.load(path).state))
 
     def drop_incoming(self, commit_index: int) -> bool:
         return incoming.drop_stale(self._data_dir, commit_index)

@@ -17,7 +17,7 @@ from collections.abc import Awaitable, Callable, Sequence
 from io import FileIO
 
 from raftchat.console.exits import CORRUPT, NodeFailed
-from raftchat.datadir import hard_state, lock, snapshot, unlinked
+from raftchat.datadir import file_rescue, hard_state, lock, snapshot
 from raftchat.datadir.errors import DISK_FULL
 from raftchat.datadir.files import make_directory_durably, sync_directory
 from raftchat.maintenance.ports import Segment
@@ -147,7 +147,7 @@ class LogWatch:
         )
         try:
             await asyncio.to_thread(make_directory_durably, os.path.dirname(path))
-            saved = await asyncio.to_thread(unlinked.save, path, size_bytes, self._known(path))
+            saved = await asyncio.to_thread(file_rescue.save, path, size_bytes, self._known(path))
             # Check again in the event loop, which owns the log: a segment retired meanwhile must not come back.
             if path not in self._live():
                 os.unlink(saved)
@@ -197,7 +197,7 @@ class LogWatch:
         for path in missing:
             try:
                 make_directory_durably(os.path.dirname(path))
-                _put(unlinked.save(path, sizes_bytes.get(path, hard_state.FILE_SIZE_BYTES), self._known(path)), path)
+                _put(file_rescue.save(path, sizes_bytes.get(path, hard_state.FILE_SIZE_BYTES), self._known(path)), path)
                 sync_directory(os.path.dirname(path))
             except OSError as error:
                 lost.append(f"{path}: {error.strerror}")

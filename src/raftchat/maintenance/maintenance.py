@@ -13,7 +13,7 @@ from typing import Any
 
 from raftchat.chat.apply import advance
 from raftchat.chat.commands import KIND_MEMBERSHIP, KIND_POST
-from raftchat.chat.snapshot_references import SnapshotReferences, kept
+from raftchat.chat.snapshot_references import SnapshotReferences, references_of
 from raftchat.config import Config
 from raftchat.datadir.segment_files import INDEX_MAX
 from raftchat.datadir.snapshot import SegmentName, Snapshot
@@ -244,7 +244,7 @@ class Maintenance:
             state.encode(),
             self._keys(index),
         )
-        self._pending = snapshot, kept(state)
+        self._pending = snapshot, references_of(state)
         self._snapshot_bytes = len(snapshot.state) + sum(map(len, snapshot.keys))
         self._reclaim.taken(self._snapshot_bytes)
 

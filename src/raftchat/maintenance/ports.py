@@ -6,7 +6,9 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple, Protocol
 
-from raftchat.chat import apply, retention, state
+from raftchat.chat import apply, retention
+from raftchat.chat.commands import Command
+from raftchat.chat.entries import Entry as ChatEntry
 from raftchat.chat.feature_level import FIRST
 from raftchat.chat.snapshot_references import SnapshotReferences
 from raftchat.datadir.snapshot import Snapshot
@@ -135,7 +137,7 @@ class Owner(Protocol):
         """Transfer leadership to a recently heard voter that has all committed entries. Returns its node id, or 0 if
         there is none or this node does not lead."""
 
-    def propose(self, commands: Sequence[retention.Command]) -> int | None:
+    def propose(self, commands: Sequence[Command]) -> int | None:
         """The first command's index, or None if the leader did not accept them. They are not committed yet."""
 
 
@@ -198,7 +200,7 @@ class Files(Protocol):
         """Delete all snapshots except `spare` and the two newest."""
 
 
-class Entry(state.Entry, Protocol):
+class Entry(ChatEntry, Protocol):
     @property
     def term(self) -> int: ...
 

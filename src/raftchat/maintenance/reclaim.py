@@ -16,9 +16,8 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from math import inf
 
-from raftchat.chat.commands import KIND_TRIM
+from raftchat.chat.commands import KIND_TRIM, Command
 from raftchat.chat.message_edits import Changes
-from raftchat.chat.retention import Command
 from raftchat.chat.snapshot_references import SnapshotReferences
 from raftchat.chat.state import ChatState
 from raftchat.config import Config

@@ -11,8 +11,8 @@ from collections.abc import Sequence
 from typing import Protocol
 
 from raftchat.chat.commands import KIND_POST
+from raftchat.chat.entries import Entry
 from raftchat.chat.message_edits import Changes
-from raftchat.chat.state import Entry
 from raftchat.maintenance.ports import Files, Segment
 
 RECORD_HEADER_BYTES = 48

@@ -16,11 +16,11 @@ import orjson
 from raftchat import _log
 from raftchat.backup.backup import OnProgress
 from raftchat.backup.copies import NO_CANDIDATE, Copy, RecoveryCandidate
-from raftchat.chat.access_commands import RoomRole
 from raftchat.chat.apply import advance
-from raftchat.chat.conversation.served import served
 from raftchat.chat.errors import NewerState, UnknownKind
 from raftchat.chat.files.commands import LOGO
+from raftchat.chat.rendering import render_messages
+from raftchat.chat.rooms.access_commands import RoomRole
 from raftchat.chat.state import ChatState
 from raftchat.datadir import snapshot
 from raftchat.datadir.errors import CorruptFile, StorageError
@@ -145,7 +145,7 @@ class _Export:
             after = ids[-1]
 
     def _message(self, key: bytes, id: int) -> dict[str, Any]:
-        (post,) = orjson.loads(served(self._state, self._reader, key, [id]))
+        (post,) = orjson.loads(render_messages(self._state, self._reader, key, [id]))
         for file in post.get("Files", ()):
             for digest, path in (("Hash", "Path"), ("Preview", "PreviewPath")):
                 if digest in file and self._state.files.references.shows(key, id, file[digest]):

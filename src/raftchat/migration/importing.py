@@ -21,7 +21,7 @@ import xxhash
 
 from raftchat.backup.backup import LOST_AND_FOUND, OnProgress, require_empty
 from raftchat.backup.copies import Copy
-from raftchat.backup.restored_files import DirectoryWriter, NewCluster
+from raftchat.backup.directory_writer import DirectoryWriter, NewCluster
 from raftchat.chat import feature_level
 from raftchat.chat.state import ChatState
 from raftchat.config import Config

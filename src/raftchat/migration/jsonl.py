@@ -8,8 +8,8 @@ from datetime import UTC, datetime, timedelta
 from typing import IO, Any
 
 from raftchat.chat.hooks.addresses import URL_SIZE_MAX
-from raftchat.chat.my_rooms import NOTIFY
 from raftchat.chat.policy import Policy
+from raftchat.chat.rooms.my_rooms import NOTIFY
 from raftchat.migration.archive import Archive
 from raftchat.migration.model import MALFORMED, BadExport, Item, Member, Message, Part, Person, Room, Team, text
 

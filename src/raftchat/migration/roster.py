@@ -14,8 +14,7 @@ from typing import Any
 
 import xxhash
 
-from raftchat.chat import access_commands, account_commands, commands, invisible, my_rooms
-from raftchat.chat.access_commands import RoomRole
+from raftchat.chat import account_commands, commands, invisible
 from raftchat.chat.account_commands import DIGEST_SIZE_BYTES, LOCAL_ADMIN, By, Role, SessionKind
 from raftchat.chat.accounts import Account
 from raftchat.chat.errors import Refused
@@ -23,7 +22,8 @@ from raftchat.chat.files.attachments import SIGNATURE_BYTES, picture_type
 from raftchat.chat.files.commands import LOGO, set_picture
 from raftchat.chat.names import check_account_name
 from raftchat.chat.policy import Policy
-from raftchat.chat.social import direct, topics
+from raftchat.chat.rooms import access_commands, direct, my_rooms, topics
+from raftchat.chat.rooms.access_commands import RoomRole
 from raftchat.chat.team.commands import set_name
 from raftchat.config import NAME_SIZE_MAX_BYTES
 from raftchat.migration.model import Member, Person, Room, Team

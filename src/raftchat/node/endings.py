@@ -10,7 +10,7 @@ import sys
 from typing import NoReturn
 
 from raftchat._log import CorruptLog
-from raftchat.chat.state import UnknownKind
+from raftchat.chat.errors import UnknownKind
 from raftchat.console.exits import CANNOT_START, CORRUPT, DONE, RUNTIME, NodeFailed
 from raftchat.datadir import mapping_limit
 from raftchat.ipc import control
@@ -30,7 +30,7 @@ def ending_of(error: BaseException, what: str) -> NodeFailed:
             return NodeFailed(CORRUPT, str(error))
         case MemoryError() | OSError(errno=errno.ENOMEM):
             # A restart would not help.
-            return NodeFailed(CANNOT_START, f"{what} failed: {mapping_limit.explained(error)}")
+            return NodeFailed(CANNOT_START, f"{what} failed: {mapping_limit.explain(error)}")
         case _:
             return NodeFailed(RUNTIME, f"{what} failed: {type(error).__name__}: {error}")
 

@@ -15,13 +15,13 @@ from concurrent.futures import Future
 from typing import TypeVar
 
 from raftchat import _log
-from raftchat.chat.retention import Command
+from raftchat.chat.commands import Command
 from raftchat.chat.state import ChatState
 from raftchat.chat.team.commands import new_code
 from raftchat.config import Config
-from raftchat.datadir.give_back import STEP_BYTES, give_back_end, given_back_in_steps
+from raftchat.datadir.deallocation import STEP_BYTES, free_unused_tail, freed_in_steps
 from raftchat.datadir.identity import Identity
-from raftchat.datadir.mapping_limit import Mappings
+from raftchat.datadir.mapping_limit import MappingMonitor
 from raftchat.datadir.snapshot import NewestRows
 from raftchat.ipc.frames import Accepted, Refusal
 from raftchat.ipc.on_loop import on_loop
@@ -55,7 +55,7 @@ class LogOwnerProxy:
         wake: Callable[[], None],
         taken: Taken | None,
         keys: KeyTable,
-        mappings: Mappings | None = None,
+        mappings: MappingMonitor | None = None,
         lacking: Callable[[], bool] = lambda: False,
         level: Callable[[], int] = lambda: 0,
     ) -> None:
@@ -68,7 +68,7 @@ class LogOwnerProxy:
         self._unlink_pause_s = STEP_BYTES / config.unlink_rate_max_bytes_per_s
         self.taken = taken
         self._keys = keys
-        self._mappings = mappings or Mappings()
+        self._mappings = mappings or MappingMonitor()
         self._lacking = lacking
         self.indexed_segments: set[int] = set()
         """Sequence numbers."""
@@ -90,7 +90,7 @@ class LogOwnerProxy:
 
     def view(self) -> View:
         view = self._on_loop(self._view)
-        self._mappings.look(len(view.segments))
+        self._mappings.check(len(view.segments))
         return view
 
     def segments(self) -> Sequence[Segment]:
@@ -176,7 +176,7 @@ class LogOwnerProxy:
     def unlink(self, retired: Sequence[_log.Segment]) -> None:
         # Not on the loop: flushing the directory waits for the file system's journal.
         for segment in retired:
-            with given_back_in_steps(segment.path, self._unlink_pause):
+            with freed_in_steps(segment.path, self._unlink_pause):
                 self._log.unlink([segment])
 
     def _unlink_pause(self) -> bool:
@@ -189,7 +189,7 @@ class LogOwnerProxy:
     def roll(self) -> None:
         sealed = self._on_loop(self._roll)
         if sealed is not None:
-            give_back_end(*sealed)
+            free_unused_tail(*sealed)
 
     def _roll(self) -> tuple[str, int] | None:
         """Return path and used bytes of the sealed segment. None: the active segment is empty and was not sealed."""

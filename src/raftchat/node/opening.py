@@ -15,19 +15,20 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from raftchat import _log
+from raftchat.chat.errors import NewerState
 from raftchat.chat.keys import Keys
-from raftchat.chat.snapshot_references import kept
-from raftchat.chat.state import ChatState, NewerState
+from raftchat.chat.snapshot_references import references_of
+from raftchat.chat.state import ChatState
 from raftchat.config import MIB, Config
 from raftchat.console.exits import CANNOT_START, CORRUPT, NodeFailed
-from raftchat.datadir import ballast, format_version, identity, incoming
+from raftchat.datadir import ballast, identity, incoming, segment_files
 from raftchat.datadir import incarnation as life
 from raftchat.datadir import snapshot as snapshots
 from raftchat.datadir.errors import DISK_FULL, CorruptFile, ForeignFile, StorageError
 from raftchat.datadir.hard_state import HardStateFile, OsFile
 from raftchat.datadir.identity import Identity
 from raftchat.datadir.incarnation import Incarnation
-from raftchat.datadir.ownership import explained, hard_state_path, log_directory, snapshots_directory
+from raftchat.datadir.ownership import as_node_failure, hard_state_path, log_directory, snapshots_directory
 from raftchat.datadir.reconcile import drop_cut_off, reconcile
 from raftchat.datadir.segment_files import INDEX_MAX
 from raftchat.maintenance.ports import Start, Taken
@@ -45,8 +46,8 @@ def _log_explained() -> Iterator[None]:
     except _log.CorruptLog as error:
         raise NodeFailed(CORRUPT, str(error)) from error
     except _log.NewerFormat as error:
-        if format_version.has_corrupt_version(error.path):
-            raise NodeFailed(CORRUPT, f"{error.path}, byte 0: {format_version.REASON}") from error
+        if segment_files.has_corrupt_version(error.path):
+            raise NodeFailed(CORRUPT, f"{error.path}, byte 0: {segment_files.BAD_CHECKSUM}") from error
         raise NodeFailed(CANNOT_START, str(error)) from error
     except _log.LogError as error:
         raise NodeFailed(CANNOT_START, str(error)) from error
@@ -101,7 +102,7 @@ def open_directory(config: Config, data_dir: str) -> OpenDirectory:
 
 
 def _open(config: Config, data_dir: str) -> OpenDirectory:
-    with explained(data_dir), _log_explained():
+    with as_node_failure(data_dir), _log_explained():
         mine = identity.load(data_dir)
         assert mine is not None, "prepared by the supervisor"
         with contextlib.suppress(FileNotFoundError):
@@ -115,7 +116,7 @@ def _open(config: Config, data_dir: str) -> OpenDirectory:
             log.info("Installed the received snapshot", extra={"index": installed})
         start, bad = _load_snapshot(config, data_dir, mine)
         file = HardStateFile(OsFile(hard_state_path(data_dir)))
-        if file.mended:
+        if file.repaired:
             log.warning("One copy of term and vote was unreadable: repaired", extra={"path": hard_state_path(data_dir)})
         if own.recovering:
             drop_cut_off(log_directory(data_dir), first_message(start.state) or start.state.applied_index + 1)
@@ -203,7 +204,7 @@ def _load_snapshot(config: Config, data_dir: str, mine: Identity) -> tuple[Start
                 f"{path} is from the cluster {snapshot.cluster_id}, epoch {snapshot.epoch}, and this directory from "
                 f"{mine.cluster_id}, epoch {mine.epoch}; put back what was there, or use another --data-dir"
             )
-        newest = Taken(snapshot.index, snapshot.term, snapshot.time_ms, snapshot.membership, path, kept(state))
+        newest = Taken(snapshot.index, snapshot.term, snapshot.time_ms, snapshot.membership, path, references_of(state))
         older, surplus = paths[number + 1 : number + 2], paths[number + 2 :]
         known = [*(Taken(_index_of(path), 0, 0, b"", path) for path in older), newest]
         return Start(state, snapshot.membership, known, surplus, keys), bad

@@ -10,7 +10,7 @@ from collections.abc import Callable
 from struct import Struct
 
 from raftchat._log import RECORD_HEADER_BYTES, pack
-from raftchat.chat.my_rooms import KIND_MARKS, parse_marks
+from raftchat.chat.rooms.my_rooms import KIND_MARKS, parse_marks
 from raftchat.config import Config
 from raftchat.ipc.frames import Accepted, Refusal
 from raftchat.node.waiting import Client

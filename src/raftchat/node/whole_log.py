@@ -10,7 +10,7 @@ from raftchat.chat.apply import advance
 from raftchat.chat.errors import UnknownKind
 from raftchat.chat.state import ChatState
 from raftchat.console.exits import CORRUPT, NodeFailed
-from raftchat.datadir import oldest, snapshot
+from raftchat.datadir import missing_segments, snapshot
 
 
 def first_message(state: ChatState) -> int:
@@ -24,8 +24,8 @@ def require_oldest(log_directory: str, opened: _log.Log, state: ChatState, snaps
     first_id = first_message(state)
     if not 0 < first_id < base_index or _was_removed_since(log_directory, opened, state, base_index):
         return
-    reason = oldest.loss(log_directory, base_index, first_id, snapshot.load(snapshot_path).segments)
-    raise NodeFailed(CORRUPT, f"{log_directory}: {reason}; {oldest.REMEDY}")
+    reason = missing_segments.describe(log_directory, base_index, first_id, snapshot.load(snapshot_path).segments)
+    raise NodeFailed(CORRUPT, f"{log_directory}: {reason}; {missing_segments.REMEDY}")
 
 
 def _was_removed_since(log_directory: str, opened: _log.Log, state: ChatState, base_index: int) -> bool:

@@ -13,7 +13,7 @@ from urllib.parse import urlsplit
 import orjson
 
 from raftchat.console.exits import CANNOT_START, NodeFailed
-from raftchat.datadir.cluster_view import View
+from raftchat.datadir.cluster_view import ClusterView
 from raftchat.peers import blocking_connection
 from raftchat.peers.handshake import HandshakeFailed
 from raftchat.peers.listen import is_loopback
@@ -26,7 +26,7 @@ LOG_INTERVAL_S = 10.0
 TIMEOUT_S = 3.0
 
 
-def encode(view: View) -> bytes:
+def encode(view: ClusterView) -> bytes:
     return orjson.dumps(
         {
             "ClusterID": view.cluster_id,
@@ -39,14 +39,14 @@ def encode(view: View) -> bytes:
     )
 
 
-def decode(data: bytes) -> View:
+def decode(data: bytes) -> ClusterView:
     """Raises ValueError for a malformed answer."""
     try:
         fields = orjson.loads(data)
         members = {int(node): str(url) for node, url in fields["Members"].items()}
         is_new = fields.get("New")
         cluster_id, api = str(fields["ClusterID"]), str(fields["API"])
-        return View(
+        return ClusterView(
             cluster_id,
             int(fields["Epoch"]),
             int(fields["MembersAt"]),
@@ -58,7 +58,7 @@ def decode(data: bytes) -> View:
         raise ValueError(f"not the answer of a node: {error!r}") from None
 
 
-def fetch(url: str, node_id: int, security: PeerSecurity) -> View:
+def fetch(url: str, node_id: int, security: PeerSecurity) -> ClusterView:
     """Ask one node. `node_id` is this node's id. Raises OSError, ValueError."""
     try:
         return decode(blocking_connection.ask(url, TIMEOUT_S, security, node_id))
@@ -69,10 +69,10 @@ def fetch(url: str, node_id: int, security: PeerSecurity) -> View:
 def wait_until_member(
     node_id: int,
     urls: Sequence[str],
-    ask: Callable[[str], View],
+    ask: Callable[[str], ClusterView],
     sleep: Callable[[float], None],
     clock_s: Callable[[], float],
-) -> View:
+) -> ClusterView:
     """Return the cluster's view once it lists this node. Raises NodeFailed if waiting will not help.
 
     `urls`: peer URLs in order of id, this node's own among them; "" for an id that is gone.
@@ -108,8 +108,8 @@ def wait_until_member(
         sleep(ASK_INTERVAL_S)
 
 
-def ask_all(urls: Sequence[str], ask: Callable[[str], View]) -> tuple[list[View], list[str]]:
-    views: list[View] = []
+def ask_all(urls: Sequence[str], ask: Callable[[str], ClusterView]) -> tuple[list[ClusterView], list[str]]:
+    views: list[ClusterView] = []
     silent: list[str] = []
     for url in urls:
         try:
@@ -120,7 +120,7 @@ def ask_all(urls: Sequence[str], ask: Callable[[str], View]) -> tuple[list[View]
     return [view for view in views if view.members], silent
 
 
-def _require_one_cluster(views: Sequence[View]) -> None:
+def _require_one_cluster(views: Sequence[ClusterView]) -> None:
     clusters = sorted({view.cluster_id for view in views})
     if len(clusters) > 1:
         raise NodeFailed(
@@ -129,7 +129,7 @@ def _require_one_cluster(views: Sequence[View]) -> None:
         )
 
 
-def how_to_add(view: View, node_id: int, mine: str) -> str:
+def how_to_add(view: ClusterView, node_id: int, mine: str) -> str:
     """The command that makes this node a member, and where to run it."""
     command, api, here = f"raft-chat member add {node_id} {mine}", urlsplit(view.api).hostname, urlsplit(mine).hostname
     if is_loopback(str(api)) and not is_loopback(str(here)):
@@ -137,7 +137,7 @@ def how_to_add(view: View, node_id: int, mine: str) -> str:
     return f"{command} --url {view.api}"
 
 
-def require_possible(view: View, node_id: int, mine: str) -> None:
+def require_possible(view: ClusterView, node_id: int, mine: str) -> None:
     registered = view.members.get(node_id)
     if registered is not None and registered != mine:
         raise NodeFailed(

@@ -8,7 +8,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from datetime import UTC, datetime
 
-from raftchat.certificates import BadCertificate, require_better
+from raftchat.certificates import BadCertificate, check_renewal
 from raftchat.console.exits import CANNOT_START, NodeFailed
 from raftchat.peers import key_file as cluster_key
 from raftchat.peers.handshake_messages import HandshakeFailed
@@ -67,7 +67,7 @@ class PeerFiles:
         """Load the certificate files again. The authorities of `before` stay trusted, because an authority is replaced
         node by node. Raises BadCertificate."""
         made = peer_contexts(self.cert, self.key, self.ca, before)
-        require_better(self.cert, "--peer-cert", now)
+        check_renewal(self.cert, "--peer-cert", now)
         return made
 
     def reload(self, security: PeerSecurity) -> None:

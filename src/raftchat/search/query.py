@@ -139,7 +139,7 @@ class _Parser:
     def _rooms(self, value: str) -> list[bytes]:
         """People may put `#` in front. `@zoe` is also the direct room with Zoe, whose own name is random."""
         keys = {value.encode(), value.removeprefix("#").encode()}
-        other = self._state.accounts.meant(value[1:]) if value.startswith("@") else None
+        other = self._state.accounts.resolve(value[1:]) if value.startswith("@") else None
         if self._account and other and (direct := self._state.directs.key_of((self._account.id, other.id))):
             keys.add(direct)
         return [field_term(b":r", key, folds=True) for key in sorted(keys)]

@@ -17,7 +17,8 @@ import uvloop
 
 from raftchat import _log
 from raftchat.certificates import BadCertificate
-from raftchat.chat.state import ChatState, UnknownKind
+from raftchat.chat.errors import UnknownKind
+from raftchat.chat.state import ChatState
 from raftchat.console import logs
 from raftchat.datadir import snapshot
 from raftchat.ipc.child import ChildConfig, read_child_config

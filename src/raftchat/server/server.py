@@ -315,7 +315,7 @@ class WorkerServer:
                 # Actions that are replayed at start were logged when they happened.
                 if self._logs_audit and self._replica.replayed:
                     for act in reversed(new):
-                        log.info("%s acts: %s", who, f"{act.what} {act.of}".strip(), extra=act.said())
+                        log.info("%s acts: %s", who, f"{act.what} {act.of}".strip(), extra=act.log_fields())
 
     def _announce(self) -> None:
         """Report that the worker serves, once its sockets are open and the log is replayed."""

@@ -7,7 +7,7 @@ import shutil
 from collections.abc import Mapping
 from typing import Any
 
-from raftchat.certificates import BadCertificate, ends, last_ends
+from raftchat.certificates import BadCertificate, expiry, latest_expiry
 
 
 def read_vitals(data_dir: str, certificates: Mapping[str, str]) -> dict[str, Any]:
@@ -21,5 +21,5 @@ def read_vitals(data_dir: str, certificates: Mapping[str, str]) -> dict[str, Any
         vitals |= {"DiskFree": disk.free, "DiskSize": disk.used + disk.free}
     for option, path in certificates.items():
         with contextlib.suppress(BadCertificate):
-            vitals["Expiry"][option] = (last_ends if option == "peer-ca" else ends)(path).timestamp()
+            vitals["Expiry"][option] = (latest_expiry if option == "peer-ca" else expiry)(path).timestamp()
     return vitals

@@ -33,7 +33,7 @@ class Shown:
     in_use: str = ""
     """Path of the copy in use; "": the same as `path`."""
     whose: str = "The certificate"
-    ends_of: Callable[[str], datetime] = certificates.ends
+    ends_of: Callable[[str], datetime] = certificates.expiry
     """Returns a file's expiry time. Raises BadCertificate."""
     ends: datetime | None = None
     """None: not known."""

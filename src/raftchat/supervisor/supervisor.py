@@ -22,7 +22,7 @@ from dataclasses import dataclass, field
 from functools import partial
 from typing import Any
 
-from raftchat.certificates import last_ends, renewed_server_context
+from raftchat.certificates import latest_expiry, renewed_server_context
 from raftchat.config import Config
 from raftchat.console.exits import CANNOT_START, CORRUPT, DONE, RUNTIME, NodeFailed
 from raftchat.datadir.files import memory_file
@@ -273,7 +273,7 @@ class Supervisor:
             yield Shown(files.cert, files.renewed, self._reload_raft, in_use, "The peers' certificate")
             # The CA file is reloaded together with the certificate.
             ca, in_use = files.ca, self._kept.path_of(files.ca)
-            yield Shown(ca, lambda now: None, lambda: None, in_use, "The peers' authority", last_ends)
+            yield Shown(ca, lambda now: None, lambda: None, in_use, "The peers' authority", latest_expiry)
         if tls is not None:
             check = partial(renewed_server_context, *tls)
             yield Shown(tls[0], check, self._reload_workers, self._kept.path_of(tls[0]))

@@ -10,11 +10,11 @@ from __future__ import annotations
 from array import array
 from collections.abc import Sequence
 
-from raftchat.chat.access_commands import KIND_ACCESS, parse
 from raftchat.chat.apply import apply_command
 from raftchat.chat.commands import KIND_DELETE, KIND_EDIT, KIND_MEMBERSHIP, KIND_NOOP, KIND_POST, KIND_REMOVE_ROOM
 from raftchat.chat.message import members_in
-from raftchat.chat.my_rooms import KIND_CREATE_ROOM
+from raftchat.chat.rooms.access_commands import KIND_ACCESS, parse
+from raftchat.chat.rooms.my_rooms import KIND_CREATE_ROOM
 from raftchat.chat.state import ChatState
 from tests.reference_log.log import Entry, KeyRun, pack
 

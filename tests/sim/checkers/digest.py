@@ -9,7 +9,6 @@ from array import array
 from collections import deque
 from typing import Any, NamedTuple
 
-from raftchat.chat.access_commands import KIND_ACCESS
 from raftchat.chat.account_commands import KIND_ACCOUNT
 from raftchat.chat.accounts import Account, Session
 from raftchat.chat.commands import KIND_DELETE, KIND_EDIT, KIND_POST, KIND_REMOVE_ROOM, KIND_RETENTION, KIND_TRIM
@@ -17,7 +16,8 @@ from raftchat.chat.conversation._rows import Rows
 from raftchat.chat.conversation.commands import KIND_PIN, KIND_REACTION
 from raftchat.chat.feature_level import KIND_LEVEL
 from raftchat.chat.long_json import dumps
-from raftchat.chat.my_rooms import KIND_CREATE_ROOM, KIND_MARKS
+from raftchat.chat.rooms.access_commands import KIND_ACCESS
+from raftchat.chat.rooms.my_rooms import KIND_CREATE_ROOM, KIND_MARKS
 from raftchat.chat.state import ChatState
 
 Rest = tuple[object, ...]

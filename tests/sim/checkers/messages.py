@@ -16,9 +16,9 @@ from typing import NamedTuple, TypeGuard
 import orjson
 
 from raftchat.chat.commands import KIND_DELETE, KIND_EDIT, KIND_POST, parse_change
-from raftchat.chat.conversation.served import served
 from raftchat.chat.pages import Undeleted, select
-from raftchat.chat.room import Room
+from raftchat.chat.rendering import render_messages
+from raftchat.chat.rooms.room import Room
 from raftchat.chat.state import ChatState
 from raftchat.server.services import edited_frames
 from tests.reference_log.header import COMPACTED_HEADER_BYTES, SEGMENT_HEADER_BYTES, VERSION
@@ -110,7 +110,7 @@ class Messages(Checker):
         last_index = state.applied_index
         living = list(self._living(state, key, room))
         ids = select(Undeleted(reader, state.changes), room, key, last_index, "newest", 0, len(living) + 1).ids
-        page = orjson.loads(served(state, reader, key, ids))
+        page = orjson.loads(render_messages(state, reader, key, ids))
         found = {message["ID"]: message["Message"].partition(" ")[0].encode() for message in page}
         shown = {entry.index: self._shown(entry, last_index) for entry in living}
         expected = {index: text for index, text in shown.items() if text is not None}
@@ -134,7 +134,7 @@ class Messages(Checker):
         state, reader = node.keeper.state, node.keeper.reader
         said: dict[int, bytes] = {}
         first_index = node.keeper.view().segments[0].base_index
-        frames = edited_frames.ChangedFrames(state.changes, reader, partial(served, state, reader)).frames(
+        frames = edited_frames.ChangedFrames(state.changes, reader, partial(render_messages, state, reader)).frames(
             first_index, state.applied_index, None, lambda key: room.floor if (room := state.room(key)) else None
         )
         for _, payload in frames:

@@ -269,7 +269,7 @@ _CHANGES = (
     ),
     Mutant(
         "message-gone-with-its-room-acknowledged",
-        (Edit("raftchat.chat.removed_rooms:RemovedRooms.had", "return any(", "return False and any("),),
+        (Edit("raftchat.chat.rooms.removed_rooms:RemovedRooms.had", "return any(", "return False and any("),),
     ),
     Mutant(
         "deleted-text-kept-by-compaction",

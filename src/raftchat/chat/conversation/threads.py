@@ -6,7 +6,7 @@ from bisect import bisect_left, bisect_right
 from collections.abc import Sequence
 
 from raftchat.chat.pages import Page, select
-from raftchat.chat.room import Room
+from raftchat.chat.rooms.room import Room
 
 
 class _Thread:

@@ -24,7 +24,7 @@ _SHAPES: dict[int, list[dict[str, type]]] = {
 
 
 def note_upload(file: Attachment, age_ms: int) -> Command:
-    """The session's account may post this file for `age_ms`. Without a session (`asked_in`), guests may."""
+    """The session's account may post this file for `age_ms`. Without a session (`bind_to_session`), guests may."""
     return Command(KIND_UPLOAD, b"", orjson.dumps({**file, "AgeMs": age_ms}))
 
 

@@ -81,7 +81,7 @@ class Files:
     def apply_upload(self, entry: Entry, accounts: Accounts) -> None:
         given, session = parse(entry.kind, entry.key, entry.value)
         self.uploads.expire(entry.time_ms)
-        if accounts.is_over(session, entry.time_ms):
+        if accounts.session_ended(session, entry.time_ms):
             accounts.refuse(entry.index, "token_invalid")
         elif len(self.uploads.waiting) >= WAITING_MAX:
             accounts.refuse(entry.index, "too_many_uploads")
@@ -92,7 +92,7 @@ class Files:
     def apply_picture(self, entry: Entry, accounts: Accounts) -> None:
         given, session = parse(entry.kind, entry.key, entry.value)
         owner, picture = given["Of"], (given["Hash"], given["Size"]) if "Hash" in given else None
-        if accounts.is_over(session, entry.time_ms):
+        if accounts.session_ended(session, entry.time_ms):
             accounts.refuse(entry.index, "token_invalid")
         elif owner != LOGO and owner not in accounts.by_id:
             accounts.refuse(entry.index, "account_not_found")

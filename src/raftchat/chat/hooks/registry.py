@@ -12,12 +12,12 @@ from collections.abc import Container, Iterable
 from dataclasses import dataclass, field, fields
 from typing import Any
 
-from raftchat.chat.access import Access
 from raftchat.chat.account_commands import LOOPBACK
 from raftchat.chat.accounts import Accounts
 from raftchat.chat.entries import Entry
 from raftchat.chat.hooks.addresses import target_of
 from raftchat.chat.hooks.commands import OFF, Delivery, deliveries_of, parse_hook, parse_progress, typed_row
+from raftchat.chat.rooms.access import Access
 
 HOOKS_MAX = 5000
 OWN_HOOKS_MAX = 200
@@ -83,7 +83,7 @@ class Hooks:
         """Raises ValueError if the entry is malformed."""
         act, session, given = parse_hook(entry.key, entry.value)
         refusal = None
-        if accounts.is_over(session, entry.time_ms):
+        if accounts.session_ended(session, entry.time_ms):
             refusal = "token_invalid"
         elif act in ("remove", "retry"):
             refusal = self._change(entry, act, given["ID"])

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from typing import Any, Protocol
 
-from raftchat.chat.access import Access
 from raftchat.chat.accounts import Account, Accounts, Record
 from raftchat.chat.entries import Entry
-from raftchat.chat.my_rooms import Mark, MyRooms
+from raftchat.chat.rooms.access import Access
+from raftchat.chat.rooms.my_rooms import Mark, MyRooms
 from raftchat.chat.team.commands import TeamAct, parse
 from raftchat.chat.team.team import INVITES_MAX, Invite, Team
 
@@ -26,7 +26,7 @@ class State(Protocol):
 def apply_team(state: State, entry: Entry) -> None:
     """A malformed command raises ValueError and changes nothing."""
     act, given = parse(entry.key, entry.value)
-    if state.accounts.is_over(given["Session"], entry.time_ms):
+    if state.accounts.session_ended(given["Session"], entry.time_ms):
         refusal: str | None = "token_invalid"
     elif "By" in given and not state.accounts.may_administer(given["By"]):
         refusal = "forbidden"

@@ -12,8 +12,8 @@ from typing import IO, Any
 
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
+from raftchat.datadir.deallocation import STEP_BYTES, freed_in_steps
 from raftchat.datadir.file_store import FileStore
-from raftchat.datadir.give_back import STEP_BYTES, given_back_in_steps
 from raftchat.ipc.file_requests import Holding
 from raftchat.node.files.inventory import Inventory
 from raftchat.node.files.puller import Puller, Sources
@@ -133,7 +133,7 @@ class LocalFiles:
             self._has_temporary = self._store.remove_abandoned()
             self._is_scarce = bool(inventory.surplus) and not self._store.has_space(config.upload_max_bytes)
         for digest in inventory.deletable():
-            with given_back_in_steps(self._store.path(digest), self._pause):
+            with freed_in_steps(self._store.path(digest), self._pause):
                 inventory.delete(digest)
             if boot_ms() - now_ms > _DELETING_MAX_MS:
                 return now_ms

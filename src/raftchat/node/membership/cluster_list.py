@@ -12,7 +12,7 @@ from collections.abc import Mapping, Sequence
 
 from raftchat.console.exits import CANNOT_START, NodeFailed
 from raftchat.datadir.identity import Identity, moved, store
-from raftchat.datadir.ownership import explained
+from raftchat.datadir.ownership import as_node_failure
 from raftchat.raft import Membership
 
 log = logging.getLogger(__name__)
@@ -40,7 +40,7 @@ class ClusterList:
         # The only voter may move. It announces the new URL to its learners.
         log.warning("%s belonged to a node at %s: from now on it is at %s", self._data_dir, mine.own_url, url)
         settled = moved(mine, url)
-        with explained(self._data_dir):
+        with as_node_failure(self._data_dir):
             store(self._data_dir, settled)
         return settled
 

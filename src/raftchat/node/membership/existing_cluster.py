@@ -12,7 +12,7 @@ from collections.abc import Callable, Mapping
 
 from raftchat.console.exits import NodeFailed
 from raftchat.console.logs import LogThrottle
-from raftchat.datadir.cluster_view import View
+from raftchat.datadir.cluster_view import ClusterView
 from raftchat.datadir.identity import Identity, joined
 from raftchat.node.membership.cluster_list import written
 from raftchat.peers.cluster_info import how_to_add, require_possible
@@ -24,7 +24,7 @@ STILL_INTERVAL_S = 600.0
 
 
 class ExistingCluster:
-    def __init__(self, mine: Identity, ask: Callable[[str], View]) -> None:
+    def __init__(self, mine: Identity, ask: Callable[[str], ClusterView]) -> None:
         """`mine`: the identity for a new cluster. `ask(url)` fetches a node's view, and may block for seconds."""
         self._mine = mine
         self._ask = ask
@@ -43,9 +43,9 @@ class ExistingCluster:
                 return
             await asyncio.sleep(ASK_INTERVAL_S)
 
-    def look(self, now_s: float) -> View | None:
+    def look(self, now_s: float) -> ClusterView | None:
         """Return a view of the cluster that lists this node; None if no reachable node reports one."""
-        told: dict[str, View] = {}
+        told: dict[str, ClusterView] = {}
         for url in self._others:
             try:
                 told[url] = self._ask(url)
@@ -57,7 +57,7 @@ class ExistingCluster:
         return found
 
 
-def judge(mine: Identity, told: Mapping[str, View]) -> tuple[View | None, str]:
+def judge(mine: Identity, told: Mapping[str, ClusterView]) -> tuple[ClusterView | None, str]:
     """Return the cluster that this node belongs to, or None and the problem to report, if there is one."""
     node, url = mine.member_id, mine.own_url
     strangers = {

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable
 
 from raftchat.datadir import removed
-from raftchat.datadir.cluster_view import View
+from raftchat.datadir.cluster_view import ClusterView
 from raftchat.datadir.identity import Identity
 from raftchat.peers import cluster_info
 from raftchat.raft import Membership
@@ -43,7 +43,7 @@ class RemovalDetector:
         index, membership = self._committed()
         identity = self._identity
         return cluster_info.encode(
-            View(identity.cluster_id, identity.epoch, index, membership.members, self._api, self._is_new())
+            ClusterView(identity.cluster_id, identity.epoch, index, membership.members, self._api, self._is_new())
         )
 
     def told(self, peer: int, index: int) -> None:

@@ -12,9 +12,9 @@ from urllib.parse import urlsplit
 
 from starlette.types import Scope
 
-from raftchat.chat.access_commands import RoomRole, note
 from raftchat.chat.account_commands import LOCAL_ADMIN, LOOPBACK, By, record
 from raftchat.chat.accounts import Session
+from raftchat.chat.rooms.access_commands import RoomRole, note
 from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.identity import session_of
 from raftchat.server.access.rights import login_required, refuse_api_token

@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import Callable
 from typing import TypeVar
 
-from raftchat.chat.account_commands import asked_in
+from raftchat.chat.account_commands import bind_to_session
 from raftchat.chat.accounts import Session
 from raftchat.chat.commands import Command
 from raftchat.ipc.outcome import Failure, Outcome, Posted
@@ -48,7 +48,7 @@ async def commit_account_change(services: Services, session: Session | None, com
     reason why the state refused it: `token_invalid`, `name_taken`, `last_admin`, `admin_only`, …
     """
     if session is not None:
-        command = asked_in(command, session.account.id, session.id)
+        command = bind_to_session(command, session.account.id, session.id)
     refusal: str | None = None
 
     def read_refusal(posted: Posted) -> None:

@@ -7,7 +7,8 @@ from functools import partial
 from typing import Any
 
 from raftchat.chat.accounts import Session
-from raftchat.chat.commands import KIND_POST, Refused
+from raftchat.chat.commands import KIND_POST
+from raftchat.chat.errors import Refused
 from raftchat.chat.text import check_user
 from raftchat.ipc.outcome import Failure, Outcome
 from raftchat.server.access.identity import Credential, known

@@ -12,7 +12,8 @@ from starlette.requests import Request
 from starlette.responses import Response
 from starlette.routing import Route
 
-from raftchat.chat.commands import KIND_POST, Command, Refused
+from raftchat.chat.commands import KIND_POST, Command
+from raftchat.chat.errors import Refused
 from raftchat.chat.hooks.addresses import URL_SIZE_MAX
 from raftchat.chat.hooks.emoji_names import emoji_of
 from raftchat.chat.hooks.registry import Hook

@@ -6,7 +6,7 @@ from starlette.requests import Request
 from starlette.responses import Response
 from starlette.routing import Route
 
-from raftchat.chat.commands import Refused
+from raftchat.chat.errors import Refused
 from raftchat.chat.hooks.addresses import ALLOWED_MAX, allow_list
 from raftchat.chat.hooks.commands import LEVEL, OFF, allow_targets, switch_outgoing
 from raftchat.config import Config

@@ -10,7 +10,7 @@ from starlette.responses import Response
 from starlette.routing import Route
 
 from raftchat.chat.account_commands import SessionKind
-from raftchat.chat.commands import Refused
+from raftchat.chat.errors import Refused
 from raftchat.chat.hooks.addresses import URL_SIZE_MAX, target_of
 from raftchat.chat.hooks.commands import LEVEL, Delivery, create_hook, remove_hook, retry_hook
 from raftchat.chat.hooks.registry import DELIVERIES_MAX, HOOKS_MAX, OUTGOING_MAX, OWN_HOOKS_MAX, ROOM_HOOKS_MAX, Hook

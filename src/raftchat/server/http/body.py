@@ -9,7 +9,7 @@ from typing import Any
 from starlette.requests import Request
 from starlette.types import Receive, Scope
 
-from raftchat.chat.errors import no_member
+from raftchat.chat.errors import missing_member_detail
 from raftchat.config import Config
 from raftchat.server.http.json_body import json_of
 from raftchat.server.http.problems import Problem
@@ -95,7 +95,7 @@ def text_of(body: dict[str, Any], member: str, default: str | None = None) -> st
         return value
     what = member.lower()
     if member not in body:
-        raise Problem(f"{what}_missing", no_member(member, body), kind="invalid_body")
+        raise Problem(f"{what}_missing", missing_member_detail(member, body), kind="invalid_body")
     raise Problem(f"{what}_wrong_type", f"{member} must be a string.", kind="invalid_body")
 
 

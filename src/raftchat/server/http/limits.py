@@ -110,7 +110,7 @@ class PostLimit:
             return
         for (_, limit, key), refused in zip(buckets, waits, strict=True):
             if not refused:
-                limit.give_back(key, now_s)
+                limit.refund(key, now_s)
         whose = buckets[waits.index(wait_s)][0]
         seconds = math.ceil(wait_s)
         raise Problem(
@@ -147,5 +147,5 @@ class RegistrationLimit:
         try:
             yield
         except Problem:
-            self._addresses.give_back(who(host), self._clock_s())
+            self._addresses.refund(who(host), self._clock_s())
             raise

@@ -9,7 +9,6 @@ from typing import NamedTuple
 import orjson
 
 from raftchat.chat.accounts import ACCOUNTS_MAX, SESSIONS_MAX
-from raftchat.chat.commands import Refused
 from raftchat.chat.conversation._render import EMOJI_PER_MESSAGE_MAX
 from raftchat.chat.conversation.store import (
     EMOJI_MAX,
@@ -18,6 +17,7 @@ from raftchat.chat.conversation.store import (
     ROWS_FOR_REACTIONS_MAX,
     ROWS_MAX,
 )
+from raftchat.chat.errors import Refused
 from raftchat.chat.message_edits import EDITS_MAX
 from raftchat.config import KIB, Config
 from raftchat.ipc.outcome import Failure

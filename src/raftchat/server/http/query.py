@@ -11,7 +11,7 @@ from collections.abc import Callable
 from functools import lru_cache
 from urllib.parse import unquote_to_bytes
 
-from raftchat.chat.commands import Refused
+from raftchat.chat.errors import Refused
 from raftchat.chat.text import room_key
 from raftchat.config import Config
 from raftchat.server.http.problems import Problem, refused_name

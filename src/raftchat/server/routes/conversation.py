@@ -8,7 +8,7 @@ from starlette.requests import Request
 from starlette.responses import Response
 from starlette.routing import Route
 
-from raftchat.chat.account_commands import asked_in
+from raftchat.chat.account_commands import bind_to_session
 from raftchat.chat.accounts import Session
 from raftchat.chat.commands import Command
 from raftchat.chat.conversation.commands import LEVEL, is_emoji, parse_toggle, pin, react
@@ -122,7 +122,7 @@ class _Handlers:
         if not services.visibility.sees(session, key) or find_message(services, key, toggle.id) is None:
             refusal = "message_not_found"
         elif not services.replica.state.conversation.is_done(key, toggle):
-            refusal = await self._commit(asked_in(command, session.account.id, session.id))
+            refusal = await self._commit(bind_to_session(command, session.account.id, session.id))
         if refusal is not None and (toggle.on or refusal != "message_not_found"):
             raise void_change(refusal)
         return no_content(services)

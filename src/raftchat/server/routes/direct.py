@@ -10,7 +10,7 @@ from starlette.responses import Response
 from starlette.routing import Route
 
 from raftchat.chat.accounts import Account
-from raftchat.chat.social.direct import LEVEL, OPENED_MAX, PEOPLE_MAX, PEOPLE_MIN, new_key, open_direct
+from raftchat.chat.rooms.direct import LEVEL, OPENED_MAX, PEOPLE_MAX, PEOPLE_MIN, new_key, open_direct
 from raftchat.config import Config
 from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.respond import json_response
@@ -78,7 +78,7 @@ def _people(services: Services, me: Account, names: Any) -> dict[int, Account]:
         raise invalid
     people = {me.id: me}
     for name in names:
-        if (account := services.replica.state.accounts.meant(name)) is None:
+        if (account := services.replica.state.accounts.resolve(name)) is None:
             raise Problem("account_not_found", f"There is no account {name[:80]!r}.")
         people[account.id] = account
     if not PEOPLE_MIN <= len(people) <= PEOPLE_MAX:

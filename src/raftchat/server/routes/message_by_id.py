@@ -2,7 +2,7 @@
 
 A post records only its author's name. The name proves authorship only if nobody else could have used it: `--auth` is
 optional or required, and the post is newer than the account. Does not know how an edited message is rendered
-(`chat/conversation/served.py`).
+(`chat/rendering.py`).
 """
 
 from __future__ import annotations
@@ -15,9 +15,10 @@ from starlette.routing import Route
 
 from raftchat.chat.account_commands import LOOPBACK
 from raftchat.chat.accounts import Session
-from raftchat.chat.commands import Command, Refused, delete_message, edit_message, parse_change
+from raftchat.chat.commands import Command, delete_message, edit_message, parse_change
+from raftchat.chat.errors import Refused
 from raftchat.chat.message import members_of
-from raftchat.chat.message_edits import EDITS_MAX, PLACES, Right
+from raftchat.chat.message_edits import EDITS_MAX, QUOTAS, Right
 from raftchat.config import Config
 from raftchat.ipc.outcome import Failure, Posted
 from raftchat.server.access.administration import room_manager
@@ -68,7 +69,7 @@ def routes(services: Services) -> list[Route]:
 def described(config: Config) -> Described:
     quotas = {
         right: (
-            f"An account can have {PLACES[right].own:,} {what}, and all accounts {PLACES[right].all:,}, until retention"
+            f"An account can have {QUOTAS[right].own:,} {what}, and all accounts {QUOTAS[right].all:,}, until retention"
             " removes the messages; beyond that: 409 `too_many_own_changes` or `too_many_changes`."
         )
         for right, what in ((Right.EDIT, "edits"), (Right.DELETE, "deletions of its own messages"))
@@ -104,8 +105,8 @@ def described(config: Config) -> Described:
             " message. The message still counts for `MaxMessages` and `MaxBytes` until retention passes it. The old"
             " text leaves each disk when its segment is sealed, covered by two snapshots and rewritten: at the latest"
             f" after about three times `--delete-grace`. Backups keep it. {quotas[Right.DELETE]} For owners:"
-            f" {PLACES[Right.OWNER].own:,} and {PLACES[Right.OWNER].all:,}. Administrators have"
-            f" {PLACES[Right.ADMIN].own:,} together, which nobody else can use up."
+            f" {QUOTAS[Right.OWNER].own:,} and {QUOTAS[Right.OWNER].all:,}. Administrators have"
+            f" {QUOTAS[Right.ADMIN].own:,} together, which nobody else can use up."
         ),
         parameters=[key_parameter(config)],
     )

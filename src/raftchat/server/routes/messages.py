@@ -20,7 +20,7 @@ from raftchat.chat.accounts import Session
 from raftchat.chat.conversation.store import ROWS_MAX
 from raftchat.chat.conversation.threads import page_of_thread
 from raftchat.chat.pages import Page
-from raftchat.chat.room import Room
+from raftchat.chat.rooms.room import Room
 from raftchat.config import MIB, Config
 from raftchat.server.access.identity import session_of
 from raftchat.server.access.respond import Headers, respond

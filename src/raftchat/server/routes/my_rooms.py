@@ -1,6 +1,6 @@
 """`/me/rooms`: the rooms as the client's account has them, with their unread messages.
 
-Does not know how records are stored (`chat/my_rooms.py`) or how marks share entries (`node/read_marks.py`).
+Does not know how records are stored (`chat/rooms/my_rooms.py`) or how marks share entries (`node/read_marks.py`).
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ from starlette.responses import Response
 from starlette.routing import Route
 
 from raftchat.chat.accounts import Session
-from raftchat.chat.my_rooms import LEVEL, NOTIFY, OWN_RECORDS_MAX, RECORDS_MAX, Mark, set_marks
+from raftchat.chat.rooms.my_rooms import LEVEL, NOTIFY, OWN_RECORDS_MAX, RECORDS_MAX, Mark, set_marks
 from raftchat.config import Config
 from raftchat.server.access.commits import commit_change
 from raftchat.server.access.identity import require_current

@@ -15,7 +15,7 @@ from starlette.routing import Route
 from raftchat.chat import account_commands as commands
 from raftchat.chat.account_commands import By, Role, SessionKind
 from raftchat.chat.accounts import SESSIONS_MAX, Account, Session
-from raftchat.chat.commands import Refused
+from raftchat.chat.errors import Refused
 from raftchat.chat.names import check_account_name
 from raftchat.config import KIB, Config
 from raftchat.server.access.administration import administrator, require_password_login
@@ -281,7 +281,7 @@ class _OwnAccount:
         # The account may just have been created through another node.
         await services.settle(local=False, min_index=0)
         attempt = await begin_attempt(services, name, request.scope)
-        account = services.replica.state.accounts.logging_in(name)
+        account = services.replica.state.accounts.resolve_for_login(name)
         password_id = 0 if account is None else account.password_id
         right = await services.passwords.verify(None if account is None else account.password_hash, password)
         if account is None or not right:

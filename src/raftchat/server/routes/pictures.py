@@ -122,7 +122,7 @@ class _Pictures:
         services = self._services
         await self._settle(request)
         manager = cluster_manager(services, request.scope)
-        if (account := services.replica.state.accounts.meant(user_of_segment(request.path_params["user"]))) is None:
+        if (account := services.replica.state.accounts.resolve(user_of_segment(request.path_params["user"]))) is None:
             raise void_change("account_not_found")
         await manager.audit(services, "remove avatar", account.name)
         return await self._delete(request, account.id)

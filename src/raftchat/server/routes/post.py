@@ -12,7 +12,8 @@ from typing import Any
 from starlette.types import Receive, Scope, Send
 
 from raftchat.chat.accounts import Session
-from raftchat.chat.commands import KIND_POST, Command, Refused
+from raftchat.chat.commands import KIND_POST, Command
+from raftchat.chat.errors import Refused
 from raftchat.chat.files.attachments import ATTACHMENTS_MAX
 from raftchat.chat.message import Members, post_value
 from raftchat.config import Config

@@ -93,7 +93,7 @@ def mentioned(state: ChatState, key: bytes, text: str) -> list[str]:
     readers: set[str] = set(EVERYBODY)
 
     def name_of(typed: str) -> str | None:
-        account = state.accounts.meant(typed)
+        account = state.accounts.resolve(typed)
         if account is None:
             return None
         if state.may_read(account.id, key):

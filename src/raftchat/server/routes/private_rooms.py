@@ -1,7 +1,7 @@
 """Private rooms: `PUT /rooms/{room}` creates a room or sets its privacy; `/rooms/{room}/members` has its members.
 
 Does not know the effects on reads, posts and streams (`server/services/visibility.py`, `server/services/audience.py`),
-nor the checks made when a change is applied (`chat/access.py`).
+nor the checks made when a change is applied (`chat/rooms/access.py`).
 """
 
 from __future__ import annotations
@@ -14,12 +14,12 @@ from starlette.responses import Response
 from starlette.routing import Route
 from starlette.types import Receive, Scope, Send
 
-from raftchat.chat import access_commands as commands
-from raftchat.chat import my_rooms
-from raftchat.chat.access import MADE_MAX, MEMBERS_MAX, ROOMS_MAX, Member
-from raftchat.chat.access_commands import RoomRole
 from raftchat.chat.account_commands import By
 from raftchat.chat.accounts import Account, Session
+from raftchat.chat.rooms import access_commands as commands
+from raftchat.chat.rooms import my_rooms
+from raftchat.chat.rooms.access import MADE_MAX, MEMBERS_MAX, ROOMS_MAX, Member
+from raftchat.chat.rooms.access_commands import RoomRole
 from raftchat.config import Config
 from raftchat.server.access.administration import administrator, by_of, owner_only
 from raftchat.server.access.commits import commit_account_change
@@ -256,7 +256,7 @@ class _Members:
             raise Problem("role_invalid", "Role must be owner or member.", kind="invalid_body") from None
         key, session = await self._prepare_change(request)
         by = _owner_or_admin(services, request.scope, key, session, refusal=_no_room())
-        account = services.replica.state.accounts.meant(user_of_segment(request.path_params["user"]))
+        account = services.replica.state.accounts.resolve(user_of_segment(request.path_params["user"]))
         if account is None:
             raise void_change("account_not_found")
         await commit_account_change(services, session, commands.set_member(key, account.id, role, by))

@@ -305,7 +305,7 @@ class _Retention:
         """`RemovalHeldBack`, if a MaxAge is in force under this policy and the leader does not enforce it yet."""
         in_force = policy or Policy()
         if key:
-            in_force = in_force.beside(self._stored(_CLUSTER) or Policy())
+            in_force = in_force.effective(self._stored(_CLUSTER) or Policy())
         if in_force.max_age_ms is None:
             return {}
         services = self._services
@@ -341,7 +341,7 @@ class _Retention:
         own = self._stored(key) or Policy()
         if not key:
             return own.shown(cluster=True)
-        effective = own.beside(self._stored(_CLUSTER) or Policy())
+        effective = own.effective(self._stored(_CLUSTER) or Policy())
         return {**own.shown(cluster=False), _EFFECTIVE: effective.shown(cluster=False)}
 
     def _plan(self, key: bytes, policy: Policy | None, *, alone: bool) -> Plan:
@@ -354,7 +354,7 @@ class _Retention:
         now_ms = clock.read(wall_ms, 0, state.applied_time_ms).now_ms
         cluster, rooms = state.policies.cluster, state.policies.rooms
         if alone:
-            rooms = {key: (policy or Policy()).beside(cluster or Policy())}
+            rooms = {key: (policy or Policy()).effective(cluster or Policy())}
             cluster = Policy(empty_room_age_ms=None)
         elif key:
             rooms = {**rooms, key: policy or Policy()}

@@ -17,7 +17,7 @@ from starlette.types import Receive, Scope, Send
 from raftchat.chat import commands
 from raftchat.chat.accounts import Session
 from raftchat.chat.retention import Plan, RoomLoss
-from raftchat.chat.state import Room
+from raftchat.chat.rooms.room import Room
 from raftchat.config import Config
 from raftchat.server.access.administration import room_manager, settled_administrator
 from raftchat.server.access.commits import commit_change

@@ -15,7 +15,7 @@ from starlette.routing import Route
 from raftchat.chat import account_commands as commands
 from raftchat.chat.account_commands import By, SessionKind
 from raftchat.chat.accounts import SESSIONS_MAX, Account
-from raftchat.chat.commands import Refused
+from raftchat.chat.errors import Refused
 from raftchat.chat.text import check_label, room_key
 from raftchat.config import Config
 from raftchat.server.access.administration import require_password_login

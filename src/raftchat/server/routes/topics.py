@@ -9,7 +9,7 @@ from starlette.responses import Response
 from starlette.routing import Route
 
 from raftchat.chat.errors import Refused
-from raftchat.chat.social.topics import LEVEL, TOPIC_MAX_BYTES, TOPICS_MAX, set_topic
+from raftchat.chat.rooms.topics import LEVEL, TOPIC_MAX_BYTES, TOPICS_MAX, set_topic
 from raftchat.config import Config
 from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.identity import session_of

@@ -13,10 +13,10 @@ from starlette.responses import Response
 from starlette.routing import Route
 
 from raftchat.chat import account_commands as commands
-from raftchat.chat.access import ACTS_MAX
 from raftchat.chat.account_commands import By, Role
 from raftchat.chat.accounts import AUDIT_MAX, Account, Record
 from raftchat.chat.commands import Command
+from raftchat.chat.rooms.access import ACTS_MAX
 from raftchat.config import Config
 from raftchat.server.access.administration import administrator, require_password_login, settled_administrator
 from raftchat.server.access.commits import commit_account_change

@@ -7,13 +7,13 @@ from typing import Protocol
 
 import orjson
 
-from raftchat.chat.conversation import served
-from raftchat.chat.conversation.served import edited
+from raftchat.chat import rendering
 from raftchat.chat.message_edits import Changes
+from raftchat.chat.rendering import render_edited
 from raftchat.server.services.hub import FloorOf, FrameSource
 
 
-class Reader(FrameSource, served.Reader, Protocol):
+class Reader(FrameSource, rendering.Reader, Protocol):
     """The part of `_log.LogReader` that is needed."""
 
 
@@ -59,7 +59,7 @@ class ChangedFrames:
         if number == place:
             if change.deleted:
                 return []
-            return [(change.key, b'{"RoomName":%b,"Post":%b}' % (name, edited(self._reader, number, change)))]
+            return [(change.key, b'{"RoomName":%b,"Post":%b}' % (name, render_edited(self._reader, number, change)))]
         if change.deleted:
             return [(change.key, b'{"RoomName":%b,"Deleted":{"ID":%d},"Index":%d}' % (name, number, place))]
         message = self._messages(change.key, [number])[1:-1]

@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import Callable
 
 from raftchat.chat.accounts import Session
-from raftchat.chat.my_rooms import Mark, set_marks
+from raftchat.chat.rooms.my_rooms import Mark, set_marks
 from raftchat.server.services.link import RaftLink
 from raftchat.server.services.replica import Replica
 

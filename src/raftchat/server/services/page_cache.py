@@ -12,7 +12,7 @@ from dataclasses import dataclass
 from itertools import islice
 from typing import Final
 
-from raftchat.chat.room import Room
+from raftchat.chat.rooms.room import Room
 
 _ENTRY_BYTES: Final = 500
 """Approximate size of a cache entry without its body."""

@@ -40,6 +40,6 @@ def is_alive(replica: Replica, session: Session) -> bool:
     """Whether the session has neither expired nor been revoked."""
     return (
         session.expires_ms > replica.log_time_ms
-        and replica.state.accounts.is_here(session)
+        and replica.state.accounts.is_active(session)
         and login_of(session) is not None
     )

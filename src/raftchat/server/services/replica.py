@@ -18,11 +18,11 @@ import orjson
 
 from raftchat._log import Entry, Mapped
 from raftchat.chat import apply, retention
-from raftchat.chat.access_commands import KIND_ACCESS
 from raftchat.chat.commands import KIND_POST
-from raftchat.chat.conversation.served import name_json, served
 from raftchat.chat.conversation.store import Changed
 from raftchat.chat.message import fields_of
+from raftchat.chat.rendering import name_json, render_messages
+from raftchat.chat.rooms.access_commands import KIND_ACCESS
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
 from raftchat.ipc.frames import Leader
@@ -243,7 +243,7 @@ class Replica:
         state = self.state
         time_ms, clock_s = state.applied_time_ms, self._clock_s()
         counted_ms = time_ms + (clock_s - self._time_known_s) * 1000
-        apply.advance(state, self.reader, first, last, apart=_APART if self._hub.watched else ())
+        apply.advance(state, self.reader, first, last, stop_before=_APART if self._hub.watched else ())
         last = state.applied_index
         if state.applied_time_ms != time_ms:
             self._time_known_s = clock_s
@@ -291,7 +291,7 @@ class Replica:
 
     def messages(self, key: bytes, ids: Sequence[int]) -> bytes:
         """A JSON array of these live messages of a room, as they are served. Raises the log's read errors."""
-        return served(self.state, self.reader, key, ids, self._name_of)
+        return render_messages(self.state, self.reader, key, ids, self._name_of)
 
     def message(self, key: bytes, message_id: int) -> bytes | None:
         """One of `messages`; None if the room has no such live message."""

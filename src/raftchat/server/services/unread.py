@@ -12,8 +12,8 @@ from dataclasses import dataclass
 
 import orjson
 
+from raftchat.chat import rendering
 from raftchat.chat.accounts import Account
-from raftchat.chat.conversation import served
 from raftchat.chat.conversation.mentions import EVERYBODY
 from raftchat.server.services.replica import Replica
 
@@ -81,7 +81,7 @@ async def _count(
             break
         if state.changes.in_room(key):
             live = [number for number in found if not state.changes.is_deleted(number)]
-            count, page = len(live), served.page(state.changes, replica.reader, live)
+            count, page = len(live), rendering.render_with_edits(state.changes, replica.reader, live)
         else:
             count, page = len(found), replica.reader.page(found)
         if b'"Mentions"' in page or name in page:

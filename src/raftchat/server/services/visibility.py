@@ -7,9 +7,9 @@ from __future__ import annotations
 
 from collections.abc import Container
 
-from raftchat.chat.access import Access
-from raftchat.chat.access_commands import RoomRole
 from raftchat.chat.accounts import Session
+from raftchat.chat.rooms.access import Access
+from raftchat.chat.rooms.access_commands import RoomRole
 from raftchat.server.services.hub import NONE
 from raftchat.server.services.replica import Replica
 

@@ -12,7 +12,8 @@ from typing import Any, NamedTuple
 import orjson
 
 from raftchat.chat.accounts import Session
-from raftchat.chat.commands import KIND_POST, Command, Refused
+from raftchat.chat.commands import KIND_POST, Command
+from raftchat.chat.errors import Refused
 from raftchat.chat.message import Members
 from raftchat.chat.text import room_key
 from raftchat.ipc.outcome import Failure, Outcome, Posted

@@ -12,7 +12,7 @@ from typing import NamedTuple
 import orjson
 from starlette.types import Receive, Scope, Send
 
-from raftchat.chat.commands import Refused
+from raftchat.chat.errors import Refused
 from raftchat.chat.text import room_key
 from raftchat.server.access.identity import Credential, credential_in, digest_of, identify, visitor
 from raftchat.server.access.origins import require_origin

@@ -14,12 +14,12 @@ from typing import Any
 
 import orjson
 
-from raftchat.chat.access import Access
 from raftchat.chat.account_commands import take_session
 from raftchat.chat.accounts import Accounts
 from raftchat.chat.commands import Command
 from raftchat.chat.entries import Entry
 from raftchat.chat.long_json import in_order
+from raftchat.chat.rooms.access import Access
 
 KIND_DIRECT = 30
 LEVEL = 2
@@ -74,7 +74,7 @@ class Directs:
         if not entry.key.decode() or type(given) is not dict or given.keys() - {"Session"} != {"Accounts"}:
             raise ValueError("a direct room has its name as the key, and the members Accounts and Session")
         session, people = take_session(given), _people(given["Accounts"])
-        if accounts.is_over(session, entry.time_ms):
+        if accounts.session_ended(session, entry.time_ms):
             return "token_invalid"
         if any(id not in accounts.by_id for id in people):
             return "account_not_found"

@@ -13,8 +13,8 @@ from dataclasses import dataclass
 from raftchat import _log
 from raftchat.backup.backup import OnProgress
 from raftchat.backup.copies import Copy, RecoveryCandidate
-from raftchat.backup.mend import Gap
 from raftchat.backup.recount import recounted, replay
+from raftchat.backup.segment_repair import Gap
 from raftchat.chat.apply import advance
 from raftchat.chat.commands import KIND_DELETE, KIND_EDIT, KIND_POST
 from raftchat.chat.errors import NewerState, UnknownKind

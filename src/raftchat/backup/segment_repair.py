@@ -23,7 +23,7 @@ from raftchat.chat.conversation.commands import KIND_PIN, KIND_REACTION
 from raftchat.chat.files.commands import KIND_UPLOAD
 from raftchat.chat.hooks.commands import KIND_DELIVERIES
 from raftchat.chat.message import is_value
-from raftchat.chat.my_rooms import KIND_MARKS
+from raftchat.chat.rooms.my_rooms import KIND_MARKS
 from raftchat.datadir.segment_files import INDEX_MAX, SegmentFile, pack_header
 from raftchat.datadir.segment_records import WINDOW_BYTES, Records
 from raftchat.log.check import Place
@@ -68,7 +68,7 @@ class _Noops:
 
 
 @dataclass(slots=True)
-class Mended:
+class RepairedSegment:
     """The readable parts of a segment."""
 
     file: SegmentFile
@@ -106,13 +106,13 @@ class Mended:
             new.write(pack_header(replace(file, size_bytes=size_bytes, records=self.place.records), edits))
 
 
-def read(file: SegmentFile, last_index: int, covered_index: int, durable_hint: int) -> Mended:
+def read(file: SegmentFile, last_index: int, covered_index: int, durable_hint: int) -> RepairedSegment:
     """Read a segment up to `last_index` (INDEX_MAX: to its end) and find its gaps. Raises OSError.
 
     `covered_index`: the snapshot's index. `durable_hint`: an index that the log is known to have held, or 0.
     """
     with Records(file) as records:
-        mended = Mended(file, records.place)
+        repaired = RepairedSegment(file, records.place)
         start = records.place.offset
         while (fault := records.walk(last_index)) is not None:
             place = records.place
@@ -125,24 +125,24 @@ def read(file: SegmentFile, last_index: int, covered_index: int, durable_hint: i
             if until < place.index:
                 if place.index <= durable_hint:
                     gap = Gap(file.path, fault.offset, place.index, durable_hint, fault.reason, is_end=True)
-                    mended.gaps.append(gap)
+                    repaired.gaps.append(gap)
                 break
             with open(file.path, "rb") as data:
                 span = b"".join(_read(data, (place.offset, end)))
             is_end = until > covered_index and (file.revision > 0 or not _has_no_command(span, until - place.index + 1))
-            mended.gaps.append(replace(_gap(file, place, until, span, fault.reason), is_end=is_end))
+            repaired.gaps.append(replace(_gap(file, place, until, span, fault.reason), is_end=is_end))
             if is_end:
                 break
-            mended.parts.append((start, place.offset))
+            repaired.parts.append((start, place.offset))
             start = end
             if not file.revision:
-                mended.parts.append(_Noops(place.index, until, max(place.term, 1), place.time_ms))
+                repaired.parts.append(_Noops(place.index, until, max(place.term, 1), place.time_ms))
             records.place = place._replace(offset=end, index=until + 1)
             if following is None:
                 break
-        mended.place = records.place
-        mended.parts.append((start, records.place.offset))
-        return mended
+        repaired.place = records.place
+        repaired.parts.append((start, records.place.offset))
+        return repaired
 
 
 def _gap(file: SegmentFile, place: Place, until: int, span: bytes, reason: str) -> Gap:

@@ -17,7 +17,7 @@ import click
 import pytest
 from click.testing import CliRunner, Result
 
-from raftchat.cli import COMMANDS, main, work
+from raftchat.cli import COMMANDS, main, output
 from raftchat.cli.serve import progress_bar
 from raftchat.datadir import identity
 from tests.backup.data_dir import DataDir, flip
@@ -158,7 +158,7 @@ class Terminal(io.StringIO):
 def test_progress_with_bytes_and_time_left_on_a_terminal(monkeypatch: pytest.MonkeyPatch) -> None:
     terminal = Terminal()
     monkeypatch.setattr("sys.stderr", terminal)
-    with work.progress("Reading") as on_progress:
+    with output.progress("Reading") as on_progress:
         for done in range(0, 11 * 2**20, 2**20):
             on_progress(done, 10 * 2**20)
     assert "Reading" in terminal.getvalue()
@@ -182,11 +182,11 @@ def test_the_bar_of_a_node_leaves_its_line_to_others() -> None:
 
 def test_colours_only_where_they_are_wanted(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.delenv("NO_COLOR", raising=False)
-    assert work.red("x") == "x"
+    assert output.red("x") == "x"
     monkeypatch.setattr("sys.stdout", Terminal())
-    assert work.red("x") == "\x1b[31mx\x1b[0m"
+    assert output.red("x") == "\x1b[31mx\x1b[0m"
     monkeypatch.setenv("NO_COLOR", "1")
-    assert work.red("x") == "x"
+    assert output.red("x") == "x"
 
 
 @pytest.mark.parametrize("command", ["verify", "backup", "restore", "room list"])

@@ -11,13 +11,13 @@ from typing import Any, NamedTuple
 
 import orjson
 
-from raftchat.chat.access import Access
 from raftchat.chat.account_commands import take_session
 from raftchat.chat.accounts import Accounts
 from raftchat.chat.commands import Command
 from raftchat.chat.entries import Entry
 from raftchat.chat.errors import Refused
 from raftchat.chat.long_json import in_order
+from raftchat.chat.rooms.access import Access
 
 KIND_TOPIC = 31
 LEVEL = 2
@@ -72,7 +72,7 @@ class Topics:
         session, text = take_session(given), given["Topic"]
         if type(text) is not str or len(text.encode()) > TOPIC_MAX_BYTES:
             raise ValueError(f"a topic is a text of at most {TOPIC_MAX_BYTES} bytes")
-        if accounts.is_over(session, entry.time_ms):
+        if accounts.session_ended(session, entry.time_ms):
             return "token_invalid"
         if not is_listed or (session is not None and key in access.rooms and access.role(key, session[0]) is None):
             return "room_not_found"

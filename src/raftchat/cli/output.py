@@ -19,8 +19,7 @@ from raftchat._log import CorruptLog, LogError
 from raftchat.console import logs
 from raftchat.console.exits import CANNOT_START, CORRUPT, RUNTIME, NodeFailed
 from raftchat.console.terminal import as_text
-from raftchat.datadir import refusals
-from raftchat.datadir.errors import CorruptFile, StorageError
+from raftchat.datadir.errors import CorruptFile, StorageError, explain_os_error
 from raftchat.units import format_size
 
 log = logging.getLogger(__name__)
@@ -29,13 +28,13 @@ OnProgress = Callable[[int, int], None]
 LOG_INTERVAL_S = 10.0
 
 
-def begin(command: str) -> None:
+def setup_logging(command: str) -> None:
     """Set up logging on stderr."""
     logs.setup(command, log_format=logs.choose_format(None, sys.stderr), level="info")
 
 
 @contextlib.contextmanager
-def explained() -> Iterator[None]:
+def exit_on_error() -> Iterator[None]:
     """Turn errors into one line on stderr and an exit code."""
     try:
         yield
@@ -46,7 +45,7 @@ def explained() -> Iterator[None]:
     except (StorageError, LogError) as error:
         _end(CANNOT_START, str(error))
     except OSError as error:
-        _end(CANNOT_START, refusals.explain(error))
+        _end(CANNOT_START, explain_os_error(error))
     except KeyboardInterrupt:
         _end(RUNTIME, "Interrupted")
 
@@ -101,7 +100,7 @@ def _bar(what: str) -> Iterator[OnProgress]:
         yield on_progress
 
 
-def say(line: str, *, err: bool = False, is_bad: bool = False) -> None:
+def echo(line: str, *, err: bool = False, is_bad: bool = False) -> None:
     """Print one line. Control characters are escaped, because the text may come from others."""
     text = as_text(line)
     click.echo(red(text) if is_bad else text, err=err)

@@ -9,7 +9,7 @@ from collections import deque
 from collections.abc import Iterator, Sequence
 from typing import Any, NamedTuple
 
-from raftchat.chat.room import Room
+from raftchat.chat.rooms.room import Room
 
 REMEMBERED_MS = 24 * 3_600_000
 NUMBERS_MAX = 100_000

@@ -22,7 +22,7 @@ _OVERLAYFS = 0x794C7630
 
 
 @contextlib.contextmanager
-def given_back_in_steps(path: str, pause: Callable[[], bool], step_bytes: int = STEP_BYTES) -> Iterator[None]:
+def freed_in_steps(path: str, pause: Callable[[], bool], step_bytes: int = STEP_BYTES) -> Iterator[None]:
     """After the `with` block has unlinked `path`, free the file in steps. Raises nothing of its own.
 
     `pause()` is called after each step; True frees the rest at once. A file that has another hard link, or that any
@@ -35,13 +35,13 @@ def given_back_in_steps(path: str, pause: Callable[[], bool], step_bytes: int = 
         yield
         if fd >= 0:
             with contextlib.suppress(OSError):
-                _give_back(fd, pause, step_bytes)
+                _truncate_in_steps(fd, pause, step_bytes)
     finally:
         if fd >= 0:
             os.close(fd)
 
 
-def give_back_end(path: str, used_bytes: int) -> None:
+def free_unused_tail(path: str, used_bytes: int) -> None:
     """Punch a hole into the zeros after `used_bytes`, if possible. Readers see no difference. Raises nothing."""
     fallocate = getattr(ctypes.CDLL(None), "fallocate", None)
     if fallocate is None:
@@ -66,7 +66,7 @@ def _file_system(fd: int) -> int:
     return int(told[0])
 
 
-def _give_back(fd: int, pause: Callable[[], bool], step_bytes: int) -> None:
+def _truncate_in_steps(fd: int, pause: Callable[[], bool], step_bytes: int) -> None:
     there = os.fstat(fd)
     if there.st_nlink or _file_system(fd) == _OVERLAYFS:
         # On overlayfs a mapping refers to the underlying file, so the lease would be granted despite it.

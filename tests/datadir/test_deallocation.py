@@ -11,8 +11,8 @@ from pathlib import Path
 
 import pytest
 
-from raftchat.datadir import give_back
-from raftchat.datadir.give_back import STEP_BYTES, give_back_end, given_back_in_steps
+from raftchat.datadir import deallocation
+from raftchat.datadir.deallocation import STEP_BYTES, free_unused_tail, freed_in_steps
 
 SIZE_BYTES = 3 * STEP_BYTES + 4096
 
@@ -38,19 +38,19 @@ def steps(monkeypatch: pytest.MonkeyPatch) -> list[int]:
         cut.append(size)
         real(fd, size)
 
-    monkeypatch.setattr(give_back.os, "ftruncate", ftruncate)
+    monkeypatch.setattr(deallocation.os, "ftruncate", ftruncate)
     return cut
 
 
 def test_what_nobody_has_goes_step_by_step(file: Path, steps: list[int]) -> None:
-    with given_back_in_steps(str(file), going_on):
+    with freed_in_steps(str(file), going_on):
         file.unlink()
         assert steps == []
     assert steps == [SIZE_BYTES - STEP_BYTES, SIZE_BYTES - 2 * STEP_BYTES, SIZE_BYTES - 3 * STEP_BYTES]
 
 
 def test_what_is_left_goes_at_once_when_there_is_no_time_for_more(file: Path, steps: list[int]) -> None:
-    with given_back_in_steps(str(file), lambda: len(steps) == 2):
+    with freed_in_steps(str(file), lambda: len(steps) == 2):
         file.unlink()
     assert steps == [SIZE_BYTES - STEP_BYTES, SIZE_BYTES - 2 * STEP_BYTES]
 
@@ -78,16 +78,16 @@ def test_whoever_can_still_read_it_reads_all_of_it(
 ) -> None:
     whole = file.read_bytes()
     read = reader(file)
-    with given_back_in_steps(str(file), going_on):
+    with freed_in_steps(str(file), going_on):
         file.unlink()
     assert steps == []
     assert read() == whole
 
 
 def test_one_that_was_not_unlinked_after_all_stays_whole(file: Path, steps: list[int]) -> None:
-    with given_back_in_steps(str(file), going_on):
+    with freed_in_steps(str(file), going_on):
         pass
-    with pytest.raises(ValueError, match="no"), given_back_in_steps(str(file), going_on):
+    with pytest.raises(ValueError, match="no"), freed_in_steps(str(file), going_on):
         raise ValueError("no")
     assert steps == []
     assert file.stat().st_size == SIZE_BYTES
@@ -103,15 +103,15 @@ def test_where_there_are_no_leases_it_is_freed_at_once(
             raise OSError(22, "Invalid argument")
         return real(fd, command, argument)
 
-    monkeypatch.setattr(give_back.fcntl, "fcntl", refused)
-    with given_back_in_steps(str(file), going_on):
+    monkeypatch.setattr(deallocation.fcntl, "fcntl", refused)
+    with freed_in_steps(str(file), going_on):
         file.unlink()
     assert steps == []
     assert not file.exists()
 
 
 def test_one_that_is_gone_already_is_no_matter(tmp_path: Path) -> None:
-    with given_back_in_steps(str(tmp_path / "none"), going_on):
+    with freed_in_steps(str(tmp_path / "none"), going_on):
         pass
 
 
@@ -123,13 +123,13 @@ def test_the_end_of_a_file_is_freed_and_reads_as_zeros_as_before(tmp_path: Path)
         file.write(used)
         file.flush()
         with mmap.mmap(file.fileno(), 0, prot=mmap.PROT_READ) as mapped:
-            give_back_end(str(path), used_bytes)
+            free_unused_tail(str(path), used_bytes)
             assert mapped[:] == used + bytes(SIZE_BYTES - used_bytes)
     there = path.stat()
     assert there.st_size == SIZE_BYTES
     assert there.st_blocks * 512 <= 64 * 1024
-    give_back_end(str(path), SIZE_BYTES)
-    give_back_end(str(tmp_path / "gone"), 0)
+    free_unused_tail(str(path), SIZE_BYTES)
+    free_unused_tail(str(tmp_path / "gone"), 0)
     assert path.read_bytes()[:used_bytes] == used
 
 
@@ -155,6 +155,6 @@ def test_in_a_containers_own_layer_nothing_is_cut_under_whoever_has_it_mapped(ov
     """A lease is granted there although a process has it mapped; to read would end that process (SIGBUS)."""
     file = overlay / "file"
     file.write_bytes(bytes(SIZE_BYTES))
-    with given_back_in_steps(str(file), going_on):
+    with freed_in_steps(str(file), going_on):
         file.unlink()
     assert steps == []

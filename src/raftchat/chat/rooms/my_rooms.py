@@ -98,7 +98,7 @@ def parse_marks(key: bytes, value: bytes) -> list[Mark]:
 
 
 def create_room(key: bytes) -> Command:
-    """Keep a public room listed, with or without messages. With `asked_in`, the session's account joins it."""
+    """Keep a public room listed, with or without messages. With `bind_to_session`, the session's account joins it."""
     return Command(KIND_CREATE_ROOM, key, b"{}")
 
 

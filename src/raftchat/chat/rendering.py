@@ -8,9 +8,10 @@ from typing import Protocol
 
 import orjson
 
+from raftchat.chat.entries import Entry
 from raftchat.chat.message import fields_of
 from raftchat.chat.message_edits import Change, Changes
-from raftchat.chat.state import ChatState, Entry
+from raftchat.chat.state import ChatState
 from raftchat.units import rfc3339
 
 
@@ -21,14 +22,14 @@ class Reader(Protocol):
     def page(self, indexes: Sequence[int]) -> bytes: ...
 
 
-def served(
+def render_messages(
     state: ChatState, reader: Reader, key: bytes, ids: Sequence[int], name_of: Callable[[int], bytes] | None = None
 ) -> bytes:
     """A JSON array of these live messages of a room, with their edits, reactions, pins and replies.
 
     `name_of`: a cached `name_json`. Raises the log's read errors.
     """
-    stored = page(state.changes, reader, ids) if state.changes.in_room(key) else reader.page(ids)
+    stored = render_with_edits(state.changes, reader, ids) if state.changes.in_room(key) else reader.page(ids)
     return state.conversation.decorated(key, stored, name_of or partial(name_json, state))
 
 
@@ -36,7 +37,7 @@ def name_json(state: ChatState, account: int) -> bytes:
     return orjson.dumps(state.accounts.by_id[account].name)
 
 
-def edited(reader: Reader, message_id: int, change: Change) -> bytes:
+def render_edited(reader: Reader, message_id: int, change: Change) -> bytes:
     """A message that was edited, as JSON. Raises what reading the log may raise."""
     (post,) = reader.entries(message_id, message_id)
     (edit,) = reader.entries(change.entry, change.entry)
@@ -51,7 +52,7 @@ def edited(reader: Reader, message_id: int, change: Change) -> bytes:
     )
 
 
-def page(changes: Changes, reader: Reader, ids: Sequence[int]) -> bytes:
+def render_with_edits(changes: Changes, reader: Reader, ids: Sequence[int]) -> bytes:
     """A JSON array of these messages, of which none is deleted. Raises what reading the log may raise."""
     if changes.of.keys().isdisjoint(ids):
         return reader.page(ids)
@@ -62,7 +63,7 @@ def page(changes: Changes, reader: Reader, ids: Sequence[int]) -> bytes:
         if change is not None:
             if at > start:
                 parts.append(reader.page(ids[start:at])[1:-1])
-            parts.append(edited(reader, number, change))
+            parts.append(render_edited(reader, number, change))
             start = at + 1
     if start < len(ids):
         parts.append(reader.page(ids[start:])[1:-1])

@@ -1,4 +1,4 @@
-"""Markers that distinguish a file or directory from its copy, even at the same path: birth time and inode number.
+"""Fingerprints that distinguish a file or directory from its copy, even at the same path: birth time and inode number.
 
 The inode number alone is not enough: another file system may use the same number, and some renumber their files at each
 mount. Birth times never change, but are not always reported (ZFS before 2.2, NFS and overlayfs of older kernels), and
@@ -11,17 +11,17 @@ import ctypes
 import os
 from struct import Struct
 
-Marker = tuple[int, int]
+Fingerprint = tuple[int, int]
 """Inode number, and birth time in nanoseconds since 1970 (0: unknown)."""
 
 
-def marker_of(path: str) -> Marker:
+def fingerprint_of(path: str) -> Fingerprint:
     """Raises OSError."""
     return os.stat(path).st_ino, _born_ns(path)
 
 
-def is_another(before: Marker, now: Marker, written_ns: int = 0) -> bool | None:
-    """Whether the markers belong to different files. None: only the inode numbers differ, perhaps by renumbering.
+def is_different_file(before: Fingerprint, now: Fingerprint, written_ns: int = 0) -> bool | None:
+    """Whether the fingerprints belong to different files. None: only the inode numbers differ, perhaps by renumbering.
     `written_ns`: when `before` was taken, which is after that file's birth; 0: unknown."""
     if before[1] and now[1]:
         return before[1] != now[1]
@@ -30,8 +30,8 @@ def is_another(before: Marker, now: Marker, written_ns: int = 0) -> bool | None:
     return None if before[0] != now[0] else False
 
 
-def merged(before: Marker, now: Marker) -> Marker:
-    """Combine two markers of the same file."""
+def merged(before: Fingerprint, now: Fingerprint) -> Fingerprint:
+    """Combine two fingerprints of the same file."""
     return now[0], now[1] or before[1]
 
 

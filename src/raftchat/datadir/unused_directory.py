@@ -13,7 +13,7 @@ from raftchat.datadir.errors import StorageError
 from raftchat.datadir.segment_files import is_segment, read_header
 
 
-def is_untouched(data_dir: str) -> bool:
+def is_unused(data_dir: str) -> bool:
     """False if in doubt."""
     try:
         with open(os.path.join(data_dir, incarnation.FILE_NAME), "rb") as file:

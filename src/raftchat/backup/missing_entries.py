@@ -1,8 +1,8 @@
 """Checks that a log has all entries that its snapshots, hard state and later segments refer to.
 
-In a node's own directory every shortfall is a fault. In a file-by-file copy of a running node, the files copied last
-may refer to later entries (`backup/copies.py`). There a shortfall is a fault only if copying cannot explain it. Reads
-only the records after a snapshot.
+In a node's own directory every missing entry is a fault. In a file-by-file copy of a running node, the files copied
+last may refer to later entries (`backup/copies.py`). There it is a fault only if copying cannot explain it. Reads only
+the records after a snapshot.
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ from dataclasses import dataclass, field
 
 from raftchat._log import Segment
 from raftchat.backup.copies import Copy, Loss, RecoveryCandidate
-from raftchat.datadir import oldest
+from raftchat.datadir import missing_segments
 from raftchat.datadir.segment_files import INDEX_MAX, SegmentFile
 from raftchat.datadir.snapshot import Snapshot
 
@@ -59,7 +59,7 @@ def of_a_node(found: Contents) -> Iterator[Loss]:
     if newest is None:
         return
     path, state, first_message = newest
-    if (reason := oldest.loss(found.log_directory, base_index, first_message, state.segments)) is not None:
+    if reason := missing_segments.describe(found.log_directory, base_index, first_message, state.segments):
         yield Loss(found.log_directory, reason)
     if state.index > found.last_index:
         yield Loss(path, f"is of entry {state.index}, but the log ends with entry {found.last_index}")

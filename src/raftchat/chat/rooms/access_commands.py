@@ -2,7 +2,7 @@
 
 The key is the room. The value is a JSON object with exactly the members of its act. `By` is the requester, whose
 permission is checked when the command is applied: an account's ID, LOOPBACK or LOCAL_ADMIN. `From` is the requester's
-address, for the audit log. A request made with a token also has `Session` (`account_commands.asked_in`).
+address, for the audit log. A request made with a token also has `Session` (`account_commands.bind_to_session`).
 """
 
 from __future__ import annotations

@@ -13,10 +13,10 @@ from collections import deque
 from collections.abc import Callable, Iterable, Mapping
 from typing import Any, NamedTuple
 
-from raftchat.chat.access_commands import RoomAct, RoomRole, parse
 from raftchat.chat.accounts import Account, Accounts, Record
 from raftchat.chat.long_json import element, in_order
-from raftchat.chat.room import Room
+from raftchat.chat.rooms.access_commands import RoomAct, RoomRole, parse
+from raftchat.chat.rooms.room import Room
 
 ROOMS_MAX = 100_000
 MADE_MAX = 1_000
@@ -87,7 +87,7 @@ class Access:
         is_admin = accounts.may_administer(by)
         is_owner = requester is not None and self.role(key, by) is RoomRole.OWNER
         target = accounts.by_id.get(given.get("Account", 0))
-        if accounts.is_over(given["Session"], time_ms):
+        if accounts.session_ended(given["Session"], time_ms):
             refusal: str | None = "token_invalid"
         elif key in self.rooms and not self.rooms[key].maker:
             refusal = "room_direct"

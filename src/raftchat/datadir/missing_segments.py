@@ -18,7 +18,7 @@ REMEDY = (
 )
 
 
-def loss(log_directory: str, base_index: int, first_message: int, segments: Sequence[SegmentName]) -> str | None:
+def describe(log_directory: str, base_index: int, first_message: int, segments: Sequence[SegmentName]) -> str | None:
     """Describe the missing segments for the user; None if no live message is missing.
 
     `base_index`: the first entry that the live segments cover. `first_message`: ID of a snapshot's oldest message, 0 if

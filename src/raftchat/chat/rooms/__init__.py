@@ -1,0 +1,1 @@
+"""What the state knows about rooms: their totals, privacy, direct rooms, topics, and each account's own list."""
