@@ -106,8 +106,8 @@ class Config:
     transfer_rate_max_bytes_per_s: int = 1024 * MIB
     """Highest rate at which a snapshot is sent to one member."""
     transfer_rate_min_bytes_per_s: int = 64 * MIB
-    """Lowest rate at which a snapshot is sent, however long posts wait for the disk. `maintenance/pace.py` has another
-    bound for that."""
+    """Lowest rate at which a snapshot is sent, however long posts wait for the disk.
+    `maintenance/io_throttle.py` has another bound for that."""
     transfer_timeout_ms: int = 10_000
     """A transfer that stalls for this long is interrupted, and resumed later."""
     transfer_retry_ms: int = 500

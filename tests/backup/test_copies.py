@@ -22,7 +22,7 @@ from raftchat.chat.state import ChatState
 from raftchat.config import Config
 from raftchat.datadir import segment_files, snapshot
 from raftchat.datadir.errors import CorruptFile
-from raftchat.node.opening import open_directory
+from raftchat.node.open_directory import open_directory
 from raftchat.raft import Membership
 from tests.backup.data_dir import SEGMENT_SIZE_BYTES, DataDir, as_copy, contents, flip, new_segment_id
 from tests.reference_log.header import SegmentHeader

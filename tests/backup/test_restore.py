@@ -16,7 +16,7 @@ from raftchat.backup.verify import verify
 from raftchat.config import Config
 from raftchat.datadir import hard_state, identity, snapshot
 from raftchat.datadir.errors import CorruptFile, StorageError
-from raftchat.node.opening import open_directory
+from raftchat.node.open_directory import open_directory
 from raftchat.raft import Membership
 from tests.backup.data_dir import SEGMENT_SIZE_BYTES, DataDir, as_copy, contents, new_segment_id
 

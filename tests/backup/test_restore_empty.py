@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from raftchat.config import Config
-from raftchat.node.opening import open_directory
+from raftchat.node.open_directory import open_directory
 from tests.backup.data_dir import DataDir
 from tests.backup.test_restore import restored
 

@@ -12,7 +12,7 @@ from raftchat.chat.conversation.commands import pin, react
 from raftchat.chat.hooks.commands import create_hook
 from raftchat.chat.message import encode_post
 from raftchat.config import Config
-from raftchat.node.opening import open_directory
+from raftchat.node.open_directory import open_directory
 from tests.backup.test_restore import restored
 from tests.backup.test_salvage import Node
 

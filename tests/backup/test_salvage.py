@@ -28,7 +28,7 @@ from raftchat.chat.rooms.my_rooms import Mark, create_room, set_marks
 from raftchat.config import Config
 from raftchat.datadir import identity, segment_files
 from raftchat.datadir.errors import CorruptFile, StorageError
-from raftchat.node.opening import open_directory
+from raftchat.node.open_directory import open_directory
 from tests.backup.data_dir import DataDir, flip, new_segment_id
 from tests.backup.test_restore import restored
 

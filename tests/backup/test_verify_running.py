@@ -7,7 +7,7 @@ from pathlib import Path
 from raftchat.backup.verify import verify
 from raftchat.chat.state import ChatState
 from raftchat.datadir import snapshot
-from raftchat.node.whole_log import first_message
+from raftchat.node.missing_segments import first_message
 from tests.backup.data_dir import DataDir
 
 

@@ -11,7 +11,7 @@ import pytest
 
 from raftchat.certificates import BadCertificate, _times, expiry, latest_expiry, server_context
 from raftchat.peers.tls import peer_contexts
-from raftchat.supervisor.certificate_watch import CertificateWatch, Shown
+from raftchat.supervisor.certificate_watch import CertificateWatch, WatchedCertificate
 from tests.certificates import Authority
 
 NOW = datetime.datetime(2026, 11, 23, 12, 0, 0, tzinfo=datetime.UTC)
@@ -55,7 +55,7 @@ def test_what_is_no_certificate_is_told_and_nothing_else_happens(authority: Auth
 
 
 def watch(*paths: str, now: datetime.datetime = NOW) -> CertificateWatch:
-    return CertificateWatch([Shown(path, lambda now: None, lambda: None) for path in paths], lambda: now)
+    return CertificateWatch([WatchedCertificate(path, lambda now: None, lambda: None) for path in paths], lambda: now)
 
 
 def test_a_certificate_that_runs_out_is_told_in_time(authority: Authority, caplog: pytest.LogCaptureFixture) -> None:
@@ -105,7 +105,7 @@ def test_only_what_is_good_is_taken_up(authority: Authority, caplog: pytest.LogC
 
     paths = [authority.issue(name).cert for name in ("bad", "good")]
     shown = [
-        Shown(path, check, lambda path=path: taken.append(path))  # type: ignore[misc]
+        WatchedCertificate(path, check, lambda path=path: taken.append(path))  # type: ignore[misc]
         for path, check in zip(paths, (refuse, lambda now: None), strict=True)
     ]
     CertificateWatch(shown).reload()

@@ -12,8 +12,8 @@ from raftchat import _log
 from raftchat.config import Config
 from raftchat.console.exits import CANNOT_START, NodeFailed
 from raftchat.datadir.mapping_limit import MappingMonitor, explain, limit
-from raftchat.node.endings import ending_of
-from raftchat.node.opening import open_directory
+from raftchat.node.open_directory import open_directory
+from raftchat.node.process_exit import failure_of
 from tests.backup.data_dir import DataDir
 
 NO_MEMORY = OSError(errno.ENOMEM, "Cannot allocate memory")
@@ -75,7 +75,7 @@ def test_at_the_start_and_while_it_runs(tmp_path: Path, monkeypatch: pytest.Monk
     assert refused.value.code == CANNOT_START
     # Python's own memory comes in mappings, too.
     for error in (NO_MEMORY, MemoryError()):
-        ending = ending_of(error, "keeping the store")
+        ending = failure_of(error, "keeping the store")
         assert ending.code == CANNOT_START
         assert "keeping the store failed: " in str(ending)
         assert "Cannot allocate memory. If there is free memory" in str(ending)

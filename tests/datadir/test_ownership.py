@@ -12,7 +12,7 @@ from raftchat.console.exits import CANNOT_START, CORRUPT, NodeFailed
 from raftchat.datadir import incarnation, removed
 from raftchat.datadir.cluster_view import ClusterView
 from raftchat.datadir.ownership import Ask, bootstrap, examine
-from raftchat.node.opening import open_directory
+from raftchat.node.open_directory import open_directory
 from tests.backup.data_dir import DataDir
 
 THREE = [f"http://127.0.0.1:{port}" for port in (1, 2, 3)]

@@ -18,7 +18,7 @@ from raftchat.chat.apply import advance
 from raftchat.datadir import identity, snapshot
 from raftchat.datadir.errors import StorageError
 from raftchat.datadir.hard_state import OsFile
-from raftchat.node.opening import OpenDirectory, open_directory
+from raftchat.node.open_directory import OpenDirectory, open_directory
 from tests.maintenance.store_kit import small_config
 
 NEEDED = {"identity", "hard-state", "LOCK", "life"}

@@ -5,8 +5,8 @@ worked out what a disk may hold that lost power there. And each call is refused:
 
 What else is proved of crashes: between the stores into a mapping, and on a simulated disk, the reference log
 (tests/log/test_recovery.py, test_disk.py); the order of the keeper's own steps
-(tests/maintenance/test_keeper_crashes.py); each bit of a snapshot and of the hard state (tests/datadir); elections on
-disks that lose power (tests/sim).
+(tests/maintenance/test_maintenance_crashes.py); each bit of a snapshot and of the hard state (tests/datadir);
+elections on disks that lose power (tests/sim).
 """
 
 from __future__ import annotations

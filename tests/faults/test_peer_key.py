@@ -16,7 +16,7 @@ import pytest
 
 from raftchat.datadir import identity
 from raftchat.peers.codec import encode
-from raftchat.peers.handshake import Dialled, GoOn
+from raftchat.peers.handshake import Continue, Dialled
 from raftchat.peers.key_proof import ClusterKeys
 from raftchat.raft.messages import RequestVote, TimeoutNow
 from tests.faults.cluster import Cluster, Node, new_key, wait_for
@@ -83,7 +83,7 @@ def _wrong_key(address: tuple[str, int], cluster_id: str, frames: bytes) -> None
     with contextlib.suppress(OSError), socket.create_connection(address, 5) as sock:
         sock.sendall(dialled.request)
         challenge = dialled.feed(sock.recv(65536))
-        assert isinstance(challenge, GoOn)
+        assert isinstance(challenge, Continue)
         sock.sendall(challenge.data + frames)
         assert b"401" in sock.recv(65536)
 

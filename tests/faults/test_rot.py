@@ -21,7 +21,7 @@ from raftchat.config import Config
 from raftchat.console.exits import CANNOT_START, CORRUPT, NodeFailed
 from raftchat.datadir import incarnation, ownership
 from raftchat.datadir.errors import StorageError
-from raftchat.node import opening
+from raftchat.node.open_directory import open_directory
 from tests.backup.data_dir import URLS, DataDir
 from tests.faults.cluster import Cluster, wait_for
 
@@ -63,7 +63,7 @@ def flip(path: Path, offset: int, bit: int) -> None:
 def read_back(path: Path) -> dict[str, dict[int, str]]:
     """Everything as a node opens and serves it: room → texts by ID. Raises NodeFailed, LogError."""
     ownership.examine(str(path), 1, URLS)
-    opened = opening.open_directory(CONFIG, str(path))
+    opened = open_directory(CONFIG, str(path))
     try:
         reader = _log.LogReader(str(path / "log"))
         segments = opened.log.segments()

@@ -14,10 +14,10 @@ from raftchat.ipc import frames
 from raftchat.ipc.file_requests import Holding, decode_answer, decode_request, encode_answer, encode_request
 from raftchat.ipc.frames import Accepted, BadFrame, FrameReader, FrameType, Hello, Leader, Refusal
 from raftchat.ipc.keyed_proposals import decode_propose_keyed, encode_propose_keyed
-from raftchat.ipc.membership_requests import Action, Change, Ended
+from raftchat.ipc.membership_requests import Action, Change, ChangeResult
 
 CHANGE = Change(Action.ADD, 4, "http://127.0.0.1:42379", learner=True)
-ENDED = Ended("member_exists", "Node 4 is a member already.")
+ENDED = ChangeResult("member_exists", "Node 4 is a member already.")
 CASES: list[tuple[FrameType, bytes, Callable[[memoryview], object], object]] = [
     (FrameType.PROPOSE, frames.encode_propose(7, [b"abc", memoryview(b"def")]), frames.decode_propose, (7, b"abcdef")),
     (

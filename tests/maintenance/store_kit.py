@@ -19,9 +19,8 @@ from raftchat.datadir.deallocation import free_unused_tail
 from raftchat.datadir.hard_state import OsFile
 from raftchat.maintenance.files import StoreFiles
 from raftchat.maintenance.maintenance import Maintenance
-from raftchat.maintenance.ports import Taken, View
-from raftchat.node import opening
-from raftchat.node.opening import OpenDirectory
+from raftchat.maintenance.ports import StoredSnapshot, View
+from raftchat.node.open_directory import OpenDirectory, open_directory
 
 URLS = ["http://127.0.0.1:1"]
 TIME_MS = 1_700_000_000_000
@@ -64,8 +63,8 @@ class Clock:
         pass
 
 
-class Owner:
-    """`store_ports.Owner` on the log itself."""
+class LogOwner:
+    """`store_ports.LogOwner` on the log itself."""
 
     def __init__(self, opened: OpenDirectory, clock: Clock) -> None:
         self.log = opened.log
@@ -79,7 +78,7 @@ class Owner:
         self.heir = 0
         self.handed_over = 0
         self.indexed_segments: list[int] = []
-        self.taken: list[Taken] = []
+        self.taken: list[StoredSnapshot] = []
         self.proposed: list[Command] = []
         self.rolls = 0
         self.full = self.stuck = False
@@ -126,7 +125,7 @@ class Owner:
     def indexed(self, sequence: int) -> None:
         self.indexed_segments.append(sequence)
 
-    def snapshot_taken(self, taken: Taken) -> None:
+    def snapshot_taken(self, taken: StoredSnapshot) -> None:
         self.taken.append(taken)
 
     def install(self, compacted: _log.Compacted) -> None:
@@ -170,7 +169,7 @@ class Store:
     config: Config
     path: Path
     opened: OpenDirectory
-    owner: Owner
+    owner: LogOwner
     clock: Clock
     files: StoreFiles
     reader: _log.LogReader
@@ -241,8 +240,8 @@ def open_store(
     data_dir = str(path)
     if ownership.examine(data_dir, 1, URLS) is None:
         ownership.bootstrap(data_dir, 1, URLS)
-    opened = opening.open_directory(config, data_dir)
-    owner = Owner(opened, clock)
+    opened = open_directory(config, data_dir)
+    owner = LogOwner(opened, clock)
     stopping = threading.Event()
     log_directory = ownership.log_directory(data_dir)
     reader = _log.LogReader(log_directory)

@@ -20,7 +20,7 @@ from raftchat.datadir import ballast
 from raftchat.datadir.incoming import Incoming
 from raftchat.maintenance import files
 from tests.maintenance.store_kit import Store, open_store, small_config
-from tests.maintenance.test_keeper import set_policy
+from tests.maintenance.test_maintenance import set_policy
 
 DISK_BYTES = 6144 * KIB
 SEGMENT_BYTES = 256 * KIB

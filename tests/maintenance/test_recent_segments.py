@@ -11,10 +11,10 @@ from raftchat.chat.commands import remove_room
 from raftchat.chat.policy import Policy
 from raftchat.config import KIB, Config
 from raftchat.maintenance.ports import Counters
-from raftchat.maintenance.recent_segments import Recent
+from raftchat.maintenance.recent_segments import RecentSegments
 from raftchat.maintenance.retry_tracker import RetryTracker
 from tests.maintenance.store_kit import Clock, Store, open_store, small_config
-from tests.maintenance.test_keeper import again, set_policy
+from tests.maintenance.test_maintenance import again, set_policy
 
 pytestmark = pytest.mark.deep
 
@@ -126,7 +126,7 @@ def test_the_first_look_tells_that_a_segment_is_old_enough(
     monkeypatch.setattr(store.files, "time_ms", lambda index: looked.append(index) or time_ms(index))
     sealed = store.opened.log.segments()[:-1]
     retries = RetryTracker(store.config.store_retry_ms, store.clock.monotonic_ms, Counters())
-    recent = Recent(grace_ms, store.files, store.clock, retries)
+    recent = RecentSegments(grace_ms, store.files, store.clock, retries)
     assert recent.compactable(sealed, set(), scarce=False) == sealed
     assert looked == [sealed[-1].last_index]
 

@@ -16,7 +16,7 @@ from raftchat.config import Config
 from raftchat.ipc.frames import Accepted, Leader, Refusal
 from raftchat.node.driver import Driver
 from raftchat.node.full_disk import RESERVE_MAX_BYTES
-from raftchat.node.key_table import KeyTable
+from raftchat.node.idempotency_keys import KeyTable
 from raftchat.peers.codec import Forward, ForwardAccepted, ForwardRefused, WireMessage
 from raftchat.raft import HardState, Membership, Persisted, Raft, Role
 from raftchat.raft.messages import (

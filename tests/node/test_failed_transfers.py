@@ -11,7 +11,7 @@ import pytest
 
 from raftchat.config import Config
 from raftchat.datadir import snapshot as snapshots
-from raftchat.maintenance.pace import Flushes, transfer_pace
+from raftchat.maintenance.io_throttle import FlushTimes, transfer_throttle
 from raftchat.node.catch_up import FailedTransfers
 from raftchat.peers.snapshot_files import SnapshotFiles
 from tests.backup.data_dir import DataDir
@@ -39,7 +39,7 @@ class Leader:
         self.vain = FailedTransfers(
             CONFIG,
             self.files,
-            lambda: transfer_pace(CONFIG, Flushes()),
+            lambda: transfer_throttle(CONFIG, FlushTimes()),
             self.stopping,
             self.sent_entries.append,
             self.step_down,

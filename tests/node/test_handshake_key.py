@@ -13,8 +13,8 @@ from raftchat.peers.handshake import (
     Accepted,
     Answered,
     ClusterInfo,
+    Continue,
     Dialled,
-    GoOn,
     HandshakeFailed,
     Refused,
     Welcome,
@@ -50,9 +50,9 @@ def feed(side: Accepted | Dialled, data: bytes, step: int = 1 << 20) -> object:
 def challenged(one: Dialled, other: Accepted, step: int = 1 << 20) -> bytes:
     """The request with the proof."""
     challenge = feed(other, one.request, step)
-    assert isinstance(challenge, GoOn)
+    assert isinstance(challenge, Continue)
     proof = feed(one, challenge.data, step)
-    assert isinstance(proof, GoOn)
+    assert isinstance(proof, Continue)
     return proof.data
 
 
@@ -148,10 +148,10 @@ def test_a_proof_is_for_one_target_and_one_node() -> None:
     one, mirror = dialled(node=1, to=2), accepted(node=1)
     assert refusal(mirror.feed(challenged(one, mirror)))[0] == 421
     challenge = accepted().feed(dialled().request)
-    assert isinstance(challenge, GoOn)
+    assert isinstance(challenge, Continue)
     victim = dialled()
     proof = victim.feed(challenge.data)
-    assert isinstance(proof, GoOn)
+    assert isinstance(proof, Continue)
     said = re.search(rb"(?i)raft-chat-proof: (\w+)", proof.data)
     assert said is not None
     forged = (
@@ -236,7 +236,7 @@ def test_who_the_cluster_is_only_its_nodes_are_told_and_only_by_its_nodes() -> N
 
 def test_who_has_not_proved_the_key_is_not_listened_to_for_long() -> None:
     side = accepted()
-    assert isinstance(side.feed(dialled().request), GoOn)
+    assert isinstance(side.feed(dialled().request), Continue)
     assert side.feed(b"GET /raft HTTP/1.1\r\n") is None
     _, refused = refusal(side.feed(b"A: b\r\n" * 10_000))
     assert refused.kind == "too much"
@@ -257,7 +257,7 @@ def test_any_bytes_are_answered_or_left() -> None:
             outcome = other.feed(bytes(data))
         except HandshakeFailed:
             continue
-        assert isinstance(outcome, Refused | GoOn | None | Welcome)
+        assert isinstance(outcome, Refused | Continue | None | Welcome)
 
 
 @pytest.mark.parametrize(

@@ -12,7 +12,7 @@ import pytest
 from raftchat.config import Config
 from raftchat.console.exits import CORRUPT, NodeFailed
 from raftchat.datadir import incarnation
-from raftchat.node.opening import OpenDirectory, open_directory
+from raftchat.node.open_directory import OpenDirectory, open_directory
 from tests.backup.data_dir import DataDir
 
 THREE = [f"http://127.0.0.1:{port}" for port in (1, 2, 3)]

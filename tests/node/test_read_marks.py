@@ -11,7 +11,7 @@ from raftchat.chat.keys import Keys
 from raftchat.chat.rooms.my_rooms import KIND_MARKS, Mark, create_room, parse_marks, set_marks
 from raftchat.config import Config
 from raftchat.ipc.frames import Accepted, Refusal
-from raftchat.node.key_table import KeyTable
+from raftchat.node.idempotency_keys import KeyTable
 from raftchat.node.read_marks import ReadMarks
 
 

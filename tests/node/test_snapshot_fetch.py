@@ -12,7 +12,7 @@ import pytest
 from raftchat.config import Config
 from raftchat.datadir import incarnation
 from raftchat.node.catch_up import SnapshotFetcher
-from raftchat.node.opening import OpenDirectory, open_directory
+from raftchat.node.open_directory import OpenDirectory, open_directory
 from raftchat.peers.security import PeerSecurity
 from raftchat.peers.snapshot_protocol import Manifest, SegmentFile
 from raftchat.raft import Raft

@@ -15,7 +15,7 @@ from dataclasses import replace
 import pytest
 
 from raftchat.peers.codec import Forward, WireMessage, encode
-from raftchat.peers.handshake import Accepted, Dialled, GoOn, Welcome
+from raftchat.peers.handshake import Accepted, Continue, Dialled, Welcome
 from raftchat.peers.key_proof import ClusterKeys
 from raftchat.peers.sealed_frames import seal
 from raftchat.peers.security import PeerSecurity
@@ -56,7 +56,7 @@ async def proved(port: int) -> tuple[asyncio.StreamReader, asyncio.StreamWriter,
     writer.write(dialled.request)
     while True:
         outcome = dialled.feed(await reader.read(4096))
-        if isinstance(outcome, GoOn):
+        if isinstance(outcome, Continue):
             writer.write(outcome.data)
         elif isinstance(outcome, Welcome):
             return reader, writer, outcome
@@ -176,7 +176,7 @@ def test_strangers_change_nothing_and_are_told_once(caplog: pytest.LogCaptureFix
             reader, writer = await asyncio.open_connection("127.0.0.1", port)
             writer.write(dialled.request)
             challenge = dialled.feed(await reader.read(4096))
-            assert isinstance(challenge, GoOn)
+            assert isinstance(challenge, Continue)
             writer.write(challenge.data + forged)
             assert (await reader.read()).startswith(b"HTTP/1.1 401 ")
             writer.close()

@@ -13,7 +13,7 @@ from raftchat.console.exits import CANNOT_START, NodeFailed
 from raftchat.datadir import identity, ownership, removed
 from raftchat.datadir.cluster_view import ClusterView
 from raftchat.datadir.errors import CorruptFile
-from raftchat.node import opening
+from raftchat.node.open_directory import open_directory
 from raftchat.peers import cluster_info
 from raftchat.peers.cluster_info import wait_until_member
 from raftchat.raft import Membership
@@ -139,7 +139,7 @@ def test_it_begins_with_no_members(joined: str) -> None:
     mine = ownership.examine(joined, 4, URLS)
     assert mine is not None
     assert (mine.cluster_id, mine.epoch, mine.own_url, mine.joined_at) == ("c1", 2, URLS[3], 9)
-    opened = opening.open_directory(Config(), joined)
+    opened = open_directory(Config(), joined)
     assert opened.history == [(0, Membership())]
 
 

@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 from raftchat import _log
 from raftchat.chat.attempts import Who
 from raftchat.ipc.frames import SIZE, BadFrame, Refusal
-from raftchat.ipc.membership_requests import DONE, Action, Change, Ended
+from raftchat.ipc.membership_requests import DONE, Action, Change, ChangeResult
 from raftchat.peers.codec import (
     AnyMessage,
     Attempt,
@@ -70,7 +70,7 @@ MESSAGES: list[AnyMessage] = [
     ChangeRequest(2**64 - 1, Change(Action.ADD, 4, "http://127.0.0.1:42379", True)),
     ChangeRequest(1, Change(Action.TRANSFER)),
     ChangeAnswer(12, DONE),
-    ChangeAnswer(12, Ended("last_voter", "Node 1 is the only voter.")),
+    ChangeAnswer(12, ChangeResult("last_voter", "Node 1 is the only voter.")),
     ViewRequest(2**64 - 1),
     ViewAnswer(12, {}),
     ViewAnswer(12, {"1": {"MatchIndex": 7, "State": "probe", "Recovering": False, "LastContactMs": None}, "2": {}}),

@@ -26,8 +26,8 @@ from raftchat.config import Config
 from raftchat.ipc import frames
 from raftchat.ipc.frames import Accepted, FrameType, Hello, Leader, Refusal
 from raftchat.ipc.keyed_proposals import decode_propose_keyed
-from raftchat.ipc.membership_requests import DONE, Change, Ended
-from raftchat.node.key_table import KeyTable
+from raftchat.ipc.membership_requests import DONE, Change, ChangeResult
+from raftchat.node.idempotency_keys import KeyTable
 from raftchat.server.__main__ import load_state
 from raftchat.server.routes.static import web_directory
 from raftchat.server.server import WorkerServer
@@ -71,7 +71,7 @@ class FakeRaft(asyncio.Protocol):
         self.answer_status = True
         self.leaderless_reads = False
         self.changes: list[Change] = []
-        self.ended: Ended | None = DONE
+        self.ended: ChangeResult | None = DONE
         """How changes of the members end; None: they are not answered."""
         self.attempts: list[tuple[bytes, bytes, bool]] = []
         """Who tried a password: digests of name and address, and whether it is near."""

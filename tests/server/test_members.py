@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from raftchat.config import Config
-from raftchat.ipc.membership_requests import Action, Change, Ended
+from raftchat.ipc.membership_requests import Action, Change, ChangeResult
 from raftchat.server.http.problems import KINDS
 from tests.server.support import Worker, running
 from tests.server.test_posts import problem
@@ -48,14 +48,14 @@ def test_requests_become_changes(worker: Worker, method: str, path: str, body: s
      "not_committed", "outcome_unknown", "disk_full", "shutting_down", "url_invalid"],
 )  # fmt: skip
 def test_refusals_keep_their_codes(worker: Worker, code: str) -> None:
-    worker.raft.ended = Ended(code, "So it is.")
+    worker.raft.ended = ChangeResult(code, "So it is.")
     answer = worker.client.delete("/raft/3")
     problem(answer, KINDS[code].status, code, retryable=KINDS[code].retryable)
     assert answer.json()["detail"] == "So it is."
 
 
 def test_a_code_that_is_not_known_is_a_refusal(worker: Worker) -> None:
-    worker.raft.ended = Ended("of_the_future", "Because.")
+    worker.raft.ended = ChangeResult("of_the_future", "Because.")
     problem(worker.client.delete("/raft/3"), 409, "change_refused", retryable=False)
 
 

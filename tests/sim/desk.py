@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING
 from raftchat.chat.keys import key_after, meta_of
 from raftchat.chat.state import ChatState
 from raftchat.ipc.frames import Accepted, Leader, Refusal
-from raftchat.ipc.membership_requests import Ended
+from raftchat.ipc.membership_requests import ChangeResult
 from tests.reference_log.log import KIND_POST, pack
 
 if TYPE_CHECKING:
@@ -68,7 +68,7 @@ class Request:
 
 
 @dataclass(slots=True, eq=False)
-class Reading(Asked):
+class Reads(Asked):
     node_id: int = 0
     at_least: int = 0
     """What it must see: set by whoever checks, when it begins."""
@@ -90,10 +90,10 @@ class Desk:
         self.requests: dict[int, Request] = {}
         """By batch."""
         self._batch = 0
-        self.readings: dict[int, Reading] = {}
+        self.readings: dict[int, Reads] = {}
         self._awaited: dict[int, list[tuple[int, Post]]] = {}
         """Index → (term, post)."""
-        self._waiting: list[Reading] = []
+        self._waiting: list[Reads] = []
         self._doubted: list[tuple[int, bytes, Post]] = []
         """Acknowledged under a key: it is to be seen whether they are there still. Up to where the state has to be
         applied, the key, and the post."""
@@ -144,7 +144,7 @@ class Desk:
             self._reached["read waited to be applied"] += 1
             self._waiting.append(reading)
 
-    def changed(self, context: int, ended: Ended) -> None:
+    def changed(self, context: int, ended: ChangeResult) -> None:
         """A change of the members was decided."""
         self._reached[f"change: {ended.code or 'done'}"] += 1
 
@@ -184,7 +184,7 @@ class Desk:
             for see in self._observers.acknowledged:
                 see(post)
 
-    def _serve(self, reading: Reading) -> None:
+    def _serve(self, reading: Reads) -> None:
         if reading.settle("ok"):
             reading.seen_index = self.applied_index
             for see in self._observers.read_ends:

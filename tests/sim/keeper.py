@@ -1,7 +1,7 @@
-"""One node's store on the simulated disk: the production keeper, round by round, in the node's own clock.
+"""One node's maintenance on the simulated disk: the production code, round by round, in the node's own clock.
 
-It is the keeper's `Owner`, `Files` and `Clock` (`node.store_ports`). A round is one event: of the real keeper's thread
-nothing remains but that the loop runs before and after it. Knows neither what a round does nor why.
+Implements `LogOwner`, `Files` and `Clock` of `maintenance/ports.py`. A round is one event: there is no thread, and the
+loop runs only before and after it. Knows neither what a round does nor why.
 """
 
 from __future__ import annotations
@@ -17,9 +17,9 @@ from raftchat.chat.feature_level import KNOWN
 from raftchat.chat.snapshot_references import SnapshotReferences, references_of
 from raftchat.chat.state import ChatState
 from raftchat.datadir import snapshot as snapshots
-from raftchat.maintenance import scrub
+from raftchat.maintenance import old_text
 from raftchat.maintenance.maintenance import Maintenance
-from raftchat.maintenance.ports import Taken, View
+from raftchat.maintenance.ports import StoredSnapshot, View
 from raftchat.node.maintenance_thread import better_below
 from raftchat.raft import NotLeader, Overloaded
 from tests.reference_log.log import (
@@ -161,12 +161,12 @@ class Keeper:
     def indexed(self, sequence: int) -> None:
         """Readers would use the index."""
 
-    def snapshot_taken(self, taken: Taken) -> None:
+    def snapshot_taken(self, taken: StoredSnapshot) -> None:
         self._reached["snapshot taken"] += 1
         self._snapshots.append(taken)
         self._offer(taken)
 
-    def _offer(self, taken: Taken) -> None:
+    def _offer(self, taken: StoredSnapshot) -> None:
         sealed, size_bytes = self._log.segments()[:-1], self._plan.config.segment_size_bytes
         below = better_below(sealed, taken.index, size_bytes, self.used_bytes)
         self._node.raft.snapshot_available(taken.index, taken.term, taken.time_ms, taken.membership, below)
@@ -230,10 +230,10 @@ class Keeper:
 
     def live_bytes(self, segment: Segment, floors: Mapping[bytes, int], edits: Sequence[int]) -> int:
         posts = self.reader.live_bytes(floors, segment.base_index, segment.last_index)
-        return posts + scrub.bytes_of(self.reader, edits)
+        return posts + old_text.bytes_of(self.reader, edits)
 
     def has_text(self, index: int) -> bool:
-        found = scrub.has_text(self.reader, index)
+        found = old_text.has_text(self.reader, index)
         self._reached["old text found"] += found
         return found
 

@@ -14,7 +14,7 @@ from raftchat.chat.keys import Keys
 from raftchat.ipc.membership_requests import Change
 from raftchat.node.catch_up import CatchUp
 from raftchat.node.driver import Driver
-from raftchat.node.key_table import KeyTable
+from raftchat.node.idempotency_keys import KeyTable
 from raftchat.peers.codec import ChangeAnswer, ChangeRequest, Forward, ForwardAccepted, ForwardRefused, WireMessage
 from raftchat.peers.snapshot_protocol import Manifest
 from raftchat.raft import Membership, NotLeader, Persisted, Raft, Role
@@ -22,7 +22,7 @@ from raftchat.raft.messages import AppendEntries, AppendReply, InstallSnapshot
 from tests.reference_log.log import KIND_MEMBERSHIP, KIND_NOOP, pack
 
 from . import trace as t
-from .desk import Desk, Reading, Request
+from .desk import Desk, Reads, Request
 from .disk import PowerLoss
 from .install import Receiver
 from .keeper import Keeper
@@ -181,10 +181,10 @@ class SimNode:
             self.say(f"◀ {source}: {message}")
         if type(message) is AppendEntries and message.batch is not None:
             message = _checked(message)
-        at_once = self.driver.at_once
+        fast_path_inputs = self.driver.fast_path_inputs
         if self.driver.receive(source, message, None if self.paused else self.clock.monotonic_ms()):
             self.wake()
-        elif self.driver.at_once > at_once:
+        elif self.driver.fast_path_inputs > fast_path_inputs:
             self._trace.reached["read needed no turn"] += 1
 
     def connection_broke(self, peer: int) -> None:
@@ -194,13 +194,13 @@ class SimNode:
 
     def wrote(self, persisted: Persisted) -> None:
         """The disk has done what the driver asked for."""
-        at_once = self.driver.at_once
+        fast_path_inputs = self.driver.fast_path_inputs
         if self.driver.persisted(persisted, None if self.paused else self.clock.monotonic_ms()):
             self.wake()
-        elif self.driver.at_once > at_once:
+        elif self.driver.fast_path_inputs > fast_path_inputs:
             self._trace.reached["durable without a turn"] += 1
 
-    def submit(self, asked: Request | Reading) -> bool:
+    def submit(self, asked: Request | Reads) -> bool:
         """From a client. False: there is nobody to connect to."""
         if not self.up:
             return False

@@ -12,7 +12,7 @@ from raftchat.chat.snapshot_references import references_of
 from raftchat.chat.state import ChatState
 from raftchat.datadir import snapshot as snapshots
 from raftchat.datadir.hard_state import HardStateFile, initial
-from raftchat.maintenance.ports import Start, Taken
+from raftchat.maintenance.ports import InitialState, StoredSnapshot
 from raftchat.raft import HardState, Membership, Persisted
 from tests.reference_log.log import KIND_MEMBERSHIP, SyncPoint
 
@@ -41,7 +41,7 @@ class Storage:
         """Digests of what was durable on each disk that was lost."""
         self.durable_before_crash = (0, 0)
         """Index and digest of what was durable when the node went down; or what an installed snapshot stands for."""
-        self.found: Start
+        self.found: InitialState
         """What opening found."""
         self.history: list[tuple[int, Membership]] = []
         self.recovered_hard_state = HardState()
@@ -61,7 +61,7 @@ class Storage:
         return self._ids.getrandbits(64) | 1
 
     def recover(self, membership: Membership) -> None:
-        """Open everything, as `node.opening.open_directory` does. `membership`: before the log's first entry.
+        """Open everything, as `node.open_directory` does. `membership`: before the log's first entry.
 
         Raises PowerLoss.
         """
@@ -149,17 +149,19 @@ class Storage:
 
     # Snapshots
 
-    def _newest_snapshot(self, membership: Membership) -> Start:
+    def _newest_snapshot(self, membership: Membership) -> InitialState:
         names = [name for name in self.disk.list_directory("snapshots") if name.endswith(".snapshot")]
-        known = [Taken(snapshots.index_of(name), 0, 0, b"", f"snapshots/{name}") for name in names]
+        known = [StoredSnapshot(snapshots.index_of(name), 0, 0, b"", f"snapshots/{name}") for name in names]
         if not known:
-            return Start(ChatState(), membership.encode())
+            return InitialState(ChatState(), membership.encode())
         newest = self.snapshot(known[-1].path)
         state = ChatState.decode(newest.state)
         path = known[-1].path
-        known[-1] = Taken(newest.index, newest.term, newest.time_ms, newest.membership, path, references_of(state))
+        known[-1] = StoredSnapshot(
+            newest.index, newest.term, newest.time_ms, newest.membership, path, references_of(state)
+        )
         keys = Keys.decode(newest.keys, self._plan.config)
-        return Start(state, newest.membership, known[-2:], [taken.path for taken in known[:-2]], keys)
+        return InitialState(state, newest.membership, known[-2:], [taken.path for taken in known[:-2]], keys)
 
     def snapshot(self, path: str) -> snapshots.Snapshot:
         file = self.disk.open(path)

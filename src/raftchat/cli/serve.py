@@ -37,7 +37,7 @@ from raftchat.console.exits import CANNOT_START, DONE, NodeFailed
 from raftchat.datadir import identity, ownership
 from raftchat.datadir.files import make_directory_durably
 from raftchat.datadir.lock import DirectoryLock
-from raftchat.ipc.transfer_progress import OnArrived
+from raftchat.ipc.transfer_progress import OnProgress
 from raftchat.peers import peer_port
 from raftchat.peers.listen import bind, is_loopback, is_name, shown
 from raftchat.peers.security import PeerSecurity
@@ -255,7 +255,7 @@ def serve(
                     environ=os.environ,
                     peer_files=peer_files,
                     tls=tls,
-                    on_arrived=progress_bar("Receiving", sys.stderr) if shows_bar else None,
+                    on_progress=progress_bar("Receiving", sys.stderr) if shows_bar else None,
                 )
             )
     raise SystemExit(code)
@@ -318,7 +318,7 @@ def _failures_logged(node_id: int) -> Iterator[None]:
         raise SystemExit(CANNOT_START) from None
 
 
-def progress_bar(what: str, terminal: TextIO) -> OnArrived:
+def progress_bar(what: str, terminal: TextIO) -> OnProgress:
     """A progress bar on the terminal's last line: `draw(bytes done, total bytes, seconds left)`.
 
     The cursor stays at the start of the line, so a log line erases the bar (`logs.TextFormatter`). The next call draws

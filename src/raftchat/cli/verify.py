@@ -14,7 +14,7 @@ from raftchat.cli import output
 from raftchat.cli.param_types import GivenPath
 from raftchat.console import terminal
 from raftchat.console.exits import CANNOT_START, CORRUPT, DONE
-from raftchat.node.whole_log import first_message
+from raftchat.node.missing_segments import first_message
 from raftchat.units import format_size
 
 EPILOG = """

@@ -1,7 +1,7 @@
 """Initializes a data directory for a node, and checks at each start that it belongs to that node.
 
 Translates storage errors into exit codes and remedies. Imports little, because every start waits for it.
-`node/opening.py` opens the directory.
+`node/open_directory.py` opens the directory.
 """
 
 from __future__ import annotations

@@ -53,7 +53,7 @@ from typing import Any, NamedTuple, cast
 import orjson
 
 from raftchat.ipc import membership_requests
-from raftchat.ipc.membership_requests import Change, Ended
+from raftchat.ipc.membership_requests import Change, ChangeResult
 
 Buffer = bytes | bytearray | memoryview
 
@@ -310,8 +310,8 @@ def encode_change(context: int, change: Change) -> bytes:
     return _HEAD_U64.pack(1 + _U64.size + len(body), FrameType.CHANGE, context) + body
 
 
-def encode_changed(context: int, ended: Ended) -> bytes:
-    body = membership_requests.encode_ended(ended)
+def encode_changed(context: int, ended: ChangeResult) -> bytes:
+    body = membership_requests.encode_result(ended)
     return _HEAD_U64.pack(1 + _U64.size + len(body), FrameType.CHANGED, context) + body
 
 
@@ -437,11 +437,11 @@ def decode_change(body: memoryview) -> tuple[int, Change]:
         raise BadFrame(f"CHANGE: {error}") from None
 
 
-def decode_changed(body: memoryview) -> tuple[int, Ended]:
+def decode_changed(body: memoryview) -> tuple[int, ChangeResult]:
     """Context, result."""
     context, tail = decode_status_is(body)
     try:
-        return context, membership_requests.decode_ended(tail)
+        return context, membership_requests.decode_result(tail)
     except ValueError as error:
         raise BadFrame(f"CHANGED: {error}") from None
 

@@ -32,7 +32,7 @@ class Change(NamedTuple):
     learner: bool = False
 
 
-class Ended(NamedTuple):
+class ChangeResult(NamedTuple):
     """The result of a change."""
 
     code: str = ""
@@ -41,7 +41,7 @@ class Ended(NamedTuple):
     """Human-readable explanation."""
 
 
-DONE = Ended()
+DONE = ChangeResult()
 RETRY = "retry"
 """Code used only between nodes: the receiver is not the leader and did nothing, so ask again. With a detail: the leader
 had to transfer leadership first, and failed."""
@@ -65,16 +65,16 @@ def decode_change(data: bytes | memoryview) -> Change:
     return Change(Action(action), node, url, learner)
 
 
-def encode_ended(ended: Ended) -> bytes:
+def encode_result(ended: ChangeResult) -> bytes:
     return orjson.dumps({"Code": ended.code, "Detail": ended.detail})
 
 
-def decode_ended(data: bytes | memoryview) -> Ended:
+def decode_result(data: bytes | memoryview) -> ChangeResult:
     """Raises ValueError for malformed data."""
     fields = _fields(data, {"Code", "Detail"})
     if not all(isinstance(value, str) for value in fields.values()):
         raise ValueError("code and detail are texts")
-    return Ended(str(fields["Code"]), str(fields["Detail"]))
+    return ChangeResult(str(fields["Code"]), str(fields["Detail"]))
 
 
 def _fields(data: bytes | memoryview, names: set[str]) -> dict[str, object]:

@@ -12,7 +12,7 @@ log = logging.getLogger(__name__)
 
 LOG_INTERVAL_S = 5.0
 
-OnArrived = Callable[[int, int, int | None], object]
+OnProgress = Callable[[int, int, int | None], object]
 """Arguments: bytes received, total bytes, seconds left if known."""
 
 
@@ -28,7 +28,7 @@ class TransferProgress:
         here_bytes: int,
         total_bytes: int,
         clock_s: Callable[[], float],
-        on_percent: OnArrived | None = None,
+        on_percent: OnProgress | None = None,
     ) -> None:
         """`here_bytes`: bytes left by earlier attempts. They do not count towards the speed."""
         self._sender = sender

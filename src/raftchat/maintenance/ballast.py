@@ -12,14 +12,14 @@ from math import inf
 
 from raftchat.config import Config
 from raftchat.datadir.ballast import SPENT_BYTES
-from raftchat.maintenance.ports import Clock, Files, Owner, View
+from raftchat.maintenance.ports import Clock, Files, LogOwner, View
 from raftchat.maintenance.retry_tracker import RetryTracker
 
 log = logging.getLogger(__name__)
 
 
 class Ballast:
-    def __init__(self, config: Config, files: Files, owner: Owner, clock: Clock, retries: RetryTracker) -> None:
+    def __init__(self, config: Config, files: Files, owner: LogOwner, clock: Clock, retries: RetryTracker) -> None:
         self._config = config
         self._files = files
         self._owner = owner

@@ -8,13 +8,13 @@ from math import inf
 from raftchat.chat.feature_level import FIRST, raise_level
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
-from raftchat.maintenance.ports import Clock, Owner, View
+from raftchat.maintenance.ports import Clock, LogOwner, View
 
 log = logging.getLogger(__name__)
 
 
 class FeatureLevel:
-    def __init__(self, config: Config, owner: Owner, clock: Clock, setup_code: str) -> None:
+    def __init__(self, config: Config, owner: LogOwner, clock: Clock, setup_code: str) -> None:
         self._setup_code = setup_code
         self._owner = owner
         self._clock = clock

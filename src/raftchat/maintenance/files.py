@@ -16,8 +16,8 @@ from raftchat.datadir import ballast, incoming
 from raftchat.datadir import snapshot as snapshots
 from raftchat.datadir.files import free_bytes, make_directory_durably
 from raftchat.datadir.snapshot import Snapshot
-from raftchat.maintenance import scrub
-from raftchat.maintenance.pace import Flushes, Pace
+from raftchat.maintenance import old_text
+from raftchat.maintenance.io_throttle import FlushTimes, IoThrottle
 from raftchat.maintenance.ports import Segment, Stopping, Unreadable
 
 
@@ -56,11 +56,11 @@ class StoreFiles:
         snapshots_directory: str,
         reader: _log.LogReader,
         stopping: threading.Event,
-        flushes: Flushes | None = None,
+        flushes: FlushTimes | None = None,
     ) -> None:
         """`flushes`: the log's flush times. Compaction backs off when they grow."""
         self._rates = config.compaction_rate_max_bytes_per_s, config.compaction_rate_min_bytes_per_s
-        self._flushes = flushes or Flushes()
+        self._flushes = flushes or FlushTimes()
         self._data_dir = os.path.dirname(log_directory)
         self._log_directory = log_directory
         self._snapshots_directory = snapshots_directory
@@ -86,11 +86,11 @@ class StoreFiles:
     def live_bytes(self, segment: _log.Segment, floors: Mapping[bytes, int], edits: Sequence[int] = ()) -> int:
         with _readable():
             posts = self._reader.live_bytes(floors, segment.base_index, segment.last_index)
-            return posts + scrub.bytes_of(self._reader, edits)
+            return posts + old_text.bytes_of(self._reader, edits)
 
     def has_text(self, index: int) -> bool:
         with _readable():
-            return scrub.has_text(self._reader, index)
+            return old_text.has_text(self._reader, index)
 
     def compact(
         self,
@@ -117,13 +117,13 @@ class StoreFiles:
             return made
 
     def _throttle(self) -> Callable[[int, int], None]:
-        pace = Pace(self._flushes, *self._rates)
+        throttle = IoThrottle(self._flushes, *self._rates)
         told_bytes = 0
 
         def on_progress(done_bytes: int, total_bytes: int) -> None:
             nonlocal told_bytes
             step_bytes, told_bytes = done_bytes - told_bytes, done_bytes
-            if self._stopping.wait(pace.pause_s(step_bytes)):
+            if self._stopping.wait(throttle.pause_s(step_bytes)):
                 raise Stopping
 
         return on_progress

@@ -19,7 +19,17 @@ from raftchat.datadir.segment_files import INDEX_MAX
 from raftchat.datadir.snapshot import SegmentName, Snapshot
 from raftchat.maintenance.ballast import Ballast
 from raftchat.maintenance.feature_level import FeatureLevel
-from raftchat.maintenance.ports import Clock, Counters, Files, Owner, Reader, Segment, Start, Taken, View
+from raftchat.maintenance.ports import (
+    Clock,
+    Counters,
+    Files,
+    InitialState,
+    LogOwner,
+    Reader,
+    Segment,
+    StoredSnapshot,
+    View,
+)
 from raftchat.maintenance.reclaim import Reclaim
 from raftchat.maintenance.retention import Retention
 from raftchat.maintenance.retry_tracker import RetryTracker
@@ -37,10 +47,10 @@ class Maintenance:
         self,
         config: Config,
         identity: tuple[str, int],
-        start: Start,
+        start: InitialState,
         reader: Reader,
         files: Files,
-        owner: Owner,
+        owner: LogOwner,
         clock: Clock,
         keys: Callable[[int], Sequence[memoryview]] = lambda last_index: (),
         setup_code: str = "",
@@ -256,7 +266,7 @@ class Maintenance:
             path = self._files.write_snapshot(snapshot)
             self._pending = None
             self._reclaim.written()
-            taken = Taken(snapshot.index, snapshot.term, snapshot.time_ms, snapshot.membership, path, shown)
+            taken = StoredSnapshot(snapshot.index, snapshot.term, snapshot.time_ms, snapshot.membership, path, shown)
             self._snapshots.append(taken)
             self._owner.snapshot_taken(taken)
             self.counters.snapshots += 1
@@ -271,7 +281,7 @@ class Maintenance:
                 },
             )
 
-    def _usable_snapshots(self) -> list[Taken]:
+    def _usable_snapshots(self) -> list[StoredSnapshot]:
         """The two newest snapshots, ascending, with their references loaded. Schedules older ones for deletion."""
         while len(self._snapshots) > 2:
             self._surplus[self._snapshots.pop(0).path] = self._clock.monotonic_ms() + self._grace_ms

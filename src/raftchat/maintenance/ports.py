@@ -58,7 +58,7 @@ class View(NamedTuple):
 
 
 @dataclass(slots=True)
-class Taken:
+class StoredSnapshot:
     """A snapshot that is durable."""
 
     index: int
@@ -107,14 +107,14 @@ class Counters:
     """Set while this node leads and delays removal by age."""
 
 
-class Owner(Protocol):
+class LogOwner(Protocol):
     """The event loop that owns the log and the Raft state. Calls run there in order, and block until done."""
 
     def view(self) -> View: ...
     def indexed(self, sequence: int) -> None:
         """The index of this segment can be used."""
 
-    def snapshot_taken(self, taken: Taken) -> None: ...
+    def snapshot_taken(self, taken: StoredSnapshot) -> None: ...
     def install(self, compacted: Any) -> None:
         """`_log.place` and `_log.Log.install`. The segment is already indexed."""
 
@@ -230,14 +230,14 @@ class Stopping(Exception):
 
 
 @dataclass(slots=True)
-class Start:
+class InitialState:
     """The state found when the data directory was opened."""
 
     state: Any
     """`ChatState`, after the newest snapshot."""
     membership: bytes
     """In force, and committed, at that index."""
-    snapshots: list[Taken] = field(default_factory=list)
+    snapshots: list[StoredSnapshot] = field(default_factory=list)
     """The snapshots that the log can be opened with, ascending. Only the newest is verified."""
     surplus: list[str] = field(default_factory=list)
     """Paths of older snapshots."""

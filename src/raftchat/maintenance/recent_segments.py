@@ -12,7 +12,7 @@ from raftchat.maintenance.ports import Clock, Files, Segment
 from raftchat.maintenance.retry_tracker import RetryTracker
 
 
-class Recent:
+class RecentSegments:
     def __init__(self, grace_ms: int, files: Files, clock: Clock, retries: RetryTracker) -> None:
         self._grace_ms = grace_ms
         self._files = files

@@ -4,7 +4,7 @@ Both of the two newest snapshots must stay usable. So a record may go only if th
 refer to it. The same holds for the old text of changed messages. Later removals wait for two more seals. An idle node
 would wait for ever, so segments are also sealed early.
 
-`compaction.py` chooses the segments, `scrub.py` finds old text, and `recent_segments.py` protects recent entries.
+`compaction.py` chooses the segments, `old_text.py` finds old text, and `recent_segments.py` protects recent entries.
 """
 
 from __future__ import annotations
@@ -24,10 +24,10 @@ from raftchat.config import Config
 from raftchat.datadir.segment_files import INDEX_MAX
 from raftchat.maintenance import compaction
 from raftchat.maintenance.compaction import Drop, Rewrite, Sealed
-from raftchat.maintenance.ports import Clock, Counters, Files, Owner, Segment, Taken, View
-from raftchat.maintenance.recent_segments import Recent
+from raftchat.maintenance.old_text import OldTextFinder
+from raftchat.maintenance.ports import Clock, Counters, Files, LogOwner, Segment, StoredSnapshot, View
+from raftchat.maintenance.recent_segments import RecentSegments
 from raftchat.maintenance.retry_tracker import RetryTracker
-from raftchat.maintenance.scrub import Scrub
 
 log = logging.getLogger(__name__)
 
@@ -47,7 +47,7 @@ class _Since:
 
 class Reclaim:
     def __init__(
-        self, config: Config, files: Files, owner: Owner, clock: Clock, retries: RetryTracker, counters: Counters
+        self, config: Config, files: Files, owner: LogOwner, clock: Clock, retries: RetryTracker, counters: Counters
     ) -> None:
         self._config = config
         self._files = files
@@ -79,8 +79,8 @@ class Reclaim:
         """There is only one snapshot. If it became corrupt, the state before the log's first entry would be lost."""
         self._snapshot_bytes = 0
         """Size of the last snapshot taken."""
-        self._scrub = Scrub(files)
-        self._recent = Recent(config.delete_grace_ms, files, clock, retries)
+        self._old_text = OldTextFinder(files)
+        self._recent = RecentSegments(config.delete_grace_ms, files, clock, retries)
         self._recent_ms = inf
         """When the next recent segment may be compacted."""
         self._idle_inputs: tuple[Sequence[Segment], int, int, int, bool, bool] | None = None
@@ -123,7 +123,7 @@ class Reclaim:
         self,
         view: View,
         state: ChatState,
-        snapshots: Sequence[Taken],
+        snapshots: Sequence[StoredSnapshot],
         unreadable: set[Name],
         indexed: set[Name],
         *,
@@ -175,14 +175,16 @@ class Reclaim:
         self._count(segments, kept, indexed, unreadable)
         readable = [segment for segment in segments if (segment.sequence, segment.revision) in self._live]
         with self._retries.attempt("compaction", unreadable, readable):
-            self._scrub.look(readable, changes, index)
+            self._old_text.look(readable, changes, index)
         unknown = None, 0
         sealed = [Sealed(one, *self._live.get((one.sequence, one.revision), unknown)) for one in segments]
         config = self._config
         plan = compaction.plan(sealed, config.segment_size_bytes, config.compaction_live_max_percent, full=self._full)
         if plan is None and not self._full:
             names = [(segment.sequence, segment.revision) for segment in segments]
-            due = [at for at, one in enumerate(sealed) if one.live_bytes is not None and self._scrub.is_due(names[at])]
+            due = [
+                at for at, one in enumerate(sealed) if one.live_bytes is not None and self._old_text.is_due(names[at])
+            ]
             plan = Rewrite(due[0], due[0] + 1) if due else None
         match plan:
             case None:

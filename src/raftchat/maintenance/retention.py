@@ -17,7 +17,7 @@ from raftchat.chat.policy import Policy
 from raftchat.chat.retention_clock import Doubt, RetentionClock
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
-from raftchat.maintenance.ports import Clock, Counters, Files, HeldBack, Owner, Reader, View
+from raftchat.maintenance.ports import Clock, Counters, Files, HeldBack, LogOwner, Reader, View
 
 log = logging.getLogger(__name__)
 
@@ -54,7 +54,7 @@ class Retention:
         log_time_ms: int,
         reader: Reader,
         files: Files,
-        owner: Owner,
+        owner: LogOwner,
         clock: Clock,
         counters: Counters,
     ) -> None:

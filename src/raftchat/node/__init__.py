@@ -3,17 +3,18 @@
 Does not know HTTP, nor what an entry means, apart from membership and idempotency keys.
 
     raft_process        entry point; builds and wires everything below
-    opening             opens, checks and repairs the data directory
+    open_directory      opens, checks and repairs the data directory
     driver              one turn: all input goes into the core, one `ready()` comes out; no I/O
-    proposing, forward  appends batches, or forwards them to the leader
-    reading             linearizable reads
+    proposals, forward  appends batches, or forwards them to the leader
+    reads               linearizable reads
     disk, full_disk     flushes; behaviour when the disk is full
     workers             connections to this node's workers
-    catch_up            catch-up by snapshot, on the follower and on the leader
+    catch_up            follower catch-up by snapshot; its docstring maps all other files of catch-up
     recovery            a member that may have lost data
     step_down           voluntary leadership transfers
     membership/         adding and removing members
+    files/              uploaded files
     maintenance_thread  runs `maintenance/` beside the event loop
-    status, views       `GET /raft`
-    watch               log lines about leadership and members
+    status, leader_view `GET /raft`
+    event_logger        log lines about leadership and members
 """

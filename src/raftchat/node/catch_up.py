@@ -1,4 +1,4 @@
-"""Catch-up by snapshot: every decision that the Raft process makes about it.
+"""Follower catch-up by snapshot: when the leader prefers a snapshot to entries, and what the follower does with it.
 
     follower  CatchUp          starts and cancels the download that the core asks for
               SnapshotFetcher  runs the download and restarts the node on the new files
@@ -6,7 +6,12 @@
               FailedTransfers  a follower asks for the snapshot too often
               MemberDiskSpace  the snapshot or the entries do not fit on a follower's disk
 
-The files travel by `peers/snapshot_protocol.py`, and `datadir/incoming.py` installs them at the next start.
+The other parts of catch-up:
+
+    raft/replication.py   catch-up by entries: probing, batch sizes, flow control, and sending InstallSnapshot
+    raft/snapshot.py      Raft's rule for a follower that gets InstallSnapshot
+    peers/snapshot_*.py   the transfer of the files: protocol, speed, checks and disk space
+    datadir/incoming.py   installs the received files at the next start
 """
 
 from __future__ import annotations
@@ -24,10 +29,10 @@ from raftchat._log import LogError
 from raftchat.config import Config
 from raftchat.datadir import incarnation
 from raftchat.datadir.incoming import Incoming
-from raftchat.ipc.transfer_progress import OnArrived
-from raftchat.maintenance.pace import Pace
+from raftchat.ipc.transfer_progress import OnProgress
+from raftchat.maintenance.io_throttle import IoThrottle
 from raftchat.maintenance.ports import Segment, Stopping
-from raftchat.node.opening import OpenDirectory
+from raftchat.node.open_directory import OpenDirectory
 from raftchat.peers.security import PeerSecurity
 from raftchat.peers.snapshot_files import SnapshotFiles
 from raftchat.peers.snapshot_protocol import Manifest
@@ -120,7 +125,7 @@ class SnapshotFetcher:
         security: PeerSecurity,
         url_of: Callable[[int], str | None],
         restart: Callable[[], None],
-        on_percent: OnArrived | None,
+        on_percent: OnProgress | None,
     ) -> None:
         """Call this on the loop. `restart()` finishes pending writes and restarts the node's processes. `on_percent`:
         see `SnapshotReceiver`."""
@@ -214,7 +219,7 @@ class FailedTransfers:
         self,
         config: Config,
         files: SnapshotFiles,
-        new_pace: Callable[[], Pace],
+        new_throttle: Callable[[], IoThrottle],
         stopping: threading.Event,
         send_entries: Callable[[int], None],
         step_down: Callable[[], object],
@@ -223,7 +228,7 @@ class FailedTransfers:
         possible."""
         self._attempts_max = config.transfer_attempts_max
         self._files = files
-        self._new_pace = new_pace
+        self._new_throttle = new_throttle
         self._stopping = stopping
         self._send_entries = send_entries
         self._step_down = step_down
@@ -242,11 +247,11 @@ class FailedTransfers:
     async def _check_files(self, peer: int) -> None:
         try:
             manifests = self._files.manifests(1)
-            pace = self._new_pace()
+            throttle = self._new_throttle()
             damage = None
             if manifests:
                 damage = await asyncio.to_thread(
-                    self._files.damage, manifests[0], lambda count: self._pause(pace.pause_s(count))
+                    self._files.damage, manifests[0], lambda count: self._pause(throttle.pause_s(count))
                 )
         except Stopping:
             return

@@ -13,7 +13,7 @@ from queue import SimpleQueue
 
 from raftchat._log import Log, SyncPoint, SyncThread
 from raftchat.datadir.hard_state import HardStateFile
-from raftchat.maintenance.pace import Flushes
+from raftchat.maintenance.io_throttle import FlushTimes
 from raftchat.raft import HardState, Persisted
 
 
@@ -29,14 +29,14 @@ class Disk:
         on_failed: Callable[[Exception], None],
         syncs: SyncThread,
         add_reader: Callable[[int, Callable[[], None]], object],
-        flushes: Flushes | None = None,
+        flushes: FlushTimes | None = None,
     ) -> None:
         """`call_soon(function, *arguments)` may be called from any thread: `loop.call_soon_threadsafe`.
 
         `add_reader(fd, function)`: `loop.add_reader`. `flushes` is told how long each write takes.
         """
         self.busy = False
-        self._flushes = flushes or Flushes()
+        self._flushes = flushes or FlushTimes()
         self._log = log
         self._file = hard_state_file
         self._call_soon = call_soon

@@ -1,6 +1,6 @@
 """Drives the Raft core in turns: all pending input goes in, then all resulting output goes out.
 
-    driver.receive(…), propose(…), read(…), persisted(…), broken(…)   queue input, unless raft/at_once.py handles it
+    driver.receive(…), propose(…), read(…), persisted(…), broken(…)   queue input, or take raft/fast_path.py
     driver.turn(now_ms, wall_ms, boot_ms)                             processes the queued input
     driver.deadline_ms                                                when the next turn is due without input
 
@@ -16,18 +16,18 @@ from math import inf
 from raftchat.config import Config
 from raftchat.ipc.frames import Leader
 from raftchat.ipc.membership_requests import Change
+from raftchat.node.commit_notices import CommitNotices
 from raftchat.node.driver_ports import Clients, Disk, IncarnationStore, Network, NodeLog, Snapshots
 from raftchat.node.forward import Forwards
 from raftchat.node.full_disk import FullDisk
-from raftchat.node.key_table import KeyTable
+from raftchat.node.idempotency_keys import KeyTable
 from raftchat.node.leader_contact import LeaderContact
 from raftchat.node.log_clock import LogClock
-from raftchat.node.membership.requests import Asker, Changes
-from raftchat.node.notices import Notices
-from raftchat.node.proposing import Proposing
-from raftchat.node.reading import Reading
+from raftchat.node.membership.requests import Asker, MembershipRequests
+from raftchat.node.proposals import Proposals
+from raftchat.node.reads import Reads
+from raftchat.node.request_queue import Client
 from raftchat.node.step_down import StepDownPolicy, StepDownReason
-from raftchat.node.waiting import Client
 from raftchat.peers.codec import (
     FOR_CLIENTS,
     Buffer,
@@ -40,8 +40,8 @@ from raftchat.peers.codec import (
     WireMessage,
 )
 from raftchat.raft import Persisted, Raft, Ready, Role
-from raftchat.raft.at_once import AT_ONCE
-from raftchat.raft.messages import AppendReply, Done, InstallSnapshot, Message
+from raftchat.raft.fast_path import FAST_PATH_MESSAGES
+from raftchat.raft.messages import AppendReply, FastPathOutput, InstallSnapshot, Message
 
 
 class Driver:
@@ -62,7 +62,8 @@ class Driver:
         own_url: str = "",
     ) -> None:
         """`check_unstamped`: see `_log.check_unstamped`; raises ValueError. `request`: see `Forwards`. Without `keys`,
-        idempotency keys are ignored. `incarnations`: required if the member may recover. `own_url`: see `Changes`."""
+        idempotency keys are ignored. `incarnations`: required if the member may recover.
+        `own_url`: see `MembershipRequests`."""
         self._incarnations = incarnations
         self._node_id = node_id
         self._raft = raft
@@ -73,15 +74,15 @@ class Driver:
         self._snapshot_wanted: InstallSnapshot | None = None
         self._clients = clients
         self._keys = keys
-        self._notices = Notices(config, network)
+        self._notices = CommitNotices(config, network)
         self._log_clock = LogClock(config)
         self._forwards = Forwards(config, network, request)
-        self._changes = Changes(config, node_id, raft, node_log, network, request, own_url)
+        self._membership_requests = MembershipRequests(config, node_id, raft, node_log, network, request, own_url)
         self._leader_contact = LeaderContact(config, node_id, raft, network)
         self._full_disk = FullDisk(config, node_log, self._leader_contact)
         self._step_down = StepDownPolicy(config, raft, self._leader_contact)
-        self._reading = Reading(config, raft, self._leader_contact)
-        self._proposing = Proposing(
+        self._reads = Reads(config, raft, self._leader_contact)
+        self._proposals = Proposals(
             config,
             node_id,
             raft,
@@ -105,7 +106,7 @@ class Driver:
         self._memberships = raft.memberships
         self._active_sequence = node_log.active_sequence
         self.turns = 0
-        self.at_once = 0
+        self.fast_path_inputs = 0
         """Number of inputs handled without a turn."""
         self.syncs = 0
 
@@ -116,36 +117,36 @@ class Driver:
 
         With `now_ms` (the clock of `turn`), the message may be handled at once. Without, it is always queued.
         """
-        if now_ms is not None and isinstance(message, AT_ONCE):
-            done = self._raft.at_once(now_ms, message)
+        if now_ms is not None and isinstance(message, FAST_PATH_MESSAGES):
+            done = self._raft.try_fast_path(now_ms, message)
             if done is not None:
-                self._emit_at_once(done, now_ms)
+                self._emit_fast_path(done, now_ms)
                 return self._raft.has_ready
         self._messages.append((sender, message))
         return type(message) is not AppendReply or not self._raft.may_wait(message)
 
     def propose(self, client: Client, batch: int, records: Buffer, others: bytes = b"") -> None:
         """Answered by `accepted` or `refused` of that client, once. `others`: as for `KeyTable.in_known_form`."""
-        self._proposing.propose(client, batch, records, others)
+        self._proposals.propose(client, batch, records, others)
 
     def read(self, client: Client, context: int, now_ms: float | None = None) -> bool:
         """Answered by `read_at` of that client, once. False: it needs no turn. `now_ms`: as for `receive`."""
-        done = None if now_ms is None else self._reading.at_once(client, context, now_ms)
+        done = None if now_ms is None else self._reads.try_fast_path(client, context, now_ms)
         if done is None or now_ms is None:
-            self._reading.read(client, context)
+            self._reads.read(client, context)
             return True
-        self._emit_at_once(done, now_ms)
+        self._emit_fast_path(done, now_ms)
         return self._raft.has_ready
 
     def change(self, client: Asker, context: int, change: Change) -> None:
         """Change the members or the leader. `client.changed` is called once with the result."""
-        self._changes.ask(client, context, change)
+        self._membership_requests.ask(client, context, change)
 
     def persisted(self, persisted: Persisted, now_ms: float | None = None) -> bool:
         """Take a completed disk write. Result and `now_ms`: as for `receive`."""
-        done = None if now_ms is None or self._persisted else self._raft.at_once(now_ms, persisted)
+        done = None if now_ms is None or self._persisted else self._raft.try_fast_path(now_ms, persisted)
         if done is not None and now_ms is not None:
-            self._emit_at_once(done, now_ms)
+            self._emit_fast_path(done, now_ms)
             return False
         self._persisted.append(persisted)
         return not self._raft.may_wait(persisted)
@@ -176,9 +177,9 @@ class Driver:
             broken, self._broken = self._broken, []
             for peer in broken:
                 self._forwards.broken(peer)
-                self._changes.broken(peer)
+                self._membership_requests.broken(peer)
                 if peer == self._leader.node_id:
-                    self._reading.leader_lost()
+                    self._reads.leader_lost()
         if self._messages:
             messages, self._messages = self._messages, []
             for sender, message in messages:
@@ -189,11 +190,11 @@ class Driver:
         self._leader_contact.look()
         if raft.leader == self._node_id:
             self._step_down_if_unfit()
-        self._proposing.ask(self.log_time_ms)
-        self._reading.ask()
-        self._changes.stopping = self.stopping
-        self._changes.turn(now_ms, self.log_time_ms)
-        self._reading.ask_for_itself()
+        self._proposals.ask(self.log_time_ms)
+        self._reads.ask()
+        self._membership_requests.stopping = self.stopping
+        self._membership_requests.turn(now_ms, self.log_time_ms)
+        self._reads.ask_for_itself()
         if raft.recovering:
             self._recover()
         self._emit(raft.ready())
@@ -204,10 +205,10 @@ class Driver:
         return min(
             self._raft.deadline_ms,
             self._forwards.deadline_ms,
-            self._changes.deadline_ms,
+            self._membership_requests.deadline_ms,
             self._notices.deadline_ms,
-            self._proposing.deadline_ms,
-            self._reading.deadline_ms,
+            self._proposals.deadline_ms,
+            self._reads.deadline_ms,
         )
 
     @property
@@ -236,7 +237,7 @@ class Driver:
     @property
     def batches(self) -> int:
         """Number of batches that this node appended as the leader."""
-        return self._proposing.batches
+        return self._proposals.batches
 
     @property
     def keys_forgotten_early(self) -> int:
@@ -251,16 +252,16 @@ class Driver:
     def _step(self, sender: int, message: ForClients) -> None:
         match message:
             case Forward():
-                self._proposing.forwarded(sender, message)
+                self._proposals.forwarded(sender, message)
                 self._notices.asked(sender, self._now_ms)
             case ForwardAccepted():
                 self._forwards.accepted(message)
             case ForwardRefused(request, reason):
                 self._forwards.refused(request, reason)
             case ChangeRequest(request, change):
-                self._changes.came(sender, request, change)
+                self._membership_requests.came(sender, request, change)
             case ChangeAnswer(request, ended):
-                self._changes.answered(request, ended)
+                self._membership_requests.answered(request, ended)
 
     def _step_core(self, message: Message) -> None:
         try:
@@ -299,7 +300,7 @@ class Driver:
         self._raft.disk_is(full=self._full_disk.is_full)
         if ready.messages or self._notices.deadline_ms < inf:
             self._notices.send(ready.messages, self._now_ms, leads=ready.role is Role.LEADER)
-        self._changes.committed()
+        self._membership_requests.committed()
         if self._raft.memberships != self._memberships:
             self._memberships = self._raft.memberships
             # A removed member must still get the messages queued for it.
@@ -313,7 +314,7 @@ class Driver:
             self._snapshot_wanted = ready.snapshot
             self._snapshots.want(ready.snapshot)
         for read in ready.reads:
-            self._reading.answer(read.context, read.index)
+            self._reads.answer(read.context, read.index)
         is_news = ready.persist is not None or ready.commit_index != self._commit_index
         self._publish(ready)
         if is_news and self._keys is not None:
@@ -321,15 +322,15 @@ class Driver:
         self._forwards.leader_is(ready.leader, self._now_ms)
         self._clients.flush()
 
-    def _emit_at_once(self, done: Done, now_ms: float) -> None:
+    def _emit_fast_path(self, done: FastPathOutput, now_ms: float) -> None:
         """Send the output of an input that needed no turn."""
-        self.at_once += 1
+        self.fast_path_inputs += 1
         if done.messages:
             self._notices.send(done.messages, now_ms, leads=self._raft.leader == self._node_id)
             self._network.flush()
         if done.reads:
             for read in done.reads:
-                self._reading.answer(read.context, read.index)
+                self._reads.answer(read.context, read.index)
             self._clients.flush()
 
     def _publish(self, ready: Ready) -> None:
@@ -338,15 +339,15 @@ class Driver:
             self._active_sequence = self._log.active_sequence
             self._clients.segments_changed()
         if (ready.leader, ready.term) != self._leader[:2]:
-            self._reading.leader_changed()
-        behind = self._reading.is_behind(ready.commit_index)
+            self._reads.leader_changed()
+        behind = self._reads.is_behind(ready.commit_index)
         follows = ready.leader not in (0, self._node_id)
         can_go_on = not (behind or (follows and self._full_disk.is_full))
-        is_ready = can_go_on and self._reading.has_caught_up(ready.commit_index)
+        is_ready = can_go_on and self._reads.has_caught_up(ready.commit_index)
         leader = (ready.leader, ready.term, is_ready, behind or (follows and self._full_disk.is_stuck))
         if leader != self._leader:
             self._leader = Leader(*leader)
-            self._reading.leader_is(ready.leader)
+            self._reads.leader_is(ready.leader)
             self._clients.leader(self._leader)
         if ready.commit_index != self._commit_index:
             self._commit_index = ready.commit_index

@@ -23,16 +23,16 @@ from raftchat.datadir.deallocation import STEP_BYTES, free_unused_tail, freed_in
 from raftchat.datadir.identity import Identity
 from raftchat.datadir.mapping_limit import MappingMonitor
 from raftchat.datadir.snapshot import NewestRows
+from raftchat.ipc.event_loop import call_on_loop
 from raftchat.ipc.frames import Accepted, Refusal
-from raftchat.ipc.on_loop import on_loop
+from raftchat.maintenance.deleted_files import DeletedFileWatch
 from raftchat.maintenance.files import StoreFiles, used_bytes
-from raftchat.maintenance.log_watch import LogWatch
+from raftchat.maintenance.io_throttle import FlushTimes
 from raftchat.maintenance.maintenance import Maintenance
-from raftchat.maintenance.pace import Flushes
-from raftchat.maintenance.ports import Counters, Segment, Start, Stopping, Taken, View
+from raftchat.maintenance.ports import Counters, InitialState, Segment, Stopping, StoredSnapshot, View
 from raftchat.node.catch_up import better_below
 from raftchat.node.driver import Driver
-from raftchat.node.key_table import KeyTable
+from raftchat.node.idempotency_keys import KeyTable
 from raftchat.node.membership import rules
 from raftchat.node.workers import Workers
 from raftchat.raft import Raft, Role
@@ -42,7 +42,7 @@ T = TypeVar("T")
 
 
 class LogOwnerProxy:
-    """Implements `maintenance.ports.Owner` for the maintenance thread. Its other public members are for the loop."""
+    """Implements `maintenance.ports.LogOwner` for the maintenance thread. Its other public members are for the loop."""
 
     def __init__(
         self,
@@ -53,7 +53,7 @@ class LogOwnerProxy:
         driver: Driver,
         workers: Workers,
         wake: Callable[[], None],
-        taken: Taken | None,
+        taken: StoredSnapshot | None,
         keys: KeyTable,
         mappings: MappingMonitor | None = None,
         lacking: Callable[[], bool] = lambda: False,
@@ -86,7 +86,7 @@ class LogOwnerProxy:
             self._offer(taken, self._better_below(owned.segments(), taken))
 
     def _on_loop(self, function: Callable[[], T]) -> T:
-        return on_loop(self._loop, function)
+        return call_on_loop(self._loop, function)
 
     def view(self) -> View:
         view = self._on_loop(self._view)
@@ -134,19 +134,19 @@ class LogOwnerProxy:
         self._workers.indexed(sequence)
         self._workers.flush()
 
-    def snapshot_taken(self, taken: Taken) -> None:
+    def snapshot_taken(self, taken: StoredSnapshot) -> None:
         # Not on the loop: this examines every segment file.
         below = self._better_below(self._segments, taken)
         self._on_loop(lambda: self._snapshot_taken(taken, below))
 
-    def _snapshot_taken(self, taken: Taken, below: int) -> None:
+    def _snapshot_taken(self, taken: StoredSnapshot, below: int) -> None:
         self.taken = taken
         self._offer(taken, below)
 
-    def _better_below(self, segments: Sequence[_log.Segment], taken: Taken) -> int:
+    def _better_below(self, segments: Sequence[_log.Segment], taken: StoredSnapshot) -> int:
         return better_below(segments[:-1], taken.index, self._segment_size_bytes, used_bytes)
 
-    def _offer(self, taken: Taken, below: int) -> None:
+    def _offer(self, taken: StoredSnapshot, below: int) -> None:
         self._raft.snapshot_available(taken.index, taken.term, taken.time_ms, taken.membership, below)
 
     def install(self, compacted: _log.Compacted) -> None:
@@ -272,12 +272,12 @@ class MaintenanceThread:
         self,
         config: Config,
         identity: Identity,
-        start: Start,
+        start: InitialState,
         log_directory: str,
         snapshots_directory: str,
         owner: LogOwnerProxy,
         on_failed: Callable[[Exception], None],
-        flushes: Flushes,
+        flushes: FlushTimes,
     ) -> None:
         """`on_failed(error)` is called on the loop after a corrupt record or a bug. The node cannot continue."""
         self._config = config
@@ -305,13 +305,13 @@ class MaintenanceThread:
         """Runs after each round, and returns when it is due again."""
         self._thread = threading.Thread(target=self._run, name="keeper", daemon=True)
         self._indexer = IndexerThread(config, owner.extent, self._search_lag_is)
-        self._log_watch = LogWatch(os.path.dirname(log_directory), owner.segments, on_failed)
+        self._deleted_files = DeletedFileWatch(os.path.dirname(log_directory), owner.segments, on_failed)
         self._watching: asyncio.Task[None] | None = None
 
     def start(self) -> None:
         self._thread.start()
         self._indexer.start()
-        self._watching = self._loop.create_task(self._log_watch.run())
+        self._watching = self._loop.create_task(self._deleted_files.run())
 
     def distrust(self, sequence: int) -> None:
         """Rebuild a segment index that a worker reported as corrupt. Thread-safe."""
@@ -342,11 +342,11 @@ class MaintenanceThread:
         for thread in (self._thread, self._indexer):
             if thread.is_alive():
                 await self._loop.run_in_executor(None, thread.join)
-        self._log_watch.close()
+        self._deleted_files.close()
 
     def explained(self, error: Exception) -> Exception:
-        """See `LogWatch.explained`. Call this before ending the process because of `error`."""
-        return self._log_watch.explained(error)
+        """See `DeletedFileWatch.explained`. Call this before ending the process because of `error`."""
+        return self._deleted_files.explained(error)
 
     def _run(self) -> None:
         try:

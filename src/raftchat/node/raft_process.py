@@ -30,29 +30,29 @@ from raftchat.datadir.ownership import join_instead, log_directory, snapshots_di
 from raftchat.ipc import control
 from raftchat.ipc.child import ChildConfig, read_child_config
 from raftchat.ipc.frames import Hello
-from raftchat.maintenance.pace import Flushes, transfer_pace
+from raftchat.maintenance.io_throttle import FlushTimes, transfer_throttle
 from raftchat.maintenance.slow_disk import SlowDisk
 from raftchat.node.catch_up import CatchUp, FailedTransfers, MemberDiskSpace, SnapshotFetcher
 from raftchat.node.disk import Disk
 from raftchat.node.driver import Driver
 from raftchat.node.driver_ports import NodeLog
-from raftchat.node.endings import end, leave
+from raftchat.node.event_logger import EventLogger
 from raftchat.node.files.members import Members
 from raftchat.node.files.service import FileService
-from raftchat.node.key_table import KeyTable, follow_keys
+from raftchat.node.idempotency_keys import KeyTable, follow_keys
+from raftchat.node.leader_view import LeaderView
 from raftchat.node.login_attempts import LoginLimiter
 from raftchat.node.maintenance_thread import LogOwnerProxy, MaintenanceThread, boot_ms
 from raftchat.node.membership import rules
 from raftchat.node.membership.cluster_list import ClusterList
 from raftchat.node.membership.existing_cluster import ExistingCluster
 from raftchat.node.membership.removal import RemovalDetector
-from raftchat.node.opening import OpenDirectory, open_directory
+from raftchat.node.open_directory import OpenDirectory, open_directory
+from raftchat.node.process_exit import exit_cleanly, exit_with_error
 from raftchat.node.recovery import Recovery
 from raftchat.node.status import status_of
-from raftchat.node.step_down import HandOver, StepDownReason
-from raftchat.node.turns import Turns
-from raftchat.node.views import Views
-from raftchat.node.watch import Watch
+from raftchat.node.step_down import ShutdownTransfer, StepDownReason
+from raftchat.node.turn_scheduler import TurnScheduler
 from raftchat.node.workers import Workers
 from raftchat.peers.cluster_info import fetch
 from raftchat.peers.codec import AnyMessage, Attempt, AttemptAnswer, Signal
@@ -75,7 +75,7 @@ class RaftProcess:
         self._config = child.config
         self._channel = channel
         self._loop = asyncio.get_running_loop()
-        self._turns = Turns(self._loop, now_ms, self._turn, self._deadline_ms)
+        self._turns = TurnScheduler(self._loop, now_ms, self._turn, self._deadline_ms)
         self._ready_told = False
         self._stopped = asyncio.Event()
         self._tasks: set[asyncio.Task[None]] = set()
@@ -89,7 +89,7 @@ class RaftProcess:
         members = opened.identity.members
         self._recovery = Recovery(child.data_dir, opened.life, members, child.node_id, self._turns.wake)
         self._raft = self._new_core(node_log, random)
-        self._flushes = Flushes(on_ended=SlowDisk(child.data_dir).flushed)
+        self._flushes = FlushTimes(on_ended=SlowDisk(child.data_dir).flushed)
         self._disk = Disk(
             opened.log,
             opened.hard_state_file,
@@ -106,7 +106,7 @@ class RaftProcess:
             opened.log.segments,
             lambda sequence: sequence in self._log_owner.indexed_segments,
             lambda: orjson.dumps(self._status()),
-            lambda tell: self._views.ask(tell),
+            lambda tell: self._leader_view.ask(tell),
             self._turns.wake,
             lambda number: self.tell({"Type": "serving", "Number": number}),
             lambda sequence: self._maintenance.distrust(sequence),
@@ -120,10 +120,10 @@ class RaftProcess:
         self._wire_driver(node_log, keys, random)
         self._wire_maintenance(snapshot_files, keys)
         self._wire_files()
-        self._hand_over = HandOver(
+        self._shutdown_transfer = ShutdownTransfer(
             self._config, self._raft, self._loop.call_later, lambda: self.tell({"Type": "handed-over"})
         )
-        self._watch = Watch(self._config, child.node_id, now_ms())
+        self._event_logger = EventLogger(self._config, child.node_id, now_ms())
 
     def _new_core(self, node_log: NodeLog, random: Random) -> Raft:
         child, opened = self._child, self._opened
@@ -174,13 +174,13 @@ class RaftProcess:
             removal.describe,
             removal.told,
             opened.identity.own_url,
-            lambda: transfer_pace(self._config, self._flushes),
+            lambda: transfer_throttle(self._config, self._flushes),
             opened.identity.epoch,
             lambda: self._raft.is_new,
             self._heard,
             self._security,
         )
-        self._views = Views(
+        self._leader_view = LeaderView(
             self._config, child.node_id, self._status, lambda: self._raft.leader, self._peers, self._loop.call_later
         )
         self._signals = SignalRelay(self._raft, self._peers, self._workers.signal)
@@ -250,7 +250,7 @@ class RaftProcess:
         self._failed_transfers = FailedTransfers(
             self._config,
             snapshot_files,
-            lambda: transfer_pace(self._config, self._flushes),
+            lambda: transfer_throttle(self._config, self._flushes),
             self._log_owner.stopping,
             self._send_entries,
             lambda: self._driver.step_down(StepDownReason.FILES),
@@ -287,12 +287,12 @@ class RaftProcess:
         await self._stopped.wait()
 
     def _deadline_ms(self) -> float:
-        return min(self._driver.deadline_ms, self._watch.deadline_ms)
+        return min(self._driver.deadline_ms, self._event_logger.deadline_ms)
 
     def _turn(self, now: float) -> None:
         self._driver.turn(now, time.time_ns() // 1_000_000, boot_ms())
         raft = self._raft
-        self._watch.look(now, raft.role, raft.term, raft.leader, self._followers, raft.contradictions)
+        self._event_logger.look(now, raft.role, raft.term, raft.leader, self._followers, raft.contradictions)
         self._recovery.look(raft.status, self._peers.connected)
         # On a full disk there may be something to do although nothing is committed.
         if raft.commit_index != self._notified_index or self._driver.disk_is != self._notified_disk:
@@ -302,7 +302,7 @@ class RaftProcess:
             self._ready_told = True
             self.tell({"Type": "ready"})
             self._given.compare(raft.membership)
-        self._hand_over.look()
+        self._shutdown_transfer.look()
 
     def _followers(self) -> Mapping[int, FollowerStatus]:
         status = self._raft.status()
@@ -318,7 +318,7 @@ class RaftProcess:
         if isinstance(message, Signal):
             self._signals.from_peer(message)
             return
-        driven = self._views.take(sender, message)
+        driven = self._leader_view.take(sender, message)
         if driven is not None and self._driver.receive(sender, driven, now_ms()):
             self._turns.wake()
 
@@ -386,7 +386,7 @@ class RaftProcess:
             case "reload":
                 self._peer_files.reload(self._security)
             case "hand-over":
-                if self._hand_over.begin(now_ms()):
+                if self._shutdown_transfer.begin(now_ms()):
                     self._turns.wake()
             case "stop":
                 self._spawn(self._stop())
@@ -423,7 +423,7 @@ class RaftProcess:
         if joins is not None:
             join_instead(self._child.data_dir, joins)
         self.tell({"Type": "restart"})
-        leave()
+        exit_cleanly()
 
     async def _stop(self) -> None:
         """Refuse new requests, finish the disk write, store the commit index and close the connections."""
@@ -449,7 +449,7 @@ class RaftProcess:
 
     def _maintenance_failed(self, error: Exception) -> None:
         """Exit, because committed entries can no longer be applied, here or in a worker."""
-        end(self._channel, error, "log maintenance")
+        exit_with_error(self._channel, error, "log maintenance")
 
     def _on_exception(self, loop: asyncio.AbstractEventLoop, context: dict[str, Any]) -> None:
         """An exception in a callback: the state of the node is unknown, so it must not go on."""
@@ -457,7 +457,7 @@ class RaftProcess:
         if error is None or isinstance(error, asyncio.CancelledError):
             log.error("Event loop: %s", context["message"])
             return
-        end(self._channel, self._maintenance.explained(error), "the Raft process")
+        exit_with_error(self._channel, self._maintenance.explained(error), "the Raft process")
 
 
 def now_ms() -> float:
@@ -475,13 +475,13 @@ def main() -> None:
 
     async def run() -> None:
         await RaftProcess(child, channel).run()
-        leave()
+        exit_cleanly()
 
     try:
         with asyncio.Runner(loop_factory=uvloop.new_event_loop) as runner:
             runner.run(run())
     except Exception as error:
-        end(channel, error, "the Raft process")
+        exit_with_error(channel, error, "the Raft process")
 
 
 if __name__ == "__main__":

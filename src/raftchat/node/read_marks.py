@@ -13,7 +13,7 @@ from raftchat._log import RECORD_HEADER_BYTES, pack
 from raftchat.chat.rooms.my_rooms import KIND_MARKS, parse_marks
 from raftchat.config import Config
 from raftchat.ipc.frames import Accepted, Refusal
-from raftchat.node.waiting import Client
+from raftchat.node.request_queue import Client
 from raftchat.peers.codec import Buffer
 
 _HEADER = Struct("<16xIB")

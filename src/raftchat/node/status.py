@@ -4,7 +4,7 @@ It runs between turns, so it only reads memory and never touches a file.
 
 `Lag`: in entries.
 `LastContactMs`, `LeaderContactMs`: milliseconds ago; null if never, and the latter also on the leader.
-`ProgressFrom`: the node that reported the members' progress (`views.py`), or null.
+`ProgressFrom`: the node that reported the members' progress (`leader_view.py`), or null.
 `CatchUp`: the snapshot being fetched, or null. `Snapshot`: progress of one that the leader sends.
 `Recovery`: why this member does not count and what it waits for, or null.
 `DiskFull`: for other members, known only to the leader. `RemovalHeldBack`: only on the leader.

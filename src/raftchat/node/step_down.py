@@ -94,7 +94,7 @@ class StepDownPolicy:
         return len(able) >= majority(len(voters))
 
 
-class HandOver:
+class ShutdownTransfer:
     """Transfers leadership to the most up-to-date reachable voter before shutdown (Raft thesis, 3.10)."""
 
     def __init__(

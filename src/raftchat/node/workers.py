@@ -15,15 +15,15 @@ from raftchat._log import Segment
 from raftchat.chat.attempts import Who
 from raftchat.config import Config
 from raftchat.ipc import file_requests, frames
-from raftchat.ipc.adopt import adopt
+from raftchat.ipc.event_loop import serve_socket
 from raftchat.ipc.file_requests import Holding
 from raftchat.ipc.frames import Accepted, BadFrame, FrameReader, FrameType, Hello, Leader, Refusal
 from raftchat.ipc.keyed_proposals import decode_propose_keyed
-from raftchat.ipc.membership_requests import Ended
+from raftchat.ipc.membership_requests import ChangeResult
 from raftchat.node.driver import Driver
 from raftchat.node.login_attempts import LoginLimiter
 from raftchat.node.read_marks import ReadMarks
-from raftchat.node.waiting import Client
+from raftchat.node.request_queue import Client
 from raftchat.peers.codec import Buffer
 
 log = logging.getLogger(__name__)
@@ -50,7 +50,7 @@ class Workers:
     ) -> None:
         """`hello()`: the greeting for a new worker. `segments()`: all segments, in order.
         `indexed(sequence)`: whether that segment's index is usable. `on_bad_index(sequence)` rebuilds it.
-        `status()`: this node's status. `view(tell)`: see `Views.ask`.
+        `status()`: this node's status. `view(tell)`: see `LeaderView.ask`.
         `on_serving(worker number)`. `now_ms()`: the clock of the driver's turns."""
         self.config = config
         self.hello = hello
@@ -80,7 +80,7 @@ class Workers:
 
     async def connect(self, number: int, sock: socket.socket) -> None:
         """Serve a worker over its connected Unix socket."""
-        await adopt(lambda: Worker(self, number), sock)
+        await serve_socket(lambda: Worker(self, number), sock)
 
     # The driver's `Clients`
 
@@ -276,7 +276,7 @@ class Worker(asyncio.Protocol):
     def read_at(self, context: int, index: int) -> None:
         self.put(frames.encode_read_at(context, index))
 
-    def changed(self, context: int, ended: Ended) -> None:
+    def changed(self, context: int, ended: ChangeResult) -> None:
         self.put(frames.encode_changed(context, ended))
 
     def commit(self, index: int) -> None:

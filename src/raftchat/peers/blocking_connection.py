@@ -91,7 +91,7 @@ def _shake_hands(
         sock.sendall(dialled.request)
         while True:
             outcome = dialled.feed(sock.recv(READ_SIZE_BYTES))
-            if isinstance(outcome, handshake.GoOn):
+            if isinstance(outcome, handshake.Continue):
                 sock.sendall(outcome.data)
             elif outcome is not None:
                 return sock, outcome

@@ -28,7 +28,14 @@ import xxhash
 
 from raftchat.chat.attempts import Who
 from raftchat.ipc.frames import TIME_LIMIT_MS, WHO_SIZE_BYTES, BadFrame, Refusal
-from raftchat.ipc.membership_requests import Change, Ended, decode_change, decode_ended, encode_change, encode_ended
+from raftchat.ipc.membership_requests import (
+    Change,
+    ChangeResult,
+    decode_change,
+    decode_result,
+    encode_change,
+    encode_result,
+)
 from raftchat.raft.membership import Membership
 from raftchat.raft.messages import (
     AppendEntries,
@@ -93,7 +100,7 @@ class ChangeAnswer:
     """The result of a `ChangeRequest`."""
 
     request: int
-    ended: Ended
+    ended: ChangeResult
 
 
 @dataclass(frozen=True, slots=True)
@@ -105,7 +112,7 @@ class ViewRequest:
 
 @dataclass(frozen=True, slots=True)
 class ViewAnswer:
-    """The members' progress (`node/views.py`). Empty from a node that does not lead."""
+    """The members' progress (`node/leader_view.py`). Empty from a node that does not lead."""
 
     request: int
     members: dict[str, dict[str, Any]]
@@ -252,7 +259,7 @@ def encode(message: AnyMessage) -> list[Buffer]:
         case ChangeRequest(request, change):
             return _frame(_CHANGE.pack(WireType.CHANGE_REQUEST, request), encode_change(change))
         case ChangeAnswer(request, ended):
-            return _frame(_CHANGE.pack(WireType.CHANGE_ANSWER, request), encode_ended(ended))
+            return _frame(_CHANGE.pack(WireType.CHANGE_ANSWER, request), encode_result(ended))
         case ViewRequest(request):
             return _frame(_VIEW.pack(WireType.VIEW_REQUEST, request))
         case ViewAnswer(request, members):
@@ -484,7 +491,7 @@ _DECODERS: dict[int, tuple[Struct, bool, _Make]] = {
     WireType.FORWARD_ACCEPTED: (_FORWARD_ACCEPTED, False, _forward_accepted),
     WireType.FORWARD_REFUSED: (_FORWARD_REFUSED, False, lambda _, f, __: ForwardRefused(f[1], Refusal(f[2]))),
     WireType.CHANGE_REQUEST: (_CHANGE, True, lambda _, f, tail: ChangeRequest(f[1], decode_change(tail))),
-    WireType.CHANGE_ANSWER: (_CHANGE, True, lambda _, f, tail: ChangeAnswer(f[1], decode_ended(tail))),
+    WireType.CHANGE_ANSWER: (_CHANGE, True, lambda _, f, tail: ChangeAnswer(f[1], decode_result(tail))),
     WireType.VIEW_REQUEST: (_VIEW, False, lambda _, f, __: ViewRequest(f[1])),
     WireType.VIEW_ANSWER: (_VIEW, True, _view_answer),
     WireType.ATTEMPT: (_ATTEMPT, False, _attempt),

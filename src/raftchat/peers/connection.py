@@ -106,7 +106,7 @@ class Outgoing(asyncio.Protocol):
             self.welcomed.set_exception(error)
             self._transport.abort()
             return
-        if isinstance(welcome, handshake.GoOn):
+        if isinstance(welcome, handshake.Continue):
             self.write([welcome.data])
         elif isinstance(welcome, handshake.Welcome):
             self.peer_is_new, self.peer_process = welcome.is_new, welcome.process
@@ -254,7 +254,7 @@ class Incoming(asyncio.Protocol):
                 self._write(welcome.reply)
                 self._on_welcome(self)
                 return welcome.trailing
-            case handshake.GoOn(reply):
+            case handshake.Continue(reply):
                 self._write(reply)
             case handshake.Refused(reply, reason, kind):
                 self._on_refused(self, kind, reason)

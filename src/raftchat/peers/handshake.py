@@ -56,7 +56,7 @@ from raftchat.peers.handshake_messages import (
     UNPROVED_MAX_BYTES,
     Answered,
     ClusterInfo,
-    GoOn,
+    Continue,
     HandshakeFailed,
     Headers,
     Refused,
@@ -73,7 +73,7 @@ from raftchat.peers.handshake_messages import (
 )
 from raftchat.peers.key_proof import ACCEPTED, DIALLED, NONCE_SIZE_BYTES, ClusterKey, ClusterKeys
 
-__all__ = ["CLUSTER", "RAFT", "SNAPSHOT", "Accepted", "Answered", "Dialled", "GoOn", "HandshakeFailed", "Refused"]
+__all__ = ["CLUSTER", "RAFT", "SNAPSHOT", "Accepted", "Answered", "Continue", "Dialled", "HandshakeFailed", "Refused"]
 __all__ += ["FILES", "ClusterInfo", "Welcome"]
 
 ANSWER_SIZE_MAX_BYTES = 1 << 20
@@ -132,7 +132,7 @@ class Dialled:
         request = h11.Request(method="GET", target=self._target, headers=headers)
         return (self._http.send(request) or b"") + (self._http.send(h11.EndOfMessage()) or b"")
 
-    def feed(self, data: bytes) -> Welcome | ClusterInfo | GoOn | None:
+    def feed(self, data: bytes) -> Welcome | ClusterInfo | Continue | None:
         """Empty `data`: the connection was closed. None: more is needed. Raises HandshakeFailed."""
         if not data and self._answer is None:
             raise hung_up()
@@ -161,7 +161,7 @@ class Dialled:
             # Any program may listen at a member's address. Its answer must not crash this node.
             raise HandshakeFailed(f"the answer is not a node's: {error}") from error
 
-    def _answered(self, answer: h11.Response) -> ClusterInfo | GoOn:
+    def _answered(self, answer: h11.Response) -> ClusterInfo | Continue:
         body, self._body, self._answer = self._body, b"", None
         challenge = fields(answer).get(NONCE)
         if answer.status_code == 401 and challenge and self._key is not None and not self._request_transcript:
@@ -177,14 +177,14 @@ class Dialled:
         text = text or answer.reason.decode("ascii", "replace")
         raise HandshakeFailed(f"{answer.status_code} {text}", closed=answer.status_code == 503, not_member_at=at)
 
-    def _prove(self, key: ClusterKey, challenge: bytes) -> GoOn:
+    def _prove(self, key: ClusterKey, challenge: bytes) -> Continue:
         try:
             self._http.start_next_cycle()
         except h11.LocalProtocolError:
             raise hung_up() from None
         headers = [*self._headers, (CHALLENGE, challenge)]
         self._request_transcript = proof_transcript(self._target.encode(), headers)
-        return GoOn(self._send([*headers, (PROOF, key.prove(DIALLED, self._request_transcript))]))
+        return Continue(self._send([*headers, (PROOF, key.prove(DIALLED, self._request_transcript))]))
 
     def _is_proved(self, event: h11.Response | h11.InformationalResponse, body: bytes = b"") -> bool:
         """Whether the answer proves our key, for exactly this answer to our request."""
@@ -256,7 +256,7 @@ class Accepted:
         self._http = h11.Connection(h11.SERVER, max_incomplete_event_size=4096)
         self._wants_body = True
 
-    def feed(self, data: bytes) -> Welcome | Refused | Answered | GoOn | None:
+    def feed(self, data: bytes) -> Welcome | Refused | Answered | Continue | None:
         """None: more is needed. Raises HandshakeFailed when the connection ended without a request."""
         try:
             return self._feed(data)
@@ -266,7 +266,7 @@ class Accepted:
             # Anybody can connect, and must not be able to end this node.
             return Refused(b"", f"it cannot be answered: {type(error).__name__}: {error}"[:200], "fault")
 
-    def _feed(self, data: bytes) -> Welcome | Refused | Answered | GoOn | None:
+    def _feed(self, data: bytes) -> Welcome | Refused | Answered | Continue | None:
         self._fed_bytes += len(data)
         if self._keys is not None and self._fed_bytes > UNPROVED_MAX_BYTES:
             return self._refuse(431, "Too much was sent before the handshake was over.", "too much")
@@ -295,7 +295,7 @@ class Accepted:
 
     # Authentication
 
-    def _authenticate(self, request: h11.Request, target: str) -> GoOn | Refused | None:
+    def _authenticate(self, request: h11.Request, target: str) -> Continue | Refused | None:
         """None: the peer has proved the key, or neither side has one."""
         headers = fields(request)
         if self._keys is None:
@@ -319,7 +319,7 @@ class Accepted:
         self._key, self._request_transcript = key, said
         return None
 
-    def _challenge(self) -> GoOn | Refused:
+    def _challenge(self) -> Continue | Refused:
         self._challenged = True
         headers = [("WWW-Authenticate", "Raft-Chat-Key"), (NONCE.decode(), self._nonce.decode())]
         try:
@@ -332,7 +332,7 @@ class Accepted:
         if self._http.our_state is not h11.DONE:
             return Refused(reply, "The client did not wait for the challenge.", "no HTTP")
         self._http.start_next_cycle()
-        return GoOn(reply)
+        return Continue(reply)
 
     def _proof(self, status: int, headers: Headers, body: bytes = b"") -> tuple[Headers, bytes]:
         """Return our proof header and its transcript. Both are empty unless the peer has proved the key."""

@@ -83,7 +83,7 @@ class Answered:
 
 
 @dataclass(frozen=True, slots=True)
-class GoOn:
+class Continue:
     """The handshake continues: write `data`, and feed the answer."""
 
     data: bytes

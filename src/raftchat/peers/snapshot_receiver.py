@@ -1,7 +1,7 @@
-"""Fetches a snapshot and its segments from a member into `incoming/`, in a thread, and verifies them.
+"""The follower's end of a snapshot transfer: a thread fetches the files into `incoming/` and verifies them.
 
-Resumes after a broken connection or a restart. The caller decides whether the snapshot is still needed, and installs
-it.
+Resumes after a broken connection or a restart. `node/catch_up.py` starts the transfer, and decides whether its result
+is installed.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ from raftchat.datadir import snapshot as snapshots
 from raftchat.datadir.errors import StorageError
 from raftchat.datadir.files import free_bytes
 from raftchat.datadir.incoming import Incoming, replaced_bytes
-from raftchat.ipc.transfer_progress import OnArrived, TransferProgress
+from raftchat.ipc.transfer_progress import OnProgress, TransferProgress
 from raftchat.peers import blocking_connection, handshake
 from raftchat.peers.blocking_connection import PeerStream
 from raftchat.peers.key_proof import MAC_SIZE_BYTES
@@ -40,13 +40,13 @@ from raftchat.peers.snapshot_protocol import (
     WantManifest,
     encode_want,
 )
-from raftchat.peers.snapshot_room import NoRoom, SnapshotRoom
+from raftchat.peers.snapshot_space import NoSpace, SnapshotSpace
 
 log = logging.getLogger(__name__)
 
 FLUSH_STEP_BYTES = 8 * 1024 * 1024
 """Received data is flushed in steps of this size."""
-_EXPECTED = (OSError, handshake.HandshakeFailed, Refused, BadTransfer, NoRoom, _log.LogError, StorageError)
+_EXPECTED = (OSError, handshake.HandshakeFailed, Refused, BadTransfer, NoSpace, _log.LogError, StorageError)
 
 
 class Cancelled(Exception):
@@ -69,7 +69,7 @@ class SnapshotReceiver:
         index: int,
         on_gathered: Callable[[Manifest], object],
         security: PeerSecurity | None = None,
-        on_percent: OnArrived | None = None,
+        on_percent: OnProgress | None = None,
         free_bytes: Callable[[str], int] = free_bytes,
         on_no_room: Callable[[Manifest], object] = lambda manifest: None,
         committed: tuple[int, int] = (0, 0),
@@ -92,7 +92,7 @@ class SnapshotReceiver:
         self._cluster_id = cluster_id
         self._node_id = node_id
         self._incoming = Incoming(data_dir)
-        self._room = SnapshotRoom(
+        self._room = SnapshotSpace(
             config, self._incoming, lambda: free_bytes(data_dir), lambda: replaced_bytes(data_dir)
         )
         self._on_no_room = on_no_room
@@ -142,7 +142,7 @@ class SnapshotReceiver:
             except Exception as error:
                 # Catch everything: if this thread ended silently, the node would never catch up. NoRoom is compared by
                 # type, because its figures change with each post.
-                what = NoRoom if isinstance(error, NoRoom) else str(error)
+                what = NoSpace if isinstance(error, NoSpace) else str(error)
                 if what != told:
                     told = what
                     log.warning(
@@ -151,7 +151,7 @@ class SnapshotReceiver:
                         exc_info=None if isinstance(error, _EXPECTED) else error,
                         extra={"from": self.sender},
                     )
-                if isinstance(error, NoRoom) and self._spared is not None and self._room.fits_instead():
+                if isinstance(error, NoSpace) and self._spared is not None and self._room.fits_instead():
                     self._on_no_room(self._spared)
                 self._room.pause(error, self._cancelled.wait)
         return None

@@ -1,4 +1,4 @@
-"""Sends a snapshot and its segments to a member, file by file, at the rate that `Pace` allows.
+"""The leader's end of a snapshot transfer: sends the requested files at the rate that `IoThrottle` allows.
 
 A thread uses a blocking socket and `sendfile`, so the bytes pass neither the event loop nor the interpreter. A slow
 receiver slows the reading too. With a cluster key or TLS, the bytes do pass through Python. `Source` chooses the files.
@@ -17,8 +17,8 @@ from collections.abc import Callable
 from typing import Protocol
 
 from raftchat.config import Config
-from raftchat.ipc.on_loop import on_loop
-from raftchat.maintenance.pace import Pace
+from raftchat.ipc.event_loop import call_on_loop
+from raftchat.maintenance.io_throttle import IoThrottle
 from raftchat.peers.handshake import Welcome
 from raftchat.peers.snapshot_protocol import (
     SEALED_CHUNK_BYTES,
@@ -60,7 +60,7 @@ class SnapshotSender:
         config: Config,
         source: Source,
         welcome: Welcome,
-        new_pace: Callable[[], Pace],
+        new_throttle: Callable[[], IoThrottle],
         on_asked: Callable[[int, bool], bool],
         on_closed: Callable[[SnapshotSender], None],
         clock_s: Callable[[], float] = time.monotonic,
@@ -81,7 +81,7 @@ class SnapshotSender:
         self._mac = welcome.session.accepted if welcome.session is not None else None
         self._chunk_bytes = config.transfer_chunk_bytes
         self._source = source
-        self._pace = new_pace()
+        self._throttle = new_throttle()
         self._on_asked = on_asked
         self._on_closed = on_closed
         self._loop = asyncio.get_running_loop()
@@ -180,7 +180,7 @@ class SnapshotSender:
             size_bytes = found[0].size_bytes if found else 0
             return found, self._on_asked(self.peer, want.room_bytes is None or size_bytes <= want.room_bytes)
 
-        manifests, spared = on_loop(self._loop, asked)
+        manifests, spared = call_on_loop(self._loop, asked)
         for manifest in manifests:
             if self._source.is_whole(manifest):
                 return manifest, spared
@@ -217,7 +217,7 @@ class SnapshotSender:
             offset += sent
             left -= sent
             self._log_progress()
-            if (pause_s := self._pace.pause_s(sent)) > 0:
+            if (pause_s := self._throttle.pause_s(sent)) > 0:
                 self._ending.wait(pause_s)
 
     def _send_piece(self, line: Line, fd: int, offset: int, left: int) -> int:

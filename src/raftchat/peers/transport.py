@@ -16,7 +16,7 @@ from urllib.parse import urlsplit
 
 from raftchat.config import Config
 from raftchat.console.logs import LogThrottle
-from raftchat.maintenance.pace import Flushes, Pace, transfer_pace
+from raftchat.maintenance.io_throttle import FlushTimes, IoThrottle, transfer_throttle
 from raftchat.peers import handshake
 from raftchat.peers.codec import AnyMessage, Buffer, Forward, ParseBatch, Signal, encode
 from raftchat.peers.connection import BAD_FRAME, Incoming, Outgoing, addresses_of, connect, tune
@@ -54,7 +54,7 @@ class Peers:
         describe: Callable[[], bytes] = lambda: b"{}",
         on_not_member: Callable[[int, int], None] = lambda peer, index: None,
         url: str = "",
-        new_pace: Callable[[], Pace] | None = None,
+        new_throttle: Callable[[], IoThrottle] | None = None,
         epoch: int = 0,
         is_new: Callable[[], bool] = lambda: False,
         on_heard: Callable[[int, bool], None] = lambda peer, is_new: None,
@@ -62,7 +62,7 @@ class Peers:
     ) -> None:
         """`members`, `members_at`, `describe`, `url`, `epoch` and `is_new` describe this node in handshakes.
         `on_heard(peer, is_new)` reports a completed handshake. `on_not_member(peer, index)`: the peer says that this
-        node is not a member as of that entry. `new_pace()` creates the rate limiter of a snapshot transfer."""
+        node is not a member as of that entry. `new_throttle()` creates the rate limiter of a snapshot transfer."""
         self._security = security or PeerSecurity()
         self._epoch = epoch
         self._is_new = is_new
@@ -71,7 +71,7 @@ class Peers:
         self._describe = describe
         self._on_not_member = on_not_member
         self._url = url
-        self._new_pace = new_pace or (lambda: transfer_pace(config, Flushes()))
+        self._new_throttle = new_throttle or (lambda: transfer_throttle(config, FlushTimes()))
         self._guests: dict[int, str] = {}
         """Nodes of the cluster that know of a later membership than this one: node id → URL."""
         self._config = config
@@ -300,7 +300,7 @@ class Peers:
             if other.peer == welcome.peer:
                 other.abort()  # The peer has abandoned its earlier request.
         sender = SnapshotSender(
-            self._config, self._snapshots, welcome, self._new_pace, self._on_snapshot_asked, self._senders.discard
+            self._config, self._snapshots, welcome, self._new_throttle, self._on_snapshot_asked, self._senders.discard
         )
         self._senders.add(sender)
         sender.begin(transport, tls)

@@ -13,7 +13,7 @@
             persist(ready.persist)                         #   hard state and log, then step(Persisted(...))
         publish(ready.commit_index, ready.reads)
 
-Linearizable reads are frequent and change nothing, so `at_once` serves them between two turns of this loop.
+Linearizable reads are frequent and change nothing, so `fast_path.py` serves them between two turns.
 
 The core has no clock, I/O, asyncio or randomness of its own. It writes to the memory-mapped log but never waits for the
 disk: `Ready.persist` asks for a flush, and the message `Persisted` reports it. Replies that depend on durability are

@@ -11,11 +11,12 @@ from random import Random
 
 from raftchat.config import Config
 from raftchat.raft import (
-    at_once,
-    change,
     dispatch,
     durability,
     election,
+    fast_path,
+    leader_transfer,
+    membership_change,
     promotion,
     read_index,
     recovery,
@@ -23,13 +24,12 @@ from raftchat.raft import (
     roles,
     snapshot,
     status,
-    transfer,
 )
 from raftchat.raft.errors import NotLeader, Overloaded
 from raftchat.raft.membership import Membership
 from raftchat.raft.messages import (
     AppendReply,
-    Done,
+    FastPathOutput,
     HardState,
     InstallSnapshot,
     Log,
@@ -114,7 +114,7 @@ class Raft:
             # Answers may lie unread in our own buffers. Reads are safe all the same: they need a later round.
             for p in lead.progress.values():
                 p.since_ms = s.now_ms
-        transfer.expire(s, lead)
+        leader_transfer.expire(s, lead)
         if lead.progress and s.now_ms >= lead.heartbeat_at_ms:
             self._dirty = True
             if replication.has_quorum_contact(s, lead):
@@ -123,7 +123,7 @@ class Raft:
                 lead.heartbeat_at_ms = s.now_ms + s.config.heartbeat_interval_ms
                 lead.promotion_due = bool(s.membership.learners)
             else:
-                transfer.transfer_on_step_down(s, lead)
+                leader_transfer.transfer_on_step_down(s, lead)
                 roles.become_follower(s, s.term, leader=0)
 
     def step(self, message: Message) -> None:
@@ -141,24 +141,26 @@ class Raft:
         else:
             dispatch.receive(s, message)
 
-    def at_once(self, now_ms: float, message: PeerMessage | Persisted | None, context: int = 0) -> Done | None:
+    def try_fast_path(
+        self, now_ms: float, message: PeerMessage | Persisted | None, context: int = 0
+    ) -> FastPathOutput | None:
         """Do `step(message)`, or `read_index(context)` without a message, and return the results without a `ready()`.
 
-        None: the input needs a turn, and nothing has changed. Only the cases of `at_once.py` need none, and only within
-        a heartbeat interval of the last turn.
+        None: the input needs a turn, and nothing has changed. Only the cases of `fast_path.py` need none, and only
+        within a heartbeat interval of the last turn.
         """
         s = self._s
         if self._dirty or not s.now_ms <= now_ms < self._next_turn_ms:
             return None
         before_ms, s.now_ms = s.now_ms, now_ms
-        if not (at_once.ask(s, context) if message is None else at_once.step(s, message)):
+        if not (fast_path.ask(s, context) if message is None else fast_path.step(s, message)):
             s.now_ms = before_ms
             return None
         if s.lead is not None and s.lead.new_reads:
             self._dirty = True  # The next round can begin.
         messages, s.messages = s.messages, []
         reads, s.reads = s.reads, []
-        return Done(messages, reads)
+        return FastPathOutput(messages, reads)
 
     def may_wait(self, message: AppendReply | Persisted) -> bool:
         """Whether the message has no immediate effect and can wait for the next turn, a heartbeat at the latest. This
@@ -190,7 +192,7 @@ class Raft:
 
     def propose_membership(self, membership: Membership, time_ms: int) -> int:
         """Append a configuration, in force at once (4.1): its index. Raises NotLeader, ChangeRefused, OSError."""
-        index = change.propose(self._s, self._leading(), membership, time_ms)
+        index = membership_change.propose(self._s, self._leading(), membership, time_ms)
         self._dirty = True
         return index
 
@@ -207,7 +209,7 @@ class Raft:
 
         Raises NotLeader; ValueError if `to` is not another voter. No promise: watch `Ready.leader`.
         """
-        transfer.begin(self._s, self._leading(), to)
+        leader_transfer.begin(self._s, self._leading(), to)
         self._dirty = True
 
     def _leading(self) -> Leadership:
@@ -287,10 +289,10 @@ class Raft:
         read_index.begin_round(s, lead)
         replication.replicate(s, lead)
         if lead.transfer_to:
-            transfer.proceed(s, lead)
+            leader_transfer.proceed(s, lead)
         if lead.leaving:
             # 4.2.2: step down only now, after the others were sent the commit index of the removal.
-            transfer.transfer_on_step_down(s, lead)
+            leader_transfer.transfer_on_step_down(s, lead)
             roles.become_follower(s, s.term, leader=0)
 
     @property

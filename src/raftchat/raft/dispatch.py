@@ -6,7 +6,7 @@ the cluster needs both to keep running as far as they can.
 
 from __future__ import annotations
 
-from raftchat.raft import append, election, read_index, recovery, replication, roles, snapshot, transfer
+from raftchat.raft import append, election, leader_transfer, read_index, recovery, replication, roles, snapshot
 from raftchat.raft.errors import Contradiction
 from raftchat.raft.messages import (
     AppendEntries,
@@ -81,7 +81,7 @@ def _dispatch(s: State, m: PeerMessage) -> None:
     elif isinstance(m, ReadIndexReply):
         read_index.receive_reply(s, m)
     elif isinstance(m, TimeoutNow):
-        transfer.receive_timeout_now(s, m)
+        leader_transfer.receive_timeout_now(s, m)
     elif isinstance(m, Recovered):
         recovery.receive_recovered(s, m)
     elif isinstance(m, RolledBack):

@@ -239,8 +239,8 @@ class Read:
     index: int
 
 
-class Done(NamedTuple):
-    """The output of `Raft.at_once`."""
+class FastPathOutput(NamedTuple):
+    """The output of `Raft.try_fast_path`."""
 
     messages: list[tuple[int, PeerMessage]]
     reads: list[Read]

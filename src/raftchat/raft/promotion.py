@@ -7,7 +7,7 @@ ten rounds. Here rounds continue and show in the status, so a temporarily slow l
 
 from __future__ import annotations
 
-from raftchat.raft import change
+from raftchat.raft import membership_change
 from raftchat.raft.errors import ChangeRefused
 from raftchat.raft.progress import CatchingUp, Progress
 from raftchat.raft.state import Leadership, State
@@ -51,7 +51,7 @@ def proceed(s: State, lead: Leadership) -> bool:
         p = lead.progress[node]
         if is_caught_up(s, p):
             try:
-                change.propose(s, lead, s.membership.promote(node), 0)
+                membership_change.propose(s, lead, s.membership.promote(node), 0)
             except ChangeRefused:
                 return False  # Another change or a transfer is in progress: retry at the next heartbeat.
             return True

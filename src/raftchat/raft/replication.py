@@ -1,4 +1,7 @@
-"""The leader's side of AppendEntries (3.5), and the commit rule (3.6.2).
+"""The leader's side of AppendEntries (3.5), including follower catch-up by entries, and the commit rule (3.6.2).
+
+A follower gets InstallSnapshot instead if the log lacks its next entry, or if it is below the threshold that
+`node/catch_up.py` sets.
 
 `replicate` runs once per turn, so all proposals of a turn leave together. Does not know elections or the disk, whose
 progress arrives as `State.durable_index`.

@@ -1,6 +1,7 @@
-"""A follower's side of InstallSnapshot (chapter 5): when a snapshot is needed, and how it changes the log.
+"""Raft's rule for a follower that gets InstallSnapshot (chapter 5): whether it needs the snapshot, and what stays.
 
-Does not know its content: `Ready.snapshot` asks the caller to fetch it, and `SnapshotInstalled` reports success.
+It neither chooses nor moves snapshots. `Ready.snapshot` asks the caller (`node/catch_up.py`) to fetch one, and
+`SnapshotInstalled` reports success.
 """
 
 from __future__ import annotations

@@ -27,8 +27,8 @@ from raftchat.chat.state import ChatState
 from raftchat.config import Config
 from raftchat.datadir.ownership import snapshots_directory
 from raftchat.datadir.snapshot import NewestRows
-from raftchat.ipc.adopt import adopt
 from raftchat.ipc.child import GONE_FOR_GOOD
+from raftchat.ipc.event_loop import serve_socket
 from raftchat.ipc.frames import Hello
 from raftchat.server.app import App
 from raftchat.server.fast_path.cycle import CycleSelector
@@ -203,7 +203,7 @@ class WorkerServer:
 
         `url`: the node's address, given to the one worker that logs the setup link.
         """
-        await adopt(lambda: self._link, ipc)
+        await serve_socket(lambda: self._link, ipc)
         tasks = [self._loop.create_task(each) for each in (self._sweep(), self._send_heartbeats())]
         if self._logs_audit:  # One worker of each node.
             tasks.append(self._loop.create_task(self._hook_sender.run()))

@@ -22,7 +22,7 @@ INTERVAL_S = 24 * 3600.0
 
 
 @dataclass(slots=True)
-class Shown:
+class WatchedCertificate:
     """A certificate that this node uses."""
 
     path: str
@@ -40,7 +40,9 @@ class Shown:
 
 
 class CertificateWatch:
-    def __init__(self, shown: Sequence[Shown], now: Callable[[], datetime] = lambda: datetime.now(UTC)) -> None:
+    def __init__(
+        self, shown: Sequence[WatchedCertificate], now: Callable[[], datetime] = lambda: datetime.now(UTC)
+    ) -> None:
         self.shown = shown
         self._now = now
         for one in shown:

@@ -29,10 +29,10 @@ from raftchat.datadir.files import memory_file
 from raftchat.datadir.lock import still_locks
 from raftchat.ipc import control
 from raftchat.ipc.child import COUNTED_BYTES, GONE_FOR_GOOD, ChildConfig, start_child
-from raftchat.ipc.transfer_progress import OnArrived
+from raftchat.ipc.transfer_progress import OnProgress
 from raftchat.peers.security import PeerFiles
-from raftchat.supervisor.certificate_watch import CertificateWatch, Shown
-from raftchat.supervisor.kept_files import KeptFiles
+from raftchat.supervisor.certificate_watch import CertificateWatch, WatchedCertificate
+from raftchat.supervisor.credential_copies import CredentialCopies
 from raftchat.supervisor.worker_runner import RaftGone, WorkerRunner
 
 log = logging.getLogger(__name__)
@@ -67,15 +67,15 @@ class NodeSettings:
     peer_files: PeerFiles = field(default_factory=PeerFiles)
     tls: tuple[str, str] | None = None
     """Paths of the HTTPS certificate and its key; None: plain HTTP."""
-    on_arrived: OnArrived | None = None
+    on_progress: OnProgress | None = None
     """Draws a progress bar for a snapshot download; None: progress is logged."""
 
 
 class Supervisor:
-    def __init__(self, settings: NodeSettings, kept: KeptFiles | None = None) -> None:
+    def __init__(self, settings: NodeSettings, kept: CredentialCopies | None = None) -> None:
         """`kept`: every file that `settings` names for children; None: there are none."""
         self._settings = settings
-        self._kept = kept or KeptFiles([])
+        self._kept = kept or CredentialCopies([])
         self._loop = asyncio.get_running_loop()
         self._channel, self._raft_channel = control.pair()
         self._sender = control.Sender(self._channel)
@@ -191,7 +191,7 @@ class Supervisor:
     def _raft_settings(self) -> dict[str, Any]:
         files = dataclasses.asdict(self._settings.peer_files)
         peers = {name: self._kept.path_of(path) for name, path in files.items()}
-        return {"peers": peers, "draws": self._settings.on_arrived is not None, "cluster": self._settings.cluster}
+        return {"peers": peers, "draws": self._settings.on_progress is not None, "cluster": self._settings.cluster}
 
     def _runner(self, number: int) -> WorkerRunner:
         return WorkerRunner(
@@ -236,8 +236,8 @@ class Supervisor:
                 self._workers[message["Number"] - 1].serving = True
             case "handed-over":
                 self._handed_over.set()
-            case "receiving" if self._settings.on_arrived is not None:
-                self._settings.on_arrived(message["Here"], message["Total"], message["Left"])
+            case "receiving" if self._settings.on_progress is not None:
+                self._settings.on_progress(message["Here"], message["Total"], message["Left"])
             case "removed":
                 self._removed(message["Index"])
             case "restart" | "failed":
@@ -266,17 +266,17 @@ class Supervisor:
         elif message["Type"] == "failed":
             self._failure = NodeFailed(message["Code"], message["Message"])
 
-    def _shown(self) -> Iterator[Shown]:
+    def _shown(self) -> Iterator[WatchedCertificate]:
         files, tls = self._settings.peer_files, self._settings.tls
         if files.cert:
             in_use = self._kept.path_of(files.cert)
-            yield Shown(files.cert, files.renewed, self._reload_raft, in_use, "The peers' certificate")
+            yield WatchedCertificate(files.cert, files.renewed, self._reload_raft, in_use, "The peers' certificate")
             # The CA file is reloaded together with the certificate.
             ca, in_use = files.ca, self._kept.path_of(files.ca)
-            yield Shown(ca, lambda now: None, lambda: None, in_use, "The peers' authority", latest_expiry)
+            yield WatchedCertificate(ca, lambda now: None, lambda: None, in_use, "The peers' authority", latest_expiry)
         if tls is not None:
             check = partial(renewed_server_context, *tls)
-            yield Shown(tls[0], check, self._reload_workers, self._kept.path_of(tls[0]))
+            yield WatchedCertificate(tls[0], check, self._reload_workers, self._kept.path_of(tls[0]))
 
     def _reload_raft(self) -> None:
         files = self._settings.peer_files
@@ -411,7 +411,7 @@ def run_node(settings: NodeSettings) -> int:
     """Run a node in this process until it ends: its exit code. Raises NodeFailed."""
 
     try:
-        kept = KeptFiles({*dataclasses.asdict(settings.peer_files).values(), *(settings.tls or ())})
+        kept = CredentialCopies({*dataclasses.asdict(settings.peer_files).values(), *(settings.tls or ())})
     except OSError as error:
         raise NodeFailed(CANNOT_START, str(error)) from error
 

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any, NoReturn
 if TYPE_CHECKING:
     from raftchat.raft.messages import HardState, PeerMessage
 
-    from ..desk import Post, Reading
+    from ..desk import Post, Reads
     from ..node import SimNode
     from ..simulation import Simulation
 
@@ -58,9 +58,9 @@ class Checker:
 
     def acknowledged(self, post: Post) -> None: ...
 
-    def read_begins(self, reading: Reading) -> None: ...
+    def read_begins(self, reading: Reads) -> None: ...
 
-    def read_ends(self, reading: Reading) -> None:
+    def read_ends(self, reading: Reads) -> None:
         """Answered to the client."""
 
     def ended(self) -> None:

@@ -198,8 +198,8 @@ _ALL = (
     Mutant(
         "change-before-own-term-commit",  # 4.1, the correction of 2015
         (
-            Edit(_RAFT + "change:propose", "if s.commit_index < lead.term_start_index:", "if False:"),
-            Edit("raftchat.node.membership.requests:Changes._lead", "if not raft.is_ready or ", "if "),
+            Edit(_RAFT + "membership_change:propose", "if s.commit_index < lead.term_start_index:", "if False:"),
+            Edit("raftchat.node.membership.requests:MembershipRequests._lead", "if not raft.is_ready or ", "if "),
         ),
     ),
     Mutant(
@@ -289,7 +289,7 @@ _CHANGES = (
     ),
     Mutant(
         "nobody-looks-for-old-text",
-        (Edit("raftchat.maintenance.scrub:Scrub.look", "self._due.add(name)", "pass"),),
+        (Edit("raftchat.maintenance.old_text:OldTextFinder.look", "self._due.add(name)", "pass"),),
     ),
 )
 """Of messages that are changed and rooms that are private."""

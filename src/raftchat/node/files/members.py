@@ -12,7 +12,7 @@ from typing import Any
 from raftchat.chat.files.commands import LEVEL
 from raftchat.config import Config
 from raftchat.datadir.identity import Identity
-from raftchat.ipc.on_loop import on_loop
+from raftchat.ipc.event_loop import call_on_loop
 from raftchat.peers import blocking_connection
 from raftchat.peers.file_transfer import Answer
 from raftchat.peers.handshake import Dialled
@@ -34,13 +34,13 @@ class Members:
 
     def others(self) -> list[int]:
         """A member that timed out comes last, so that a hung one does not delay every file."""
-        others = on_loop(self._loop, lambda: self._raft.possible_members.keys() - {self._raft.node_id})
+        others = call_on_loop(self._loop, lambda: self._raft.possible_members.keys() - {self._raft.node_id})
         return sorted(others, key=lambda peer: self._timed_out_s.get(peer, 0.0))
 
     @contextmanager
     def ask(self, peer: int, request: dict[str, Any]) -> Iterator[Answer]:
         """Raises one of `file_transfer.FAILURES`."""
-        url = on_loop(self._loop, lambda: self._peers.url(peer) if self._peers.level(peer) >= LEVEL else None)
+        url = call_on_loop(self._loop, lambda: self._peers.url(peer) if self._peers.level(peer) >= LEVEL else None)
         if url is None:
             raise ConnectionError("it is not connected")
         try:

@@ -4,7 +4,7 @@
 previous change, which may be an automatic promotion. If the answer is lost, the result is `outcome_unknown`. A leader
 that must leave the voters transfers leadership first, and its successor gets the request.
 
-`rules.py` maps requests to steps. `raft/change.py` decides which steps are safe.
+`rules.py` maps requests to steps. `raft/membership_change.py` decides which steps are safe.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from typing import Protocol
 
 from raftchat.config import Config
 from raftchat.datadir.errors import DISK_FULL
-from raftchat.ipc.membership_requests import DONE, IN_PROGRESS, RETRY, Action, Change, Ended
+from raftchat.ipc.membership_requests import DONE, IN_PROGRESS, RETRY, Action, Change, ChangeResult
 from raftchat.node.driver_ports import Network, NodeLog
 from raftchat.node.membership import rules
 from raftchat.peers.codec import ChangeAnswer, ChangeRequest
@@ -25,22 +25,24 @@ from raftchat.raft import ChangeRefused, Membership, Raft, Role
 
 log = logging.getLogger(__name__)
 
-NOT_DECIDED = Ended(
+NOT_DECIDED = ChangeResult(
     "outcome_unknown",
     "The change was handed to the leader, but no decision came in time. It may be made, now or later: look at the "
     "members before asking for it again.",
 )
 HANDOVERS_MAX = 2
 """Limits the attempts, because posts wait during each leadership transfer."""
-NO_LEADER = Ended("no_leader", "No leader is known: an election is under way, or a majority is not reachable.")
-OVERWRITTEN = Ended("not_committed", "The leader changed before this was committed. It was not done and will not be.")
-Reply = Callable[[Ended], None]
+NO_LEADER = ChangeResult("no_leader", "No leader is known: an election is under way, or a majority is not reachable.")
+OVERWRITTEN = ChangeResult(
+    "not_committed", "The leader changed before this was committed. It was not done and will not be."
+)
+Reply = Callable[[ChangeResult], None]
 
 
 class Asker(Protocol):
     """A worker."""
 
-    def changed(self, context: int, ended: Ended) -> None: ...
+    def changed(self, context: int, ended: ChangeResult) -> None: ...
 
 
 @dataclass(slots=True)
@@ -81,7 +83,7 @@ class _Transfer:
     """The transfer only prepares this node's removal or demotion, which the successor carries out."""
 
 
-class Changes:
+class MembershipRequests:
     def __init__(
         self,
         config: Config,
@@ -105,7 +107,7 @@ class Changes:
         self._asked: dict[int, _Asked] = {}
         """By request number, oldest first."""
         self._came: list[tuple[int, int, Change]] = []
-        self._answers: list[tuple[int, Ended]] = []
+        self._answers: list[tuple[int, ChangeResult]] = []
         self._broken: list[int] = []
         self._appended: list[_Appended] = []
         self._transfers: list[_Transfer] = []
@@ -122,7 +124,7 @@ class Changes:
         """A follower forwards a request, because it takes this node for the leader."""
         self._came.append((follower, request, change))
 
-    def answered(self, request: int, ended: Ended) -> None:
+    def answered(self, request: int, ended: ChangeResult) -> None:
         """The leader answered a request of this node."""
         self._answers.append((request, ended))
 
@@ -219,7 +221,7 @@ class Changes:
         elif self._transport.connected(leader) and self._transport.send(leader, ChangeRequest(request, asked.change)):
             asked.sent_to = leader
 
-    def _end(self, request: int, ended: Ended) -> None:
+    def _end(self, request: int, ended: ChangeResult) -> None:
         asked = self._asked.get(request)
         if asked is None:
             return
@@ -228,11 +230,11 @@ class Changes:
             asked.not_before_ms = self._now_ms + self._config.heartbeat_interval_ms
             return
         if ended.code == RETRY:
-            ended = Ended("transfer_failed", ended.detail) if ended.detail else NO_LEADER
+            ended = ChangeResult("transfer_failed", ended.detail) if ended.detail else NO_LEADER
         del self._asked[request]
         asked.asker.changed(asked.context, ended)
 
-    def _may_ask_again(self, asked: _Asked, ended: Ended) -> bool:
+    def _may_ask_again(self, asked: _Asked, ended: ChangeResult) -> bool:
         """Whether to retry. Only an answer that guarantees that nothing was done allows it."""
         now_ms = self._now_ms
         if ended.code == IN_PROGRESS:
@@ -250,7 +252,7 @@ class Changes:
     # As the leader
 
     def _answer_to(self, follower: int, request: int) -> Reply:
-        def reply(ended: Ended) -> None:
+        def reply(ended: ChangeResult) -> None:
             # If this cannot be sent, the follower times out and reports an unknown outcome.
             self._transport.send(follower, ChangeAnswer(request, ended))
 
@@ -260,17 +262,17 @@ class Changes:
         """Carry out or refuse a request. `committed` answers an appended change."""
         raft, config = self._raft, self._config
         if self.stopping:
-            reply(Ended("shutting_down", "This node is shutting down. Ask another one."))
+            reply(ChangeResult("shutting_down", "This node is shutting down. Ask another one."))
             return
         status = raft.status()
         if not raft.is_ready or status.transfer_to:
-            reply(Ended(RETRY))
+            reply(ChangeResult(RETRY))
             return
         if change.action is Action.TRANSFER:
             self._transfer(change, reply)
             return
         step = rules.step(status, change, self._now_ms, config.election_timeout_ms)
-        if isinstance(step, Ended):
+        if isinstance(step, ChangeResult):
             reply(step)
             return
         if self._node_id not in step.voters:
@@ -279,17 +281,17 @@ class Changes:
                 log.info("Handing leadership over before leaving the voters", extra={"to": successor})
                 self._hand_over(successor, reply, leaves=True)
             else:
-                reply(Ended("would_lose_quorum", "No other voter answers to whom leadership could be given."))
+                reply(ChangeResult("would_lose_quorum", "No other voter answers to whom leadership could be given."))
             return
         try:
             index = raft.propose_membership(step, wall_ms)
         except ChangeRefused as refused:
             # Temporary refusals were handled above.
-            reply(Ended("change_refused", f"Not now: {refused}."))
+            reply(ChangeResult("change_refused", f"Not now: {refused}."))
         except OSError as error:
             if error.errno not in DISK_FULL or self._log.failed:
                 raise
-            reply(Ended("disk_full", "The leader's disk is full: the change cannot be stored."))
+            reply(ChangeResult("disk_full", "The leader's disk is full: the change cannot be stored."))
         else:
             log.info("Changing the members", extra={"change": change.action, "member": change.node, "index": index})
             self._appended.append(_Appended(index, raft.term, reply, self._now_ms + config.request_timeout_ms))
@@ -314,7 +316,7 @@ class Changes:
     def _transfer(self, change: Change, reply: Reply) -> None:
         status, config = self._raft.status(), self._config
         to = rules.transfer_target(status, change.node, self._now_ms, config.election_timeout_ms)
-        if isinstance(to, Ended):
+        if isinstance(to, ChangeResult):
             reply(to)
             return
         self._hand_over(to, reply)
@@ -324,20 +326,20 @@ class Changes:
         decide_until_ms = self._now_ms + 3 * self._config.election_timeout_ms
         self._transfers.append(_Transfer(to, reply, decide_until_ms, leaves))
 
-    def _transferred(self, transfer: _Transfer) -> Ended | None:
+    def _transferred(self, transfer: _Transfer) -> ChangeResult | None:
         raft = self._raft
         if raft.role is Role.LEADER:
             if raft.status().transfer_to:
                 return None
-            return Ended(
+            return ChangeResult(
                 RETRY if transfer.leaves else "transfer_failed",
                 f"Node {transfer.to} did not take over in time; node {self._node_id} still leads.",
             )
         if transfer.leaves:
-            return Ended(RETRY)  # The new leader will make the change.
+            return ChangeResult(RETRY)  # The new leader will make the change.
         if raft.leader == transfer.to:
             return DONE
         if raft.leader or self._now_ms >= transfer.decide_until_ms:
             who = f"node {raft.leader} leads" if raft.leader else "no leader is known yet"
-            return Ended("transfer_failed", f"Node {transfer.to} did not take over; {who}.")
+            return ChangeResult("transfer_failed", f"Node {transfer.to} did not take over; {who}.")
         return None

@@ -1,23 +1,23 @@
 """The rules for membership changes and leadership transfers, as pure functions of the leader's status.
 
-A refusal is an `Ended` with an error code of the HTTP API. Of the core's own checks (`raft/change.py`), only the
-temporary ones are repeated here.
+A refusal is an `ChangeResult` with an error code of the HTTP API. Of the core's own checks
+(`raft/membership_change.py`), only the temporary ones are repeated here.
 """
 
 from __future__ import annotations
 
-from raftchat.ipc.membership_requests import DONE, IN_PROGRESS, Action, Change, Ended
+from raftchat.ipc.membership_requests import DONE, IN_PROGRESS, Action, Change, ChangeResult
 from raftchat.raft import FollowerStatus, Membership, Role, Status
 from raftchat.raft.quorum import majority
 from raftchat.units import parse_peer_url
 
 
-def step(status: Status, change: Change, now_ms: float, timeout_ms: float) -> Membership | Ended:
+def step(status: Status, change: Change, now_ms: float, timeout_ms: float) -> Membership | ChangeResult:
     """Return the membership to propose, or a refusal. A member that was silent for `timeout_ms` counts as down."""
     membership, node = status.membership, change.node
     if status.membership_index > status.commit_index:
         # That change may still be overwritten, or may remove this leader.
-        return Ended(IN_PROGRESS, "Not now: another membership change is not committed yet.")
+        return ChangeResult(IN_PROGRESS, "Not now: another membership change is not committed yet.")
     refusal = _refused(membership, change, status, timeout_ms)
     if refusal is not None:
         return refusal
@@ -35,7 +35,7 @@ def step(status: Status, change: Change, now_ms: float, timeout_ms: float) -> Me
     there = {voter for voter in after.voters if voter == status.node_id or answers(status, voter, now_ms, timeout_ms)}
     if after.voters.keys() != membership.voters.keys() and len(there) < majority(len(after.voters)):
         silent = ", ".join(str(voter) for voter in sorted(after.voters.keys() - there))
-        return Ended(
+        return ChangeResult(
             "would_lose_quorum",
             f"Of the {len(after.voters)} voters there would be, a majority must answer, and {silent} "
             f"{'do' if ',' in silent else 'does'} not. Start it, or remove it first.",
@@ -43,31 +43,35 @@ def step(status: Status, change: Change, now_ms: float, timeout_ms: float) -> Me
     return after
 
 
-def _refused(membership: Membership, change: Change, status: Status, timeout_ms: float) -> Ended | None:
+def _refused(membership: Membership, change: Change, status: Status, timeout_ms: float) -> ChangeResult | None:
     node = change.node
     if change.action is Action.ADD:
         if (problem := _url_problem(change.url, membership)) is not None:
-            return Ended("url_invalid", problem)
+            return ChangeResult("url_invalid", problem)
         if node in membership:
-            return Ended("member_exists", f"Node {node} is a member already, at {membership.members[node]}.")
+            return ChangeResult("member_exists", f"Node {node} is a member already, at {membership.members[node]}.")
         for other, url in membership.members.items():
             if url == change.url:
-                return Ended("url_in_use", f"Node {other} is at {url} already.")
+                return ChangeResult("url_in_use", f"Node {other} is at {url} already.")
         return None
     if node not in membership:
-        return Ended("member_not_found", f"There is no member {node}.")
+        return ChangeResult("member_not_found", f"There is no member {node}.")
     if change.action is Action.PROMOTE:
         if node in membership.voters:
-            return Ended("already_voter", f"Node {node} is a voter already.")
+            return ChangeResult("already_voter", f"Node {node} is a voter already.")
         follower = status.followers[node]
         if follower.recovering:
-            return Ended("not_caught_up", f"Node {node} cannot vote yet: {why_recovering(status, follower)}.")
+            return ChangeResult("not_caught_up", f"Node {node} cannot vote yet: {why_recovering(status, follower)}.")
         if not follower.caught_up:
-            return Ended("not_caught_up", f"Node {node} cannot vote yet: {why_not_caught_up(follower, timeout_ms)}.")
+            return ChangeResult(
+                "not_caught_up", f"Node {node} cannot vote yet: {why_not_caught_up(follower, timeout_ms)}."
+            )
     elif membership.voters.keys() == {node}:
-        return Ended("last_voter", f"Node {node} is the only voter: without it nothing could be committed any more.")
+        return ChangeResult(
+            "last_voter", f"Node {node} is the only voter: without it nothing could be committed any more."
+        )
     elif change.action is Action.DEMOTE and node in membership.learners and node not in membership.promoting:
-        return Ended("already_learner", f"Node {node} is a learner already.")
+        return ChangeResult("already_learner", f"Node {node} is a learner already.")
     return None
 
 
@@ -92,21 +96,21 @@ def can_spare(status: Status, node: int, index: int, now_ms: float, timeout_ms: 
     return status.role is Role.LEADER and len(voters.keys() & {status.node_id, *holding}) >= majority(len(voters))
 
 
-def transfer_target(status: Status, to: int, now_ms: float, timeout_ms: float) -> int | Ended:
+def transfer_target(status: Status, to: int, now_ms: float, timeout_ms: float) -> int | ChangeResult:
     """Return the node that should get leadership, or a refusal. DONE: `to` already leads."""
     if to == status.node_id:
         return DONE
     if to:
         if to not in status.membership:
-            return Ended("member_not_found", f"There is no member {to}.")
+            return ChangeResult("member_not_found", f"There is no member {to}.")
         if to not in status.membership.voters:
-            return Ended("not_a_voter", f"Node {to} is a learner, and only voters lead.")
+            return ChangeResult("not_a_voter", f"Node {to} is a learner, and only voters lead.")
         if not answers(status, to, now_ms, timeout_ms):
-            return Ended("transfer_failed", f"Node {to} does not answer.")
+            return ChangeResult("transfer_failed", f"Node {to} does not answer.")
         if status.followers[to].full:
-            return Ended("transfer_failed", f"The disk of node {to} is full.")
+            return ChangeResult("transfer_failed", f"The disk of node {to} is full.")
         return to
-    return successor(status, now_ms, timeout_ms) or Ended(
+    return successor(status, now_ms, timeout_ms) or ChangeResult(
         "transfer_failed", "There is no other voter that answers and has room on its disk."
     )
 

@@ -18,7 +18,7 @@ from raftchat.ipc import file_requests, frames
 from raftchat.ipc.file_requests import Holding
 from raftchat.ipc.frames import FrameType, Hello, Leader, Refusal
 from raftchat.ipc.keyed_proposals import encode_propose_keyed
-from raftchat.ipc.membership_requests import Change, Ended
+from raftchat.ipc.membership_requests import Change, ChangeResult
 from raftchat.ipc.outcome import Failure, Outcome
 from raftchat.server.services._fast_posts import Outbox
 from raftchat.server.services.batch_timer import BatchTimer
@@ -80,7 +80,7 @@ class RaftLink(asyncio.Protocol):
         self._context = 0
         """The number of the last request made by `_ask`."""
         self._status: dict[int, asyncio.Future[bytes]] = {}
-        self._changes: dict[int, asyncio.Future[Ended]] = {}
+        self._changes: dict[int, asyncio.Future[ChangeResult]] = {}
         self._attempts: dict[int, asyncio.Future[int]] = {}
         self._files: dict[int, asyncio.Future[tuple[Holding, bytes]]] = {}
         self._handlers: dict[int, Callable[[memoryview], None]] = {
@@ -169,7 +169,7 @@ class RaftLink(asyncio.Protocol):
         status: dict[str, Any] = orjson.loads(answer)
         return status
 
-    async def change(self, change: Change, timeout_ms: int) -> Ended:
+    async def change(self, change: Change, timeout_ms: int) -> ChangeResult:
         """Request a membership change and return its outcome.
 
         Raises TimeoutError if the outcome is unknown, and ConnectionError if the request was certainly not sent.

@@ -1,0 +1,58 @@
+"""Schedules the driver's turns: one for all input that arrived together, and one at each deadline."""
+
+from __future__ import annotations
+
+import asyncio
+import math
+from collections.abc import Callable
+
+
+class TurnScheduler:
+    def __init__(
+        self,
+        loop: asyncio.AbstractEventLoop,
+        now_ms: Callable[[], float],
+        on_turn: Callable[[float], None],
+        deadline_ms: Callable[[], float],
+    ) -> None:
+        """`on_turn(now_ms)` is called in the loop. `deadline_ms()`: when the next one is due; asked after each."""
+        self._loop = loop
+        self._now_ms = now_ms
+        self._on_turn = on_turn
+        self._deadline_ms = deadline_ms
+        self._scheduled = False
+        self._timer: asyncio.TimerHandle | None = None
+        self._timer_due_ms = math.inf
+
+    def wake(self) -> None:
+        """Schedule a turn for when all input of this loop iteration has been read."""
+        if not self._scheduled:
+            self._scheduled = True
+            self._loop.call_soon(self.turn)
+
+    def turn(self) -> None:
+        """Run a turn immediately."""
+        self._scheduled = False
+        now_ms = self._now_ms()
+        self._on_turn(now_ms)
+        self._arm(now_ms)
+
+    def _arm(self, now_ms: float) -> None:
+        """Make the timer fire no later than the deadline. Firing early is harmless, and cheaper than a new timer."""
+        deadline_ms = self._deadline_ms()
+        if deadline_ms >= self._timer_due_ms:
+            return
+        if self._timer is not None:
+            self._timer.cancel()
+        self._timer_due_ms = deadline_ms
+        # Round up: the loop counts whole milliseconds, and a slightly early timer is a wasted wake-up.
+        self._timer = self._loop.call_later(math.ceil(max(0.0, deadline_ms - now_ms)) / 1000, self._on_timer)
+
+    def _on_timer(self) -> None:
+        self._timer = None
+        self._timer_due_ms = math.inf
+        now_ms = self._now_ms()
+        if self._deadline_ms() <= now_ms:
+            self.wake()
+        else:
+            self._arm(now_ms)

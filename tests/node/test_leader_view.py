@@ -1,0 +1,144 @@
+"""What a follower is told by the leader of the other members, when somebody asks it; and what it tells if it is not."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Any
+
+import orjson
+
+from raftchat.config import Config
+from raftchat.node.leader_view import LeaderView
+from raftchat.peers.codec import AnyMessage, ChangeAnswer, ViewAnswer, ViewRequest
+
+CONFIG = Config()
+DONE = ChangeAnswer(1, None)  # type: ignore[arg-type]  # something that is for others
+
+
+class Timer:
+    def __init__(self, function: Callable[[], None]) -> None:
+        self.function: Callable[[], None] | None = function
+
+    def cancel(self) -> None:
+        self.function = None
+
+    def go_off(self) -> None:
+        if self.function is not None:
+            self.function()
+
+
+class Node:
+    """Node 2 of three; who leads is the test's to say."""
+
+    def __init__(self, leader: int, id: int = 2) -> None:
+        self.id, self.leader = id, leader
+        self.sent: list[tuple[int, AnyMessage]] = []
+        self.flushed = 0
+        self.up = True
+        self.told: list[dict[str, Any]] = []
+        self.timers: list[Timer] = []
+        self.views = LeaderView(CONFIG, id, self.own, lambda: self.leader, self, self.call_later)
+
+    def own(self) -> dict[str, Any]:
+        leads = self.leader == self.id
+        members = [{"ID": id, "URL": f"http://n{id}", "Connected": True} for id in (1, 2, 3)]
+        if leads:
+            members = [{**member, "Lag": member["ID"], "LastContactMs": None} for member in members]
+        return {"ID": self.id, "ProgressFrom": self.id if leads else None, "Members": members}
+
+    def send(self, to: int, message: AnyMessage) -> bool:
+        if self.up:
+            self.sent.append((to, message))
+        return self.up
+
+    def flush(self) -> None:
+        self.flushed = len(self.sent)
+
+    def call_later(self, seconds: float, function: Callable[[], None]) -> Timer:
+        assert seconds == CONFIG.view_timeout_ms / 1000
+        self.timers.append(Timer(function))
+        return self.timers[-1]
+
+    def ask(self) -> None:
+        self.views.ask(lambda data: self.told.append(orjson.loads(data)))
+
+
+def test_a_follower_tells_what_the_leader_knows_and_who_told_it() -> None:
+    node, leader = Node(1), Node(1, id=1)
+    node.ask()
+    assert node.sent == [(1, ViewRequest(1))]
+    assert node.flushed == 1
+    assert node.told == []
+    assert leader.views.take(2, ViewRequest(1)) is None
+    ((to, answer),) = leader.sent
+    assert (to, leader.flushed) == (2, 1)
+    assert node.views.take(1, answer) is None
+    (told,) = node.told
+    assert told["ProgressFrom"] == 1
+    assert told["Members"] == [
+        {"ID": id, "URL": f"http://n{id}", "Connected": True, "Lag": id, "LastContactMs": None} for id in (1, 2, 3)
+    ]
+    node.timers[0].go_off()
+    assert len(node.told) == 1
+
+
+def test_the_leader_and_who_knows_none_answer_at_once() -> None:
+    for node in (Node(2), Node(0)):
+        node.ask()
+        assert node.told == [node.own()]
+        assert node.sent == []
+
+
+def test_without_a_way_to_the_leader_it_answers_at_once() -> None:
+    node = Node(1)
+    node.up = False
+    node.ask()
+    assert node.told == [node.own()]
+    node.up = True
+    node.ask()
+    assert len(node.sent) == 1
+
+
+def test_a_leader_that_does_not_answer_is_not_waited_for() -> None:
+    node = Node(1)
+    node.ask()
+    node.timers[0].go_off()
+    assert node.told == [node.own()]
+    node.views.take(1, ViewAnswer(1, {"1": {"Lag": 5}}))
+    assert len(node.told) == 1, "too late"
+    node.ask()
+    node.views.take(1, ViewAnswer(1, {"1": {"Lag": 5}}))
+    assert len(node.told) == 1, "the answer to the first question"
+    node.views.take(3, ViewAnswer(2, {"1": {"Lag": 5}}))
+    assert len(node.told) == 1, "nobody asked that one"
+    node.views.take(1, ViewAnswer(2, {"1": {"Lag": 5}}))
+    assert node.told[1]["Members"][0]["Lag"] == 5
+
+
+def test_all_who_ask_meanwhile_share_the_answer() -> None:
+    node = Node(1)
+    for _ in range(3):
+        node.ask()
+    assert len(node.sent) == 1
+    node.views.take(1, ViewAnswer(1, {"3": {"Lag": 7}}))
+    assert [told["Members"][2]["Lag"] for told in node.told] == [7, 7, 7]
+    node.ask()
+    assert node.sent[1:] == [(1, ViewRequest(2))]
+
+
+def test_who_does_not_lead_has_nothing_to_tell() -> None:
+    node, asked = Node(3), Node(1, id=3)
+    node.ask()
+    asked.views.take(2, ViewRequest(1))
+    node.views.take(3, asked.sent[0][1])
+    assert node.told == [node.own()]
+
+
+def test_what_else_the_leader_says_is_not_believed() -> None:
+    """Nor whatever is for others taken."""
+    node = Node(1)
+    node.ask()
+    node.views.take(1, ViewAnswer(1, {"1": {"URL": "http://evil", "Lag": 1}, "9": {"Lag": 1}}))
+    (told,) = node.told
+    assert [(member["ID"], member["URL"]) for member in told["Members"]] == [(id, f"http://n{id}") for id in (1, 2, 3)]
+    assert node.views.take(1, DONE) is DONE
