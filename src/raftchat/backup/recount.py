@@ -36,7 +36,7 @@ from raftchat.chat.rooms.room import Room
 from raftchat.chat.state import COMMANDS, ChatState
 from raftchat.datadir.segment_files import read_header
 
-_CONDITIONAL = frozenset(row.kind for row in COMMANDS.values() if row.posts_matter)
+_CONDITIONAL = frozenset(kind for kind, row in COMMANDS.items() if row.posts_matter)
 
 
 def replay(state: ChatState, source: Source, last_index: int, gaps: Sequence[Gap]) -> None:

@@ -215,7 +215,7 @@ class Accounts:
         return self._refusals.get(index)
 
     def refuse(self, index: int, why: str) -> None:
-        """Record why an account or access command had no effect."""
+        """Record why a command of any kind had no effect."""
         self._refusals[index] = why
         if len(self._refusals) > _REFUSALS_MAX:
             del self._refusals[next(iter(self._refusals))]

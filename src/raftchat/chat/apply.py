@@ -5,17 +5,11 @@ from __future__ import annotations
 from collections.abc import Container, Sequence
 from typing import Protocol
 
-from raftchat.chat.commands import (
-    KIND_MEMBERSHIP,
-    KIND_NOOP,
-    KIND_POST,
-)
+from raftchat.chat.commands import KINDS_IN_RUNS
 from raftchat.chat.entries import Entry, Run
 from raftchat.chat.errors import BadCommand, UnknownKind
 from raftchat.chat.message import members_in
 from raftchat.chat.state import COMMANDS, ChatState
-
-_IN_RUNS = (KIND_POST, KIND_NOOP, KIND_MEMBERSHIP)
 
 
 class Source(Protocol):
@@ -33,9 +27,11 @@ def apply_command(state: ChatState, entry: Entry) -> None:
         raise UnknownKind(entry.kind, entry.index)
     state.commands += row.may_change_rights
     try:
-        row.apply(state, entry)
+        refusal = row.apply(state, entry)
     except ValueError as error:
         raise BadCommand(entry.kind, entry.index, str(error)) from error
+    if refusal is not None:
+        state.accounts.refuse(entry.index, refusal)
     state.applied_index = entry.index
     state.applied_time_ms = max(state.applied_time_ms, entry.time_ms)
 
@@ -52,7 +48,7 @@ def advance(
     """
     assert first_index == state.applied_index + 1, (first_index, state.applied_index)
     runs = source.scan(first_index, last_index)
-    commands = sorted((index, run.kind) for run in runs if run.kind not in _IN_RUNS for index in run.indexes)
+    commands = sorted((index, run.kind) for run in runs if run.kind not in KINDS_IN_RUNS for index in run.indexes)
     if not commands:
         _apply_runs(state, source, last_index, runs)
         return

@@ -21,6 +21,8 @@ KIND_REMOVE_ROOM = 18
 KIND_RETENTION = 19
 KIND_EDIT = 21
 KIND_DELETE = 22
+KINDS_IN_RUNS = (KIND_POST, KIND_NOOP, KIND_MEMBERSHIP)
+"""Applied in runs. Every other kind is a command, and is applied alone."""
 
 
 class Command(NamedTuple):

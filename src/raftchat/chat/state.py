@@ -3,13 +3,15 @@
 Processes that apply the same entries hold the same state, however the entries are batched. Posts arrive as runs,
 grouped by kind and key, so Python code runs once per room and batch. Plain messages cost nothing: a room's messages are
 those from its floor on, and the log finds them.
+
+Two tables end this file: `COMMANDS` has a row for each kind of command, and `_LATER_PARTS` one for each new part of a
+snapshot. Each noun's module encodes and parses its commands. The handlers here do what concerns several nouns.
 """
 
 from __future__ import annotations
 
 import bisect
 from collections.abc import Callable, Container, Iterable, Mapping, Set
-from dataclasses import replace
 from itertools import islice
 from typing import Any, NamedTuple
 
@@ -22,12 +24,11 @@ from raftchat.chat.accounts import Accounts
 from raftchat.chat.commands import (
     KIND_DELETE,
     KIND_EDIT,
-    KIND_MEMBERSHIP,
-    KIND_NOOP,
     KIND_POST,
     KIND_REMOVE_ROOM,
     KIND_RETENTION,
     KIND_TRIM,
+    KINDS_IN_RUNS,
     MessageChange,
     RoomTrim,
     parse_change,
@@ -36,23 +37,31 @@ from raftchat.chat.commands import (
     parse_trims,
 )
 from raftchat.chat.conversation.commands import KIND_PIN, KIND_REACTION, parse_toggle
+from raftchat.chat.conversation.commands import LEVEL as TOGGLE_LEVEL
 from raftchat.chat.conversation.store import Conversation
 from raftchat.chat.entries import Entry, Run
 from raftchat.chat.errors import BadCommand, NewerState, UnknownKind
-from raftchat.chat.files import commands as file_commands
+from raftchat.chat.feature_level import KIND_LEVEL
+from raftchat.chat.files.commands import KIND_PICTURE, KIND_UPLOAD
+from raftchat.chat.files.commands import LEVEL as FILE_LEVEL
 from raftchat.chat.files.state import Files
 from raftchat.chat.hooks.commands import KIND_DELIVERIES, KIND_HOOK
+from raftchat.chat.hooks.commands import LEVEL as HOOK_LEVEL
 from raftchat.chat.hooks.registry import Hooks
-from raftchat.chat.long_json import dumps, in_order
+from raftchat.chat.long_json import dumps
 from raftchat.chat.message_edits import Changes, Right
-from raftchat.chat.policy import Policies, Policy
+from raftchat.chat.policy import Policies
 from raftchat.chat.rooms import direct, my_rooms, topics
 from raftchat.chat.rooms.access import Access
 from raftchat.chat.rooms.access_commands import KIND_ACCESS, RoomRole
+from raftchat.chat.rooms.direct import KIND_DIRECT
+from raftchat.chat.rooms.my_rooms import KIND_CREATE_ROOM, KIND_MARKS
 from raftchat.chat.rooms.removed_rooms import RemovedRooms
 from raftchat.chat.rooms.room import Room
+from raftchat.chat.rooms.topics import KIND_TOPIC
 from raftchat.chat.team.apply import apply_team
 from raftchat.chat.team.commands import KIND_TEAM
+from raftchat.chat.team.commands import LEVEL as TEAM_LEVEL
 from raftchat.chat.team.team import Team
 
 VERSION = 5
@@ -98,6 +107,8 @@ class ChatState:
         """Sorted. UTF-8 byte order equals code point order."""
         self._empty: set[bytes] = set()
 
+    # Queries
+
     def __len__(self) -> int:
         """Number of rooms."""
         return len(self._rooms)
@@ -137,6 +148,59 @@ class ChatState:
         """For each room the lowest index that a message of it can have."""
         return {key: room.floor for key, room in self._rooms.items()}
 
+    def rooms_after(
+        self, limit: int, after: str | None = None, prefix: str = "", hides: Container[bytes] = ()
+    ) -> tuple[list[Room], bool]:
+        """At most `limit` rooms in order of name (by code point), and whether more follow.
+
+        `after`: only names greater than this one, which need not exist. `prefix`: only names that start with it.
+        `hides`: keys that are left out.
+        """
+        prefix_key = _key(prefix)
+        start = bisect.bisect_left(self._keys, prefix_key)
+        if after is not None:
+            start = max(start, bisect.bisect_right(self._keys, _key(after)))
+        keys = self._keys[start : start + limit + 1]
+        if hides:
+            shown = (key for key in islice(self._keys, start, None) if key not in hides)
+            keys = list(islice(shown, limit + 1))
+        if prefix_key and keys and not keys[-1].startswith(prefix_key):
+            # Names with the same prefix are adjacent, so cut at the first name without it.
+            keys = keys[: bisect.bisect_left(keys, True, key=lambda key: not key.startswith(prefix_key))]
+        more = len(keys) > limit
+        return [self._rooms[key] for key in keys[:limit]], more
+
+    def may_lack(self, rooms: Iterable[bytes] | None, index: int, hides: Container[bytes] = ()) -> bool:
+        """Whether messages above `index` may have been removed from `rooms` (keys; None: all). Rooms in `hides` are
+        treated as if they never existed.
+
+        False is certain. True is not: a room's floor may be above `index` although no removed message was.
+        """
+        if rooms is None or self.removed_below <= index + 1:
+            return self.removed_below > index + 1
+        for key in rooms:
+            room = None if key in hides else self._rooms.get(key)
+            if room is not None and room.floor <= index + 1:
+                continue
+            if self.rooms_removed_below > index + 1 or (room is not None and room.trimmed_time_ms):
+                return True
+        return False
+
+    def change_refusal(self, key: bytes, change: MessageChange) -> str | None:
+        """Why a change of an existing message would have no effect (`Changes.refusal`)."""
+        return self.changes.refusal(change.id, change.by, self._right(key, change))
+
+    def _right(self, key: bytes, change: MessageChange) -> Right:
+        """Choose the quota for a change. The permission itself is checked by the workers."""
+        if change.text is not None:
+            return Right.EDIT
+        account = self.accounts.by_id.get(change.by)
+        if change.by == LOOPBACK or (account is not None and account.is_admin):
+            return Right.ADMIN
+        return Right.OWNER if self.access.role(key, change.by) is RoomRole.OWNER else Right.DELETE
+
+    # Posts
+
     def apply(self, first_index: int, last_index: int, runs: Iterable[Run]) -> None:
         """Apply the entries `first_index` to `last_index`, which follow those applied so far; no commands among them.
 
@@ -147,7 +211,7 @@ class ChatState:
         runs = list(runs)
         names: dict[bytes, str] = {}
         for run in runs:
-            if run.kind not in (KIND_POST, KIND_NOOP, KIND_MEMBERSHIP):
+            if run.kind not in KINDS_IN_RUNS:
                 raise UnknownKind(run.kind, run.indexes[0])
             if run.kind == KIND_POST and run.key not in self._rooms:
                 try:
@@ -158,7 +222,7 @@ class ChatState:
             self.applied_time_ms = max(self.applied_time_ms, run.last_time_ms)
             if run.kind == KIND_POST:
                 self._post(run, names)
-        self._list(names)
+        self._add_sorted_keys(names)
         self.applied_index = last_index
 
     def _post(self, run: Run, names: Mapping[bytes, str]) -> None:
@@ -184,7 +248,7 @@ class ChatState:
         if self._rooms[entry.key].floor <= members.get("Thread", -1) < entry.index:
             self.conversation.add_reply(entry.key, members["Thread"], entry.index)
 
-    def _list(self, keys: Iterable[bytes]) -> None:
+    def _add_sorted_keys(self, keys: Iterable[bytes]) -> None:
         keys = list(keys)
         if len(keys) * 100 < len(self._keys):
             # Sorting would visit all rooms although few are new.
@@ -194,7 +258,7 @@ class ChatState:
             self._keys.extend(keys)
             self._keys.sort()
 
-    # Command handlers, listed in `COMMANDS`. Each raises ValueError if its entry is malformed.
+    # Commands: see `CommandKind.apply`
 
     def apply_trims(self, entry: Entry) -> None:
         trims = parse_trims(entry.key, entry.value)
@@ -219,25 +283,25 @@ class ChatState:
             policies.rooms.pop(entry.key, None)
         self.files.enforce(entry.key, policies)
 
-    def apply_upload(self, entry: Entry) -> None:
-        self.files.apply_upload(entry, self.accounts)
+    def apply_upload(self, entry: Entry) -> str | None:
+        return self.files.apply_upload(entry, self.accounts)
 
-    def apply_picture(self, entry: Entry) -> None:
-        self.files.apply_picture(entry, self.accounts)
+    def apply_picture(self, entry: Entry) -> str | None:
+        return self.files.apply_picture(entry, self.accounts)
 
     def apply_account(self, entry: Entry) -> None:
         admins = self.accounts.admins
-        gone = self.accounts.apply(entry.index, entry.time_ms, entry.key, entry.value)
+        deleted = self.accounts.apply(entry.index, entry.time_ms, entry.key, entry.value)
         if self.accounts.admins < admins:
             self.team.forget_former_admins(self.accounts)
-        if gone is not None:
-            self.my_rooms.forget_account(gone)
-            self.files.forget_account(gone)
-            self.conversation.forget_account(gone, entry.index)
-            self.hooks.forget_account(gone)
-        # Nobody could read a private room without members, so it is removed, as when the last member leaves.
-        for key in self.access.leave_all(gone) if gone is not None else ():
-            self._remove(key, None)
+        if deleted is not None:
+            self.my_rooms.forget_account(deleted)
+            self.files.forget_account(deleted)
+            self.conversation.forget_account(deleted, entry.index)
+            self.hooks.forget_account(deleted)
+            # Nobody could read a private room without members, so it is removed, as when the last member leaves.
+            for key in self.access.leave_all(deleted):
+                self._remove(key, None)
 
     def apply_access(self, entry: Entry) -> None:
         was_vacant = self.access.is_vacant(entry.key)
@@ -270,21 +334,21 @@ class ChatState:
                 room = self._rooms.get(key)
                 self.my_rooms.apply(entry.index, mark, 0 if room is None else room.last_id)
 
-    def apply_creation(self, entry: Entry) -> None:
-        session, key, mine = my_rooms.parse_creation(entry.key, entry.value), entry.key, self.my_rooms
+    def apply_creation(self, entry: Entry) -> str | None:
+        session, key, lists = my_rooms.parse_creation(entry.key, entry.value), entry.key, self.my_rooms
         if self.accounts.session_ended(session, entry.time_ms):
-            self.accounts.refuse(entry.index, "token_invalid")
-        elif key in self.access.rooms:
-            self.accounts.refuse(entry.index, "room_private")
-        elif key not in mine.created and not self._may_create(key):
-            self.accounts.refuse(entry.index, "too_many_rooms")
-        else:
-            if not self.is_listed(key):
-                mine.appear(key, entry.index)
-                mine.on_change(key, None)
-            mine.create(key, entry.time_ms)
-            if session is not None and not mine.record(session[0], key).joined:
-                mine.apply(entry.index, my_rooms.Mark(*session, key.decode(), joined=True), 0)
+            return "token_invalid"
+        if key in self.access.rooms:
+            return "room_private"
+        if key not in lists.created and not self._may_create(key):
+            return "too_many_rooms"
+        if not self.is_listed(key):
+            lists.appear(key, entry.index)
+            lists.on_change(key, None)
+        lists.create(key, entry.time_ms)
+        if session is not None and not lists.record(session[0], key).joined:
+            lists.apply(entry.index, my_rooms.Mark(*session, key.decode(), joined=True), 0)
+        return None
 
     def _may_create(self, key: bytes) -> bool:
         """Retention never takes a created room off the list, so `MaxRooms` has to hold when it is created."""
@@ -295,37 +359,33 @@ class ChatState:
                 return False
         return len(created) < my_rooms.CREATED_MAX
 
-    def apply_direct(self, entry: Entry) -> None:
-        if refusal := self.directs.apply(entry, self.accounts, self.access, name_in_use=self.is_listed(entry.key)):
-            self.accounts.refuse(entry.index, refusal)
-        elif entry.key in self.directs.people:
+    def apply_direct(self, entry: Entry) -> str | None:
+        refusal = self.directs.apply(entry, self.accounts, self.access, name_in_use=self.is_listed(entry.key))
+        if refusal is None and entry.key in self.directs.people:
             # Somebody may have joined the unused name, for a post that never came.
             self.my_rooms.forget_room(entry.key, self.access.rooms[entry.key].members)
             self.hooks.forget_room(entry.key, self.access.rooms[entry.key].members)
+        return refusal
 
-    def apply_topic(self, entry: Entry) -> None:
-        if refusal := self.topics.apply(entry, self.accounts, self.access, is_listed=self.is_listed(entry.key)):
-            self.accounts.refuse(entry.index, refusal)
+    def apply_topic(self, entry: Entry) -> str | None:
+        return self.topics.apply(entry, self.accounts, self.access, is_listed=self.is_listed(entry.key))
 
-    def apply_hook(self, entry: Entry) -> None:
-        self.hooks.apply(entry, self.accounts, self.access)
+    def apply_hook(self, entry: Entry) -> str | None:
+        return self.hooks.apply(entry, self.accounts, self.access)
 
     def apply_deliveries(self, entry: Entry) -> None:
         self.hooks.apply_progress(entry)
 
-    def apply_toggle(self, entry: Entry) -> None:
+    def apply_toggle(self, entry: Entry) -> str | None:
         toggle, room = parse_toggle(entry.kind, entry.value), self._rooms.get(entry.key)
-        is_live = (
-            room is not None and room.floor <= toggle.id <= room.last_id and not self.changes.is_deleted(toggle.id)
-        )
-        if self.accounts.session_ended(toggle.session, entry.time_ms) or (
-            toggle.by and toggle.by not in self.accounts.by_id
-        ):
-            self.accounts.refuse(entry.index, "token_invalid")
-        elif not is_live or (toggle.by and not self.may_read(toggle.by, entry.key)):
-            self.accounts.refuse(entry.index, "message_not_found")
-        elif refusal := self.conversation.toggle(entry.key, toggle, entry.index):
-            self.accounts.refuse(entry.index, refusal)
+        is_deleted_account = toggle.by and toggle.by not in self.accounts.by_id
+        if is_deleted_account or self.accounts.session_ended(toggle.session, entry.time_ms):
+            return "token_invalid"
+        if room is None or not room.floor <= toggle.id <= room.last_id or self.changes.is_deleted(toggle.id):
+            return "message_not_found"
+        if toggle.by and not self.may_read(toggle.by, entry.key):
+            return "message_not_found"
+        return self.conversation.toggle(entry.key, toggle, entry.index)
 
     def apply_level(self, entry: Entry) -> None:
         level, setup_code = feature_level.parse(entry.key, entry.value)
@@ -339,25 +399,10 @@ class ChatState:
         room, right = self._rooms.get(entry.key), self._right(entry.key, change)
         self.changes.apply(room, entry.key, change.id, entry.index, change.by, right)
         if change.text is None and entry.index in self.changes.entries:
-            self._message_deleted(entry.key, change.id, entry.index)
+            self.files.references.forget_message(entry.key, change.id)
+            self.conversation.forget_message(entry.key, change.id, entry.index)
 
-    def _message_deleted(self, key: bytes, message_id: int, index: int) -> None:
-        """Forget what belongs to a message that the entry `index` deleted."""
-        self.files.references.forget_message(key, message_id)
-        self.conversation.forget_message(key, message_id, index)
-
-    def change_refusal(self, key: bytes, change: MessageChange) -> str | None:
-        """Why a change of an existing message would have no effect (`Changes.refusal`)."""
-        return self.changes.refusal(change.id, change.by, self._right(key, change))
-
-    def _right(self, key: bytes, change: MessageChange) -> Right:
-        """Choose the quota for a change. The permission itself is checked by the workers."""
-        if change.text is not None:
-            return Right.EDIT
-        account = self.accounts.by_id.get(change.by)
-        if change.by == LOOPBACK or (account is not None and account.is_admin):
-            return Right.ADMIN
-        return Right.OWNER if self.access.role(key, change.by) is RoomRole.OWNER else Right.DELETE
+    # Removing messages and rooms
 
     def _trim(self, trim: RoomTrim, time_ms: int) -> None:
         """Has no effect if the room no longer matches the plan. The leader will plan again.
@@ -417,75 +462,32 @@ class ChatState:
         self.messages -= room.count
         self.bytes -= room.bytes
 
-    def rooms_after(
-        self, limit: int, after: str | None = None, prefix: str = "", hides: Container[bytes] = ()
-    ) -> tuple[list[Room], bool]:
-        """At most `limit` rooms in order of name (by code point), and whether more follow.
-
-        `after`: only names greater than this one, which need not exist. `prefix`: only names that start with it.
-        `hides`: keys that are left out.
-        """
-        prefix_key = _key(prefix)
-        start = bisect.bisect_left(self._keys, prefix_key)
-        if after is not None:
-            start = max(start, bisect.bisect_right(self._keys, _key(after)))
-        keys = self._keys[start : start + limit + 1]
-        if hides:
-            shown = (key for key in islice(self._keys, start, None) if key not in hides)
-            keys = list(islice(shown, limit + 1))
-        if prefix_key and keys and not keys[-1].startswith(prefix_key):
-            # Names with the same prefix are adjacent, so cut at the first name without it.
-            keys = keys[: bisect.bisect_left(keys, True, key=lambda key: not key.startswith(prefix_key))]
-        more = len(keys) > limit
-        return [self._rooms[key] for key in keys[:limit]], more
+    # Snapshots
 
     def encode(self) -> bytes:
         """One line of JSON, then the rows of `conversation`, if any. Equal states give equal bytes."""
-        policies = self.policies
-        cluster = None if policies.cluster is None else policies.cluster.to_json(cluster=True)
         document: dict[str, Any] = {
             "Version": self._version(),
             "AppliedIndex": self.applied_index,
             "AppliedTime": self.applied_time_ms,
             "RemovedBelow": [self.removed_below, self.rooms_removed_below],
-            "ClusterPolicy": cluster,
-            "ClusterPolicyWasSet": policies.cluster_was_set,
-            "RoomPolicies": (
-                (key.decode(), policies.rooms[key].to_json(cluster=False), policies.rooms[key].by_owner)
-                for key in in_order(policies.rooms)
-            ),
+            **self.policies.to_json(),
             "Rooms": (
                 (r.name, r.floor, r.first_id, r.last_id, r.count, r.bytes, r.last_time_ms, r.trimmed_time_ms)
                 for r in map(self._rooms.__getitem__, self._keys)
             ),
+            **self._encode_parts(_LEVEL_1_PARTS),
         }
-        if self.accounts:
-            document["Accounts"] = self.accounts.to_json()
-        if self.changes:
-            document["Changes"] = self.changes.to_json()
-        if self.access:
-            document["Private"] = self.access.to_json()
-        if self.removed_rooms:
-            # Older versions ignore this member.
-            document["RemovedRooms"] = self.removed_rooms.to_json()
         if self.level > feature_level.FIRST:
             document["Level"] = self.level
-        if self.my_rooms:
-            document["MyRooms"] = self.my_rooms.to_json()
-        if self.files:
-            document["Files"] = self.files.to_json()
-        if self.directs:
-            document["Direct"] = self.directs.to_json()
-        if self.topics:
-            document["Topics"] = self.topics.to_json()
-        if self.hooks:
-            document["Hooks"] = self.hooks.to_json()
-        if self.team:
-            document["Team"] = self.team.to_json()
+        document |= self._encode_parts(_LATER_PARTS)
         if self.conversation:
             document["Conversation"] = self.conversation.to_json()
         rows = self.conversation.rows.pieces()
         return b"".join((dumps(document), b"\n", *rows)) if rows else dumps(document)
+
+    def _encode_parts(self, parts: Iterable[_Part]) -> dict[str, Any]:
+        return {member: part.to_json() for member, attribute, _ in parts if (part := getattr(self, attribute))}
 
     def _version(self) -> int:
         if self.level > feature_level.FIRST or self.my_rooms:
@@ -520,68 +522,32 @@ class ChatState:
         state.applied_index, state.applied_time_ms, state.removed_below, state.rooms_removed_below = numbers
         if any(type(number) is not int or number < 0 for number in numbers):
             raise ValueError("not a chat state: an index or a time is no number")
-        if "Accounts" in document:
-            state.accounts = Accounts.from_json(document["Accounts"])
-        cluster = document["ClusterPolicy"]
-        state.policies = Policies(
-            None if cluster is None else Policy.from_json(cluster, cluster=True),
-            _true_or_false(document["ClusterPolicyWasSet"]),
-            {
-                name.encode(): replace(Policy.from_json(policy, cluster=False), by_owner=_true_or_false(by_owner))
-                for name, policy, by_owner in document["RoomPolicies"]
-            },
-        )
-        for name, floor, *numbers in document["Rooms"]:
-            key = name.encode()
-            room = state._rooms[key] = Room(name, floor)
-            room.first_id, room.last_id, room.count, room.bytes, room.last_time_ms, room.trimmed_time_ms = numbers
-            if room.count and floor <= room.first_id <= room.last_id <= state.applied_index and room.bytes > 0:
-                state.messages += room.count
-                state.bytes += room.bytes
-            elif not room.count and not room.first_id and not room.bytes and 0 < room.last_id < floor:
-                state._empty.add(key)
-            else:
-                raise ValueError(f"not a chat state: the numbers of room {name!r} do not fit")
-            state._keys.append(key)
-        if state._keys != sorted(state._rooms):
-            raise ValueError("not a chat state: its rooms are not in order")
-        if "Changes" in document:
-            state.changes = Changes.from_json(document["Changes"], state._rooms, state.applied_index)
-        if "Private" in document:
-            state.access = Access.from_json(document["Private"], state.accounts)
-        if "RemovedRooms" in document:
-            state.removed_rooms = RemovedRooms.from_json(document["RemovedRooms"])
-        if "MyRooms" in document:
-            state.my_rooms = my_rooms.MyRooms.from_json(document["MyRooms"], state.accounts.by_id)
-        if "Hooks" in document:
-            state.hooks = Hooks.from_json(document["Hooks"], state.accounts.by_id)
-        if "Team" in document:
-            state.team = Team.from_json(document["Team"])
-        state.directs = direct.Directs.from_json(document.get("Direct", ()), state.access)
-        state.topics = topics.Topics.from_json(document.get("Topics", ()))
-        if "Files" in document:
-            state.files = Files.from_json(document["Files"])
+        state.policies = Policies.from_json(document)
+        state._load_rooms(document["Rooms"])
+        for member, attribute, load in (*_LEVEL_1_PARTS, *_LATER_PARTS):
+            if member in document:
+                setattr(state, attribute, load(document[member], state))
         if "Level" in document:
             state.level = document["Level"]
             if type(state.level) is not int or not feature_level.FIRST < state.level <= feature_level.KNOWN:
                 raise ValueError(f"not a chat state: feature level {state.level!r}")
         return state
 
-    def may_lack(self, rooms: Iterable[bytes] | None, index: int, hides: Container[bytes] = ()) -> bool:
-        """Whether messages above `index` may have been removed from `rooms` (keys; None: all). Rooms in `hides` are
-        treated as if they never existed.
-
-        False is certain. True is not: a room's floor may be above `index` although no removed message was.
-        """
-        if rooms is None or self.removed_below <= index + 1:
-            return self.removed_below > index + 1
-        for key in rooms:
-            room = None if key in hides else self._rooms.get(key)
-            if room is not None and room.floor <= index + 1:
-                continue
-            if self.rooms_removed_below > index + 1 or (room is not None and room.trimmed_time_ms):
-                return True
-        return False
+    def _load_rooms(self, rows: Any) -> None:
+        for name, floor, *numbers in rows:
+            key = name.encode()
+            room = self._rooms[key] = Room(name, floor)
+            room.first_id, room.last_id, room.count, room.bytes, room.last_time_ms, room.trimmed_time_ms = numbers
+            if room.count and floor <= room.first_id <= room.last_id <= self.applied_index and room.bytes > 0:
+                self.messages += room.count
+                self.bytes += room.bytes
+            elif not room.count and not room.first_id and not room.bytes and 0 < room.last_id < floor:
+                self._empty.add(key)
+            else:
+                raise ValueError(f"not a chat state: the numbers of room {name!r} do not fit")
+            self._keys.append(key)
+        if self._keys != sorted(self._rooms):
+            raise ValueError("not a chat state: its rooms are not in order")
 
     def state_hash(self) -> str:
         """A digest that is equal on every node that applied the same entries. Costs a walk over all rooms."""
@@ -589,11 +555,8 @@ class ChatState:
 
 
 class CommandKind(NamedTuple):
-    kind: int
-    """In the record's header (docs/log-format.md)."""
-    name: str
-    apply: Callable[[ChatState, Entry], None]
-    """Raises ValueError if the entry is malformed."""
+    apply: Callable[[ChatState, Entry], str | None]
+    """Returns the error code that tells why the command had no effect, or None. Raises ValueError if malformed."""
     since_level: int = feature_level.FIRST
     """The feature level that the cluster needs before this kind may be proposed (`feature_level.py`)."""
     posts_matter: bool = False
@@ -605,50 +568,53 @@ class CommandKind(NamedTuple):
 
 
 COMMANDS = {
-    row.kind: row
-    for row in (
-        CommandKind(KIND_TRIM, "trim", ChatState.apply_trims, posts_matter=True),
-        CommandKind(KIND_REMOVE_ROOM, "remove room", ChatState.apply_removal, posts_matter=True),
-        CommandKind(KIND_RETENTION, "retention", ChatState.apply_policy),
-        CommandKind(KIND_ACCOUNT, "account", ChatState.apply_account),
-        CommandKind(KIND_EDIT, "edit", ChatState.apply_change),
-        CommandKind(KIND_DELETE, "delete", ChatState.apply_change),
-        CommandKind(KIND_ACCESS, "access", ChatState.apply_access, posts_matter=True),
-        CommandKind(feature_level.KIND_LEVEL, "feature level", ChatState.apply_level, since_level=2),
-        CommandKind(
-            my_rooms.KIND_MARKS,
-            "marks",
-            ChatState.apply_marks,
-            my_rooms.LEVEL,
-            may_change_rights=False,
-            needs_space=True,
-        ),
-        CommandKind(
-            my_rooms.KIND_CREATE_ROOM, "create room", ChatState.apply_creation, my_rooms.LEVEL, needs_space=True
-        ),
-        CommandKind(
-            KIND_REACTION, "reaction", ChatState.apply_toggle, since_level=2, may_change_rights=False, needs_space=True
-        ),
-        CommandKind(KIND_PIN, "pin", ChatState.apply_toggle, since_level=2, may_change_rights=False, needs_space=True),
-        CommandKind(direct.KIND_DIRECT, "direct room", ChatState.apply_direct, direct.LEVEL, needs_space=True),
-        CommandKind(
-            topics.KIND_TOPIC, "topic", ChatState.apply_topic, topics.LEVEL, may_change_rights=False, needs_space=True
-        ),
-        CommandKind(
-            file_commands.KIND_UPLOAD, "upload", ChatState.apply_upload, file_commands.LEVEL, may_change_rights=False
-        ),
-        CommandKind(file_commands.KIND_PICTURE, "picture", ChatState.apply_picture, file_commands.LEVEL),
-        CommandKind(KIND_TEAM, "team", apply_team, since_level=2),
-        CommandKind(KIND_HOOK, "hook", ChatState.apply_hook, since_level=2, may_change_rights=False),
-        CommandKind(KIND_DELIVERIES, "deliveries", ChatState.apply_deliveries, since_level=2, may_change_rights=False),
-    )
+    KIND_TRIM: CommandKind(ChatState.apply_trims, posts_matter=True),
+    KIND_REMOVE_ROOM: CommandKind(ChatState.apply_removal, posts_matter=True),
+    KIND_RETENTION: CommandKind(ChatState.apply_policy),
+    KIND_ACCOUNT: CommandKind(ChatState.apply_account),
+    KIND_EDIT: CommandKind(ChatState.apply_change),
+    KIND_DELETE: CommandKind(ChatState.apply_change),
+    KIND_ACCESS: CommandKind(ChatState.apply_access, posts_matter=True),
+    KIND_LEVEL: CommandKind(ChatState.apply_level, feature_level.FIRST + 1),
+    KIND_MARKS: CommandKind(ChatState.apply_marks, my_rooms.LEVEL, may_change_rights=False, needs_space=True),
+    KIND_CREATE_ROOM: CommandKind(ChatState.apply_creation, my_rooms.LEVEL, needs_space=True),
+    KIND_REACTION: CommandKind(ChatState.apply_toggle, TOGGLE_LEVEL, may_change_rights=False, needs_space=True),
+    KIND_PIN: CommandKind(ChatState.apply_toggle, TOGGLE_LEVEL, may_change_rights=False, needs_space=True),
+    KIND_DIRECT: CommandKind(ChatState.apply_direct, direct.LEVEL, needs_space=True),
+    KIND_TOPIC: CommandKind(ChatState.apply_topic, topics.LEVEL, may_change_rights=False, needs_space=True),
+    KIND_UPLOAD: CommandKind(ChatState.apply_upload, FILE_LEVEL, may_change_rights=False),
+    KIND_PICTURE: CommandKind(ChatState.apply_picture, FILE_LEVEL),
+    KIND_TEAM: CommandKind(apply_team, TEAM_LEVEL),
+    KIND_HOOK: CommandKind(ChatState.apply_hook, HOOK_LEVEL, may_change_rights=False),
+    KIND_DELIVERIES: CommandKind(ChatState.apply_deliveries, HOOK_LEVEL, may_change_rights=False),
 }
+"""By the kind in a record's header (docs/log-format.md)."""
 
 
-def _true_or_false(value: Any) -> bool:
-    if type(value) is not bool:
-        raise ValueError("not a chat state: expected true or false")
-    return value
+class _Part(NamedTuple):
+    """An attribute of the state with `to_json`. A snapshot has it unless it is empty."""
+
+    member: str
+    attribute: str
+    load: Callable[[Any, ChatState], object]
+    """Takes the member's value, and the state with its rooms and all earlier parts."""
+
+
+_LEVEL_1_PARTS = (
+    _Part("Accounts", "accounts", lambda value, _: Accounts.from_json(value)),
+    _Part("Changes", "changes", lambda value, state: Changes.from_json(value, state.rooms, state.applied_index)),
+    _Part("Private", "access", lambda value, state: Access.from_json(value, state.accounts)),
+    # Older versions ignore this member.
+    _Part("RemovedRooms", "removed_rooms", lambda value, _: RemovedRooms.from_json(value)),
+)
+_LATER_PARTS = (
+    _Part("MyRooms", "my_rooms", lambda value, state: my_rooms.MyRooms.from_json(value, state.accounts.by_id)),
+    _Part("Files", "files", lambda value, _: Files.from_json(value)),
+    _Part("Direct", "directs", lambda value, state: direct.Directs.from_json(value, state.access)),
+    _Part("Topics", "topics", lambda value, _: topics.Topics.from_json(value)),
+    _Part("Hooks", "hooks", lambda value, state: Hooks.from_json(value, state.accounts.by_id)),
+    _Part("Team", "team", lambda value, _: Team.from_json(value)),
+)
 
 
 def _key(text: str) -> bytes:

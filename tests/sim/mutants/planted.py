@@ -214,7 +214,7 @@ _ALL = (
     ),
     Mutant(
         "policies-missing-from-snapshot",  # What else than rooms the state machine must not forget.
-        (Edit("raftchat.chat.state:ChatState.encode", "for key in in_order(policies.rooms)", "for key in ()"),),
+        (Edit("raftchat.chat.policy:Policies.to_json", "for key in in_order(self.rooms)", "for key in ()"),),
     ),
     Mutant(
         "sessions-missing-from-snapshot",  # Dissertation 6.3: idempotency keys, which are in the place of sessions.
@@ -249,7 +249,7 @@ _REWRITE = "raftchat.maintenance.reclaim:Reclaim._rewrite"
 _CHANGES = (
     Mutant(
         "access-missing-from-snapshot",
-        (Edit(_STATE + "encode", "if self.access:", "if False:"),),
+        (Edit(_STATE + "_encode_parts", "in parts if", 'in parts if attribute != "access" if'),),
     ),
     Mutant(
         "feature-level-missing-from-snapshot",
@@ -257,15 +257,15 @@ _CHANGES = (
     ),
     Mutant(
         "my-rooms-missing-from-snapshot",
-        (Edit(_STATE + "encode", "if self.my_rooms:", "if False:"),),
+        (Edit(_STATE + "_encode_parts", "in parts if", 'in parts if attribute != "my_rooms" if'),),
     ),
     Mutant(
         "changes-missing-from-snapshot",
-        (Edit(_STATE + "encode", "if self.changes:", "if False:"),),
+        (Edit(_STATE + "_encode_parts", "in parts if", 'in parts if attribute != "changes" if'),),
     ),
     Mutant(
         "removed-rooms-missing-from-snapshot",
-        (Edit(_STATE + "encode", "if self.removed_rooms:", "if False:"),),
+        (Edit(_STATE + "_encode_parts", "in parts if", 'in parts if attribute != "removed_rooms" if'),),
     ),
     Mutant(
         "message-gone-with-its-room-acknowledged",

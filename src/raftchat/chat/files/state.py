@@ -78,28 +78,30 @@ class Files:
         if policies.cluster is not None and policies.cluster.max_file_bytes is not None:
             self.references.limit_all(policies.cluster.max_file_bytes)
 
-    def apply_upload(self, entry: Entry, accounts: Accounts) -> None:
+    def apply_upload(self, entry: Entry, accounts: Accounts) -> str | None:
+        """Returns why the command has no effect, or None. A malformed command raises ValueError."""
         given, session = parse(entry.kind, entry.key, entry.value)
         self.uploads.expire(entry.time_ms)
         if accounts.session_ended(session, entry.time_ms):
-            accounts.refuse(entry.index, "token_invalid")
-        elif len(self.uploads.waiting) >= WAITING_MAX:
-            accounts.refuse(entry.index, "too_many_uploads")
-        else:
-            who, expires_ms = session or (GUESTS, GUESTS), entry.time_ms + given["AgeMs"]
-            self.uploads.add(Upload(given["Hash"], *who, given["Name"], given["Type"], given["Size"], expires_ms))
+            return "token_invalid"
+        if len(self.uploads.waiting) >= WAITING_MAX:
+            return "too_many_uploads"
+        owner, expires_ms = session or (GUESTS, GUESTS), entry.time_ms + given["AgeMs"]
+        self.uploads.add(Upload(given["Hash"], *owner, given["Name"], given["Type"], given["Size"], expires_ms))
+        return None
 
-    def apply_picture(self, entry: Entry, accounts: Accounts) -> None:
+    def apply_picture(self, entry: Entry, accounts: Accounts) -> str | None:
+        """Returns and raises like `apply_upload`."""
         given, session = parse(entry.kind, entry.key, entry.value)
         owner, picture = given["Of"], (given["Hash"], given["Size"]) if "Hash" in given else None
         if accounts.session_ended(session, entry.time_ms):
-            accounts.refuse(entry.index, "token_invalid")
-        elif owner != LOGO and owner not in accounts.by_id:
-            accounts.refuse(entry.index, "account_not_found")
-        elif picture and owner != LOGO and owner not in self.pictures and len(self.pictures) >= AVATARS_MAX:
-            accounts.refuse(entry.index, "too_many_files")
-        else:
-            self._set_picture(owner, picture)
+            return "token_invalid"
+        if owner != LOGO and owner not in accounts.by_id:
+            return "account_not_found"
+        if picture and owner != LOGO and owner not in self.pictures and len(self.pictures) >= AVATARS_MAX:
+            return "too_many_files"
+        self._set_picture(owner, picture)
+        return None
 
     def forget_account(self, account: int) -> None:
         self.uploads.forget(account)

@@ -79,30 +79,31 @@ class Hooks:
     def of_room(self, key: bytes) -> list[Hook]:
         return list(self._by_room.get(key, ()))
 
-    def apply(self, entry: Entry, accounts: Accounts, access: Access) -> None:
-        """Raises ValueError if the entry is malformed."""
+    def apply(self, entry: Entry, accounts: Accounts, access: Access) -> str | None:
+        """Returns why the command has no effect, or None. A malformed command raises ValueError."""
         act, session, given = parse_hook(entry.key, entry.value)
-        refusal = None
         if accounts.session_ended(session, entry.time_ms):
-            refusal = "token_invalid"
-        elif act in ("remove", "retry"):
-            refusal = self._change(entry, act, given["ID"])
-        elif (act != "create" or given["By"] not in accounts.by_id) and not accounts.may_administer(given["By"]):
-            refusal = "forbidden"
-        elif act == "create":
-            refusal = self._create(entry, given, access)
-        elif act == "allow":
+            return "token_invalid"
+        if act in ("remove", "retry"):
+            return self._change(entry, act, given["ID"])
+        if (act != "create" or given["By"] not in accounts.by_id) and not accounts.may_administer(given["By"]):
+            return "forbidden"
+        if act == "create":
+            return self._create(entry, given, access)
+        if act == "allow":
             self.allowed = given["Allowed"]
         elif given["Epoch"] != self.epoch:
-            self.epoch = given["Epoch"]
-            # The cluster that was copied may have sent the backlog, under other IDs.
-            for hook in self.outgoing.values():
-                hook.cursor = hook.started_at = entry.index
-            if self.epoch != OFF:
-                for hook in self._incoming():
-                    hook.stopped = False
-        if refusal is not None:
-            accounts.refuse(entry.index, refusal)
+            self._switch(given["Epoch"], entry.index)
+        return None
+
+    def _switch(self, epoch: int, index: int) -> None:
+        self.epoch = epoch
+        # The cluster that was copied may have sent the backlog, under other IDs.
+        for hook in self.outgoing.values():
+            hook.cursor = hook.started_at = index
+        if epoch != OFF:
+            for hook in self._incoming():
+                hook.stopped = False
 
     def _create(self, entry: Entry, given: dict[str, Any], access: Access) -> str | None:
         key, index, by, url = entry.key, entry.index, max(given["By"], LOOPBACK), given["URL"]

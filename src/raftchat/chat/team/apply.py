@@ -23,17 +23,14 @@ class State(Protocol):
     def is_listed(self, key: bytes) -> bool: ...
 
 
-def apply_team(state: State, entry: Entry) -> None:
-    """A malformed command raises ValueError and changes nothing."""
+def apply_team(state: State, entry: Entry) -> str | None:
+    """Returns why the command has no effect, or None. A malformed command raises ValueError and changes nothing."""
     act, given = parse(entry.key, entry.value)
     if state.accounts.session_ended(given["Session"], entry.time_ms):
-        refusal: str | None = "token_invalid"
-    elif "By" in given and not state.accounts.may_administer(given["By"]):
-        refusal = "forbidden"
-    else:
-        refusal = _HANDLERS[act](state, entry, given)
-    if refusal is not None:
-        state.accounts.refuse(entry.index, refusal)
+        return "token_invalid"
+    if "By" in given and not state.accounts.may_administer(given["By"]):
+        return "forbidden"
+    return _HANDLERS[act](state, entry, given)
 
 
 def _audit(state: State, entry: Entry, given: dict[str, Any], what: str, of: object) -> None:
