@@ -96,7 +96,7 @@ def _trace_link(module: Any) -> None:
 
 def _trace_replica(module: Any) -> None:
     _before(module.Replica, "commit", "worker-is-told", lambda self, index: (0, index))
-    _after(module.Replica, "_apply_and_tell", "worker-answered", lambda self, _: (0, self.applied_index))
+    _after(module.Replica, "_apply_and_publish", "worker-answered", lambda self, _: (0, self.applied_index))
 
 
 def _trace_driver(module: Any) -> None:

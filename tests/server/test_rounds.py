@@ -112,7 +112,7 @@ def test_a_round_waits_for_those_who_were_just_answered_and_goes_when_told() -> 
     asked.join("c")
     asked.rounds.begin()
     assert asked.contexts == [1, 2]
-    asked.rounds.leave()
+    asked.rounds.start()
     assert asked.contexts == [1, 2, 3]
-    asked.rounds.leave()
+    asked.rounds.start()
     assert asked.contexts == [1, 2, 3], "one at a time"

@@ -13,7 +13,7 @@ from raftchat import _log
 from raftchat.chat import account_commands
 from raftchat.chat.account_commands import LOOPBACK, By
 from raftchat.chat.policy import Policy
-from raftchat.server.services.replica import CannotBegin
+from raftchat.server.services.replica import UnusableSnapshot
 from tests.server.keeper import Keeper
 from tests.server.support import TIME_MS, FakeRaft, Worker, record, running, wait_for
 from tests.server.test_machines import samples
@@ -100,7 +100,7 @@ def test_a_snapshot_that_cannot_be_used_ends_the_worker_and_the_next_begins_from
 
     with Worker(tmp_path, prepare=prepare) as worker:
         worker._thread.join(10)
-        assert isinstance(worker.error, CannotBegin)
+        assert isinstance(worker.error, UnusableSnapshot)
         assert worker.raft.serving == 0
     assert f"the snapshot {paths[0]} cannot be used" in caplog.text
     # What the supervisor does next. The Raft process may well know of none that is newer.

@@ -74,7 +74,7 @@ class Socket:
         self.acknowledged: list[int] = []
         """IDs."""
         self.taken = 0
-        login = cast("SocketLogin", SimpleNamespace(session=None, over=False))
+        login = cast("SocketLogin", SimpleNamespace(session=None, revoked=False))
         self._posts = SocketPosts(services, self, login, None, waiting_bytes)
         self.answers = self._posts.answers
 

@@ -19,7 +19,7 @@ from uvicorn.protocols.http.httptools_impl import HttpToolsProtocol, RequestResp
 from uvicorn.protocols.websockets.websockets_sansio_impl import WebSocketsSansIOProtocol
 from uvicorn.server import ServerState
 
-from raftchat.server import server
+from raftchat.server import http_server
 from raftchat.server.fast_path import http_protocol
 from raftchat.server.fast_path.cycle import FastCycle
 from raftchat.server.services._fast_posts import FastPost
@@ -50,9 +50,9 @@ BUILT_ON = {
     http_protocol.HttpProtocol: HttpToolsProtocol,
     http_protocol._Flow: FlowControl,
     protocol.SocketProtocol: WebSocketsSansIOProtocol,
-    server._Server: uvicorn.Server,
+    http_server.HttpServer: uvicorn.Server,
 }
-WORKER = Path(server.__file__).parent
+WORKER = Path(http_server.__file__).parent
 
 
 def source(of: type) -> str:

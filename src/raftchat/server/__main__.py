@@ -42,7 +42,7 @@ async def _run(child: ChildConfig) -> int:
             pack=_log.pack,
             web=web_directory(),
             tls=child.settings.get("tls"),
-            logs_audit=child.number == 1,
+            is_primary=child.number == 1,
             sums=Sums(child.fds["counted"], child.number),
             read_vitals=lambda: read_vitals(child.data_dir, child.settings.get("certificates", {})),
         )

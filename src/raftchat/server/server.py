@@ -3,46 +3,35 @@
 from __future__ import annotations
 
 import asyncio
-import contextlib
 import logging
 import os
-import signal
 import socket
-import ssl
-import threading
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from datetime import UTC, datetime
-from functools import partial
 from importlib.resources.abc import Traversable
-from itertools import takewhile
 from typing import Any
 
 import orjson
-import uvicorn
 
 from raftchat.certificates import BadCertificate, Renewable, renewed_server_context, server_context
-from raftchat.chat.accounts import Record
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
 from raftchat.datadir.ownership import snapshots_directory
 from raftchat.datadir.snapshot import NewestRows
-from raftchat.ipc.child import GONE_FOR_GOOD
 from raftchat.ipc.event_loop import serve_socket
 from raftchat.ipc.frames import Hello
 from raftchat.server.app import App
-from raftchat.server.fast_path.cycle import CycleSelector
 from raftchat.server.fast_path.http_protocol import HttpProtocol
-from raftchat.server.fast_path.posts import fast_posts
-from raftchat.server.fast_path.request_head_cache import RequestHeadCache
-from raftchat.server.fast_path.selection import cycle_selector
 from raftchat.server.hooks.sender import Sender
-from raftchat.server.http.limits import Connections, PostLimit, RegistrationLimit
+from raftchat.server.http.limits import PostLimit, RegistrationLimit
 from raftchat.server.http.passwords import Passwords
 from raftchat.server.http.query import segment_decoder
 from raftchat.server.http.slow_clients import SlowClients
+from raftchat.server.http_server import HttpServer
 from raftchat.server.routes.team.links import announce_setup
 from raftchat.server.services.audience import Audience
+from raftchat.server.services.audit_log import AuditLog
 from raftchat.server.services.counters import Counters, Sums
 from raftchat.server.services.files import WorkerFiles
 from raftchat.server.services.hub import Hub
@@ -56,72 +45,10 @@ from raftchat.server.services.services import Services
 from raftchat.server.services.social.social import Social
 from raftchat.server.services.socket_login import SocketLogins
 from raftchat.server.services.visibility import RoomVisibility
-from raftchat.server.websocket.protocol import SocketProtocol, socket_protocol
 
 log = logging.getLogger(__name__)
 
 _SWEEP_INTERVAL_S = 1.0
-
-
-class _Server(uvicorn.Server):
-    """Exits with code 0 when asked to stop. uvicorn's own server would re-raise the signal."""
-
-    def __init__(
-        self,
-        config: uvicorn.Config,
-        on_started: Callable[[], None],
-        tls: ssl.SSLContext | None,
-        handshake_timeout_s: float,
-    ) -> None:
-        super().__init__(config)
-        self._on_started = on_started
-        self._tls = tls
-        self._handshake_timeout_s = handshake_timeout_s if tls is not None else None
-
-    async def startup(self, sockets: list[socket.socket] | None = None) -> None:
-        """Like uvicorn's startup on existing sockets, but with our TLS handshake timeout instead of one minute."""
-        assert sockets is not None
-        loop, config = asyncio.get_running_loop(), self.config
-        assert isinstance(config.http, type)
-        assert issubclass(config.http, HttpProtocol)
-        protocol = partial(config.http, config=config, server_state=self.server_state, app_state={}, _loop=loop)
-        self.servers = [
-            await loop.create_server(
-                protocol,
-                sock=sock,
-                ssl=self._tls,
-                backlog=config.backlog,
-                ssl_handshake_timeout=self._handshake_timeout_s,
-            )
-            for sock in sockets
-        ]
-        self.started = True
-        self._on_started()
-
-    @contextlib.contextmanager
-    def capture_signals(self) -> Iterator[None]:
-        if threading.current_thread() is not threading.main_thread():
-            yield  # Only the main thread can handle signals. Other callers use `stop`.
-            return
-        loop = asyncio.get_running_loop()
-        for number in (signal.SIGTERM, signal.SIGINT):
-            loop.add_signal_handler(number, self.stop)
-        loop.add_signal_handler(GONE_FOR_GOOD, self.stop_for_good)
-        try:
-            yield
-        finally:
-            for number in (signal.SIGTERM, signal.SIGINT, GONE_FOR_GOOD):
-                loop.remove_signal_handler(number)
-
-    def stop(self) -> None:
-        self.should_exit = True
-
-    def stop_for_good(self) -> None:
-        sockets = self.config.ws
-        assert isinstance(sockets, type)
-        assert issubclass(sockets, SocketProtocol)
-        sockets.may_restart = False
-        self.stop()
 
 
 class WorkerServer:
@@ -137,14 +64,14 @@ class WorkerServer:
         time_ms: Callable[[], int] = lambda: time.time_ns() // 1_000_000,
         random_bytes: Callable[[int], bytes] = os.urandom,
         tls: tuple[str, str] | None = None,
-        logs_audit: bool = True,
+        is_primary: bool = True,
         sums: Sums | None = None,
         read_vitals: Callable[[], dict[str, Any]] = dict,
     ) -> None:
         """Must be called in the event loop that will run the worker. Raises BadCertificate.
 
         `open_reader(log directory)` and `pack` come from `_log`. `load_state(path)` reads a snapshot. `tls`: paths of
-        certificate and key, or None for plain HTTP. `logs_audit`: this is the node's one worker that logs the actions
+        certificate and key, or None for plain HTTP. `is_primary`: this is the node's one worker that logs the actions
         of administrators and owners, and sends outgoing hooks. `sums`: counters shared by all workers, if several.
         """
         self._tls = tls
@@ -190,11 +117,9 @@ class WorkerServer:
             random_bytes=random_bytes,
         )
         self._hook_sender = Sender(services)
-        self._logs_audit = logs_audit
-        self._audited: dict[str, int] = {}
-        """The ID of the last record seen in each audit trail."""
-        settings = self._uvicorn(App(services, web), cycle_selector(services))
-        self._server = _Server(settings, self._announce, self._tls_context, config.tls_handshake_timeout_ms / 1000)
+        self._audit_log = AuditLog(self._replica)
+        self._is_primary = is_primary
+        self._server = HttpServer(services, App(services, web), self._announce, self._tls_context)
         self._stopping = False
         self._newest_rows: NewestRows | None = None
 
@@ -205,7 +130,7 @@ class WorkerServer:
         """
         await serve_socket(lambda: self._link, ipc)
         tasks = [self._loop.create_task(each) for each in (self._sweep(), self._send_heartbeats())]
-        if self._logs_audit:  # One worker of each node.
+        if self._is_primary:
             tasks.append(self._loop.create_task(self._hook_sender.run()))
         if url:
             tasks.append(self._loop.create_task(announce_setup(self._services, url)))
@@ -237,42 +162,6 @@ class WorkerServer:
         except BadCertificate as error:
             log.error("The certificate stays as it was: %s", error)
 
-    def _uvicorn(self, app: App, select_cycle: CycleSelector) -> uvicorn.Config:
-        config = self._config
-        connections = Connections(config)
-        head_cache = RequestHeadCache(config)
-        fast = fast_posts(self._services, head_cache)
-        self._link.pending.tell = fast.tell
-        return uvicorn.Config(
-            app,
-            http=type(
-                "HttpProtocol",
-                (HttpProtocol,),
-                {
-                    "limits": config,
-                    "select_cycle": staticmethod(select_cycle),
-                    "head_cache": head_cache,
-                    "fast_posts": fast,
-                    "addresses": connections,
-                    "slow_clients": self._services.slow_clients,
-                },
-            ),
-            ws=socket_protocol(config, connections),
-            ws_max_size=config.socket_frame_max_bytes,
-            ws_ping_interval=config.socket_ping_interval_ms / 1000,
-            ws_ping_timeout=config.socket_ping_timeout_ms / 1000,
-            ws_per_message_deflate=False,
-            workers=1,  # Without this and the next argument, uvicorn reads the environment.
-            forwarded_allow_ips=[],
-            lifespan="off",
-            interface="asgi3",
-            log_config=None,
-            access_log=False,
-            proxy_headers=False,
-            server_header=False,
-            timeout_graceful_shutdown=max(1, config.shutdown_timeout_ms // 1000),
-        )
-
     # From the link and the replica
 
     def _connect_callbacks(self) -> None:
@@ -297,9 +186,7 @@ class WorkerServer:
         state.access.on_change = self._audience.changed
         state.my_rooms.on_change = self._services.own_rooms.changed
         state.topics.on_change = self._services.social.topics.changed
-        for who, acts in (("An administrator", state.accounts.audit), ("An owner", state.access.acts)):
-            # The actions in a snapshot were logged when they happened, perhaps by the cluster that was copied.
-            self._audited[who] = acts[-1].id if acts else 0
+        self._audit_log.skip_present()
 
     def _on_applied(self) -> None:
         self._services.logins.changed()
@@ -307,15 +194,8 @@ class WorkerServer:
         self._services.own_rooms.applied()
         self._hook_sender.applied()
         self._services.social.applied()
-        state = self._replica.state
-        for who, acts in (("An administrator", state.accounts.audit), ("An owner", state.access.acts)):
-            if acts and acts[-1].id > self._audited[who]:
-                seen, self._audited[who] = self._audited[who], acts[-1].id
-                new = list(takewhile(partial(_is_newer, seen), reversed(acts)))
-                # Actions that are replayed at start were logged when they happened.
-                if self._logs_audit and self._replica.replayed:
-                    for act in reversed(new):
-                        log.info("%s acts: %s", who, f"{act.what} {act.of}".strip(), extra=act.log_fields())
+        if self._is_primary:
+            self._audit_log.applied()
 
     def _announce(self) -> None:
         """Report that the worker serves, once its sockets are open and the log is replayed."""
@@ -392,7 +272,3 @@ class WorkerServer:
             self._sent = counters
             self._services.sums.update(counters)
             self._link.send_counters(counters)
-
-
-def _is_newer(than: int, act: Record) -> bool:
-    return act.id > than

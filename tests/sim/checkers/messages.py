@@ -134,7 +134,7 @@ class Messages(Checker):
         state, reader = node.keeper.state, node.keeper.reader
         said: dict[int, bytes] = {}
         first_index = node.keeper.view().segments[0].base_index
-        frames = edited_frames.ChangedFrames(state.changes, reader, partial(render_messages, state, reader)).frames(
+        frames = edited_frames.EditedFrames(state.changes, reader, partial(render_messages, state, reader)).frames(
             first_index, state.applied_index, None, lambda key: room.floor if (room := state.room(key)) else None
         )
         for _, payload in frames:

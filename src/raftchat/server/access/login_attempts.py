@@ -30,7 +30,7 @@ class Attempt:
     near: bool
 
     def succeeded(self) -> None:
-        self.services.link.send_right(self.account, self.address, near=self.near)
+        self.services.link.send_password_correct(self.account, self.address, near=self.near)
 
     def failed(self) -> Problem:
         """Count the failure and return its answer, which is the same for a wrong name and a wrong password."""

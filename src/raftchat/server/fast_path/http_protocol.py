@@ -113,7 +113,7 @@ class HttpProtocol(FastConnection, HttpToolsProtocol):
         if in_between and self._make is not None and self._begun == 1 and self.arriving_since_s is None:
             cycle = self.cycle
             if cycle.keep_alive:
-                self.head_cache.learn(data, len(cycle.body), self._make)
+                self.head_cache.store(data, len(cycle.body), self._make)
 
     def _parse(self, data: bytes) -> None:
         self._begun = 0

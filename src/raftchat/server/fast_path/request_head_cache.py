@@ -13,7 +13,7 @@ from raftchat.server.fast_path.cycle import MakeCycle
 HEAD_END = b"\r\n\r\n"
 
 
-class Known(NamedTuple):
+class CachedHead(NamedTuple):
     make: MakeCycle
     body_size_bytes: int
 
@@ -22,7 +22,7 @@ class RequestHeadCache:
     """Evicts the oldest head when it is full. Only `find` is on the hot path."""
 
     def __init__(self, config: Config) -> None:
-        self._heads: dict[bytes, Known] = {}
+        self._heads: dict[bytes, CachedHead] = {}
         self._count_max = config.known_heads_max
         self._size_max_bytes = config.known_head_max_bytes
         self.find = self._heads.get
@@ -31,7 +31,7 @@ class RequestHeadCache:
     def __len__(self) -> int:
         return len(self._heads)
 
-    def learn(self, request: bytes, body_size_bytes: int, make: MakeCycle) -> None:
+    def store(self, request: bytes, body_size_bytes: int, make: MakeCycle) -> None:
         """Cache the head of `request`, which came in one read and was parsed as exactly one keep-alive request.
 
         It is not cached if its end is ambiguous: a line does not end in CR LF, or the parser skipped bytes after the
@@ -49,4 +49,4 @@ class RequestHeadCache:
             return
         if len(self._heads) >= self._count_max:
             del self._heads[next(iter(self._heads))]
-        self._heads[head] = Known(make, body_size_bytes)
+        self._heads[head] = CachedHead(make, body_size_bytes)

@@ -185,7 +185,7 @@ class Pages:
             return known.body, known.link
         page = self._select(request, room)
         body, link = self._render(request, page)
-        services.page_cache.learn(request, room, body, link, page.ids)
+        services.page_cache.store(request, room, body, link, page.ids)
         return body, link
 
     def _select(self, request: PageRequest, room: Room) -> Page:

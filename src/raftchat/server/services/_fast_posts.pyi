@@ -7,7 +7,7 @@ from raftchat.chat.accounts import Session
 from raftchat.ipc.outcome import Outcome
 from raftchat.server.access.identity import Credential
 from raftchat.server.fast_path.cycle import Connection, FastCycle
-from raftchat.server.fast_path.request_head_cache import Known
+from raftchat.server.fast_path.request_head_cache import CachedHead
 from raftchat.server.services._fast_connection import FastConnection
 from raftchat.server.services.link import RaftLink
 from raftchat.server.services.pending import Resolve
@@ -70,7 +70,7 @@ class Outbox:
 class FastPosts:
     def __init__(
         self,
-        find: Callable[[bytes], Known | None],
+        find: Callable[[bytes], CachedHead | None],
         link: RaftLink,
         identify: Callable[[Credential], Session | None],
         may_post: Callable[[Session | None, bytes, bytes], bool],

@@ -26,7 +26,7 @@ class Login(Protocol):
 
 
 class _Listener:
-    __slots__ = ("account", "conversation", "heard", "login", "rooms")
+    __slots__ = ("account", "conversation", "login", "rooms", "subscription")
 
     def __init__(self, rooms: Rooms, login: Login, conversation: bool) -> None:
         self.conversation = conversation
@@ -34,7 +34,7 @@ class _Listener:
         self.login = login
         self.account = 0
         """Its key in `_by_account`; 0 for a guest."""
-        self.heard: tuple[Rooms, frozenset[bytes]] = (NONE, NONE)
+        self.subscription: tuple[Rooms, frozenset[bytes]] = (NONE, NONE)
 
 
 class _Change(NamedTuple):
@@ -61,15 +61,15 @@ class Audience:
         for key in rooms or ():
             self._by_room.setdefault(key, {})[sink] = None
         self._index_by_account(sink, listener)
-        listener.heard = self._may_hear(listener)
-        self._hub.subscribe(sink, *listener.heard, listener.conversation)
+        listener.subscription = self._allowed_rooms(listener)
+        self._hub.subscribe(sink, *listener.subscription, listener.conversation)
 
     def unsubscribe(self, sink: Sink) -> None:
         """Does nothing if `sink` is not subscribed."""
         listener = self._listeners.pop(sink, None)
         if listener is None:
             return
-        self._hub.unsubscribe(sink, *listener.heard, listener.conversation)
+        self._hub.unsubscribe(sink, *listener.subscription, listener.conversation)
         for key in listener.rooms or ():
             _remove(self._by_room, key, sink)
         _remove(self._by_account, listener.account, sink)
@@ -120,13 +120,13 @@ class Audience:
         self._by_account.setdefault(listener.account, {})[sink] = None
 
     def _regroup(self, sink: Sink, listener: _Listener) -> None:
-        heard = self._may_hear(listener)
-        if heard != listener.heard:
-            self._hub.unsubscribe(sink, *listener.heard, listener.conversation)
-            listener.heard = heard
-            self._hub.subscribe(sink, *heard, listener.conversation)
+        subscription = self._allowed_rooms(listener)
+        if subscription != listener.subscription:
+            self._hub.unsubscribe(sink, *listener.subscription, listener.conversation)
+            listener.subscription = subscription
+            self._hub.subscribe(sink, *subscription, listener.conversation)
 
-    def _may_hear(self, listener: _Listener) -> tuple[Rooms, frozenset[bytes]]:
+    def _allowed_rooms(self, listener: _Listener) -> tuple[Rooms, frozenset[bytes]]:
         session = listener.login.session
         if listener.rooms is None:
             return None, self._visibility.private_rooms(session)

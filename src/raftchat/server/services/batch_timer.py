@@ -19,15 +19,15 @@ class BatchTimer:
         self,
         config: Config,
         loop: asyncio.AbstractEventLoop,
-        leave: Callable[[], None],
+        send: Callable[[], None],
         return_max_ms: int | None = None,
     ) -> None:
-        """`leave()` is called when the wait ends. `return_max_ms` overrides `config.post_return_max_ms`."""
+        """`send()` is called when the wait ends. `return_max_ms` overrides `config.post_return_max_ms`."""
         self._loop = loop
         self._wait_max_s = config.post_gather_max_ms / 1000
         self._return_max_s = (config.post_return_max_ms if return_max_ms is None else return_max_ms) / 1000
         self._return_min = config.post_return_min_posts
-        self._leave = leave
+        self._send = send
         self._returning = 0
         self._timer: asyncio.TimerHandle | None = None
 
@@ -36,13 +36,13 @@ class BatchTimer:
         if count >= self._return_min:
             self.stop()
             self._returning = count
-            self._timer = self._loop.call_later(self._return_max_s, self._is_over)
+            self._timer = self._loop.call_later(self._return_max_s, self._on_timeout)
 
-    def holds(self, waiting: int, under_way: int) -> bool:
+    def holds(self, waiting: int, in_flight: int) -> bool:
         """Whether to keep holding the waiting requests. Ask again whenever either number changes."""
-        if waiting < under_way + self._returning:
+        if waiting < in_flight + self._returning:
             if self._timer is None:
-                self._timer = self._loop.call_later(self._wait_max_s, self._is_over)
+                self._timer = self._loop.call_later(self._wait_max_s, self._on_timeout)
             return True
         self.stop()
         return False
@@ -53,7 +53,7 @@ class BatchTimer:
             self._timer.cancel()
             self._timer = None
 
-    def _is_over(self) -> None:
+    def _on_timeout(self) -> None:
         self._timer = None
         self._returning = 0
-        self._leave()
+        self._send()

@@ -17,7 +17,7 @@ class Reader(FrameSource, rendering.Reader, Protocol):
     """The part of `_log.LogReader` that is needed."""
 
 
-class ChangedFrames:
+class EditedFrames:
     """A FrameSource that shows messages in their current form, and adds a frame for each message's last change."""
 
     def __init__(self, changes: Changes, reader: Reader, messages: Callable[[bytes, Sequence[int]], bytes]) -> None:

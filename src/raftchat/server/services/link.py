@@ -9,7 +9,7 @@ import asyncio
 import logging
 from collections.abc import Callable, Iterator
 from math import inf
-from typing import Any, NamedTuple, TypeVar, cast
+from typing import Any, NamedTuple, cast
 
 import orjson
 
@@ -25,11 +25,9 @@ from raftchat.server.services.batch_timer import BatchTimer
 from raftchat.server.services.pending import PendingPosts
 from raftchat.server.services.rounds import ReadRounds
 
-_log = logging.getLogger(__name__)
+log = logging.getLogger(__name__)
 
 _EXPIRE_INTERVAL_MS = 250
-
-T = TypeVar("T")
 
 
 class KeyedRecord(NamedTuple):
@@ -71,7 +69,7 @@ class RaftLink(asyncio.Protocol):
         """The Raft process is not reading. Timed-out proposals are no longer pending, but still fill the buffer."""
         self._rounds = ReadRounds(
             lambda context: self._send(frames.encode_read(context)),
-            BatchTimer(config, loop, lambda: self._rounds.leave(), config.read_return_max_ms),
+            BatchTimer(config, loop, lambda: self._rounds.start(), config.read_return_max_ms),
         )
         self.waiting = self._rounds.waiting
         """Reads for the next round."""
@@ -79,10 +77,8 @@ class RaftLink(asyncio.Protocol):
         """(context, index) of a read round that was answered in the frames being processed."""
         self._context = 0
         """The number of the last request made by `_ask`."""
-        self._status: dict[int, asyncio.Future[bytes]] = {}
-        self._changes: dict[int, asyncio.Future[ChangeResult]] = {}
-        self._attempts: dict[int, asyncio.Future[int]] = {}
-        self._files: dict[int, asyncio.Future[tuple[Holding, bytes]]] = {}
+        self._requests: dict[int, tuple[asyncio.Future[Any], type[Exception]]] = {}
+        """By that number: the future of its answer, and what it raises if the connection is lost meanwhile."""
         self._handlers: dict[int, Callable[[memoryview], None]] = {
             FrameType.HELLO: lambda body: self.on_hello(frames.decode_hello(body)),
             FrameType.SEGMENT: lambda body: self.on_segment(*frames.decode_segment(body)),
@@ -95,9 +91,9 @@ class RaftLink(asyncio.Protocol):
             FrameType.REFUSED: self._on_refused,
             FrameType.READ_AT: self._on_read_at,
             FrameType.STATUS_IS: self._on_status,
-            FrameType.CHANGED: lambda body: _resolve(self._changes, *frames.decode_changed(body)),
-            FrameType.FILES_ARE: lambda body: _resolve(self._files, *file_requests.decode_answer(body)),
-            FrameType.ATTEMPTED: lambda body: _resolve(self._attempts, *frames.decode_attempted(body)),
+            FrameType.CHANGED: lambda body: self._resolve(*frames.decode_changed(body)),
+            FrameType.FILES_ARE: lambda body: self._resolve(*file_requests.decode_answer(body)),
+            FrameType.ATTEMPTED: lambda body: self._resolve(*frames.decode_attempted(body)),
         }
 
     @property
@@ -165,7 +161,7 @@ class RaftLink(asyncio.Protocol):
 
         Raises TimeoutError or ConnectionError if there is no answer.
         """
-        answer = await self._ask(self._status, lambda context: frames.encode_status(context, view=view), timeout_ms)
+        answer = await self._ask(lambda context: frames.encode_status(context, view=view), timeout_ms)
         status: dict[str, Any] = orjson.loads(answer)
         return status
 
@@ -174,42 +170,52 @@ class RaftLink(asyncio.Protocol):
 
         Raises TimeoutError if the outcome is unknown, and ConnectionError if the request was certainly not sent.
         """
-        return await self._ask(self._changes, lambda context: frames.encode_change(context, change), timeout_ms)
+        result: ChangeResult = await self._ask(
+            lambda context: frames.encode_change(context, change), timeout_ms, TimeoutError
+        )
+        return result
 
     async def attempt(self, account: bytes, address: bytes, *, near: bool, timeout_ms: int) -> int:
         """Ask to try a password. Returns the milliseconds to wait, or 0 if the attempt is allowed and was counted.
 
         Raises TimeoutError or ConnectionError if there is no answer.
         """
-        return await self._ask(
-            self._attempts, lambda context: frames.encode_attempt(context, account, address, near=near), timeout_ms
+        wait_ms: int = await self._ask(
+            lambda context: frames.encode_attempt(context, account, address, near=near), timeout_ms
         )
+        return wait_ms
 
     async def files(self, request: dict[str, Any]) -> tuple[Holding, bytes]:
         """Send a request of `ipc/file_requests.py`. FAILED if there is no answer."""
         timeout_ms = self._config.file_request_timeout_ms
         try:
-            return await self._ask(
-                self._files, lambda number: file_requests.encode_request(number, request), timeout_ms
-            )
+            holding, answer = await self._ask(lambda number: file_requests.encode_request(number, request), timeout_ms)
         except (TimeoutError, ConnectionError):
             return Holding.FAILED, b""
+        return holding, answer
 
-    async def _ask(self, futures: dict[int, asyncio.Future[T]], encode: Callable[[int], bytes], timeout_ms: int) -> T:
+    async def _ask(
+        self, encode: Callable[[int], bytes], timeout_ms: int, if_lost: type[Exception] = ConnectionError
+    ) -> Any:
         """Send the frame `encode(context)` and wait for the answer with the same context."""
         if not self.connected or self._write_paused:
             raise ConnectionError("the Raft process is not connected, or does not read")
         self._context += 1
         context = self._context
-        futures[context] = self._loop.create_future()
+        future = self._loop.create_future()
+        self._requests[context] = future, if_lost
         try:
             self._send(encode(context))
             async with asyncio.timeout(timeout_ms / 1000):
-                return await futures[context]
+                return await future
         finally:
-            del futures[context]
+            del self._requests[context]
 
-    def send_right(self, account: bytes, address: bytes, *, near: bool) -> None:
+    def _resolve(self, context: int, answer: object) -> None:
+        if context in self._requests and not (future := self._requests[context][0]).done():
+            future.set_result(answer)
+
+    def send_password_correct(self, account: bytes, address: bytes, *, near: bool) -> None:
         """Report that the password of an attempt was correct."""
         self._send(frames.encode_attempt(0, account, address, near=near, right=True))
 
@@ -254,21 +260,13 @@ class RaftLink(asyncio.Protocol):
         self.pending.abandon()
         self.waiting.deadline_ms = 0
         self._rounds.expire(inf)
-        for future in self._status.values():
+        for future, error in self._requests.values():
             if not future.done():
-                future.set_exception(ConnectionError("the Raft process is gone"))
-        for attempted in self._attempts.values():
-            if not attempted.done():
-                attempted.set_exception(ConnectionError("the Raft process is gone"))
-        for changed in self._changes.values():
-            if not changed.done():
-                changed.set_exception(TimeoutError("the Raft process is gone"))
-        for context in self._files:
-            _resolve(self._files, context, (Holding.FAILED, b""))
+                future.set_exception(error("the Raft process is gone"))
         self.on_lost(exc)
 
     def data_received(self, data: bytes) -> None:
-        under_way = self.pending.posts
+        in_flight = self.pending.posts
         try:
             for frame_type, body in self._reader.feed(data):
                 handler = self._handlers.get(frame_type)
@@ -276,7 +274,7 @@ class RaftLink(asyncio.Protocol):
                     raise frames.BadFrame(f"unknown type {frame_type}")
                 handler(body)
         except frames.BadFrame:
-            _log.exception("The Raft process sent an invalid frame")
+            log.exception("The Raft process sent an invalid frame")
             self.close()
             return
         self.on_turn()
@@ -284,8 +282,8 @@ class RaftLink(asyncio.Protocol):
             # Answer after `on_turn`, which may have applied the entries that these reads need.
             answered, self._answered = self._answered, None
             self._rounds.answer(*answered)
-        if self.pending.posts < under_way:
-            self._batch_timer.decided(under_way - self.pending.posts)
+        if self.pending.posts < in_flight:
+            self._batch_timer.decided(in_flight - self.pending.posts)
             if self.outbox:
                 # Deferred, so that posts already waiting in socket buffers join the batch.
                 self._flush_soon()
@@ -320,7 +318,7 @@ class RaftLink(asyncio.Protocol):
 
     def _on_status(self, body: memoryview) -> None:
         context, status = frames.decode_status_is(body)
-        _resolve(self._status, context, bytes(status))
+        self._resolve(context, bytes(status))
 
     def _send(self, frame: bytes) -> None:
         if self.connected and self._transport is not None:
@@ -393,9 +391,3 @@ class RaftLink(asyncio.Protocol):
             self.pending.expire(now_ms)
             self._rounds.expire(now_ms)
             self._loop.call_later(_EXPIRE_INTERVAL_MS / 1000, self._expire)
-
-
-def _resolve(futures: dict[int, asyncio.Future[T]], context: int, answer: T) -> None:
-    future = futures.get(context)
-    if future is not None and not future.done():
-        future.set_result(answer)

@@ -60,31 +60,31 @@ class PageCache:
         return True
 
     def find(self, request: Hashable, room: Room) -> CachedPage | None:
-        known = self._pages.get(request)
+        page = self._pages.get(request)
         if (
-            known is not None
-            and known.last_id == room.last_id
-            and known.first_id == room.first_id
-            and known.floor == room.floor
-            and (known.checked == self._count or self._is_unchanged(known, room.name.encode()))
+            page is not None
+            and page.last_id == room.last_id
+            and page.first_id == room.first_id
+            and page.floor == room.floor
+            and (page.checked == self._count or self._is_unchanged(page, room.name.encode()))
         ):
-            return known
+            return page
         return None
 
-    def learn(self, request: Hashable, room: Room, body: bytes, link: bytes, ids: Sequence[int] = ()) -> None:
+    def store(self, request: Hashable, room: Room, body: bytes, link: bytes, ids: Sequence[int] = ()) -> None:
         """Store the response to `request` for the room's current state. `ids`: of its messages, ascending."""
         size_bytes = len(body) + _ENTRY_BYTES
         if size_bytes * 16 > self._size_max_bytes:
             return
-        self._forget(request)
+        self._evict(request)
         if self.size_bytes + size_bytes > self._size_max_bytes:
             for oldest in list(self._pages)[: len(self._pages) // 4 + 1]:
-                self._forget(oldest)
+                self._evict(oldest)
         shown = range(ids[0], ids[-1] + 1) if ids else range(0)
         self._pages[request] = CachedPage(room.floor, room.first_id, room.last_id, body, link, shown, self._count)
         self.size_bytes += size_bytes
 
-    def _forget(self, request: Hashable) -> None:
-        known = self._pages.pop(request, None)
-        if known is not None:
-            self.size_bytes -= len(known.body) + _ENTRY_BYTES
+    def _evict(self, request: Hashable) -> None:
+        page = self._pages.pop(request, None)
+        if page is not None:
+            self.size_bytes -= len(page.body) + _ENTRY_BYTES

@@ -27,7 +27,7 @@ from raftchat.chat.state import ChatState
 from raftchat.config import Config
 from raftchat.ipc.frames import Leader
 from raftchat.server.services.conversation_frames import ConversationFrames
-from raftchat.server.services.edited_frames import ChangedFrames
+from raftchat.server.services.edited_frames import EditedFrames
 from raftchat.server.services.hub import FrameSource, Hub
 from raftchat.server.services.pending import PendingPosts
 
@@ -37,7 +37,7 @@ _SLICE_MIN = 256
 _SLICE_MAX = 65_536
 _SLICE_TIME_MAX_S = 0.005
 _UNMAP_INTERVAL_S = 0.01
-_APART = frozenset((KIND_ACCESS,))
+_SLICE_BREAKS = frozenset((KIND_ACCESS,))
 """Commands that change who may read a room. Earlier messages are published first, under the old rights."""
 
 
@@ -61,7 +61,7 @@ class NotApplied(Exception):
     """The entry that was waited for was not applied in time, or will not be."""
 
 
-class CannotBegin(Exception):
+class UnusableSnapshot(Exception):
     """The snapshot is damaged, or a newer one has replaced it. The restarted worker is given another one."""
 
 
@@ -152,7 +152,7 @@ class Replica:
             try:
                 self.state = self._load_state(snapshot)
             except Exception as error:
-                self._fail(CannotBegin(f"the snapshot {snapshot} cannot be used: {error}"))
+                self._fail(UnusableSnapshot(f"the snapshot {snapshot} cannot be used: {error}"))
             else:
                 self.committed_index = self.state.applied_index
 
@@ -232,18 +232,18 @@ class Replica:
 
     def _apply(self, first: int, last: int) -> None:
         while self.applied_index < last:
-            self._apply_and_tell(self.applied_index + 1, last)
+            self._apply_and_publish(self.applied_index + 1, last)
         while self._waiting and self._waiting[0][0] <= last:
             future = heapq.heappop(self._waiting)[2]
             if not future.done():
                 future.set_result(None)
 
-    def _apply_and_tell(self, first: int, last: int) -> None:
-        """Apply and publish up to `last`, or up to the next command in `_APART`."""
+    def _apply_and_publish(self, first: int, last: int) -> None:
+        """Apply and publish up to `last`, or up to the next command in `_SLICE_BREAKS`."""
         state = self.state
         time_ms, clock_s = state.applied_time_ms, self._clock_s()
         counted_ms = time_ms + (clock_s - self._time_known_s) * 1000
-        apply.advance(state, self.reader, first, last, stop_before=_APART if self._hub.watched else ())
+        apply.advance(state, self.reader, first, last, stop_before=_SLICE_BREAKS if self._hub.watched else ())
         last = state.applied_index
         if state.applied_time_ms != time_ms:
             self._time_known_s = clock_s
@@ -257,7 +257,7 @@ class Replica:
             self.on_changed(each.key, each.id)
         self._decide()
         self.on_applied()
-        source = ChangedFrames(state.changes, self.reader, self.messages) if edits else self.reader
+        source = EditedFrames(state.changes, self.reader, self.messages) if edits else self.reader
         conversation = ConversationFrames(source, changed, self._message_if_readable) if changed else None
         self._hub.publish(source, first, last, state.access.rooms, conversation)
 

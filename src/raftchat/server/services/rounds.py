@@ -21,23 +21,23 @@ class BatchTimer(Protocol):
     """The part of `batch_timer.BatchTimer` that rounds use."""
 
     def decided(self, count: int) -> None: ...
-    def holds(self, waiting: int, under_way: int) -> bool: ...
+    def holds(self, waiting: int, in_flight: int) -> bool: ...
 
 
 class ReadRounds:
     def __init__(self, send: Callable[[int], None], batch_timer: BatchTimer) -> None:
         """`send(context)` asks the Raft process, which replies through `answer`. `batch_timer` holds reads back so that
-        more can join. It must call `leave` when the wait ends."""
+        more can join. It must call `start` when the wait ends."""
         self._send = send
         self._batch_timer = batch_timer
         self._context = 0
-        self._flying: list[Read] = []
+        self._in_flight: list[Read] = []
         self.waiting = Waiting()
         """The reads for the next round."""
         self.rounds = 0
 
     def __len__(self) -> int:
-        return len(self._flying) + len(self.waiting.reads)
+        return len(self._in_flight) + len(self.waiting.reads)
 
     def join(self, deadline_ms: float, resolve: Resolve) -> None:
         """Wait for a round that has not begun yet; `begin` must be called at the end of the turn."""
@@ -46,25 +46,25 @@ class ReadRounds:
     def begin(self) -> None:
         """Start a round for all waiting reads, unless one is in flight or the batch timer holds them."""
         count = len(self.waiting.reads)
-        if count and not self._flying and not self._batch_timer.holds(count, 0):
-            self.leave()
+        if count and not self._in_flight and not self._batch_timer.holds(count, 0):
+            self.start()
 
-    def leave(self) -> None:
+    def start(self) -> None:
         """Like `begin`, but without waiting for more reads."""
-        if self._flying or not self.waiting.reads:
+        if self._in_flight or not self.waiting.reads:
             return
-        self._flying = self._take()
+        self._in_flight = self._take()
         self._context += 1
         self.rounds += 1
         self._send(self._context)
 
     def answer(self, context: int, index: int) -> None:
-        if context == self._context and self._flying:
+        if context == self._context and self._in_flight:
             self._end(index)
 
     def expire(self, now_ms: float) -> None:
         """Reads that have waited up to their deadline fail. A round that is overdue does not hold up the next one."""
-        overdue = bool(self._flying) and self._flying[0][0] <= now_ms
+        overdue = bool(self._in_flight) and self._in_flight[0][0] <= now_ms
         for deadline_ms, resolve in self._take():
             if deadline_ms <= now_ms:
                 resolve(0)
@@ -74,10 +74,10 @@ class ReadRounds:
             self._end(0)
 
     def _end(self, index: int) -> None:
-        flown, self._flying = self._flying, []
-        tell(flown, index)
+        answered, self._in_flight = self._in_flight, []
+        tell(answered, index)
         # Most of these clients ask again soon, so the next round briefly waits for them.
-        self._batch_timer.decided(len(flown) + len(self.waiting.reads))
+        self._batch_timer.decided(len(answered) + len(self.waiting.reads))
         self.begin()
 
     def _take(self) -> list[Read]:

@@ -18,15 +18,15 @@ class Closing(Protocol):
 
 
 class SocketLogin:
-    __slots__ = ("_logins", "over", "session", "socket")
+    __slots__ = ("_logins", "revoked", "session", "socket")
 
     def __init__(self, logins: SocketLogins, socket: Closing) -> None:
         self._logins = logins
         self.socket = socket
         self.session: Session | None = None
         """None for a guest."""
-        self.over = False
-        """The session has ended and the socket was closed. Its earlier posts may still be queued."""
+        self.revoked = False
+        """The session was revoked or has expired, and the socket was closed. Its earlier posts may still be queued."""
 
     def begin(self, session: Session) -> None:
         self.session = session
@@ -70,5 +70,5 @@ class SocketLogins:
         assert session is not None
         if not is_alive(self._replica, session):
             self._open.discard(login)
-            login.over = True
+            login.revoked = True
             login.socket.end(POLICY_VIOLATION, "token_invalid")

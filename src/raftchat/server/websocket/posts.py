@@ -138,7 +138,7 @@ class SocketPosts:
 
     async def _prepare_and_propose(self, post: _Post) -> None:
         body, members = parsed(post.frame), None
-        if post.needs_preparing and not self._login.over:
+        if post.needs_preparing and not self._login.revoked:
             try:
                 members = await prepared(self._services, post.room, body, self._login.session)
             except Problem as problem:
@@ -156,7 +156,7 @@ class SocketPosts:
         self._on_all_sockets.total += size_bytes
 
     def _propose(self, key: str | None, room: bytes, body: dict[str, Any], members: Members | None = None) -> None:
-        if self._login.over:
+        if self._login.revoked:
             self._end(key, None)
             return
         services, session = self._services, self._login.session

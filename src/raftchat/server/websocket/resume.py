@@ -13,7 +13,7 @@ import orjson
 
 from raftchat.chat.conversation.store import Changed
 from raftchat.server.services.conversation_frames import ConversationFrames, MissedChanges
-from raftchat.server.services.edited_frames import ChangedFrames
+from raftchat.server.services.edited_frames import EditedFrames
 from raftchat.server.services.hub import FrameSource, Rooms, frame_head, text_frame
 from raftchat.server.services.replica import Replica
 from raftchat.server.services.services import Services
@@ -95,7 +95,7 @@ class Resume:
 
     def _source(self, changed: list[Changed]) -> FrameSource:
         replica, state = self._replica, self._replica.state
-        source = ChangedFrames(state.changes, replica.reader, replica.messages) if state.changes else replica.reader
+        source = EditedFrames(state.changes, replica.reader, replica.messages) if state.changes else replica.reader
         latest = list(filter(state.conversation.is_latest, changed))
         return ConversationFrames(source, latest, replica.message) if latest else source
 

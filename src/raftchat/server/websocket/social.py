@@ -47,7 +47,7 @@ class SocketSocial:
             key = orjson.loads(payload)["Typing"]["RoomName"].encode()
         except (ValueError, KeyError, TypeError, AttributeError):
             return False
-        if self._login.session is not None and not self._login.over:
+        if self._login.session is not None and not self._login.revoked:
             self._social.typing.types(self._login.session, key)
         return True
 
@@ -61,4 +61,4 @@ class SocketSocial:
     async def _send_topics(self, keys: list[bytes]) -> None:
         for key in keys:
             await self._socket.drained()
-            self._social.topics.tell(key, self._socket)
+            self._social.topics.send(key, self._socket)

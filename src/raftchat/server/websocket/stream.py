@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import asyncio
 import logging
+from contextlib import ExitStack, closing
 from typing import NamedTuple
 
 import orjson
@@ -24,7 +25,7 @@ from raftchat.server.services.hub import Rooms, text_frame
 from raftchat.server.services.services import Services
 from raftchat.server.services.socket_login import POLICY_VIOLATION, SocketLogin
 from raftchat.server.websocket.answers import SocketAnswers
-from raftchat.server.websocket.extras import Extras
+from raftchat.server.websocket.optional_frames import OptionalFrames
 from raftchat.server.websocket.posts import SocketPosts, WaitingBytes, is_token, token_of
 from raftchat.server.websocket.protocol import EXTENSION, INTERNAL_ERROR, TRY_AGAIN_LATER, SocketProtocol
 from raftchat.server.websocket.resume import Resume, reset_frame
@@ -48,7 +49,7 @@ class _StreamOptions(NamedTuple):
     heartbeat_s: int | None
     conversation: bool
     presence: bool
-    pictures: bool = False
+    pictures: bool
 
 
 class Stream:
@@ -63,82 +64,83 @@ class Stream:
         try:
             if self._open >= services.config.sockets_max:
                 raise Problem("too_many_sockets", "This worker has reached its limit of WebSockets.")
-            wanted = self._wanted(Query(scope["query_string"], services.config))
+            options = self._options(Query(scope["query_string"], services.config))
             # Entries that are replayed at start must not be sent as live messages.
             await services.wait_applied(0)
             require_origin(services, scope)
             credential = credential_in(services, scope)
             session = await visitor(services, credential)
-            require_rooms(session, wanted.rooms)
-            reset = await self._reset(wanted)
+            require_rooms(session, options.rooms)
+            reset = await self._reset(options)
         except Problem as problem:
             await reject_socket(send, problem)
             return
         socket: SocketProtocol = scope["extensions"][EXTENSION]
-        socket.conversation = wanted.conversation
+        socket.conversation = options.conversation
         await send({"type": "websocket.accept"})
         services.counters.sockets_opened += 1
         self._open += 1
         login = SocketLogin(services.logins, socket)
-        if session is not None:
-            login.begin(session)
-        feeder = extras = None
-        posts = SocketPosts(services, socket, login, scope.get("client"), self._waiting_bytes)
-        social = SocketSocial(services, socket, wanted.rooms, login)
         try:
-            if session is None and (wanted.login or services.config.auth == "required"):
-                if not await self._first_frame(socket, login, receive, wanted):
+            if session is not None:
+                login.begin(session)
+            elif options.login or services.config.auth == "required":
+                if not await self._first_frame(socket, login, receive, options):
                     return
-                reset = await self._reset(wanted)
-            since = wanted.since if wanted.since is not None and reset is None else services.replica.applied_index
-            feeder = self._feed(socket, login, wanted, since, reset, posts.answers)
-            social.begin(since, topics=wanted.conversation, presence=wanted.presence)
-            extras = Extras(services, socket, wanted.rooms, feeder)
-            if wanted.pictures:
-                services.files.watch(socket)
-            if wanted.team:
-                extras.follow_team()
-            if wanted.heartbeat_s is not None:
-                extras.send_heartbeats(wanted.heartbeat_s)
-            if wanted.me and login.session is not None:
-                extras.follow(login.session, since)
-            while (message := await receive())["type"] != "websocket.disconnect":
-                payload = message["bytes"] if message.get("text") is None else message["text"]
-                if is_token(payload):
-                    await posts.caught_up()
-                    await self._log_in(socket, login, payload, wanted)
-                    social.logged_in()
-                    if wanted.me and login.session is not None:
-                        extras.follow(login.session, since)
-                elif not social.take(payload):
-                    await posts.take(payload)
-            await posts.caught_up()
+                reset = await self._reset(options)
+            await self._serve(scope, receive, login, options, reset)
         except Problem as problem:
             socket.end(TRY_AGAIN_LATER, problem.code)
         finally:
             self._open -= 1
             login.forget()
-            social.close()
-            if feeder is not None:
-                feeder.cancel()
-            if extras is not None:
-                extras.close()
-            services.audience.unsubscribe(socket)
-            services.files.unwatch(socket)
             if socket.lagged:
                 services.counters.sockets_lagged += 1
 
+    async def _serve(
+        self, scope: Scope, receive: Receive, login: SocketLogin, options: _StreamOptions, reset: str | None
+    ) -> None:
+        """Start the frames that the socket asked for, and handle its own until it closes. Raises Problem."""
+        services = self._services
+        socket: SocketProtocol = scope["extensions"][EXTENSION]
+        since = options.since if options.since is not None and reset is None else services.replica.applied_index
+        posts = SocketPosts(services, socket, login, scope.get("client"), self._waiting_bytes)
+        with ExitStack() as cleanup:
+            cleanup.callback(services.audience.unsubscribe, socket)
+            history = self._feed(socket, login, options, since, reset, posts.answers)
+            if history is not None:
+                cleanup.callback(history.cancel)
+            social = cleanup.enter_context(closing(SocketSocial(services, socket, options.rooms, login)))
+            social.begin(since, topics=options.conversation, presence=options.presence)
+            optional = cleanup.enter_context(closing(OptionalFrames(services, socket, options.rooms, history)))
+            if options.pictures:
+                optional.follow_pictures()
+            if options.team:
+                optional.follow_team()
+            if options.heartbeat_s is not None:
+                optional.send_heartbeats(options.heartbeat_s)
+            if options.me and login.session is not None:
+                optional.follow_account(login.session, since)
+            while (payload := await _next_frame(receive)) is not None:
+                if is_token(payload):
+                    await posts.caught_up()
+                    await self._log_in(socket, login, payload, options)
+                    social.logged_in()
+                    if options.me and login.session is not None:
+                        optional.follow_account(login.session, since)
+                elif not social.take(payload):
+                    await posts.take(payload)
+            await posts.caught_up()
+
     async def _first_frame(
-        self, socket: SocketProtocol, login: SocketLogin, receive: Receive, wanted: _StreamOptions
+        self, socket: SocketProtocol, login: SocketLogin, receive: Receive, options: _StreamOptions
     ) -> bool:
         """Wait for a token. Returns False if the socket is closed."""
         try:
             async with asyncio.timeout(self._services.config.socket_login_timeout_ms / 1000):
-                message = await receive()
-                if message["type"] == "websocket.disconnect":
+                if (payload := await _next_frame(receive)) is None:
                     return False
-                payload = message["bytes"] if message.get("text") is None else message["text"]
-                await self._log_in(socket, login, payload, wanted)
+                await self._log_in(socket, login, payload, options)
         except TimeoutError:
             pass
         if login.session is None:
@@ -146,7 +148,7 @@ class Stream:
         return login.session is not None and not socket.over
 
     async def _log_in(
-        self, socket: SocketProtocol, login: SocketLogin, payload: str | bytes, wanted: _StreamOptions
+        self, socket: SocketProtocol, login: SocketLogin, payload: str | bytes, options: _StreamOptions
     ) -> None:
         """Log in if the frame is a token. An invalid token closes the socket."""
         try:
@@ -154,8 +156,8 @@ class Stream:
             if token is None:
                 return
             session = await identify(self._services, Credential(digest_of(token)))
-            if wanted.login or self._services.config.auth == "required":
-                require_rooms(session, wanted.rooms)
+            if options.login or self._services.config.auth == "required":
+                require_rooms(session, options.rooms)
         except Problem as problem:
             socket.end(TRY_AGAIN_LATER if problem.status == 503 else POLICY_VIOLATION, problem.code)
             return
@@ -167,7 +169,7 @@ class Stream:
         self,
         socket: SocketProtocol,
         login: SocketLogin,
-        wanted: _StreamOptions,
+        options: _StreamOptions,
         since: int,
         reset: str | None,
         answers: SocketAnswers,
@@ -176,18 +178,18 @@ class Stream:
         services = self._services
         replica = services.replica
         hello = {"Epoch": replica.epoch, "Since": since}
-        if wanted.heartbeat_s is not None:
-            hello |= {"Heartbeat": wanted.heartbeat_s, "Ready": services.is_ready}
-        if (wanted.epoch, wanted.since, wanted.heartbeat_s) != (None, None, None):
+        if options.heartbeat_s is not None:
+            hello |= {"Heartbeat": options.heartbeat_s, "Ready": services.is_ready}
+        if (options.epoch, options.since, options.heartbeat_s) != (None, None, None):
             socket.write(text_frame(orjson.dumps({"Hello": hello})))
         if reset is not None:
             socket.write(reset_frame(reset, since, replica.epoch))
         if since == replica.applied_index:
-            services.audience.subscribe(socket, wanted.rooms, login, wanted.conversation)
+            services.audience.subscribe(socket, options.rooms, login, options.conversation)
             return None
         # Set before any post is read, so that its `Ack` follows the history.
         answers.history_sent(since)
-        resume = Resume(services, socket, wanted.rooms, since, login, answers)
+        resume = Resume(services, socket, options.rooms, since, login, answers)
         return asyncio.get_running_loop().create_task(self._resume(socket, resume))
 
     async def _resume(self, socket: SocketProtocol, resume: Resume) -> None:
@@ -197,24 +199,24 @@ class Stream:
             log.error("History cannot be read: %s", error, extra={"error": type(error).__name__})
             socket.end(INTERNAL_ERROR, "this node cannot read its log")
 
-    async def _reset(self, wanted: _StreamOptions) -> str | None:
+    async def _reset(self, options: _StreamOptions) -> str | None:
         """The `Reset` reason if `since` is unusable. Otherwise None, once `since` is applied. Raises Problem."""
         services = self._services
-        if wanted.since is None:
+        if options.since is None:
             return None
-        if wanted.epoch and wanted.epoch != services.replica.epoch:
+        if options.epoch and options.epoch != services.replica.epoch:
             return "epoch"
-        if wanted.since > services.replica.applied_index:
+        if options.since > services.replica.applied_index:
             # This node may be behind, or there is no such ID: the leader knows.
             committed = await services.link.read_index()
             if committed == 0:
                 raise no_leader()
-            if wanted.since > committed:
+            if options.since > committed:
                 return "ahead"
-            await services.wait_applied(wanted.since)
+            await services.wait_applied(options.since)
         return None
 
-    def _wanted(self, query: Query) -> _StreamOptions:
+    def _options(self, query: Query) -> _StreamOptions:
         rooms, since, epoch = self._rooms(query), query.position("since"), query.position("epoch")
         heartbeat_s = query.position("heartbeat")
         if heartbeat_s is not None and not 1 <= heartbeat_s <= HEARTBEAT_MAX_S:
@@ -229,7 +231,7 @@ class Stream:
             heartbeat_s,
             query.flag("conversation"),
             query.flag("presence"),
-            pictures=query.flag("pictures"),
+            query.flag("pictures"),
         )
 
     def _rooms(self, query: Query) -> Rooms:
@@ -242,3 +244,12 @@ class Stream:
             return frozenset(room_key(name, self._services.config) for name in names)
         except Refused as refused:
             raise refused_name(refused) from None
+
+
+async def _next_frame(receive: Receive) -> str | bytes | None:
+    """None: the socket has closed."""
+    message = await receive()
+    if message["type"] == "websocket.disconnect":
+        return None
+    payload: str | bytes = message["bytes"] if message.get("text") is None else message["text"]
+    return payload

@@ -20,7 +20,7 @@ class Listeners:
     def discard(self, sink: Sink) -> None:
         self._sockets.pop(sink, None)
 
-    def tell(self, key: bytes, frame: dict[str, object], only: Sink | None = None) -> None:
+    def send(self, key: bytes, frame: dict[str, object], only: Sink | None = None) -> None:
         """Send a frame to the sockets that watch the room and may see it now."""
         data = text_frame(orjson.dumps(frame))
         for sink, (rooms, login) in list(self._sockets.items()) if only is None else [(only, self._sockets[only])]:

@@ -22,7 +22,7 @@ class Notifications:
         self._tickets = (f"{worker}-{number}" for number in count())
         self._claimed: OrderedDict[tuple[int, int], None] = OrderedDict()
         self._waiting: dict[str, asyncio.Future[bool]] = {}
-        signals.on("claim", self._heard, int, int, str)
+        signals.on("claim", self._on_signal, int, int, str)
 
     async def claim(self, account: int, message_id: int) -> bool:
         """Whether this is the account's first claim of the message. Raises TimeoutError."""
@@ -37,7 +37,7 @@ class Notifications:
         finally:
             del self._waiting[ticket]
 
-    def _heard(self, account: int, message_id: int, ticket: str) -> None:
+    def _on_signal(self, account: int, message_id: int, ticket: str) -> None:
         if (waiting := self._waiting.get(ticket)) is not None and not waiting.done():
             waiting.set_result((account, message_id) not in self._claimed)
         self._claimed[account, message_id] = None

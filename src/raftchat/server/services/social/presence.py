@@ -43,7 +43,7 @@ class Presence:
         """Since when an online account is in no list. A page that reloads is back before anybody is told."""
         self._left_s: dict[int, float] = {}
         """When an account went offline, for `INTERVAL_S`."""
-        signals.on("online", self._heard, str, list)
+        signals.on("online", self._on_signal, str, list)
 
     def enter(self, sink: Sink, session: Session) -> None:
         """Count the socket for the session's account, and tell it who is online."""
@@ -68,10 +68,10 @@ class Presence:
         self._absent_s = {id: self._absent_s.get(id, now_s) for id in self.online.keys() - listed}
         gone = [id for id, since_s in self._absent_s.items() if since_s <= now_s - INTERVAL_S]
         self._left_s |= dict.fromkeys(gone, now_s)
-        self._tell([self.online.pop(id) for id in gone], online=False)
+        self._send([self.online.pop(id) for id in gone], online=False)
         self._arrive(listed)
 
-    def _heard(self, worker: str, given: list[object]) -> None:
+    def _on_signal(self, worker: str, given: list[object]) -> None:
         if worker not in self._lists and self._sockets:
             self._send_at_s = -inf  # That worker may have just started.
         accounts = {id for id in given if type(id) is int}
@@ -82,9 +82,9 @@ class Presence:
         known = self._replica.state.accounts.by_id
         new = {id: known[id].name for id in accounts.difference(self.online, self._left_s) if id in known}
         self.online |= new
-        self._tell(new.values(), online=True)
+        self._send(new.values(), online=True)
 
-    def _tell(self, names: Iterable[str], *, online: bool) -> None:
+    def _send(self, names: Iterable[str], *, online: bool) -> None:
         if data := _frames(names, online=online):
             for sink, session in list(self._sockets.items()):
                 # A token that is limited to rooms may not list people.

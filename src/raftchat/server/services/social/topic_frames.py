@@ -20,7 +20,7 @@ class TopicFrames:
 
     def applied(self) -> None:
         while self._changed:
-            self.tell(self._changed.pop())
+            self.send(self._changed.pop())
 
-    def tell(self, key: bytes, only: Sink | None = None) -> None:
-        self.listeners.tell(key, {"RoomName": key.decode(), "Topic": self._replica.state.topics.text(key)}, only)
+    def send(self, key: bytes, only: Sink | None = None) -> None:
+        self.listeners.send(key, {"RoomName": key.decode(), "Topic": self._replica.state.topics.text(key)}, only)

@@ -33,7 +33,7 @@ class _Typed(NamedTuple):
     room: str
     applied_index: int
     """Of the sender. Before that entry, this worker may not know that somebody lost the right to see the room."""
-    heard_s: float
+    received_s: float
 
 
 class TypingFrames:
@@ -46,16 +46,16 @@ class TypingFrames:
         self._signals = signals
         self._clock_s = clock_s
         # The second one is for an account that types on several workers.
-        self._sent, self._told = _Throttle(), _Throttle()
+        self._sent, self._delivered = _Throttle(), _Throttle()
         self._waiting: dict[int, _Typed] = {}
-        signals.on("typing", self._heard, int, str, int)
+        signals.on("typing", self._on_signal, int, str, int)
 
     def types(self, session: Session, key: bytes) -> None:
         """Does nothing if the session sees no such room, or its account has typed just before."""
         if self._visibility.sees(session, key) and self._sent.passes(session.account.id, self._clock_s()):
             self._signals.send("typing", session.account.id, key.decode(), self._replica.applied_index)
 
-    def _heard(self, account: int, room: str, applied_index: int) -> None:
+    def _on_signal(self, account: int, room: str, applied_index: int) -> None:
         self._waiting[account] = _Typed(room, applied_index, self._clock_s())
         self.applied()
 
@@ -65,13 +65,13 @@ class TypingFrames:
             return
         now_s = self._clock_s()
         for account, typed in list(self._waiting.items()):
-            if typed.heard_s <= now_s - INTERVAL_S:
+            if typed.received_s <= now_s - INTERVAL_S:
                 del self._waiting[account]
             elif typed.applied_index <= self._replica.applied_index:
                 del self._waiting[account]
-                self._tell(account, typed.room, now_s)
+                self._send(account, typed.room, now_s)
 
-    def _tell(self, account_id: int, room: str, now_s: float) -> None:
+    def _send(self, account_id: int, room: str, now_s: float) -> None:
         account = self._replica.state.accounts.by_id.get(account_id)
-        if account is not None and self._told.passes(account_id, now_s):
-            self.listeners.tell(room.encode(), {"Typing": {"RoomName": room, "User": account.name}})
+        if account is not None and self._delivered.passes(account_id, now_s):
+            self.listeners.send(room.encode(), {"Typing": {"RoomName": room, "User": account.name}})

@@ -20,7 +20,7 @@ def room(first_id: int = 1, last_id: int = 9) -> Room:
 
 def test_a_page_is_known_until_its_room_begins_or_ends_elsewhere() -> None:
     known = PageCache(100_000)
-    known.learn("asked", room(), b"[1]", b"link")
+    known.store("asked", room(), b"[1]", b"link")
     found = known.find("asked", room())
     assert found is not None
     assert (found.body, found.link) == (b"[1]", b"link")
@@ -32,13 +32,13 @@ def test_a_page_is_known_until_its_room_begins_or_ends_elsewhere() -> None:
 def test_what_is_kept_is_bounded() -> None:
     known = PageCache(100_000)
     for number in range(1000):
-        known.learn(number % 300, room(last_id=number + 1), bytes(number), b"")
+        known.store(number % 300, room(last_id=number + 1), bytes(number), b"")
         assert known.size_bytes <= 100_000
     assert known.find(999 % 300, room(last_id=1000)) is not None, "the newest"
-    known.learn("large", room(), bytes(50_000), b"")
+    known.store("large", room(), bytes(50_000), b"")
     assert known.find("large", room()) is None, "it would drive out all others"
     nothing = PageCache(0)
-    nothing.learn("asked", room(), b"[]", b"")
+    nothing.store("asked", room(), b"[]", b"")
     assert nothing.size_bytes == 0
 
 
@@ -54,8 +54,8 @@ def worker(tmp_path: Path) -> Iterator[Worker]:
 
 def test_what_one_asked_for_is_there_for_the_next(worker: Worker, monkeypatch: pytest.MonkeyPatch) -> None:
     rendered: list[object] = []
-    learn = PageCache.learn
-    monkeypatch.setattr(PageCache, "learn", lambda *args: (rendered.append(args[1]), learn(*args))[1])
+    store = PageCache.store
+    monkeypatch.setattr(PageCache, "store", lambda *args: (rendered.append(args[1]), store(*args))[1])
     for _ in range(3):
         assert worker.texts("a") == ["one", "two"]
     assert worker.texts("a", limit=1) == ["two"]

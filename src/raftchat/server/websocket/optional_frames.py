@@ -1,6 +1,6 @@
-"""The frames that a socket gets only on request: changes of its own account (`me`), and frequent heartbeats.
+"""The frames that a socket gets only on request: its account (`me`), frequent heartbeats, team and pictures.
 
-Both carry an index that clients may resume from, so they begin only after the socket's history was sent.
+The first two carry an index that clients may resume from, so they begin only after the socket's history was sent.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ from raftchat.server.services.unread import TimeSlices
 from raftchat.server.websocket.protocol import INTERNAL_ERROR, SocketProtocol
 
 
-class Extras:
+class OptionalFrames:
     def __init__(
         self, services: Services, socket: SocketProtocol, rooms: Rooms, history: asyncio.Task[None] | None
     ) -> None:
@@ -35,11 +35,15 @@ class Extras:
     def send_heartbeats(self, interval_s: int) -> None:
         self._heartbeats = asyncio.create_task(self._beat(interval_s))
 
-    def follow(self, session: Session, since: int) -> None:
+    def follow_account(self, session: Session, since: int) -> None:
         """Send what changed for the session's account after `since`, and from now on. Replaces an earlier session."""
         if self._changes is not None:
             self._changes.cancel()
         self._changes = asyncio.create_task(self._follow(session, session.account.role, since))
+
+    def follow_pictures(self) -> None:
+        """Send the logo and the avatars, now and after each change."""
+        self._services.files.watch(self._socket)
 
     def follow_team(self) -> None:
         """Send the team's name, now and after each change."""
@@ -50,6 +54,7 @@ class Extras:
         self._send({"Team": {"Name": self._services.replica.state.team.name}})
 
     def close(self) -> None:
+        self._services.files.unwatch(self._socket)
         self._services.replica.state.team.on_rename.discard(self._send_team)
         for task in (self._heartbeats, self._changes):
             if task is not None:

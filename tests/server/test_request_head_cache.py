@@ -233,7 +233,7 @@ HEAD = b"POST /rooms/a HTTP/1.1\r\nContent-Length: 4\r\n\r\n"
 
 def test_a_head_is_remembered_up_to_its_empty_line() -> None:
     heads = RequestHeadCache(Config())
-    heads.learn(HEAD + b"abcd", 4, make)
+    heads.store(HEAD + b"abcd", 4, make)
     assert heads.find(HEAD) == (make, 4)
     assert heads.find(HEAD + b"a") is None
 
@@ -251,7 +251,7 @@ def test_a_head_is_remembered_up_to_its_empty_line() -> None:
 )
 def test_a_head_whose_end_is_not_certain_is_not_remembered(request_: bytes) -> None:
     heads = RequestHeadCache(Config())
-    heads.learn(request_, 4, make)
+    heads.store(request_, 4, make)
     assert len(heads) == 0
 
 
@@ -260,5 +260,5 @@ def test_the_oldest_head_is_forgotten() -> None:
     heads = RequestHeadCache(config)
     requests = [b"GET /rooms/%d HTTP/1.1\r\n\r\n" % number for number in range(3)]
     for request_ in requests:
-        heads.learn(request_, 0, make)
+        heads.store(request_, 0, make)
     assert [heads.find(request_) is not None for request_ in requests] == [False, True, True]

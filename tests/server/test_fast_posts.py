@@ -17,7 +17,7 @@ from raftchat.chat.errors import Refused
 from raftchat.chat.message import post_value
 from raftchat.config import Config
 from raftchat.ipc.outcome import Failure, Outcome, Posted
-from raftchat.server.fast_path.request_head_cache import Known
+from raftchat.server.fast_path.request_head_cache import CachedHead
 from raftchat.server.services._fast_connection import FastConnection
 from raftchat.server.services._fast_posts import FastPost, FastPosts, Outbox, PostHead
 
@@ -102,7 +102,7 @@ class Desk:
         self.caught_up = True
         self.session: Session | None = None
         self.outbox = Outbox()
-        self.heads: dict[bytes, Known] = {}
+        self.heads: dict[bytes, CachedHead] = {}
         self.posts = FastPosts(
             self.heads.get,
             self,  # type: ignore[arg-type]
@@ -133,7 +133,7 @@ class Desk:
     def take(self, body: bytes, connection: Any = None) -> bytes | None:
         """The record that was made of it; None: it was left to Python."""
         before, connection = len(self.proposed), connection or Connection()
-        self.heads[HEAD] = Known(self.head, len(body))
+        self.heads[HEAD] = CachedHead(self.head, len(body))
         assert self.posts.begin(connection, HEAD + body)
         if len(self.proposed) > before:
             return self.proposed[-1][0]
@@ -237,7 +237,7 @@ def test_an_outcome_that_is_not_usual_is_answered_in_python() -> None:
 
 def test_what_is_no_request_of_a_known_head_between_two_others_is_parsed() -> None:
     desk, body = Desk(), b'{"Message":"m","User":"u"}'
-    desk.heads[HEAD] = Known(desk.head, len(body))
+    desk.heads[HEAD] = CachedHead(desk.head, len(body))
     arriving, clogged, waiting = Connection(), Connection(), Connection()
     arriving.arriving_since_s = 1.0
     clogged.flow.write_paused = True

@@ -1,0 +1,119 @@
+"""uvicorn as a worker runs it: on inherited sockets, with our protocol classes and our signals."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import signal
+import socket
+import ssl
+import threading
+from collections.abc import Callable, Iterator
+from functools import partial
+
+import uvicorn
+
+from raftchat.ipc.child import GONE_FOR_GOOD
+from raftchat.server.app import App
+from raftchat.server.fast_path.http_protocol import HttpProtocol
+from raftchat.server.fast_path.posts import fast_posts
+from raftchat.server.fast_path.request_head_cache import RequestHeadCache
+from raftchat.server.fast_path.selection import cycle_selector
+from raftchat.server.http.limits import Connections
+from raftchat.server.services.services import Services
+from raftchat.server.websocket.protocol import SocketProtocol, socket_protocol
+
+
+class HttpServer(uvicorn.Server):
+    """Exits with code 0 when asked to stop. uvicorn's own server would re-raise the signal."""
+
+    def __init__(
+        self, services: Services, app: App, on_started: Callable[[], None], tls: ssl.SSLContext | None
+    ) -> None:
+        super().__init__(_settings(services, app))
+        self._on_started = on_started
+        self._tls = tls
+        self._handshake_timeout_s = services.config.tls_handshake_timeout_ms / 1000 if tls is not None else None
+
+    async def startup(self, sockets: list[socket.socket] | None = None) -> None:
+        """Like uvicorn's startup on existing sockets, but with our TLS handshake timeout instead of one minute."""
+        assert sockets is not None
+        loop, config = asyncio.get_running_loop(), self.config
+        assert isinstance(config.http, type)
+        assert issubclass(config.http, HttpProtocol)
+        protocol = partial(config.http, config=config, server_state=self.server_state, app_state={}, _loop=loop)
+        self.servers = [
+            await loop.create_server(
+                protocol,
+                sock=sock,
+                ssl=self._tls,
+                backlog=config.backlog,
+                ssl_handshake_timeout=self._handshake_timeout_s,
+            )
+            for sock in sockets
+        ]
+        self.started = True
+        self._on_started()
+
+    @contextlib.contextmanager
+    def capture_signals(self) -> Iterator[None]:
+        if threading.current_thread() is not threading.main_thread():
+            yield  # Only the main thread can handle signals. Other callers use `stop`.
+            return
+        loop = asyncio.get_running_loop()
+        for number in (signal.SIGTERM, signal.SIGINT):
+            loop.add_signal_handler(number, self.stop)
+        loop.add_signal_handler(GONE_FOR_GOOD, self.stop_for_good)
+        try:
+            yield
+        finally:
+            for number in (signal.SIGTERM, signal.SIGINT, GONE_FOR_GOOD):
+                loop.remove_signal_handler(number)
+
+    def stop(self) -> None:
+        self.should_exit = True
+
+    def stop_for_good(self) -> None:
+        sockets = self.config.ws
+        assert isinstance(sockets, type)
+        assert issubclass(sockets, SocketProtocol)
+        sockets.may_restart = False
+        self.stop()
+
+
+def _settings(services: Services, app: App) -> uvicorn.Config:
+    """Also connects the fast path to the pending posts, so that it answers committed batches."""
+    config = services.config
+    connections = Connections(config)
+    head_cache = RequestHeadCache(config)
+    fast = fast_posts(services, head_cache)
+    services.link.pending.tell = fast.tell
+    return uvicorn.Config(
+        app,
+        http=type(
+            "HttpProtocol",
+            (HttpProtocol,),
+            {
+                "limits": config,
+                "select_cycle": staticmethod(cycle_selector(services)),
+                "head_cache": head_cache,
+                "fast_posts": fast,
+                "addresses": connections,
+                "slow_clients": services.slow_clients,
+            },
+        ),
+        ws=socket_protocol(config, connections),
+        ws_max_size=config.socket_frame_max_bytes,
+        ws_ping_interval=config.socket_ping_interval_ms / 1000,
+        ws_ping_timeout=config.socket_ping_timeout_ms / 1000,
+        ws_per_message_deflate=False,
+        workers=1,  # Without this and the next argument, uvicorn reads the environment.
+        forwarded_allow_ips=[],
+        lifespan="off",
+        interface="asgi3",
+        log_config=None,
+        access_log=False,
+        proxy_headers=False,
+        server_header=False,
+        timeout_graceful_shutdown=max(1, config.shutdown_timeout_ms // 1000),
+    )
