@@ -1,7 +1,7 @@
 """Writes docs/reference.md from the code: `make reference`.
 
 Knows how the page is laid out. Every fact on it stands beside what it is about: routes and parameters where their
-handlers are (`described`), errors in `server/http/problems.py`, limits in `config.py`, options in `cli/`.
+handlers are (`@api.Route`), errors in `server/http/problems.py`, limits in `config.py`, options in `cli/`.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ from raftchat.cli.serve import serve
 from raftchat.cli.settings import ENVIRONMENT
 from raftchat.server.http.problems import KINDS
 from raftchat.server.openapi import document
-from raftchat.server.routes import metrics
+from raftchat.server.services import metrics
 from raftchat.units import format_duration
 
 PAGE = Path(__file__).resolve().parents[1] / "docs" / "reference.md"

@@ -13,6 +13,7 @@ from pathlib import Path
 
 import pytest
 
+from raftchat.server.routing import declared_routes
 from tests import known_faults
 from tests.repository import ROOT, listed
 from tests.sim.mutants.planted import MUTANTS
@@ -203,9 +204,9 @@ def test_every_module_opens_with_what_it_is() -> None:
 
 
 def test_no_module_is_dead() -> None:
-    """Each is imported by another, is an entry point, or is started as `python -m`."""
+    """Each is imported by another, is an entry point, is started as `python -m`, or has a route that is found."""
     known = modules()
-    alive = set(ENTRY_POINTS)
+    alive = ENTRY_POINTS | {handler.__module__ for _, handler in declared_routes()}
     started = re.compile(r'"(raftchat(?:\.\w+)+)"')
     for module, path in known.items():
         names = imported(path, module) | set(started.findall(path.read_text()))

@@ -194,7 +194,7 @@ def test_the_document_is_served_and_its_references_lead_somewhere(shared: Worker
 
 def test_every_route_is_in_the_document(shared: Worker) -> None:
     app = shared.server._server.config.loaded_app
-    routed = {route.path for route in app._others.routes} | {"/rooms/{room}"}
+    routed = {route.path for route in app._starlette.routes} | {"/rooms/{room}"}
     assert routed - {"/web/{path:path}"} == set(DOCUMENT["paths"])
 
 
@@ -372,8 +372,9 @@ def test_what_routes_answer_is_documented(shared: Worker) -> None:
         ("/", "get"): [("/", b"", 200)],
     }
     assert set(requests) == {(path, method) for path, method, _ in operations()}
-    for path, method, operation in operations():
-        for url, body, expected in requests[path, method]:
+    for (path, method), cases in requests.items():  # In this order: later ones need the account zoe.
+        operation = DOCUMENT["paths"][path][method]
+        for url, body, expected in cases:
             answer = shared.exchange(
                 b"%b %b HTTP/1.1\r\nHost: localhost\r\n%b\r\n%b"
                 % (method.upper().encode(), url.encode(), b"Content-Length: %d\r\n" % len(body) if body else b"", body)
@@ -458,6 +459,7 @@ def test_the_clients_modules_import_only_each_other_and_never_parse_markup() -> 
 
 def test_a_worker_starts_without_what_only_metrics_need() -> None:
     """It took an eighth of the start of each worker."""
-    told = "import raftchat.server.__main__, sys; print('prometheus_client' in sys.modules)"
+    told = "import raftchat.server.__main__, sys; raftchat.server.routing.declared_routes();"
+    told += "print('prometheus_client' in sys.modules)"
     done = subprocess.run([sys.executable, "-c", told], capture_output=True, text=True, timeout=60, check=True)
     assert done.stdout == "False\n"

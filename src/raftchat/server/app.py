@@ -13,10 +13,9 @@ from starlette.applications import Starlette
 from starlette.exceptions import HTTPException
 from starlette.requests import Request
 from starlette.responses import Response
-from starlette.routing import Route
 from starlette.types import Message, Receive, Scope, Send
 
-from raftchat.server import openapi, route_table
+from raftchat.server import openapi  # noqa: F401  It declares a route.
 from raftchat.server.access.administration import administers_as_guest
 from raftchat.server.access.identity import (
     SESSION,
@@ -31,32 +30,18 @@ from raftchat.server.access.identity import (
 from raftchat.server.access.origins import SAFE_METHODS, preflight_headers, require_origin, with_cors
 from raftchat.server.access.respond import Headers, api_headers, respond, text_headers
 from raftchat.server.access.rights import require_login
-from raftchat.server.hooks.incoming import is_hook_url
+from raftchat.server.http.api import Access
 from raftchat.server.http.body import ClientGone
-from raftchat.server.http.paths import found_again, overlook_slashes
+from raftchat.server.http.paths import ROOM_PREFIX, is_room, with_adjusted_links, without_extra_slashes
 from raftchat.server.http.problems import Problem, internal_error
 from raftchat.server.http.query import Query
-from raftchat.server.routes import static
-from raftchat.server.routes.messages import Pages
-from raftchat.server.routes.post import post_message
-from raftchat.server.routes.private_rooms import put_room
-from raftchat.server.routes.rooms import remove_room
+from raftchat.server.routes.static import WebClient
+from raftchat.server.routing import Resource, Router
 from raftchat.server.services.services import Services
 from raftchat.server.websocket.stream import Stream
 
 log = logging.getLogger(__name__)
 
-_ROOM = b"/rooms/"
-_ROOM_METHODS = "DELETE, GET, HEAD, POST, PUT"
-_WEB = b"/web/"
-_STATELESS = frozenset((b"/", b"/livez", b"/metrics", b"/openapi.json", b"/readyz"))
-"""Paths that need no chat state, so a starting node answers them too. The same holds for all paths under `_WEB`."""
-_LOGIN = frozenset((b"/login", b"/logout"))
-"""Paths whose handlers authenticate the client themselves."""
-_FOR_GUESTS = frozenset((b"/users", b"/team/check", b"/team/logo", b"/team/profile"))
-"""Paths whose handlers decide what guests may do, whatever `--auth` says."""
-_SLASH_TOLERANT = frozenset(("/", "/rooms", "/rooms/{room}/messages/{id}", "/web/{path:path}", "/{room}"))
-"""Routes that tolerate extra slashes, as `/rooms/{room}` does."""
 _STRICT = frozenset(("DELETE", "PUT"))
 """Methods that refuse unknown query parameters."""
 
@@ -64,15 +49,10 @@ _STRICT = frozenset(("DELETE", "PUT"))
 class App:
     def __init__(self, services: Services, web: Traversable) -> None:
         self._services = services
-        self._pages = Pages(services)
         self._stream = Stream(services)
-        self._parameters = openapi.query_parameters(services.config)
-        self._others = Starlette(
-            routes=[
-                *static.routes(web, services.config),
-                *openapi.routes(services.config),
-                *(route for module in route_table.WITH_ROUTES for route in module.routes(services)),
-            ],
+        self._router = Router(services, WebClient(web, services.config))
+        self._starlette = Starlette(
+            routes=[resource.starlette_route for resource in self._router.others],
             exception_handlers={
                 Problem: self._on_problem,
                 ClientGone: self._on_client_gone,
@@ -80,25 +60,27 @@ class App:
                 Exception: self._on_fault,
             },
         )
-        self._others.router.redirect_slashes = False
+        self._starlette.router.redirect_slashes = False
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
         if scope["type"] == "websocket":
             await self._stream(scope, receive, send)  # The only WebSocket route (`fast_path/http_protocol.py`).
             return
-        send = found_again(scope, with_cors(self._services, scope, send))
+        send = with_adjusted_links(scope, with_cors(self._services, scope, send))
         path: bytes = scope["raw_path"]
         if path.endswith(b"/") or b"//" in path:
-            scope["raw_path"] = path = overlook_slashes(scope["method"], path, self._takes, self._tolerates_slashes)
+            scope["raw_path"] = path = without_extra_slashes(
+                scope["method"], path, self._takes, self._tolerates_slashes
+            )
         if scope["method"] == "OPTIONS" and (allowed := preflight_headers(self._services, scope)):
             await respond(send, 204, allowed, b"")
             return
         to_change = scope["method"] not in SAFE_METHODS
-        credential = None
+        access, credential = self._router.access(path), None
         try:
-            if path not in _STATELESS and not path.startswith(_WEB):
+            if access is not Access.STATELESS:
                 await self._services.wait_started(to_change=to_change)
-                credential = await self._authenticate(scope, path, to_change=to_change)
+                credential = await self._authenticate(scope, access, to_change=to_change)
         except Problem as problem:
             await self._answer(send, problem)
             return
@@ -107,33 +89,23 @@ class App:
                 receive = self._recheck_after_body(receive, credential)
             else:
                 send = self._recheck_before_response(scope, send, credential)
-        if _is_room(path):
-            await self._room(scope, receive, send, path[7:])
+        if is_room(path):
+            await self._room(scope, receive, send, path[len(ROOM_PREFIX) :])
         else:
-            scope["path"] = path.decode("latin-1")
-            try:
-                if to_change and scope["query_string"] and scope["method"] in self._methods(scope["path"]):
-                    # An unknown path or method gets its 404 or 405 instead.
-                    self._require_known(scope, self._routes(scope["path"])[0].path)
-                await self._others(scope, receive, send)
-            except Problem as problem:
-                await self._answer(send, problem)
-            except Exception:
-                # `_on_fault` has answered. Starlette raises the exception again so that it can be logged.
-                log.exception("A request failed", extra={"method": scope["method"], "path": scope["path"]})
+            await self._other(scope, receive, send, path)
 
-    async def _authenticate(self, scope: Scope, path: bytes, *, to_change: bool) -> Credential | None:
+    async def _authenticate(self, scope: Scope, access: Access, *, to_change: bool) -> Credential | None:
         """Check origin and token, and put the session into the scope. Returns None for a guest. Raises Problem."""
         services = self._services
-        if is_hook_url(path):
+        if access is Access.SECRET_URL:
             return None
         if to_change:
             require_origin(services, scope)
-        if path in _LOGIN or scope["method"] == "OPTIONS":
+        if access is Access.LOGIN or scope["method"] == "OPTIONS":
             return None
         credential = credential_in(services, scope)
         scope[SESSION] = session = await visitor(services, credential, to_change=to_change)
-        if path not in _FOR_GUESTS and not administers_as_guest(services, scope):
+        if access is not Access.GUESTS and not administers_as_guest(services, scope):
             require_login(services, session)
         return None if session is None else credential
 
@@ -163,30 +135,34 @@ class App:
 
         return send_if_current
 
-    def _require_known(self, scope: Scope, route: str) -> None:
-        """Raises Problem `invalid_query` if a PUT or DELETE has an unknown query parameter."""
-        if scope["method"] in _STRICT:
-            known = self._parameters.get((scope["method"], route), ())
-            Query(scope["query_string"], self._services.config).require_known(*known)
+    def _require_known(self, scope: Scope, resource: Resource | None) -> None:
+        """Raises Problem `invalid_query` for an unknown query parameter. An unknown path or method is left to get its
+        404 or 405."""
+        if resource is not None and (route := resource.routes.get(scope["method"])) is not None:
+            config = self._services.config
+            known = [parameter["name"] for parameter in route.parameters_for(config) if parameter["in"] == "query"]
+            Query(scope["query_string"], config).require_known(*known)
+
+    async def _other(self, scope: Scope, receive: Receive, send: Send, path: bytes) -> None:
+        scope["path"] = path.decode("latin-1")
+        try:
+            if scope["method"] in _STRICT and scope["query_string"]:
+                self._require_known(scope, self._router.find(path))
+            await self._starlette(scope, receive, send)
+        except Problem as problem:
+            await self._answer(send, problem)
+        except Exception:
+            # `_on_fault` has answered. Starlette raises the exception again so that it can be logged.
+            log.exception("A request failed", extra={"method": scope["method"], "path": scope["path"]})
 
     async def _room(self, scope: Scope, receive: Receive, send: Send, segment: bytes) -> None:
-        method = scope["method"]
+        method, room = scope["method"], self._router.room
         try:
-            self._require_known(scope, "/rooms/{room}")
-            if method == "POST":
-                await post_message(self._services, scope, receive, send, segment)
-            elif method in ("GET", "HEAD"):
-                await self._pages.get(scope, send, segment)
-            elif method == "DELETE":
-                await remove_room(self._services, scope, receive, send, segment)
-            elif method == "PUT":
-                await put_room(self._services, scope, receive, send, segment)
-            else:
-                raise Problem(
-                    "method_not_allowed",
-                    f"A room takes {_ROOM_METHODS}.",
-                    headers=[(b"allow", _ROOM_METHODS.encode())],
-                )
+            if method in _STRICT:
+                self._require_known(scope, room)
+            if method not in room.handlers:
+                raise _not_allowed("A room", room)
+            await room.handlers[method](scope, receive, send, segment)
         except Problem as problem:
             await self._answer(send, problem)
         except ClientGone:
@@ -213,9 +189,8 @@ class App:
 
     async def _on_http_exception(self, request: Request, error: Exception) -> Response:
         assert isinstance(error, HTTPException)
-        if error.status_code == 405:
-            allow = ", ".join(self._methods(request.scope["path"]))
-            problem = Problem("method_not_allowed", f"This path takes {allow}.", headers=[(b"allow", allow.encode())])
+        if error.status_code == 405 and (resource := self._router.find(request.scope["raw_path"])) is not None:
+            problem = _not_allowed("This path", resource)
         elif error.status_code == 404:
             empty = b"" in request.scope["raw_path"].split(b"/")[1:]
             why = ": a name is missing in it, or it has an extra slash" if empty else ""
@@ -224,23 +199,16 @@ class App:
             raise error
         return await self._on_problem(request, problem)
 
-    def _methods(self, path: str) -> list[str]:
-        """The methods of all routes of a path. Routes outside the schema only refuse requests, and do not count."""
-        return sorted({method for route in self._routes(path) for method in route.methods or ()})
-
-    def _takes(self, method: str, path: bytes) -> bool:
-        return _is_room(path) or method in self._methods(path.decode("latin-1"))
-
-    def _tolerates_slashes(self, path: bytes) -> bool:
-        return _is_room(path) or any(route.path in _SLASH_TOLERANT for route in self._routes(path.decode("latin-1")))
-
-    def _routes(self, path: str) -> list[Route]:
-        routes = [route for route in self._others.routes if isinstance(route, Route) and route.path_regex.match(path)]
-        return [route for route in routes if route.path == routes[0].path and route.include_in_schema]
-
     async def _on_fault(self, request: Request, error: Exception) -> Response:
         return await self._on_problem(request, internal_error())
 
+    def _takes(self, method: str, path: bytes) -> bool:
+        return is_room(path) or ((resource := self._router.find(path)) is not None and method in resource.handlers)
 
-def _is_room(path: bytes) -> bool:
-    return path.startswith(_ROOM) and b"/" not in path[len(_ROOM) :]
+    def _tolerates_slashes(self, path: bytes) -> bool:
+        return (resource := self._router.find(path)) is not None and resource.extra_slashes
+
+
+def _not_allowed(subject: str, resource: Resource) -> Problem:
+    allow = ", ".join(sorted(resource.handlers))
+    return Problem("method_not_allowed", f"{subject} takes {allow}.", headers=[(b"allow", allow.encode())])

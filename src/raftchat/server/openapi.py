@@ -1,63 +1,77 @@
-"""`/openapi.json`: the OpenAPI 3.1 document, collected from the route modules.
+"""`/openapi.json`: the OpenAPI 3.1 document, made from the routes' declarations (`http/api.py`).
 
 Describes only what holds for every request. Each route is described beside its handler.
 """
 
 from __future__ import annotations
 
-from typing import Any
+import re
+from functools import cached_property
 
 import orjson
 from starlette.requests import Request
 from starlette.responses import Response
-from starlette.routing import Route
 
 import raftchat
 from raftchat.config import Config
 from raftchat.server.access.respond import text_headers
-from raftchat.server.http.description import ROOM, Described, Json, answer, operation, ref, room_shape, shape
+from raftchat.server.http import api
+from raftchat.server.http.api import Json
 from raftchat.server.http.security import API_HEADERS
-from raftchat.server.route_table import DESCRIBED
+from raftchat.server.routing import declared_routes
+from raftchat.server.services.services import Services
 from raftchat.units import format_duration
 
-
-def routes(config: Config) -> list[Route]:
-    body = orjson.dumps(document(config), option=orjson.OPT_INDENT_2)
-    headers = text_headers(API_HEADERS) | {"Cache-Control": "no-cache"}
-
-    async def openapi(request: Request) -> Response:
-        return Response(body, media_type="application/json", headers=headers)
-
-    return [Route("/openapi.json", openapi)]
+_COMMON_PATH_PARAMETERS = {
+    "room": {"$ref": "#/components/parameters/Room"},
+    "user": api.path("user", {"type": "string"}, "The account's name, in any case."),
+}
 
 
-def described(config: Config) -> Described:
-    get = operation("openapi", "This document", answer({"type": "object"}, "OK", headers={}), ())
-    return Described({"/openapi.json": {"get": get}}, {"Problem": _problem()})
+class _Document:
+    def __init__(self, services: Services) -> None:
+        self._config = services.config
+
+    @cached_property
+    def _body(self) -> bytes:
+        return orjson.dumps(document(self._config), option=orjson.OPT_INDENT_2)
+
+    @api.Route(
+        "GET /openapi.json",
+        "openapi",
+        "This document",
+        answers=api.answer({"type": "object"}, "OK", headers={}),
+        access=api.Access.STATELESS,
+    )
+    async def get(self, request: Request) -> Response:
+        headers = text_headers(API_HEADERS) | {"Cache-Control": "no-cache"}
+        return Response(self._body, media_type="application/json", headers=headers)
 
 
 def document(config: Config) -> Json:
-    paths: dict[str, Json] = {"/rooms/{room}": {"parameters": [ROOM]}}
-    schemas: Json = {}
-    for part in (*(module.described(config) for module in DESCRIBED), described(config)):
-        for path, methods in part.paths.items():
-            paths[path] = paths.get(path, {}) | methods
-        schemas |= part.schemas
+    paths: dict[str, Json] = {}
+    for route, _ in declared_routes():
+        if route.operation_id:
+            item = paths.setdefault(route.path, {})
+            if in_path := _path_parameters(route, config):
+                item["parameters"] = in_path
+            item[route.method.lower()] = _operation(route, config)
+    facts = _requests(config) | _waiting(config) | _ADMINISTRATION | _ORIGINS | _ERRORS
     return {
         "openapi": "3.1.0",
         "info": {
             "title": "raft-chat",
             "version": raftchat.__version__,
             "summary": "A highly-available chat server that needs no database.",
-            "description": "\n".join(f"- **{subject}**: {facts}" for subject, facts in _every_request(config).items()),
+            "description": "\n".join(f"- **{subject}**: {text}" for subject, text in facts.items()),
             "license": {"name": "MIT", "identifier": "MIT"},
         },
         "servers": [{"url": "."}],
         "paths": paths,
         "security": [{}, {"bearer": []}, {"cookie": []}, {"cookieByTls": []}],
         "components": {
-            "schemas": schemas,
-            "parameters": {"Room": {"name": "room", "in": "path", "required": True, "schema": room_shape(config)}},
+            "schemas": _all_schemas(config),
+            "parameters": {"Room": api.path("room", api.room_shape(config))},
             "headers": _HEADERS,
             "responses": {str(status): _refusal(status, text) for status, text in _STATUSES.items()},
             "securitySchemes": _SECURITY,
@@ -65,16 +79,39 @@ def document(config: Config) -> Json:
     }
 
 
-def query_parameters(config: Config) -> dict[tuple[str, str], list[str]]:
-    """(method, path) → the names of its query parameters."""
-    return {
-        (method.upper(), path): [one["name"] for one in item[method].get("parameters", ()) if one.get("in") == "query"]
-        for path, item in document(config)["paths"].items()
-        for method in item.keys() - {"parameters"}
+def _path_parameters(route: api.Route, config: Config) -> list[Json]:
+    known = _COMMON_PATH_PARAMETERS | {one["name"]: one for one in route.parameters_for(config) if one["in"] == "path"}
+    names = re.findall(r"{(\w+)}", route.path)
+    if missing := [name for name in names if name not in known]:
+        raise ValueError(f"{route.request} needs `api.path({missing[0]!r}, …)` among its parameters")
+    return [known[name] for name in names]
+
+
+def _operation(route: api.Route, config: Config) -> Json:
+    errors = {str(status): {"$ref": f"#/components/responses/{status}"} for status in sorted(route.errors)}
+    operation = {
+        "operationId": route.operation_id,
+        "summary": route.summary,
+        "description": route.description_for(config),
+        "parameters": [parameter for parameter in route.parameters_for(config) if parameter["in"] != "path"],
+        "requestBody": route.body,
+        "responses": route.answers | errors,
     }
+    return {name: value for name, value in operation.items() if value}
 
 
-def _every_request(config: Config) -> dict[str, str]:
+def _all_schemas(config: Config) -> Json:
+    schemas: Json = {}
+    for by_name in api.SCHEMAS:
+        own = by_name(config)
+        if taken := own.keys() & schemas.keys():
+            raise ValueError(f"{by_name.__module__} declares schemas that another module has: {sorted(taken)}")
+        schemas |= own
+    return dict(sorted(schemas.items()))
+
+
+def _requests(config: Config) -> dict[str, str]:
+    """Subject → what holds for every request. The next four have the same form."""
     return {
         "HTTP": (
             "HTTP/1.1. An offer to upgrade to HTTP/2 is ignored. `Host` must be there once. `HEAD` works wherever"
@@ -105,6 +142,11 @@ def _every_request(config: Config) -> dict[str, str]:
             " missing. An empty position (`since`, `before`, `min_index`) is refused, as is every empty parameter of a"
             " change."
         ),
+    }
+
+
+def _waiting(config: Config) -> dict[str, str]:
+    return {
         "Waiting for a leader": (
             f"Posts and linearizable reads wait up to {format_duration(config.leader_wait_max_ms)} for a leader, then"
             f" 503 `no_leader`. The whole answer takes at most {format_duration(config.request_timeout_ms)}: see"
@@ -114,40 +156,48 @@ def _every_request(config: Config) -> dict[str, str]:
             "Requests about rooms and accounts wait until it has read its log, then 503 `not_ready`. `/`, `/web/…`,"
             " `/livez`, `/readyz`, `/metrics` and `/openapi.json` are answered."
         ),
-        "Administrators": (
-            "Accounts with the role `admin` and a token that is not limited to rooms. Others: 403 `admin_only`, guests"
-            " 401 `login_required`."
-        ),
-        "Before the first administrator": (
-            "Clients at a loopback address of the node administer. Others get 403 `loopback_only`: also the machine's"
-            " other addresses (forwarded ports of containers come from there), requests with `Forwarded`,"
-            " `X-Forwarded-…`, `X-Real-IP` or `Via`, pages of other origins than `localhost`, and GET over plain HTTP"
-            " with another `Host` than `localhost` or a loopback address. With `--auth required`, rooms still need a"
-            " token."
-        ),
-        "TLS": (
-            "A request counts as TLS by the node's own TLS; by `X-Forwarded-Proto` or `proto=` of `Forwarded` from a"
-            " proxy on the node's machine; by a `Host` that `--public-urls` has with `https://`."
-        ),
-        "Other origins, without accounts": (
-            "While nobody can log in (`--auth open`, or no account), responses have `Access-Control-Allow-Origin: *`,"
-            " and scripts may read `Link`, `Location`, `Retry-After` and `X-Raft-Index`. A preflight allows posts to"
-            " rooms, as JSON and with a key."
-        ),
-        "Other origins, with accounts": (
-            "Pages of other origins may neither read answers nor change anything nor open a WebSocket: 403"
-            " `origin_forbidden`. `--public-urls` and `--allow-origins` make exceptions, whose preflights allow a"
-            " token, JSON and an `Idempotency-Key`. A change with the cookie must come from an allowed page (`Origin`,"
-            " or `Sec-Fetch-Site: same-origin`) as JSON (415 `json_required`). Programs with a token in the header are"
-            " not affected. Uploads need not be JSON, but must come from the node's own origin."
-        ),
-        "Errors": (
-            "Problem details of RFC 9457. `code` is stable, `detail` is for people. 401 has `WWW-Authenticate: Bearer`."
-            " `retryable`: the same request may succeed later and is safe. Retryable answers of 429, 503 and 507 have"
-            " `Retry-After`, others do not. But `curl --retry`, many HTTP libraries and some proxies repeat every 503:"
-            " give each post an `Idempotency-Key`."
-        ),
     }
+
+
+_ADMINISTRATION = {
+    "Administrators": (
+        "Accounts with the role `admin` and a token that is not limited to rooms. Others: 403 `admin_only`, guests"
+        " 401 `login_required`."
+    ),
+    "Before the first administrator": (
+        "Clients at a loopback address of the node administer. Others get 403 `loopback_only`: also the machine's"
+        " other addresses (forwarded ports of containers come from there), requests with `Forwarded`,"
+        " `X-Forwarded-…`, `X-Real-IP` or `Via`, pages of other origins than `localhost`, and GET over plain HTTP"
+        " with another `Host` than `localhost` or a loopback address. With `--auth required`, rooms still need a"
+        " token."
+    ),
+}
+_ORIGINS = {
+    "TLS": (
+        "A request counts as TLS by the node's own TLS; by `X-Forwarded-Proto` or `proto=` of `Forwarded` from a"
+        " proxy on the node's machine; by a `Host` that `--public-urls` has with `https://`."
+    ),
+    "Other origins, without accounts": (
+        "While nobody can log in (`--auth open`, or no account), responses have `Access-Control-Allow-Origin: *`,"
+        " and scripts may read `Link`, `Location`, `Retry-After` and `X-Raft-Index`. A preflight allows posts to"
+        " rooms, as JSON and with a key."
+    ),
+    "Other origins, with accounts": (
+        "Pages of other origins may neither read answers nor change anything nor open a WebSocket: 403"
+        " `origin_forbidden`. `--public-urls` and `--allow-origins` make exceptions, whose preflights allow a"
+        " token, JSON and an `Idempotency-Key`. A change with the cookie must come from an allowed page (`Origin`,"
+        " or `Sec-Fetch-Site: same-origin`) as JSON (415 `json_required`). Programs with a token in the header are"
+        " not affected. Uploads need not be JSON, but must come from the node's own origin."
+    ),
+}
+_ERRORS = {
+    "Errors": (
+        "Problem details of RFC 9457. `code` is stable, `detail` is for people. 401 has `WWW-Authenticate: Bearer`."
+        " `retryable`: the same request may succeed later and is safe. Retryable answers of 429, 503 and 507 have"
+        " `Retry-After`, others do not. But `curl --retry`, many HTTP libraries and some proxies repeat every 503:"
+        " give each post an `Idempotency-Key`."
+    ),
+}
 
 
 _OWN_COPY = "Login also sets a copy whose name ends in `-CLUSTERID` (`ClusterID` of `GET /raft`)."
@@ -229,24 +279,24 @@ _STATUSES = {
 
 
 def _refusal(status: int, text: str) -> Json:
-    headers: dict[str, Any] = {}
+    headers: Json = {}
     if status == 401:
         headers["WWW-Authenticate"] = {"schema": {"const": "Bearer"}}
     if status in (429, 503, 507):
         headers["Retry-After"] = {"$ref": "#/components/headers/RetryAfter"}
-    described: Json = {"description": text, "content": {"application/problem+json": {"schema": ref("Problem")}}}
-    return described | ({"headers": headers} if headers else {})
+    response: Json = {"description": text, "content": {"application/problem+json": {"schema": api.ref("Problem")}}}
+    return response | ({"headers": headers} if headers else {})
 
 
-def _problem() -> Json:
+@api.schemas
+def _schemas(config: Config) -> Json:
     text = {"type": "string"}
-    return shape(
-        {
-            "type": text,
-            "title": text,
-            "status": {"type": "integer"},
-            "detail": text | {"description": "For people."},
-            "code": text | {"description": "Stable; for programs."},
-            "retryable": {"type": "boolean", "description": "Whether the same request may safely be repeated."},
-        }
-    )
+    members = {
+        "type": text,
+        "title": text,
+        "status": {"type": "integer"},
+        "detail": text | {"description": "For people."},
+        "code": text | {"description": "Stable; for programs."},
+        "retryable": {"type": "boolean", "description": "Whether the same request may safely be repeated."},
+    }
+    return {"Problem": api.shape(members)}

@@ -15,6 +15,7 @@ from collections.abc import Iterable
 from starlette.types import Message, Scope, Send
 
 from raftchat.server.access.identity import credential_in
+from raftchat.server.http.paths import is_room
 from raftchat.server.http.problems import Problem
 from raftchat.server.http.security import Headers
 from raftchat.server.services.services import Services
@@ -85,11 +86,7 @@ def require_origin(services: Services, scope: Scope) -> None:
 
 
 def _is_upload(path: bytes, media_type: bytes) -> bool:
-    return path in _UPLOADS or (_is_room(path) and media_type == b"multipart/form-data")
-
-
-def _is_room(path: bytes) -> bool:
-    return path.startswith(b"/rooms/") and b"/" not in path[7:]
+    return path in _UPLOADS or (is_room(path) and media_type == b"multipart/form-data")
 
 
 def preflight_headers(services: Services, scope: Scope) -> Headers:
@@ -119,7 +116,7 @@ def preflight_headers(services: Services, scope: Scope) -> Headers:
 
 def _is_post_or_upload(scope: Scope) -> bool:
     path: bytes = scope["raw_path"]
-    return (_is_room(path) or path == b"/files") and header_of(scope, b"access-control-request-method") == b"POST"
+    return (is_room(path) or path == b"/files") and header_of(scope, b"access-control-request-method") == b"POST"
 
 
 def with_cors(services: Services, scope: Scope, send: Send) -> Send:

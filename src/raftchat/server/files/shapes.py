@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 from raftchat.chat.files.attachments import ALT_MAX_BYTES, ATTACHMENTS_MAX, DIGEST_PATTERN, NAME_MAX_BYTES, PIXELS_MAX
-from raftchat.server.http.description import Json, shape
+from raftchat.server.http import api
+from raftchat.server.http.api import Json
 
 BYTES: Json = {"type": "string", "format": "binary"}
 HASH: Json = {"type": "string", "pattern": f"^{DIGEST_PATTERN}$", "description": "The SHA-256 of the bytes."}
@@ -13,7 +14,7 @@ RAW_BODY: Json = {"required": False, "content": {"application/octet-stream": {"s
 _SIZE: Json = {"type": "integer", "minimum": 0}
 _PIXELS: Json = {"type": "integer", "minimum": 1, "maximum": PIXELS_MAX}
 
-FILE = shape(
+FILE = api.shape(
     {"Hash": HASH, "Name": NAME, "Type": {"type": "string"}, "Size": _SIZE},
     Alt={"type": "string", "maxLength": ALT_MAX_BYTES, "description": "Describes a picture."},
     Width=_PIXELS,

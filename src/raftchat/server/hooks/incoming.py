@@ -10,7 +10,6 @@ from urllib.parse import unquote_to_bytes
 
 from starlette.requests import Request
 from starlette.responses import Response
-from starlette.routing import Route
 
 from raftchat.chat.commands import KIND_POST, Command
 from raftchat.chat.errors import Refused
@@ -24,8 +23,9 @@ from raftchat.config import Config
 from raftchat.server.access.identity import digest_of
 from raftchat.server.access.respond import api_headers, text_headers
 from raftchat.server.hooks.status import session_for, status_of
+from raftchat.server.http import api
+from raftchat.server.http.api import Json
 from raftchat.server.http.body import read_body
-from raftchat.server.http.description import ID, INDEX, Described, Json, answer, json_body, operation
 from raftchat.server.http.json_body import json_of
 from raftchat.server.http.problems import Problem, refused_body, void_change
 from raftchat.server.http.query import whole_number
@@ -34,62 +34,33 @@ from raftchat.server.routes.post import commit_post, idempotency_key
 from raftchat.server.routes.post_members import talk_members
 from raftchat.server.services.services import Services
 
-HOOK_ID: Json = {"name": "id", "in": "path", "required": True, "schema": INDEX | ID}
+HOOK_ID = api.path("id", api.INDEX | api.ID)
 
-_PATH = "/hooks/{id}/{secret}"
 _FORM = re.compile(rb"(?:\w+=[^&]*&)*?payload=")
 _NAME_SIZE_MAX_BYTES = 100
 _CUT = "\n… (shortened)"
 
 
-def is_hook_url(path: bytes) -> bool:
-    """Such a path is its own credential, so tokens, cookies and origins do not matter."""
-    return path.startswith(b"/hooks/") and path.count(b"/") == _PATH.count("/")
-
-
-def routes(services: Services) -> list[Route]:
-    async def receive(request: Request) -> Response:
-        request.scope["path"] = _PATH  # A fault logs the path, which must not reveal the secret.
-        await _post(services, request)
-        # Senders compare the body with exactly these two bytes.
-        return Response(b"ok", media_type="text/plain", headers=text_headers(api_headers(services)))
-
-    return [Route(_PATH, receive, methods=["POST"])]
-
-
-def described(config: Config) -> Described:
-    post = operation(
-        "postToHook",
-        "Post through an incoming hook, as to Slack",
-        answer({"const": "ok"}, "Committed", media_type="text/plain"),
-        (400, 403, 404, 408, 409, 413, 415, 422, 429, 503, 507),
-        description=(
-            "Needs no token. The body is JSON, or a form with the JSON as `payload`. It becomes one message in"
-            " Markdown, shortened if it is too long. A payload with nothing to read: 422 `message_empty`."
-        ),
-        parameters=[key_parameter(config)],
-        body=json_body("SlackMessage"),
-    )
-    members = {
-        "text": "Slack's mrkdwn. Not shown beside `blocks`.",
-        "blocks": "Block Kit. Pictures and buttons become links.",
-        "attachments": "Each becomes a quote, and its colour a dot.",
-        "username": "Missing: the hook's label. A name like an account's gets ` (hook)` appended.",
-        "icon_emoji": "Becomes `Hook.Icon`.",
-        "icon_url": "Becomes `Hook.IconURL`. The web client does not load it.",
-        "thread_ts": "The ID of the message to reply to.",
-        "channel": "Ignored: a hook posts only to its room.",
-    }
-    secret = {"name": "secret", "in": "path", "required": True, "schema": {"type": "string"}}
-    secret["description"] = "Shown once, when the hook is created."
-    properties = {name: {"description": text} for name, text in members.items()}
-    return Described(
-        {_PATH: {"parameters": [HOOK_ID, secret], "post": post}},
-        {"SlackMessage": {"type": "object", "properties": properties}},
-    )
-
-
-async def _post(services: Services, request: Request) -> None:
+@api.Route(
+    "POST /hooks/{id}/{secret}",
+    "postToHook",
+    "Post through an incoming hook, as to Slack",
+    answers=api.answer({"const": "ok"}, "Committed", media_type="text/plain"),
+    errors=(400, 403, 404, 408, 409, 413, 415, 422, 429, 503, 507),
+    description=(
+        "Needs no token. The body is JSON, or a form with the JSON as `payload`. It becomes one message in"
+        " Markdown, shortened if it is too long. A payload with nothing to read: 422 `message_empty`."
+    ),
+    parameters=lambda config: [
+        HOOK_ID,
+        api.path("secret", {"type": "string"}, "Shown once, when the hook is created."),
+        key_parameter(config),
+    ],
+    body=api.json_body("SlackMessage"),
+    access=api.Access.SECRET_URL,
+)
+async def _post_to_hook(services: Services, request: Request) -> Response:
+    request.scope["path"] = "/hooks/{id}/{secret}"  # A fault logs the path, which must not reveal the secret.
     config = services.config
     key = idempotency_key(request.scope["headers"], config.key_size_max_bytes)
     payload = _payload(await read_body(request.scope, request.receive, config.body_size_max_bytes))
@@ -114,6 +85,8 @@ async def _post(services: Services, request: Request) -> None:
         raise refused_body(Refused("message_empty", "The payload has no text, blocks or attachments to show."))
     value = post_value(body, config, talk_members(services, hook.key, body) | {"Hook": _hook_member(hook, payload)})
     await commit_post(services, None, Command(KIND_POST, hook.key, value), key)
+    # Senders compare the body with exactly these two bytes.
+    return Response(b"ok", media_type="text/plain", headers=text_headers(api_headers(services)))
 
 
 def _payload(body: bytes) -> dict[str, Any]:
@@ -162,3 +135,19 @@ def _hook_member(hook: Hook, payload: dict[str, Any]) -> dict[str, Any]:
     if (url := string_of(payload.get("icon_url"))).startswith(("https://", "http://")) and len(url) <= URL_SIZE_MAX:
         member["IconURL"] = url
     return member
+
+
+@api.schemas
+def _schemas(config: Config) -> Json:
+    members = {
+        "text": "Slack's mrkdwn. Not shown beside `blocks`.",
+        "blocks": "Block Kit. Pictures and buttons become links.",
+        "attachments": "Each becomes a quote, and its colour a dot.",
+        "username": "Missing: the hook's label. A name like an account's gets ` (hook)` appended.",
+        "icon_emoji": "Becomes `Hook.Icon`.",
+        "icon_url": "Becomes `Hook.IconURL`. The web client does not load it.",
+        "thread_ts": "The ID of the message to reply to.",
+        "channel": "Ignored: a hook posts only to its room.",
+    }
+    properties = {name: {"description": text} for name, text in members.items()}
+    return {"SlackMessage": {"type": "object", "properties": properties}}

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from starlette.requests import Request
 from starlette.responses import Response
-from starlette.routing import Route
 
 from raftchat.chat.errors import Refused
 from raftchat.chat.hooks.addresses import ALLOWED_MAX, allow_list
@@ -13,73 +12,29 @@ from raftchat.config import Config
 from raftchat.server.access.administration import cluster_manager, settled_administrator
 from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.respond import json_response
+from raftchat.server.http import api
+from raftchat.server.http.api import Json
 from raftchat.server.http.body import read_object
-from raftchat.server.http.description import (
-    ADMINISTRATORS,
-    Described,
-    Json,
-    answer,
-    consistency,
-    json_body,
-    operation,
-    ref,
-    shape,
-)
 from raftchat.server.http.problems import Problem, refused_body
-from raftchat.server.http.query import Query
+from raftchat.server.routes.request import query_of
 from raftchat.server.services.services import Services
 
-_PATH = "/hooks/outgoing"
 _AUDITED_MAX = 500
 """Characters of a change in the audit log, which is held in memory."""
 
 
-def routes(services: Services) -> list[Route]:
-    async def get(request: Request) -> Response:
-        await settled_administrator(services, request.scope, Query(request.scope["query_string"], services.config))
-        return _shown(services)
-
-    async def put(request: Request) -> Response:
-        await _change(services, request)
-        return _shown(services)
-
-    return [Route(_PATH, get), Route(_PATH, put, methods=["PUT"])]
-
-
-def described(config: Config) -> Described:
-    members: Json = {
-        "Allowed": {
-            "type": "array",
-            "items": {"type": "string"},
-            "maxItems": ALLOWED_MAX,
-            "description": (
-                "Origins of receivers (`https://bot.example.org`), at first none. A name that leads to an internal"
-                " address also needs that address or its network (10.0.0.0/24)."
-            ),
-        },
-        "Enabled": {
-            "type": "boolean",
-            "description": "False after a restore. Turning it on skips unsent messages, and resumes incoming hooks.",
-        },
-    }
-    get = operation(
-        "getHookPolicy",
-        "Whether outgoing hooks send, and where they may",
-        answer(ref("HookPolicy")),
-        (400, 401, 403, 503),
-        description=ADMINISTRATORS,
-        parameters=consistency(),
-    )
-    put = operation(
-        "putHookPolicy",
-        "Replace the allow list, or turn outgoing hooks on or off",
-        answer(ref("HookPolicy"), "Committed"),
-        (400, 401, 403, 408, 409, 413, 415, 422, 503, 507),
-        description=f"{ADMINISTRATORS} Missing members stay as they are.",
-        body=json_body("HookPolicyChange"),
-    )
-    schemas = {"HookPolicy": shape(members), "HookPolicyChange": shape({}, **members)}
-    return Described({_PATH: {"get": get, "put": put}}, schemas)
+@api.Route(
+    "GET /hooks/outgoing",
+    "getHookPolicy",
+    "Whether outgoing hooks send, and where they may",
+    answers=api.answer(api.ref("HookPolicy")),
+    errors=(400, 401, 403, 503),
+    description=api.ADMINISTRATORS,
+    parameters=api.CONSISTENCY,
+)
+async def _get_hook_policy(services: Services, request: Request) -> Response:
+    await settled_administrator(services, request.scope, query_of(services, request))
+    return _shown(services)
 
 
 def _shown(services: Services) -> Response:
@@ -87,7 +42,16 @@ def _shown(services: Services) -> Response:
     return json_response(services, {"Allowed": hooks.allowed, "Enabled": hooks.epoch in (None, services.replica.epoch)})
 
 
-async def _change(services: Services, request: Request) -> None:
+@api.Route(
+    "PUT /hooks/outgoing",
+    "putHookPolicy",
+    "Replace the allow list, or turn outgoing hooks on or off",
+    answers=api.answer(api.ref("HookPolicy"), "Committed"),
+    errors=(400, 401, 403, 408, 409, 413, 415, 422, 503, 507),
+    description=f"{api.ADMINISTRATORS} Missing members stay as they are.",
+    body=api.json_body("HookPolicyChange"),
+)
+async def _put_hook_policy(services: Services, request: Request) -> Response:
     manager = cluster_manager(services, request.scope)
     body = await read_object(request, services.config, "Allowed", "Enabled")
     if type(enabled := body.get("Enabled", True)) is not bool:
@@ -108,3 +72,25 @@ async def _change(services: Services, request: Request) -> None:
         changes = (("+" if entry in allowed else "-") + entry for entry in sorted({*allowed} ^ {*hooks.allowed}))
         await manager.audit(services, "allow hook receivers", " ".join(changes)[:_AUDITED_MAX])
         await commit_account_change(services, manager.session, allow_targets(by, allowed))
+    return _shown(services)
+
+
+@api.schemas
+def _schemas(config: Config) -> Json:
+    members: Json = {
+        "Allowed": {
+            "type": "array",
+            "items": {"type": "string"},
+            "maxItems": ALLOWED_MAX,
+            "description": (
+                "Origins of receivers (`https://bot.example.org`), at first none. A name that leads to an internal"
+                " address also needs that address or its network (10.0.0.0/24)."
+            ),
+        },
+        "Enabled": {
+            "type": "boolean",
+            "description": "False after a restore. Turning it on skips unsent messages, and resumes incoming hooks.",
+        },
+    }
+    schemas = {"HookPolicy": api.shape(members), "HookPolicyChange": api.shape({}, **members)}
+    return schemas

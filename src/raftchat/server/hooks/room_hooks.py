@@ -7,7 +7,6 @@ from typing import Any
 
 from starlette.requests import Request
 from starlette.responses import Response
-from starlette.routing import Route
 
 from raftchat.chat.account_commands import SessionKind
 from raftchat.chat.errors import Refused
@@ -25,223 +24,168 @@ from raftchat.server.hooks.incoming import HOOK_ID
 from raftchat.server.hooks.request import SECRET_PREFIX, TIMEOUT_S
 from raftchat.server.hooks.sender import ATTEMPTS_MAX, PAUSE_MAX_S, STEPS_PER_S
 from raftchat.server.hooks.status import STATUSES, status_of
+from raftchat.server.http import api
+from raftchat.server.http.api import Json
 from raftchat.server.http.arrival import comes_by_tls
 from raftchat.server.http.body import read_object, text_of
-from raftchat.server.http.description import (
-    ID,
-    LABEL_PATTERN,
-    ROOM,
-    TIME,
-    Described,
-    Json,
-    answer,
-    committed,
-    consistency,
-    json_body,
-    operation,
-    ref,
-    shape,
-)
 from raftchat.server.http.paths import proxy_prefix
 from raftchat.server.http.problems import Problem, refused_body, void_change
-from raftchat.server.http.query import Query, whole_number
+from raftchat.server.http.query import whole_number
+from raftchat.server.routes.request import room_of, settle_read
 from raftchat.server.services.page_logins import login_of
 from raftchat.server.services.pending import rfc3339
 from raftchat.server.services.services import Services
 
-_ALL = "/rooms/{room}/hooks"
-_ONE = "/rooms/{room}/hooks/{id}"
 _WORD_MAX = 64
 
 
-def routes(services: Services) -> list[Route]:
-    hooks = _RoomHooks(services)
-    return [
-        Route(_ALL, hooks.all),
-        Route(_ALL, hooks.create, methods=["POST"]),
-        Route(_ONE, hooks.remove, methods=["DELETE"]),
-        Route(f"{_ONE}/retry", hooks.retry, methods=["POST"]),
-    ]
+_CHANGE_ERRORS = (400, 401, 403, 404, 422, 429, 503, 507)
+_MANAGERS = "For its creator, the room's owners and administrators."
 
 
-def described(config: Config) -> Described:
-    listed = operation(
-        "getHooks",
-        "A room's hooks, with their last deliveries",
-        answer({"type": "array", "items": ref("Hook")}, "Oldest first"),
-        (400, 401, 403, 422, 503),
-        description="For accounts that see the room.",
-        parameters=consistency(),
-    )
-    create = operation(
-        "createHook",
-        "Create an incoming or outgoing hook",
-        answer(ref("Hook"), "Committed. Only this answer has `URL` or `Secret`.", status=201),
-        (400, 401, 403, 408, 409, 413, 415, 422, 429, 503, 507),
-        description=(
-            "For accounts that may write in the room, but not with an API token. A hook ends with its room, its"
-            f" creator's account, or that account's membership. Limits: {ROOM_HOOKS_MAX} a room, {OWN_HOOKS_MAX} an"
-            f" account, {HOOKS_MAX:,} in all, {OUTGOING_MAX} of them outgoing. For an outgoing hook, the leader posts"
-            ' `{"RoomName","Post"}` of each new message to `Target`, in order, signed as Standard Webhooks. Without a'
-            f" 2xx in {TIMEOUT_S} s it repeats the message with the same `webhook-id`, after 1 s to {PAUSE_MAX_S} s;"
-            f" later messages wait. 410, or {ATTEMPTS_MAX:,} failures, stop the hook. Deleted messages are not sent."
-            f" All hooks together send at most {STEPS_PER_S} requests a second."
-        ),
-        body=json_body("NewHook"),
-    )
-    problems = (400, 401, 403, 404, 422, 429, 503, 507)
-    who = "For its creator, the room's owners and administrators."
-    remove = operation("removeHook", "Remove a hook", committed(), problems, description=who)
-    retry = operation(
-        "retryHook", "Let a failing or stopped hook try again now", committed(), problems, description=who
-    )
-    return Described(
-        {
-            _ALL: {"parameters": [ROOM], "get": listed, "post": create},
-            _ONE: {"parameters": [ROOM, HOOK_ID], "delete": remove},
-            f"{_ONE}/retry": {"parameters": [ROOM, HOOK_ID], "post": retry},
-        },
-        _schemas(config),
-    )
+@api.Route(
+    "GET /rooms/{room}/hooks",
+    "getHooks",
+    "A room's hooks, with their last deliveries",
+    answers=api.answer({"type": "array", "items": api.ref("Hook")}, "Oldest first"),
+    errors=(400, 401, 403, 422, 503),
+    description="For accounts that see the room.",
+    parameters=api.CONSISTENCY,
+)
+async def _get_hooks(services: Services, request: Request) -> Response:
+    key = _key(services, request)
+    await settle_read(services, request)
+    by = _requester(services, request)
+    if services.visibility.is_hidden(session_of(request.scope), key):
+        return json_response(services, [])
+    return json_response(services, [_shown(services, hook, by) for hook in services.replica.state.hooks.of_room(key)])
 
 
-def _schemas(config: Config) -> Json:
-    def text(description: str, *, or_null: bool = False) -> Json:
-        return {"type": ["string", "null"] if or_null else "string", "description": description}
+@api.Route(
+    "POST /rooms/{room}/hooks",
+    "createHook",
+    "Create an incoming or outgoing hook",
+    answers=api.answer(api.ref("Hook"), "Committed. Only this answer has `URL` or `Secret`.", status=201),
+    errors=(400, 401, 403, 408, 409, 413, 415, 422, 429, 503, 507),
+    description=(
+        "For accounts that may write in the room, but not with an API token. A hook ends with its room, its"
+        f" creator's account, or that account's membership. Limits: {ROOM_HOOKS_MAX} a room, {OWN_HOOKS_MAX} an"
+        f" account, {HOOKS_MAX:,} in all, {OUTGOING_MAX} of them outgoing. For an outgoing hook, the leader posts"
+        ' `{"RoomName","Post"}` of each new message to `Target`, in order, signed as Standard Webhooks. Without a'
+        f" 2xx in {TIMEOUT_S} s it repeats the message with the same `webhook-id`, after 1 s to {PAUSE_MAX_S} s;"
+        f" later messages wait. 410, or {ATTEMPTS_MAX:,} failures, stop the hook. Deleted messages are not sent."
+        f" All hooks together send at most {STEPS_PER_S} requests a second."
+    ),
+    body=api.json_body("NewHook"),
+)
+async def _create_hook(services: Services, request: Request) -> Response:
+    key, session = _key(services, request), session_of(request.scope)
+    by = _requester(services, request)
+    if session is not None and (session.kind is not SessionKind.LOGIN or login_of(session) is not session):
+        raise Problem("api_token", "A hook would outlast this token. Create it after a login with a password.")
+    services.post_limit.check(request.scope.get("client"), session)
+    label, target, word = _wanted(await read_object(request, services.config, "Target", "Word"), services.config)
+    await services.settle(local=False, min_index=0)
+    await services.require_level(LEVEL)
+    require_seen(services, session, key)
+    if target and (origin := target_of(target).origin) not in services.replica.state.hooks.allowed:
+        raise Problem("address_not_allowed", f"An administrator has to allow {origin} first.")
+    random = services.random_bytes(TOKEN_SIZE_BYTES)
+    secret = SECRET_PREFIX + base64.b64encode(random).decode() if target else random.hex()
+    command = create_hook(key, by, label, secret if target else digest_of(secret.encode()).hex(), target, word)
+    hook_id = await commit_account_change(services, session, command)
+    if (hook := services.replica.state.hooks.by_id.get(hook_id)) is None:
+        raise Problem("room_private", "You lost access to the room while the hook was created.")
+    once = {"Secret": secret} if target else {"URL": f"{_base_url(services, request)}/hooks/{hook_id}/{secret}"}
+    return json_response(services, _shown(services, hook, by) | once, 201)
 
-    label = {"type": "string", "maxLength": config.name_size_max_bytes, "pattern": LABEL_PATTERN}
-    word = text("Outgoing: send only messages that begin with it, in any case.") | {"maxLength": _WORD_MAX}
-    target = text("The receiver's URL. Missing: an incoming hook.") | {"maxLength": URL_SIZE_MAX}
-    statuses = "; ".join(f"`{status}`: {meaning}" for status, meaning in STATUSES.items())
-    return {
-        "NewHook": shape({}, Label=label, Target=target, Word=word),
-        "Hook": shape(
-            {
-                "ID": ID,
-                "Label": label,
-                "CreatedBy": text("null: a client on a node's machine.", or_null=True),
-                "CreatedAt": TIME,
-                "Status": {"enum": list(STATUSES), "description": f"{statuses}."},
-            },
-            URL=text("Incoming: where to post. Its path works on every node."),
-            Secret=text("Outgoing: the key of the signatures."),
-            Target=text("Outgoing: the receiver's URL. Others than the creator get only its origin."),
-            Word=word,
-            Deliveries={
-                "type": "array",
-                "items": ref("Delivery"),
-                "maxItems": DELIVERIES_MAX,
-                "description": "Newest first.",
-            },
-        ),
-        "Delivery": shape(
-            {
-                "MessageID": ID,
-                "TriedAt": TIME,
-                "Attempts": {"type": "integer", "minimum": 1},
-                "Status": {"type": ["integer", "null"], "description": "Of the last answer, if there was one."},
-                "Error": text("Why the last attempt failed. null: the message was taken.", or_null=True),
-            }
-        ),
+
+@api.Route(
+    "DELETE /rooms/{room}/hooks/{id}",
+    "removeHook",
+    "Remove a hook",
+    answers=api.COMMITTED,
+    errors=_CHANGE_ERRORS,
+    description=_MANAGERS,
+    parameters=[HOOK_ID],
+)
+async def _remove_hook(services: Services, request: Request) -> Response:
+    hook = await _managed(services, request, "remove hook")
+    await commit_account_change(services, session_of(request.scope), remove_hook(hook.key, hook.id))
+    return no_content(services)
+
+
+@api.Route(
+    "POST /rooms/{room}/hooks/{id}/retry",
+    "retryHook",
+    "Let a failing or stopped hook try again now",
+    answers=api.COMMITTED,
+    errors=_CHANGE_ERRORS,
+    description=_MANAGERS,
+    parameters=[HOOK_ID],
+)
+async def _retry_hook(services: Services, request: Request) -> Response:
+    hook = await _managed(services, request, "retry hook")
+    await commit_account_change(services, session_of(request.scope), retry_hook(hook.key, hook.id))
+    return no_content(services)
+
+
+def _base_url(services: Services, request: Request) -> str:
+    """This node as the client reached it, unless `--public-urls` knows better."""
+    config = services.config
+    own = f"{'https' if comes_by_tls(config, request.scope) else 'http'}://{request.headers.get('host', '')}"
+    if config.public_urls and own not in config.public_urls:
+        return config.public_urls[0]
+    return own + proxy_prefix(request.scope["headers"]).decode("latin-1")
+
+
+def _key(services: Services, request: Request) -> bytes:
+    key = room_of(services, request)
+    require_room(session_of(request.scope), key)
+    return key
+
+
+def _requester(services: Services, request: Request) -> int:
+    """An account's ID, or `By.account` of a guest who administers. Raises Problem `login_required`."""
+    if (session := session_of(request.scope)) is not None:
+        return session.account.id
+    try:
+        return administrator(services, request.scope).account
+    except Problem:
+        raise login_required() from None
+
+
+async def _managed(services: Services, request: Request, what: str) -> Hook:
+    """The hook of the path, if the client may change it. Acts on others' hooks are audited. Raises Problem."""
+    key, session = _key(services, request), session_of(request.scope)
+    by = _requester(services, request)
+    if (hook_id := whole_number(request.path_params["id"])) is None:
+        raise Problem("invalid_path", "The ID of a hook is a number.")
+    services.post_limit.check(request.scope.get("client"), session)
+    await services.settle(local=False, min_index=0)
+    hook = services.replica.state.hooks.by_id.get(hook_id)
+    if hook is None or hook.key != key or services.visibility.is_hidden(session, key):
+        raise void_change("hook_not_found")
+    if hook.by != by:
+        await (await room_manager(services, request.scope, key)).audit(services, what, f"{hook.room} {hook.id}")
+    return hook
+
+
+def _shown(services: Services, hook: Hook, reader: int) -> dict[str, Any]:
+    creator = services.replica.state.accounts.by_id.get(hook.by)
+    shown: dict[str, Any] = {
+        "ID": hook.id,
+        "Label": hook.label,
+        "CreatedBy": None if creator is None else creator.name,
+        "CreatedAt": rfc3339(hook.created_ms).decode(),
+        "Status": status_of(services, hook),
     }
-
-
-class _RoomHooks:
-    def __init__(self, services: Services) -> None:
-        self._services = services
-
-    async def all(self, request: Request) -> Response:
-        services, key = self._services, self._key(request)
-        query = Query(request.scope["query_string"], services.config)
-        await services.settle(query.local(), query.min_index())
-        by = self._requester(request)
-        if services.visibility.is_hidden(session_of(request.scope), key):
-            return json_response(services, [])
-        return json_response(services, [self._shown(hook, by) for hook in services.replica.state.hooks.of_room(key)])
-
-    async def create(self, request: Request) -> Response:
-        services, key, session = self._services, self._key(request), session_of(request.scope)
-        by = self._requester(request)
-        if session is not None and (session.kind is not SessionKind.LOGIN or login_of(session) is not session):
-            raise Problem("api_token", "A hook would outlast this token. Create it after a login with a password.")
-        services.post_limit.check(request.scope.get("client"), session)
-        label, target, word = _wanted(await read_object(request, services.config, "Target", "Word"), services.config)
-        await services.settle(local=False, min_index=0)
-        await services.require_level(LEVEL)
-        require_seen(services, session, key)
-        if target and (origin := target_of(target).origin) not in services.replica.state.hooks.allowed:
-            raise Problem("address_not_allowed", f"An administrator has to allow {origin} first.")
-        random = services.random_bytes(TOKEN_SIZE_BYTES)
-        secret = SECRET_PREFIX + base64.b64encode(random).decode() if target else random.hex()
-        command = create_hook(key, by, label, secret if target else digest_of(secret.encode()).hex(), target, word)
-        hook_id = await commit_account_change(services, session, command)
-        if (hook := services.replica.state.hooks.by_id.get(hook_id)) is None:
-            raise Problem("room_private", "You lost access to the room while the hook was created.")
-        once = {"Secret": secret} if target else {"URL": f"{self._base_url(request)}/hooks/{hook_id}/{secret}"}
-        return json_response(services, self._shown(hook, by) | once, 201)
-
-    async def remove(self, request: Request) -> Response:
-        hook = await self._managed(request, "remove hook")
-        await commit_account_change(self._services, session_of(request.scope), remove_hook(hook.key, hook.id))
-        return no_content(self._services)
-
-    async def retry(self, request: Request) -> Response:
-        hook = await self._managed(request, "retry hook")
-        await commit_account_change(self._services, session_of(request.scope), retry_hook(hook.key, hook.id))
-        return no_content(self._services)
-
-    def _base_url(self, request: Request) -> str:
-        """This node as the client reached it, unless `--public-urls` knows better."""
-        config = self._services.config
-        own = f"{'https' if comes_by_tls(config, request.scope) else 'http'}://{request.headers.get('host', '')}"
-        if config.public_urls and own not in config.public_urls:
-            return config.public_urls[0]
-        return own + proxy_prefix(request.scope["headers"]).decode("latin-1")
-
-    def _key(self, request: Request) -> bytes:
-        key = self._services.room_of_segment(request.path_params["room"].encode("latin-1"))
-        require_room(session_of(request.scope), key)
-        return key
-
-    def _requester(self, request: Request) -> int:
-        """An account's ID, or `By.account` of a guest who administers. Raises Problem `login_required`."""
-        if (session := session_of(request.scope)) is not None:
-            return session.account.id
-        try:
-            return administrator(self._services, request.scope).account
-        except Problem:
-            raise login_required() from None
-
-    async def _managed(self, request: Request, what: str) -> Hook:
-        """The hook of the path, if the client may change it. Acts on others' hooks are audited. Raises Problem."""
-        services, key, session = self._services, self._key(request), session_of(request.scope)
-        by = self._requester(request)
-        if (hook_id := whole_number(request.path_params["id"])) is None:
-            raise Problem("invalid_path", "The ID of a hook is a number.")
-        services.post_limit.check(request.scope.get("client"), session)
-        await services.settle(local=False, min_index=0)
-        hook = services.replica.state.hooks.by_id.get(hook_id)
-        if hook is None or hook.key != key or services.visibility.is_hidden(session, key):
-            raise void_change("hook_not_found")
-        if hook.by != by:
-            await (await room_manager(services, request.scope, key)).audit(services, what, f"{hook.room} {hook.id}")
-        return hook
-
-    def _shown(self, hook: Hook, reader: int) -> dict[str, Any]:
-        creator = self._services.replica.state.accounts.by_id.get(hook.by)
-        shown: dict[str, Any] = {
-            "ID": hook.id,
-            "Label": hook.label,
-            "CreatedBy": None if creator is None else creator.name,
-            "CreatedAt": rfc3339(hook.created_ms).decode(),
-            "Status": status_of(self._services, hook),
-        }
-        if hook.url:
-            # The path of a receiver is often its password.
-            shown["Target"] = hook.url if reader == hook.by else target_of(hook.url).origin
-            shown["Word"] = hook.word
-            shown["Deliveries"] = [_shown_delivery(delivery) for delivery in reversed(hook.deliveries)]
-        return shown
+    if hook.url:
+        # The path of a receiver is often its password.
+        shown["Target"] = hook.url if reader == hook.by else target_of(hook.url).origin
+        shown["Word"] = hook.word
+        shown["Deliveries"] = [_shown_delivery(delivery) for delivery in reversed(hook.deliveries)]
+    return shown
 
 
 def _shown_delivery(delivery: Delivery) -> dict[str, Any]:
@@ -268,3 +212,45 @@ def _wanted(body: dict[str, Any], config: Config) -> tuple[str, str, str]:
     except Refused as refused:
         raise refused_body(refused) from None
     return label, target, word
+
+
+@api.schemas
+def _schemas(config: Config) -> Json:
+    def text(description: str, *, or_null: bool = False) -> Json:
+        return {"type": ["string", "null"] if or_null else "string", "description": description}
+
+    label = {"type": "string", "maxLength": config.name_size_max_bytes, "pattern": api.LABEL_PATTERN}
+    word = text("Outgoing: send only messages that begin with it, in any case.") | {"maxLength": _WORD_MAX}
+    target = text("The receiver's URL. Missing: an incoming hook.") | {"maxLength": URL_SIZE_MAX}
+    statuses = "; ".join(f"`{status}`: {meaning}" for status, meaning in STATUSES.items())
+    return {
+        "NewHook": api.shape({}, Label=label, Target=target, Word=word),
+        "Hook": api.shape(
+            {
+                "ID": api.ID,
+                "Label": label,
+                "CreatedBy": text("null: a client on a node's machine.", or_null=True),
+                "CreatedAt": api.TIME,
+                "Status": {"enum": list(STATUSES), "description": f"{statuses}."},
+            },
+            URL=text("Incoming: where to post. Its path works on every node."),
+            Secret=text("Outgoing: the key of the signatures."),
+            Target=text("Outgoing: the receiver's URL. Others than the creator get only its origin."),
+            Word=word,
+            Deliveries={
+                "type": "array",
+                "items": api.ref("Delivery"),
+                "maxItems": DELIVERIES_MAX,
+                "description": "Newest first.",
+            },
+        ),
+        "Delivery": api.shape(
+            {
+                "MessageID": api.ID,
+                "TriedAt": api.TIME,
+                "Attempts": {"type": "integer", "minimum": 1},
+                "Status": {"type": ["integer", "null"], "description": "Of the last answer, if there was one."},
+                "Error": text("Why the last attempt failed. null: the message was taken.", or_null=True),
+            }
+        ),
+    }

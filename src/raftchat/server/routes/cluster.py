@@ -10,7 +10,6 @@ from typing import Any
 
 from starlette.requests import Request
 from starlette.responses import Response
-from starlette.routing import Route
 
 from raftchat.config import Config
 from raftchat.ipc.membership_requests import NODE_LIMIT, URL_SIZE_MAX_BYTES, Action, Change
@@ -18,11 +17,13 @@ from raftchat.ipc.outcome import Failure
 from raftchat.server.access.administration import administrator, cluster_manager, require_administrator_if_any
 from raftchat.server.access.respond import json_response, no_content
 from raftchat.server.files.storing import require_copied
+from raftchat.server.http import api
+from raftchat.server.http.api import Json
 from raftchat.server.http.body import read_body
-from raftchat.server.http.description import ADMINISTRATORS, Described, Json, answer, committed, operation, query, ref
 from raftchat.server.http.json_body import json_of, why_not_utf8, without_mark
 from raftchat.server.http.problems import KINDS, Problem, failed_change
-from raftchat.server.http.query import Query, whole_number
+from raftchat.server.http.query import whole_number
+from raftchat.server.routes.request import query_of
 from raftchat.server.services.services import Services
 from raftchat.units import format_duration, parse_peer_url
 
@@ -33,17 +34,6 @@ async def status_of(services: Services, timeout_ms: int, code: str, *, view: boo
         return await services.link.status(timeout_ms, view=view)
     except (TimeoutError, ConnectionError):
         raise Problem(code, "The Raft process of this node does not answer.") from None
-
-
-def routes(services: Services) -> list[Route]:
-    raft = _Raft(services)
-    return [
-        Route("/raft", raft.status),
-        Route("/raft/transfer", raft.transfer, methods=["POST"]),
-        Route("/raft/{id}", raft.member, methods=["DELETE", "GET", "POST"]),
-        Route("/raft/{id}/promote", raft.promote, methods=["POST"]),
-        Route("/raft/{id}/demote", raft.demote, methods=["POST"]),
-    ]
 
 
 _NODE: Json = {"type": "integer", "minimum": 1, "maximum": NODE_LIMIT - 1}
@@ -64,99 +54,211 @@ _PEER_URL: Json = {
     "pattern": r"^https?://([A-Za-z0-9.-]+|\[[0-9A-Fa-f:.]+\]):[0-9]{1,5}/?$",
     "examples": ["http://10.0.0.4:42379"],
 }
+_TRANSFER: Json = {
+    "type": "object",
+    "properties": {"To": _NODE | {"minimum": 0}},
+    "anyOf": [{"required": ["To"]}, {"maxProperties": 0}],
+}
+_MEMBER_ID = api.path("id", _NODE, "The member's number.")
+_CHANGE_ERRORS = (401, 403, 404, 409, 503, 507)
 
 
-def described(config: Config) -> Described:
-    number = {"name": "id", "in": "path", "required": True, "schema": _NODE, "description": "The member's number."}
-    status = operation(
-        "raft",
-        "The members, and what this node knows of them",
-        answer(ref("Status"), "OK", headers={}),
-        (401, 403, 503),
-        description=_view(config),
-    )
-    return Described(
-        {
-            "/raft": {"get": status},
-            "/raft/{id}": {"parameters": [number], **_member(config)},
-            "/raft/{id}/promote": {"parameters": [number], "post": _step("promote", "A learner becomes a voter")},
-            "/raft/{id}/demote": {
-                "parameters": [number],
-                "post": _step("demote", "A voter becomes a learner", " A leader hands over first."),
-            },
-            "/raft/transfer": {"post": _transfer()},
-        },
-        {"Member": _member_shape(), "Status": _status_shape()},
-    )
-
-
-def _view(config: Config) -> str:
+def _view_description(config: Config) -> str:
     return (
         "Open until there is an administrator, then for administrators. A follower asks the leader, for at most"
         f" {format_duration(config.view_timeout_ms)}, for what only the leader knows."
     )
 
 
-def _changed(*statuses: int) -> tuple[Json, tuple[int, ...]]:
-    return committed(), (401, 403, 503, 507, *statuses)
+async def _report(services: Services, request: Request) -> dict[str, Any]:
+    require_administrator_if_any(services, request.scope)
+    # The Raft process answers at once or hangs, so a longer timeout would not help.
+    return await status_of(services, services.config.status_timeout_ms, "raft_process_silent", view=True)
 
 
-def _member(config: Config) -> Json:
-    url = {
+@api.Route(
+    "GET /raft",
+    "raft",
+    "The members, and what this node knows of them",
+    answers=api.answer(api.ref("Status"), "OK", headers={}),
+    errors=(401, 403, 503),
+    description=_view_description,
+)
+async def _status(services: Services, request: Request) -> Response:
+    status = await _report(services, request)
+    status.pop("Counters", None)
+    return json_response(services, status)
+
+
+@api.Route(
+    "GET /raft/{id}",
+    "member",
+    "One member",
+    answers=api.answer(api.ref("Member"), "OK", headers={}),
+    errors=(401, 403, 404, 503),
+    description=_view_description,
+    parameters=[_MEMBER_ID],
+)
+async def _member(services: Services, request: Request) -> Response:
+    node = _node(request)
+    for member in (await _report(services, request))["Members"]:
+        if member["ID"] == node:
+            return json_response(services, member)
+    raise Problem("member_not_found", f"There is no member {node}.")
+
+
+@api.Route(
+    "POST /raft/{id}",
+    "addMember",
+    "Add a member",
+    answers=api.COMMITTED,
+    errors=(*_CHANGE_ERRORS, 400, 413, 415, 422),
+    description=(
+        f"{api.ADMINISTRATORS} Then start the node with `--join`. It is a learner until a round of catching up"
+        " takes less than an election timeout; then it becomes a voter."
+    ),
+    parameters=[
+        _MEMBER_ID,
+        api.query("role", {"enum": ["voter", "learner"], "default": "voter"}, "`learner`: it stays a learner."),
+    ],
+    body={
         "required": True,
         "description": "The new member's peer URL, as it is, whatever the `Content-Type` says.",
         "content": {"text/plain": {"schema": _PEER_URL}},
-    }
-    return {
-        "get": operation(
-            "member",
-            "One member",
-            answer(ref("Member"), "OK", headers={}),
-            (401, 403, 404, 503),
-            description=_view(config),
-        ),
-        "post": operation(
-            "addMember",
-            "Add a member",
-            *_changed(400, 404, 409, 413, 415, 422),
-            description=(
-                f"{ADMINISTRATORS} Then start the node with `--join`. It is a learner until a round of catching up"
-                " takes less than an election timeout; then it becomes a voter."
-            ),
-            parameters=[
-                query("role", {"enum": ["voter", "learner"], "default": "voter"}, "`learner`: it stays a learner.")
-            ],
-            body=url,
-        ),
-        "delete": operation(
-            "removeMember",
-            "Remove a member",
-            *_changed(400, 404, 409),
-            description=(
-                f"{ADMINISTRATORS} The node ends with exit code 0, and does not start again as that member. A leader"
-                " hands over first."
-            ),
-        ),
-    }
+    },
+)
+async def _add_member(services: Services, request: Request) -> Response:
+    node = _node(request)
+    administrator(services, request.scope)
+    query = query_of(services, request)
+    query.require_known("role")
+    role = query.text("role", strict=True)
+    if role not in (None, "learner", "voter"):
+        raise Problem("invalid_query", "role must be learner or voter.")
+    body = await read_body(request.scope, request.receive, services.config.body_size_max_bytes)
+    body = without_mark(body)
+    if not body.strip() or len(body) > URL_SIZE_MAX_BYTES or not body.isascii() or b"\0" in body:
+        foreign = why_not_utf8(body)
+        hint = "The body is the new member's peer URL, as http://10.0.0.4:12379"
+        raise Problem("url_invalid", f"{hint}. {foreign}." if foreign else f"{hint}.")
+    try:
+        url = parse_peer_url(body.decode("ascii"))
+    except ValueError as error:
+        raise Problem("url_invalid", f"{error}.") from None
+    return await _change(services, request, Change(Action.ADD, node, url, role == "learner"))
 
 
-def _step(step: str, summary: str, more: str = "") -> Json:
-    return operation(f"{step}Member", summary, *_changed(404, 409), description=f"{ADMINISTRATORS}{more}")
+@api.Route(
+    "DELETE /raft/{id}",
+    "removeMember",
+    "Remove a member",
+    answers=api.COMMITTED,
+    errors=(*_CHANGE_ERRORS, 400),
+    description=(
+        f"{api.ADMINISTRATORS} The node ends with exit code 0, and does not start again as that member. A leader"
+        " hands over first."
+    ),
+    parameters=[_MEMBER_ID],
+)
+async def _remove_member(services: Services, request: Request) -> Response:
+    node = _node(request)
+    administrator(services, request.scope)
+    await require_copied(services, node)
+    return await _change(services, request, Change(Action.REMOVE, node))
 
 
-def _transfer() -> Json:
-    to: Json = {"type": "object", "properties": {"To": _NODE | {"minimum": 0}}}
-    to["anyOf"] = [{"required": ["To"]}, {"maxProperties": 0}]
-    return operation(
-        "transferLeadership",
-        "Hand leadership over",
-        *_changed(400, 404, 409, 413, 415, 422),
-        description=(
-            f'{ADMINISTRATORS} `{{"To":2}}` names the voter. With `{{}}`, or without a body, it is the'
-            " most up-to-date voter."
-        ),
-        body={"required": False, "content": {"application/json": {"schema": to}}},
-    )
+@api.Route(
+    "POST /raft/{id}/promote",
+    "promoteMember",
+    "A learner becomes a voter",
+    answers=api.COMMITTED,
+    errors=_CHANGE_ERRORS,
+    description=api.ADMINISTRATORS,
+    parameters=[_MEMBER_ID],
+)
+async def _promote(services: Services, request: Request) -> Response:
+    return await _change(services, request, Change(Action.PROMOTE, _node(request)))
+
+
+@api.Route(
+    "POST /raft/{id}/demote",
+    "demoteMember",
+    "A voter becomes a learner",
+    answers=api.COMMITTED,
+    errors=_CHANGE_ERRORS,
+    description=f"{api.ADMINISTRATORS} A leader hands over first.",
+    parameters=[_MEMBER_ID],
+)
+async def _demote(services: Services, request: Request) -> Response:
+    return await _change(services, request, Change(Action.DEMOTE, _node(request)))
+
+
+@api.Route(
+    "POST /raft/transfer",
+    "transferLeadership",
+    "Hand leadership over",
+    answers=api.COMMITTED,
+    errors=(*_CHANGE_ERRORS, 400, 413, 415, 422),
+    description=(
+        f'{api.ADMINISTRATORS} `{{"To":2}}` names the voter. With `{{}}`, or without a body, it is the'
+        " most up-to-date voter."
+    ),
+    body={"required": False, "content": {"application/json": {"schema": _TRANSFER}}},
+    exclusive=True,
+)
+async def _transfer_leadership(services: Services, request: Request) -> Response:
+    administrator(services, request.scope)
+    body = await read_body(request.scope, request.receive, services.config.body_size_max_bytes)
+    return await _change(services, request, Change(Action.TRANSFER, _transfer_to(body)))
+
+
+async def _change(services: Services, request: Request, change: Change) -> Response:
+    of = f"{change.node} {change.url}".strip() if change.node else ""
+    what = f"{change.action} member" if change.node else str(change.action)
+    await cluster_manager(services, request.scope).audit(services, what, of)
+    config = services.config
+    # A little longer than the Raft process waits for a leader and a decision, because its answer is more precise.
+    timeout_ms = config.request_timeout_ms + config.leader_wait_max_ms + 3 * config.election_timeout_ms
+    try:
+        result = await services.link.change(change, timeout_ms)
+    except TimeoutError:
+        raise failed_change(Failure.UNKNOWN) from None
+    except ConnectionError:
+        raise failed_change(Failure.NO_LEADER) from None
+    if result.code in KINDS:
+        raise Problem(result.code, result.detail)
+    if result.code:
+        raise Problem("change_refused", result.detail)  # An unknown code, from a leader of a newer version.
+    return no_content(services)
+
+
+def _node(request: Request) -> int:
+    node = whole_number(request.path_params["id"])
+    if node is None or not 0 < node < NODE_LIMIT:
+        raise Problem("not_found", "Members are named by their number, from 1: /raft/1.")
+    return node
+
+
+def _transfer_to(body: bytes) -> int:
+    """The member that the body names; 0 lets the leader choose."""
+    if not body.strip():
+        return 0
+    value = json_of(body)
+    # A body without To must be empty: a misspelt To must not hand leadership to another member.
+    to = value.get("To", None if value else 0) if isinstance(value, dict) else None
+    if isinstance(to, float) and to.is_integer():
+        to = int(to)  # JSON does not tell 2.0 from 2.
+    if type(to) is not int or not 0 <= to < NODE_LIMIT:
+        raise Problem(
+            "transfer_invalid",
+            'The body is {"To":2} with a member\'s number. Send no body to choose the most up-to-date voter.',
+        )
+    return to
+
+
+@api.schemas
+def _schemas(config: Config) -> Json:
+    return {"Member": _member_shape(), "Status": _status_shape()}
 
 
 def _member_shape() -> Json:
@@ -187,7 +289,7 @@ def _member_shape() -> Json:
                 "type": "string",
                 "description": "A claim of the member that contradicts this node's state.",
             },
-            "RemovalHeldBack": ref("RemovalHeldBack"),
+            "RemovalHeldBack": api.ref("RemovalHeldBack"),
             "Snapshot": {
                 "type": "object",
                 "description": "Only while the leader sends it a snapshot: how much has arrived.",
@@ -225,7 +327,7 @@ def _status_shape() -> Json:
                 maybe | {"description": "The leader that reported the members' progress; null: none answered."}
             ),
             "DiskFull": {"type": "boolean", "description": "This node has no space for posts."},
-            "Members": {"type": "array", "items": ref("Member")},
+            "Members": {"type": "array", "items": api.ref("Member")},
             "ClusterID": {"type": "string"},
             "Incarnation": {"type": "string", "description": "Random; changes when this node may have lost data."},
             "Recovery": {
@@ -247,109 +349,3 @@ def _status_shape() -> Json:
             },
         },
     }
-
-
-class _Raft:
-    def __init__(self, services: Services) -> None:
-        self._services = services
-
-    async def _status(self, request: Request) -> dict[str, Any]:
-        services = self._services
-        require_administrator_if_any(services, request.scope)
-        # The Raft process answers at once or hangs, so a longer timeout would not help.
-        return await status_of(services, services.config.status_timeout_ms, "raft_process_silent", view=True)
-
-    async def status(self, request: Request) -> Response:
-        status = await self._status(request)
-        status.pop("Counters", None)
-        return json_response(self._services, status)
-
-    async def member(self, request: Request) -> Response:
-        if request.path_params["id"] == "transfer":
-            raise Problem("method_not_allowed", "This path takes POST.", headers=[(b"allow", b"POST")])
-        node = _node(request)
-        match request.method:
-            case "POST":
-                return await self._add(request, node)
-            case "DELETE":
-                administrator(self._services, request.scope)
-                await require_copied(self._services, node)
-                return await self._change(request, Change(Action.REMOVE, node))
-        status = await self._status(request)
-        for member in status["Members"]:
-            if member["ID"] == node:
-                return json_response(self._services, member)
-        raise Problem("member_not_found", f"There is no member {node}.")
-
-    async def _add(self, request: Request, node: int) -> Response:
-        administrator(self._services, request.scope)
-        query = Query(request.scope["query_string"], self._services.config)
-        query.require_known("role")
-        role = query.text("role", strict=True)
-        if role not in (None, "learner", "voter"):
-            raise Problem("invalid_query", "role must be learner or voter.")
-        body = await read_body(request.scope, request.receive, self._services.config.body_size_max_bytes)
-        body = without_mark(body)
-        if not body.strip() or len(body) > URL_SIZE_MAX_BYTES or not body.isascii() or b"\0" in body:
-            foreign = why_not_utf8(body)
-            hint = "The body is the new member's peer URL, as http://10.0.0.4:12379"
-            raise Problem("url_invalid", f"{hint}. {foreign}." if foreign else f"{hint}.")
-        try:
-            url = parse_peer_url(body.decode("ascii"))
-        except ValueError as error:
-            raise Problem("url_invalid", f"{error}.") from None
-        return await self._change(request, Change(Action.ADD, node, url, role == "learner"))
-
-    async def promote(self, request: Request) -> Response:
-        return await self._change(request, Change(Action.PROMOTE, _node(request)))
-
-    async def demote(self, request: Request) -> Response:
-        return await self._change(request, Change(Action.DEMOTE, _node(request)))
-
-    async def transfer(self, request: Request) -> Response:
-        administrator(self._services, request.scope)
-        body = await read_body(request.scope, request.receive, self._services.config.body_size_max_bytes)
-        return await self._change(request, Change(Action.TRANSFER, _transfer_to(body)))
-
-    async def _change(self, request: Request, change: Change) -> Response:
-        of = f"{change.node} {change.url}".strip() if change.node else ""
-        what = f"{change.action} member" if change.node else str(change.action)
-        await cluster_manager(self._services, request.scope).audit(self._services, what, of)
-        config = self._services.config
-        # A little longer than the Raft process waits for a leader and a decision, because its answer is more precise.
-        timeout_ms = config.request_timeout_ms + config.leader_wait_max_ms + 3 * config.election_timeout_ms
-        try:
-            ended = await self._services.link.change(change, timeout_ms)
-        except TimeoutError:
-            raise failed_change(Failure.UNKNOWN) from None
-        except ConnectionError:
-            raise failed_change(Failure.NO_LEADER) from None
-        if ended.code in KINDS:
-            raise Problem(ended.code, ended.detail)
-        if ended.code:
-            raise Problem("change_refused", ended.detail)  # An unknown code, from a leader of a newer version.
-        return no_content(self._services)
-
-
-def _node(request: Request) -> int:
-    node = whole_number(request.path_params["id"])
-    if node is None or not 0 < node < NODE_LIMIT:
-        raise Problem("not_found", "Members are named by their number, from 1: /raft/1.")
-    return node
-
-
-def _transfer_to(body: bytes) -> int:
-    """The member that the body names; 0 lets the leader choose."""
-    if not body.strip():
-        return 0
-    value = json_of(body)
-    # A body without To must be empty: a misspelt To must not hand leadership to another member.
-    to = value.get("To", None if value else 0) if isinstance(value, dict) else None
-    if isinstance(to, float) and to.is_integer():
-        to = int(to)  # JSON does not tell 2.0 from 2.
-    if type(to) is not int or not 0 <= to < NODE_LIMIT:
-        raise Problem(
-            "transfer_invalid",
-            'The body is {"To":2} with a member\'s number. Send no body to choose the most up-to-date voter.',
-        )
-    return to

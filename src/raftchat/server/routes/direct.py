@@ -2,12 +2,10 @@
 
 from __future__ import annotations
 
-from functools import partial
 from typing import Any
 
 from starlette.requests import Request
 from starlette.responses import Response
-from starlette.routing import Route
 
 from raftchat.chat.accounts import Account
 from raftchat.chat.rooms.direct import LEVEL, OPENED_MAX, PEOPLE_MAX, PEOPLE_MIN, new_key, open_direct
@@ -15,42 +13,29 @@ from raftchat.config import Config
 from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.respond import json_response
 from raftchat.server.access.rights import auth_open, require_all_rooms
+from raftchat.server.http import api
+from raftchat.server.http.api import Json
 from raftchat.server.http.body import read_object
-from raftchat.server.http.description import Described, answer, json_body, operation, ref, shape
 from raftchat.server.http.problems import Problem
-from raftchat.server.routes.own_account import own_session
+from raftchat.server.routes.request import own_session
 from raftchat.server.services.services import Services
 
 
-def routes(services: Services) -> list[Route]:
-    return [Route("/direct", partial(_open, services), methods=["POST"])]
-
-
-def described(config: Config) -> Described:
-    names = {"type": "array", "items": {"type": "string"}, "maxItems": PEOPLE_MAX}
-    post = operation(
-        "openDirect",
-        "Find or open the room for direct messages with these people",
-        answer(ref("DirectRoom"), "The same room each time, whoever asks"),
-        (400, 401, 403, 404, 408, 409, 413, 415, 422, 429, 503, 507),
-        description=(
-            f"For {PEOPLE_MIN} to {PEOPLE_MAX} people, you included. It is a private room without an owner. Nobody"
-            " joins or leaves it, and it never becomes public (403 `room_direct`). Administrators can list it, remove"
-            f" it and set its retention, but not read it. One account can open {OPENED_MAX:,} (409"
-            " `too_many_private_rooms`)."
-        ),
-        body=json_body("DirectPeople"),
-    )
-    return Described(
-        {"/direct": {"post": post}},
-        {
-            "DirectPeople": shape({"Users": names | {"minItems": 1, "description": "With or without your own name."}}),
-            "DirectRoom": shape({"Name": {"type": "string"}, "Direct": names | {"description": "You included."}}),
-        },
-    )
-
-
-async def _open(services: Services, request: Request) -> Response:
+@api.Route(
+    "POST /direct",
+    "openDirect",
+    "Find or open the room for direct messages with these people",
+    answers=api.answer(api.ref("DirectRoom"), "The same room each time, whoever asks"),
+    errors=(400, 401, 403, 404, 408, 409, 413, 415, 422, 429, 503, 507),
+    description=(
+        f"For {PEOPLE_MIN} to {PEOPLE_MAX} people, you included. It is a private room without an owner. Nobody"
+        " joins or leaves it, and it never becomes public (403 `room_direct`). Administrators can list it, remove"
+        f" it and set its retention, but not read it. One account can open {OPENED_MAX:,} (409"
+        " `too_many_private_rooms`)."
+    ),
+    body=api.json_body("DirectPeople"),
+)
+async def _open_direct(services: Services, request: Request) -> Response:
     session = own_session(request)
     require_all_rooms(session)
     if services.config.auth == "open":
@@ -84,3 +69,12 @@ def _people(services: Services, me: Account, names: Any) -> dict[int, Account]:
     if not PEOPLE_MIN <= len(people) <= PEOPLE_MAX:
         raise invalid
     return people
+
+
+@api.schemas
+def _schemas(config: Config) -> Json:
+    names = {"type": "array", "items": {"type": "string"}, "maxItems": PEOPLE_MAX}
+    return {
+        "DirectPeople": api.shape({"Users": names | {"minItems": 1, "description": "With or without your own name."}}),
+        "DirectRoom": api.shape({"Name": {"type": "string"}, "Direct": names | {"description": "You included."}}),
+    }

@@ -2,12 +2,10 @@
 
 from __future__ import annotations
 
-from functools import partial
 from urllib.parse import quote, unquote_to_bytes
 
 from starlette.requests import Request
 from starlette.responses import Response
-from starlette.routing import Route
 
 from raftchat.chat.files.attachments import NAME_MAX_BYTES, UNNAMED, checked_name, is_digest
 from raftchat.chat.files.commands import note_upload
@@ -21,63 +19,34 @@ from raftchat.server.files.receiving import declared_size, receiving
 from raftchat.server.files.rights import readable, uploader_of
 from raftchat.server.files.shapes import BYTES, FILE, HASH, NAME, RAW_BODY
 from raftchat.server.files.storing import require_quota, store_on_majority
-from raftchat.server.http.description import Described, answer, consistency, operation, query, ref, shape
+from raftchat.server.http import api
+from raftchat.server.http.api import Json
 from raftchat.server.http.problems import Problem, void_change
 from raftchat.server.http.query import Query
+from raftchat.server.routes.request import query_of
 from raftchat.server.services.services import Services
 from raftchat.units import format_duration, format_size
 
-
-def routes(services: Services) -> list[Route]:
-    return [
-        Route("/files", partial(_upload, services), methods=["POST"]),
-        Route("/files/{hash}/{name}", partial(_download, services)),
-    ]
+_IN_PATH = [api.path("hash", HASH, "The file's `Hash`."), api.path("name", NAME, "It is saved under this name.")]
 
 
-def described(config: Config) -> Described:
-    upload = operation(
-        "uploadFile",
-        "Upload a file, to name it in a post",
-        answer(shape({"File": ref("File")}), "On disk on a majority of the members", status=201),
-        (400, 401, 403, 408, 409, 413, 415, 422, 429, 503, 507),
-        description=(
-            f"The body is the file, at most {format_size(config.upload_max_bytes)} (`--max-upload`), or a form with one"
-            " file. `Content-Type` is its type; without one, bytes and name decide. The request is safe to repeat, on"
-            f" any node. The file goes after {format_duration(config.upload_age_ms)} unless it is posted. An account"
-            f" has at most {config.unposted_max:,} unposted files, of {format_size(config.unposted_max_bytes)} in all."
-            " All guests count as one account."
-        ),
-        parameters=[query("name", {"type": "string", "default": UNNAMED}, f"At most {NAME_MAX_BYTES} bytes.")],
-        body=RAW_BODY,
-    )
-    download = operation(
-        "getFile",
-        "Download a file",
-        answer(BYTES, "The file", media_type="*/*")
-        | answer(BYTES, "The one `Range` that was asked for", status=206, media_type="*/*")
-        | {"304": {"description": "`If-None-Match` has its `ETag`"}},
-        (400, 401, 404, 416, 503),
-        description=(
-            "For all who may read a message that shows the file, and for the account that has not posted it yet."
-            " Raster images, audio, video and plain text are inline. All else is an attachment. A node that lacks the"
-            " file serves it from another member."
-        ),
-        parameters=[
-            query("download", {"type": "boolean", "default": False}, "`true`: always as an attachment."),
-            *consistency(),
-        ],
-    )
-    path = [
-        {"name": "hash", "in": "path", "required": True, "schema": HASH, "description": "The file's `Hash`."},
-        {"name": "name", "in": "path", "required": True, "schema": NAME, "description": "It is saved under this name."},
-    ]
-    return Described(
-        {"/files": {"post": upload}, "/files/{hash}/{name}": {"parameters": path, "get": download}}, {"File": FILE}
-    )
-
-
-async def _upload(services: Services, request: Request) -> Response:
+@api.Route(
+    "POST /files",
+    "uploadFile",
+    "Upload a file, to name it in a post",
+    answers=api.answer(api.shape({"File": api.ref("File")}), "On disk on a majority of the members", status=201),
+    errors=(400, 401, 403, 408, 409, 413, 415, 422, 429, 503, 507),
+    description=lambda config: (
+        f"The body is the file, at most {format_size(config.upload_max_bytes)} (`--max-upload`), or a form with one"
+        " file. `Content-Type` is its type; without one, bytes and name decide. The request is safe to repeat, on"
+        f" any node. The file goes after {format_duration(config.upload_age_ms)} unless it is posted. An account"
+        f" has at most {config.unposted_max:,} unposted files, of {format_size(config.unposted_max_bytes)} in all."
+        " All guests count as one account."
+    ),
+    parameters=[api.query("name", {"type": "string", "default": UNNAMED}, f"At most {NAME_MAX_BYTES} bytes.")],
+    body=RAW_BODY,
+)
+async def _upload_file(services: Services, request: Request) -> Response:
     scope, config = request.scope, services.config
     name, uploader = Query(scope["query_string"], config).text("name"), uploader_of(services, session_of(scope))
     services.post_limit.check(scope.get("client"), session_of(scope))
@@ -103,8 +72,27 @@ async def _upload(services: Services, request: Request) -> Response:
     return json_response(services, {"File": file}, 201, [(b"location", location.encode())])
 
 
-async def _download(services: Services, request: Request) -> Response:
-    query, digest = Query(request.scope["query_string"], services.config), request.path_params["hash"]
+@api.Route(
+    "GET /files/{hash}/{name}",
+    "getFile",
+    "Download a file",
+    answers=api.answer(BYTES, "The file", media_type="*/*")
+    | api.answer(BYTES, "The one `Range` that was asked for", status=206, media_type="*/*")
+    | {"304": {"description": "`If-None-Match` has its `ETag`"}},
+    errors=(400, 401, 404, 416, 503),
+    description=(
+        "For all who may read a message that shows the file, and for the account that has not posted it yet."
+        " Raster images, audio, video and plain text are inline. All else is an attachment. A node that lacks the"
+        " file serves it from another member."
+    ),
+    parameters=[
+        *_IN_PATH,
+        api.flag("download", "`true`: always as an attachment."),
+        *api.CONSISTENCY,
+    ],
+)
+async def _get_file(services: Services, request: Request) -> Response:
+    query, digest = query_of(services, request), request.path_params["hash"]
     name = unquote_to_bytes(request.path_params["name"].encode("latin-1")).decode(errors="replace")
     as_attachment = query.flag("download")
     await services.settle(query.local(), query.min_index())
@@ -112,3 +100,8 @@ async def _download(services: Services, request: Request) -> Response:
     if not is_valid or (file := readable(services, session_of(request.scope), digest, name)) is None:
         raise void_change("file_not_found")
     return Download(services, file | {"Name": name}, as_attachment=as_attachment)
+
+
+@api.schemas
+def _schemas(config: Config) -> Json:
+    return {"File": FILE}

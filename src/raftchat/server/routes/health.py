@@ -8,10 +8,10 @@ from typing import Any
 
 from starlette.requests import Request
 from starlette.responses import JSONResponse, Response
-from starlette.routing import Route
 
 from raftchat.config import Config
-from raftchat.server.http.description import Described, answer, operation, ref, shape
+from raftchat.server.http import api
+from raftchat.server.http.api import Json
 from raftchat.server.http.problems import Problem
 from raftchat.server.routes.cluster import status_of
 from raftchat.server.services.services import BEHIND, Services
@@ -20,81 +20,34 @@ LAG_MAX = 1000
 """A node with more committed but unapplied entries than this is not ready: its answers would be late."""
 
 
-def routes(services: Services) -> list[Route]:
-    health = _Health(services)
-    return [
-        Route("/livez", health.livez),
-        Route("/readyz", health.readyz),
-        Route("/metrics", health.metrics),
-    ]
-
-
-def described(config: Config) -> Described:
-    live = answer({"type": "object"}, "OK", headers={})
-    text = answer({"type": "string"}, "OK", headers={}, media_type="text/plain")
-    number = {"type": "integer"}
-    ready = {
-        "Ready": {"const": True},
-        "Leader": number,
-        "Term": number,
-        "CommitIndex": number,
-        "AppliedIndex": number,
-        "DiskFull": {
-            "type": "boolean",
-            "description": "This node leads, because no other node has space either. It takes no posts; reads go on.",
-        },
-    }
-    return Described(
-        {
-            "/livez": {
-                "get": operation(
-                    "livez",
-                    "Whether this process answers",
-                    live,
-                    (),
-                    description="It never depends on a quorum: restarting nodes does not create one.",
-                )
-            },
-            "/readyz": {
-                "get": operation(
-                    "readyz",
-                    "Whether this node serves",
-                    answer(ref("Ready"), "OK", headers={}),
-                    (503,),
-                    description=(
-                        "503 `not_ready` until the log is read, a leader is known and the node has caught up, with the"
-                        " reason in `detail`. The Raft process must answer within an election timeout."
-                    ),
-                )
-            },
-            "/metrics": {
-                "get": operation(
-                    "metrics",
-                    "Metrics in Prometheus' text format",
-                    text,
-                    (),
-                    description=(
-                        "All workers' counters together. `process_cpu_seconds_total` and `process_start_time_seconds`"
-                        " are those of the node, other `process_…` those of the worker that answers. `raftchat_raft_up`"
-                        " is 0 if the Raft process does not answer within an election timeout; then its numbers are"
-                        " missing. No label has the name of a room or user."
-                    ),
-                )
-            },
-        },
-        {"Ready": shape(ready)},
-    )
-
-
 class _Health:
     def __init__(self, services: Services) -> None:
         self._services = services
         self._reading: asyncio.Task[dict[str, Any]] | None = None
 
+    @api.Route(
+        "GET /livez",
+        "livez",
+        "Whether this process answers",
+        answers=api.answer({"type": "object"}, "OK", headers={}),
+        description="It never depends on a quorum: restarting nodes does not create one.",
+        access=api.Access.STATELESS,
+    )
     async def livez(self, request: Request) -> Response:
-        """Never depends on a quorum: restarting a node does not create one."""
         return JSONResponse({"Live": True}, headers={"Cache-Control": "no-store"})
 
+    @api.Route(
+        "GET /readyz",
+        "readyz",
+        "Whether this node serves",
+        answers=api.answer(api.ref("Ready"), "OK", headers={}),
+        errors=(503,),
+        description=(
+            "503 `not_ready` until the log is read, a leader is known and the node has caught up, with the"
+            " reason in `detail`. The Raft process must answer within an election timeout."
+        ),
+        access=api.Access.STATELESS,
+    )
     async def readyz(self, request: Request) -> Response:
         replica, link = self._services.replica, self._services.link
         if not link.connected:
@@ -129,6 +82,19 @@ class _Health:
             headers={"Cache-Control": "no-store", "Access-Control-Allow-Origin": "*"},
         )
 
+    @api.Route(
+        "GET /metrics",
+        "metrics",
+        "Metrics in Prometheus' text format",
+        answers=api.answer({"type": "string"}, "OK", headers={}, media_type="text/plain"),
+        description=(
+            "All workers' counters together. `process_cpu_seconds_total` and `process_start_time_seconds`"
+            " are those of the node, other `process_…` those of the worker that answers. `raftchat_raft_up`"
+            " is 0 if the Raft process does not answer within an election timeout; then its numbers are"
+            " missing. No label has the name of a room or user."
+        ),
+        access=api.Access.STATELESS,
+    )
     async def metrics(self, request: Request) -> Response:
         """Answers even if the Raft process hangs: then without its counters, and with `raftchat_raft_up 0`."""
         services = self._services
@@ -138,8 +104,8 @@ class _Health:
         except Problem:
             status = None
         # This is an eighth of a worker's imports. Loaded late and in a thread, it delays neither start nor requests.
-        await asyncio.to_thread(import_module, "raftchat.server.routes.metrics")
-        from raftchat.server.routes import metrics
+        await asyncio.to_thread(import_module, "raftchat.server.services.metrics")
+        from raftchat.server.services import metrics
 
         vitals = await self._vitals()
         services.sums.update(services.counted())
@@ -153,3 +119,20 @@ class _Health:
             self._reading = asyncio.create_task(asyncio.to_thread(self._services.read_vitals))
         done, _ = await asyncio.wait([self._reading], timeout=self._services.config.status_timeout_ms / 1000)
         return done.pop().result() if done else {}
+
+
+@api.schemas
+def _schemas(config: Config) -> Json:
+    number = {"type": "integer"}
+    ready = {
+        "Ready": {"const": True},
+        "Leader": number,
+        "Term": number,
+        "CommitIndex": number,
+        "AppliedIndex": number,
+        "DiskFull": {
+            "type": "boolean",
+            "description": "This node leads, because no other node has space either. It takes no posts; reads go on.",
+        },
+    }
+    return {"Ready": api.shape(ready)}

@@ -20,7 +20,7 @@ from raftchat.ipc.outcome import Outcome, Posted
 from raftchat.server.access.commits import outcome_of
 from raftchat.server.access.identity import require_current
 from raftchat.server.access.rights import require_name, require_seen
-from raftchat.server.http.description import Json
+from raftchat.server.http.api import Json
 from raftchat.server.http.problems import Problem
 from raftchat.server.services.link import KeyedRecord
 from raftchat.server.services.services import Services

@@ -11,7 +11,6 @@ from typing import Any, NamedTuple
 
 from starlette.requests import Request
 from starlette.responses import Response
-from starlette.routing import Route
 
 from raftchat.chat.account_commands import LOOPBACK
 from raftchat.chat.accounts import Session
@@ -26,95 +25,27 @@ from raftchat.server.access.commits import outcome_of
 from raftchat.server.access.identity import require_current, session_of
 from raftchat.server.access.respond import json_response, no_content
 from raftchat.server.access.rights import auth_open, login_required, require_room
+from raftchat.server.http import api
+from raftchat.server.http.api import Json
 from raftchat.server.http.body import read_object
-from raftchat.server.http.description import (
-    ID,
-    ROOM,
-    TIME,
-    Described,
-    answer,
-    committed,
-    consistency,
-    json_body,
-    operation,
-    ref,
-    shape,
-)
 from raftchat.server.http.problems import Problem, refused_body, void_change
-from raftchat.server.http.query import INDEX_MAX, Query, whole_number
+from raftchat.server.http.query import INDEX_MAX, whole_number
 from raftchat.server.routes.idempotency import key_parameter, keyed_record
 from raftchat.server.routes.post import failed, idempotency_key, text_shape
 from raftchat.server.routes.post_members import find_message, talk_members
+from raftchat.server.routes.request import query_of, room_of
 from raftchat.server.services.services import Services
 
-MESSAGE_ID = {
-    "name": "id",
-    "in": "path",
-    "required": True,
-    "schema": {"type": "integer", "minimum": 1, "maximum": INDEX_MAX},
-    "description": "The message's ID.",
+MESSAGE_ID = api.path("id", api.INDEX | {"minimum": 1}, "The message's ID.")
+
+
+_QUOTA_RULES = {
+    right: (
+        f"An account can have {QUOTAS[right].own:,} {what}, and all accounts {QUOTAS[right].all:,}, until retention"
+        " removes the messages; beyond that: 409 `too_many_own_changes` or `too_many_changes`."
+    )
+    for right, what in ((Right.EDIT, "edits"), (Right.DELETE, "deletions of its own messages"))
 }
-
-
-def routes(services: Services) -> list[Route]:
-    message = _Message(services)
-    path = "/rooms/{room}/messages/{id}"
-    return [
-        Route(path, message.get),
-        Route(path, message.edit, methods=["PATCH"]),
-        Route(path, message.delete, methods=["DELETE"]),
-    ]
-
-
-def described(config: Config) -> Described:
-    quotas = {
-        right: (
-            f"An account can have {QUOTAS[right].own:,} {what}, and all accounts {QUOTAS[right].all:,}, until retention"
-            " removes the messages; beyond that: 409 `too_many_own_changes` or `too_many_changes`."
-        )
-        for right, what in ((Right.EDIT, "edits"), (Right.DELETE, "deletions of its own messages"))
-    }
-    get = operation(
-        "getMessage",
-        "One message",
-        answer(ref("Message"), "The message"),
-        (400, 401, 403, 404, 422, 503),
-        parameters=consistency(),
-    )
-    edit = operation(
-        "editMessage",
-        "Change the text of a message",
-        answer(ref("Edited"), "The message"),
-        (400, 401, 403, 404, 408, 409, 413, 415, 422, 429, 503, 507),
-        description=(
-            "The message keeps ID, time and place, and gets `EditedAt`. For the account that posted it: the name must"
-            " be the account's, and the message newer than the account; else 403 `not_author`, for guests 401"
-            f" `login_required`. With `--auth open`: 403 `auth_open`. A message is edited at most {EDITS_MAX} times"
-            f" (409 `too_many_edits`) and can be deleted after that. {quotas[Right.EDIT]}"
-        ),
-        parameters=[key_parameter(config)],
-        body=json_body("MessageEdit"),
-    )
-    delete = operation(
-        "deleteMessage",
-        "Delete a message",
-        committed(),
-        (400, 401, 403, 409, 422, 429, 503, 507),
-        description=(
-            "For its author, for owners of a private room, and for administrators. 204 also if there is no such"
-            " message. The message still counts for `MaxMessages` and `MaxBytes` until retention passes it. The old"
-            " text leaves each disk when its segment is sealed, covered by two snapshots and rewritten: at the latest"
-            f" after about three times `--delete-grace`. Backups keep it. {quotas[Right.DELETE]} For owners:"
-            f" {QUOTAS[Right.OWNER].own:,} and {QUOTAS[Right.OWNER].all:,}. Administrators have"
-            f" {QUOTAS[Right.ADMIN].own:,} together, which nobody else can use up."
-        ),
-        parameters=[key_parameter(config)],
-    )
-    methods = {"get": get, "patch": edit, "delete": delete}
-    return Described(
-        {"/rooms/{room}/messages/{id}": {"parameters": [ROOM, MESSAGE_ID], **methods}},
-        {"MessageEdit": shape({"Message": text_shape(config)}), "Edited": shape({"ID": ID, "EditedAt": TIME})},
-    )
 
 
 class _Found(NamedTuple):
@@ -124,135 +55,180 @@ class _Found(NamedTuple):
     members: dict[str, Any]
 
 
-class _Message:
-    def __init__(self, services: Services) -> None:
-        self._services = services
+@api.Route(
+    "GET /rooms/{room}/messages/{id}",
+    "getMessage",
+    "One message",
+    answers=api.answer(api.ref("Message"), "The message"),
+    errors=(400, 401, 403, 404, 422, 503),
+    parameters=[MESSAGE_ID, *api.CONSISTENCY],
+    extra_slashes=True,
+)
+async def _get_message(services: Services, request: Request) -> Response:
+    query = query_of(services, request)
+    key, message_id = message_in_path(services, request)
+    await services.settle(query.local(), query.min_index())
+    found = _find_visible(services, session_of(request.scope), key, message_id)
+    if found is None:
+        raise _not_found(key, message_id)
+    return json_response(services, services.replica.messages(key, [found.id])[1:-1])
 
-    async def get(self, request: Request) -> Response:
-        services = self._services
-        query = Query(request.scope["query_string"], services.config)
-        key, message_id = message_in_path(services, request)
-        await services.settle(query.local(), query.min_index())
-        found = self._find_visible(session_of(request.scope), key, message_id)
-        if found is None:
-            raise _not_found(key, message_id)
-        return json_response(services, services.replica.messages(key, [found.id])[1:-1])
 
-    async def edit(self, request: Request) -> Response:
-        services = self._services
-        idempotency = self._begin(request)
-        key, message_id = message_in_path(services, request)
-        session = session_of(request.scope)
-        if services.config.auth == "open":
-            raise auth_open()
-        if session is None:
-            raise login_required()
-        body = await read_object(request, services.config)
-        await services.settle(local=False, min_index=0)
-        found = self._find_visible(session, key, message_id)
-        if found is None:
-            raise _not_found(key, message_id)
-        if not self._is_author(session, found):
-            raise Problem("not_author", "Only the account that posted a message may edit it.")
-        text = body.get("Message")
-        members = found.members | {"Mentions": [], "EditedAt": ""} | talk_members(services, key, {"Message": text})
+@api.Route(
+    "PATCH /rooms/{room}/messages/{id}",
+    "editMessage",
+    "Change the text of a message",
+    answers=api.answer(api.ref("Edited"), "The message"),
+    errors=(400, 401, 403, 404, 408, 409, 413, 415, 422, 429, 503, 507),
+    description=(
+        "The message keeps ID, time and place, and gets `EditedAt`. For the account that posted it: the name must"
+        " be the account's, and the message newer than the account; else 403 `not_author`, for guests 401"
+        f" `login_required`. With `--auth open`: 403 `auth_open`. A message is edited at most {EDITS_MAX} times"
+        f" (409 `too_many_edits`) and can be deleted after that. {_QUOTA_RULES[Right.EDIT]}"
+    ),
+    parameters=lambda config: [MESSAGE_ID, key_parameter(config)],
+    body=api.json_body("MessageEdit"),
+    extra_slashes=True,
+)
+async def _edit_message(services: Services, request: Request) -> Response:
+    idempotency = _limit_and_key(services, request)
+    key, message_id = message_in_path(services, request)
+    session = session_of(request.scope)
+    if services.config.auth == "open":
+        raise auth_open()
+    if session is None:
+        raise login_required()
+    body = await read_object(request, services.config)
+    await services.settle(local=False, min_index=0)
+    found = _find_visible(services, session, key, message_id)
+    if found is None:
+        raise _not_found(key, message_id)
+    if not _is_author(services, session, found):
+        raise Problem("not_author", "Only the account that posted a message may edit it.")
+    text = body.get("Message")
+    members = found.members | {"Mentions": [], "EditedAt": ""} | talk_members(services, key, {"Message": text})
+    try:
+        command = edit_message(key, message_id, session.account.id, found.user, text, services.config, members)
+    except Refused as refused:
+        raise refused_body(refused) from None
+    posted = await _commit(services, session, command, idempotency)
+    if posted is None:
+        raise _not_found(key, message_id)
+    return json_response(services, {"ID": message_id, "EditedAt": posted.posted_at.decode()})
+
+
+@api.Route(
+    "DELETE /rooms/{room}/messages/{id}",
+    "deleteMessage",
+    "Delete a message",
+    answers=api.COMMITTED,
+    errors=(400, 401, 403, 409, 422, 429, 503, 507),
+    description=(
+        "For its author, for owners of a private room, and for administrators. 204 also if there is no such"
+        " message. The message still counts for `MaxMessages` and `MaxBytes` until retention passes it. The old"
+        " text leaves each disk when its segment is sealed, covered by two snapshots and rewritten: at the latest"
+        f" after about three times `--delete-grace`. Backups keep it. {_QUOTA_RULES[Right.DELETE]} For owners:"
+        f" {QUOTAS[Right.OWNER].own:,} and {QUOTAS[Right.OWNER].all:,}. Administrators have"
+        f" {QUOTAS[Right.ADMIN].own:,} together, which nobody else can use up."
+    ),
+    parameters=lambda config: [MESSAGE_ID, key_parameter(config)],
+    extra_slashes=True,
+)
+async def _delete_message(services: Services, request: Request) -> Response:
+    """Answers 204 even if there is no such message: it is gone either way."""
+    idempotency = _limit_and_key(services, request)
+    key, message_id = message_in_path(services, request)
+    session = session_of(request.scope)
+    # The message may just have been posted or changed through another node.
+    await services.settle(local=False, min_index=0)
+    found = _find_visible(services, session, key, message_id)
+    if session is not None and found is not None and _is_author(services, session, found):
+        by = session.account.id
+    else:
         try:
-            command = edit_message(key, message_id, session.account.id, found.user, text, services.config, members)
-        except Refused as refused:
-            raise refused_body(refused) from None
-        posted = await self._commit(session, command, idempotency)
-        if posted is None:
-            raise _not_found(key, message_id)
-        return json_response(services, {"ID": message_id, "EditedAt": posted.posted_at.decode()})
-
-    async def delete(self, request: Request) -> Response:
-        """Answers 204 even if there is no such message: it is gone either way."""
-        services = self._services
-        idempotency = self._begin(request)
-        key, message_id = message_in_path(services, request)
-        session = session_of(request.scope)
-        # The message may just have been posted or changed through another node.
-        await services.settle(local=False, min_index=0)
-        found = self._find_visible(session, key, message_id)
-        if session is not None and found is not None and self._is_author(session, found):
-            by = session.account.id
-        else:
-            try:
-                manager = await room_manager(services, request.scope, key)
-            except Problem as problem:
-                if problem.code in ("admin_only", "owner_only") and found is None:
-                    return no_content(services)
-                if problem.code in ("admin_only", "owner_only", "login_required"):
-                    raise self._not_author(session) from None
-                raise
-            by = max(manager.by.account, LOOPBACK)  # All loopback clients count as one account.
-            # Administrators may delete messages in rooms that they cannot read.
-            found = self._find(key, message_id)
-            if found is not None:
-                await manager.audit(services, "delete message", f"{key.decode()} {message_id}")
+            manager = await room_manager(services, request.scope, key)
+        except Problem as problem:
+            if problem.code in ("admin_only", "owner_only") and found is None:
+                return no_content(services)
+            if problem.code in ("admin_only", "owner_only", "login_required"):
+                raise _not_author(services, session) from None
+            raise
+        by = max(manager.by.account, LOOPBACK)  # All loopback clients count as one account.
+        # Administrators may delete messages in rooms that they cannot read.
+        found = _find(services, key, message_id)
         if found is not None:
-            await self._commit(session, delete_message(key, message_id, by), idempotency)
-        return no_content(services)
+            await manager.audit(services, "delete message", f"{key.decode()} {message_id}")
+    if found is not None:
+        await _commit(services, session, delete_message(key, message_id, by), idempotency)
+    return no_content(services)
 
-    def _not_author(self, session: Session | None) -> Problem:
-        is_open = self._services.config.auth == "open"
-        if session is None:
-            return login_required("of an administrator: with --auth open nobody else may delete" if is_open else "")
-        if is_open:
-            return Problem("not_author", "With --auth open, only an administrator may delete a message.")
-        return Problem("not_author", "Only its author, an owner of its room, or an administrator may delete a message.")
 
-    def _find_visible(self, session: Session | None, key: bytes, message_id: int) -> _Found | None:
-        """Like `_find`, but None if the room is hidden from the session."""
-        return None if self._services.visibility.is_hidden(session, key) else self._find(key, message_id)
+def _not_author(services: Services, session: Session | None) -> Problem:
+    is_open = services.config.auth == "open"
+    if session is None:
+        return login_required("of an administrator: with --auth open nobody else may delete" if is_open else "")
+    if is_open:
+        return Problem("not_author", "With --auth open, only an administrator may delete a message.")
+    return Problem("not_author", "Only its author, an owner of its room, or an administrator may delete a message.")
 
-    def _find(self, key: bytes, message_id: int) -> _Found | None:
-        said = find_message(self._services, key, message_id)
-        return None if said is None else _Found(key, message_id, said["User"], members_of(said))
 
-    def _is_author(self, session: Session, found: _Found) -> bool:
-        account = session.account
-        # Before there was the account, others may have posted under its name.
-        return self._services.config.auth != "open" and account.name == found.user and found.id > account.id
+def _find_visible(services: Services, session: Session | None, key: bytes, message_id: int) -> _Found | None:
+    """Like `_find`, but None if the room is hidden from the session."""
+    return None if services.visibility.is_hidden(session, key) else _find(services, key, message_id)
 
-    def _begin(self, request: Request) -> bytes | None:
-        """Apply the rate limit to a change, and return its idempotency key. Raises Problem."""
-        self._services.post_limit.check(request.scope.get("client"), session_of(request.scope))
-        return idempotency_key(request.scope["headers"], self._services.config.key_size_max_bytes)
 
-    async def _commit(self, session: Session | None, command: Command, idempotency: bytes | None) -> Posted | None:
-        """Commit an edit or deletion; None if the message is gone. Raises Problem as a post does, and `token_invalid`,
-        `too_many_edits`, `too_many_own_changes`, `too_many_changes`."""
-        services, change = self._services, parse_change(*command)
-        require_current(services, session)
-        took_effect = False
+def _find(services: Services, key: bytes, message_id: int) -> _Found | None:
+    said = find_message(services, key, message_id)
+    return None if said is None else _Found(key, message_id, said["User"], members_of(said))
 
-        def check_effect(posted: Posted) -> None:
-            # Called as the entry is applied: a moment later the message may be gone.
-            nonlocal took_effect
-            took_effect = services.replica.state.changes.entries.get(posted.id) == change.id
 
-        if idempotency is None:
-            outcome = await outcome_of(services.link.propose, services.pack(*command), check_effect)
-        else:
-            record = keyed_record(services, command, idempotency)
-            outcome = await outcome_of(services.link.propose_keyed, record, check_effect)
-        if isinstance(outcome, Failure):
-            raise failed(services, outcome, keyed=idempotency is not None)
-        if idempotency is not None and not took_effect:
-            # This may repeat an earlier request, whose entry this worker has not applied yet.
-            await services.wait_applied(outcome.id)
-            check_effect(outcome)
-        if took_effect:
-            return outcome
-        if self._find(command.key, change.id) is not None:
-            raise void_change(services.replica.state.change_refusal(command.key, change) or "too_many_changes")
-        return None
+def _is_author(services: Services, session: Session, found: _Found) -> bool:
+    account = session.account
+    # Before there was the account, others may have posted under its name.
+    return services.config.auth != "open" and account.name == found.user and found.id > account.id
+
+
+def _limit_and_key(services: Services, request: Request) -> bytes | None:
+    """Apply the rate limit to a change, and return its idempotency key. Raises Problem."""
+    services.post_limit.check(request.scope.get("client"), session_of(request.scope))
+    return idempotency_key(request.scope["headers"], services.config.key_size_max_bytes)
+
+
+async def _commit(
+    services: Services, session: Session | None, command: Command, idempotency: bytes | None
+) -> Posted | None:
+    """Commit an edit or deletion; None if the message is gone. Raises Problem as a post does, and `token_invalid`,
+    `too_many_edits`, `too_many_own_changes`, `too_many_changes`."""
+    change = parse_change(*command)
+    require_current(services, session)
+    took_effect = False
+
+    def check_effect(posted: Posted) -> None:
+        # Called as the entry is applied: a moment later the message may be gone.
+        nonlocal took_effect
+        took_effect = services.replica.state.changes.entries.get(posted.id) == change.id
+
+    if idempotency is None:
+        outcome = await outcome_of(services.link.propose, services.pack(*command), check_effect)
+    else:
+        record = keyed_record(services, command, idempotency)
+        outcome = await outcome_of(services.link.propose_keyed, record, check_effect)
+    if isinstance(outcome, Failure):
+        raise failed(services, outcome, keyed=idempotency is not None)
+    if idempotency is not None and not took_effect:
+        # This may repeat an earlier request, whose entry this worker has not applied yet.
+        await services.wait_applied(outcome.id)
+        check_effect(outcome)
+    if took_effect:
+        return outcome
+    if _find(services, command.key, change.id) is not None:
+        raise void_change(services.replica.state.change_refusal(command.key, change) or "too_many_changes")
+    return None
 
 
 def message_in_path(services: Services, request: Request) -> tuple[bytes, int]:
     """The room key and the message ID in the path. Raises Problem."""
-    key = services.room_of_segment(request.path_params["room"].encode("latin-1"))
+    key = room_of(services, request)
     message_id = whole_number(request.path_params["id"])
     if message_id is None or not 1 <= message_id <= INDEX_MAX:
         raise Problem("invalid_path", f"The ID of a message is a number from 1 to {INDEX_MAX}.")
@@ -262,3 +238,11 @@ def message_in_path(services: Services, request: Request) -> tuple[bytes, int]:
 
 def _not_found(key: bytes, message_id: int) -> Problem:
     return Problem("message_not_found", f"There is no message {message_id} in room {key.decode()!r}.")
+
+
+@api.schemas
+def _schemas(config: Config) -> Json:
+    return {
+        "MessageEdit": api.shape({"Message": text_shape(config)}),
+        "Edited": api.shape({"ID": api.ID, "EditedAt": api.TIME}),
+    }

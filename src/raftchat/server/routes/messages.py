@@ -13,7 +13,7 @@ from functools import lru_cache
 from typing import NamedTuple
 from urllib.parse import quote
 
-from starlette.types import Scope, Send
+from starlette.types import Receive, Scope, Send
 
 from raftchat.chat import pages
 from raftchat.chat.accounts import Session
@@ -25,23 +25,8 @@ from raftchat.config import MIB, Config
 from raftchat.server.access.identity import session_of
 from raftchat.server.access.respond import Headers, respond
 from raftchat.server.access.rights import require_room
-from raftchat.server.http.description import (
-    ID,
-    INDEX,
-    INDEX_HEADER,
-    LINK_HEADER,
-    TIME,
-    Described,
-    Json,
-    answer,
-    consistency,
-    limit,
-    name_shape,
-    operation,
-    query,
-    ref,
-    shape,
-)
+from raftchat.server.http import api
+from raftchat.server.http.api import Json
 from raftchat.server.http.problems import Problem, unreadable
 from raftchat.server.http.query import INDEX_MAX, Query
 from raftchat.server.http.security import API_HEADERS
@@ -56,58 +41,11 @@ _CACHED_REQUEST_MAX_BYTES = 256
 """Clients repeat their requests, so parsed ones are cached. Longer ones than this are not: they may be an attack."""
 _BLOCK = 100
 """Messages rendered between two checks of the page's size."""
-
-
-def described(config: Config) -> Described:
-    cursors = {
-        "before": "The newest messages with a lower ID. There need not be a message with this ID.",
-        "after": "The oldest messages with a higher ID. There need not be a message with this ID.",
-        "around": "This message, or its place, is in the middle. It is always on the page.",
-    }
-    get = operation(
-        "getMessages",
-        "A page of messages, oldest first",
-        answer({"type": "array", "items": ref("Message")}, "Messages", headers=INDEX_HEADER | LINK_HEADER),
-        (400, 401, 403, 422, 503),
-        description=(
-            "Without `before`, `after` and `around`, the page has the newest messages; at most one of them can be"
-            f" given. An unknown room has no messages: `[]`. A page above {config.page_size_max_bytes // MIB} MiB ends"
-            " early, with a `Link` to the rest."
-        ),
-        parameters=[
-            limit(config.page_limit_default, config.page_limit_max),
-            *(query(name, INDEX, text) for name, text in cursors.items()),
-            query(
-                "thread", INDEX, "Only the thread of this message: its first message, unless deleted, and all replies."
-            ),
-            *consistency(),
-        ],
-    )
-    edited = {"description": "Only of a message that was edited: the time of the last edit."}
-    text = {"type": "string", "maxLength": config.message_size_max_bytes, "description": "Empty only with `Files`."}
-    message = shape(
-        {"ID": ID, "PostedAt": TIME, "User": name_shape(config), "Message": text},
-        EditedAt=TIME | edited,
-        **served_shapes(),
-        **_conversation_shapes(),
-    )
-    return Described({"/rooms/{room}": {"get": get}}, {"Message": message})
-
-
-def _conversation_shapes() -> dict[str, Json]:
-    count = {"type": "integer", "minimum": 1}
-    users = {"type": "array", "items": {"type": "string"}}
-    reaction = shape({"Emoji": {"type": "string"}, "Count": count, "Users": users})
-    replies = (
-        f"Only of a thread's first message. Beyond {ROWS_MAX:,} rows in the cluster (see `conversation_full`), new"
-        " replies are posted but join no thread."
-    )
-    return {
-        "Pinned": {"const": True},
-        "Replies": count | {"description": replies},
-        "LastReplyID": ID | {"description": "Only with `Replies`."},
-        "Reactions": {"type": "array", "items": reaction, "description": "In order of each emoji's oldest reaction."},
-    }
+_CURSORS = {
+    "before": "The newest messages with a lower ID. There need not be a message with this ID.",
+    "after": "The oldest messages with a higher ID. There need not be a message with this ID.",
+    "around": "This message, or its place, is in the middle. It is always on the page.",
+}
 
 
 class PageRequest(NamedTuple):
@@ -126,7 +64,32 @@ class Pages:
         self._services = services
         self._parse_cached = lru_cache(maxsize=4096)(self._parse)
 
-    async def get(self, scope: Scope, send: Send, segment: bytes) -> None:
+    @api.Route(
+        "GET /rooms/{room}",
+        "getMessages",
+        "A page of messages, oldest first",
+        answers=api.answer(
+            {"type": "array", "items": api.ref("Message")}, "Messages", headers=api.INDEX_HEADER | api.LINK_HEADER
+        ),
+        errors=(400, 401, 403, 422, 503),
+        description=lambda config: (
+            "Without `before`, `after` and `around`, the page has the newest messages; at most one of them can be"
+            f" given. An unknown room has no messages: `[]`. A page above {config.page_size_max_bytes // MIB} MiB ends"
+            " early, with a `Link` to the rest."
+        ),
+        parameters=lambda config: [
+            api.limit(config.page_limit_default, config.page_limit_max),
+            *(api.query(name, api.INDEX, text) for name, text in _CURSORS.items()),
+            api.query(
+                "thread",
+                api.INDEX,
+                "Only the thread of this message: its first message, unless deleted, and all replies.",
+            ),
+            *api.CONSISTENCY,
+        ],
+        extra_slashes=True,
+    )
+    async def get(self, scope: Scope, receive: Receive, send: Send, segment: bytes) -> None:
         """Answer over ASGI; the fast path calls `request` and `render` itself. Raises Problem."""
         request = self.request(segment, scope["query_string"])
         session = session_of(scope)
@@ -270,3 +233,32 @@ def _link(request: PageRequest, page: Page) -> bytes:
     if page.newer is not None:
         links.append(f'<{path}?after={page.newer}{tail}>; rel="next"')
     return ", ".join(links).encode()
+
+
+@api.schemas
+def _schemas(config: Config) -> Json:
+    edited = {"description": "Only of a message that was edited: the time of the last edit."}
+    text = {"type": "string", "maxLength": config.message_size_max_bytes, "description": "Empty only with `Files`."}
+    message = api.shape(
+        {"ID": api.ID, "PostedAt": api.TIME, "User": api.name_shape(config), "Message": text},
+        EditedAt=api.TIME | edited,
+        **served_shapes(),
+        **_conversation_shapes(),
+    )
+    return {"Message": message}
+
+
+def _conversation_shapes() -> dict[str, Json]:
+    count = {"type": "integer", "minimum": 1}
+    users = {"type": "array", "items": {"type": "string"}}
+    reaction = api.shape({"Emoji": {"type": "string"}, "Count": count, "Users": users})
+    replies = (
+        f"Only of a thread's first message. Beyond {ROWS_MAX:,} rows in the cluster (see `conversation_full`), new"
+        " replies are posted but join no thread."
+    )
+    return {
+        "Pinned": {"const": True},
+        "Replies": count | {"description": replies},
+        "LastReplyID": api.ID | {"description": "Only with `Replies`."},
+        "Reactions": {"type": "array", "items": reaction, "description": "In order of each emoji's oldest reaction."},
+    }

@@ -11,7 +11,6 @@ from urllib.parse import quote, urlencode
 import orjson
 from starlette.requests import Request
 from starlette.responses import Response
-from starlette.routing import Route
 
 from raftchat.chat.accounts import Session
 from raftchat.chat.rooms.my_rooms import LEVEL, NOTIFY, OWN_RECORDS_MAX, RECORDS_MAX, Mark, set_marks
@@ -20,89 +19,18 @@ from raftchat.server.access.commits import commit_change
 from raftchat.server.access.identity import require_current
 from raftchat.server.access.respond import Headers, json_response
 from raftchat.server.access.rights import require_room
+from raftchat.server.http import api
+from raftchat.server.http.api import Json
 from raftchat.server.http.body import read_object
-from raftchat.server.http.description import (
-    INDEX,
-    INDEX_HEADER,
-    LINK_HEADER,
-    ROOM,
-    Described,
-    Json,
-    answer,
-    consistency,
-    json_body,
-    operation,
-    query,
-    ref,
-)
 from raftchat.server.http.problems import Problem, void_change
-from raftchat.server.http.query import INDEX_MAX, Query
-from raftchat.server.routes.own_account import own_session
+from raftchat.server.http.query import INDEX_MAX
+from raftchat.server.routes.request import own_session, query_of, room_of
 from raftchat.server.routes.rooms import details_shape, page_of_rooms, page_parameters, shown_room
 from raftchat.server.services.services import Services
 from raftchat.server.services.unread import EXAMINED_MAX, UNREAD_MAX, TimeSlices, count_unread
 
 _LIST_LEVEL_WAIT_MS = 300
 """Short, because the web client shows nothing until it has the list or the refusal."""
-
-
-def routes(services: Services) -> list[Route]:
-    mine = _MyRooms(services)
-    return [Route("/me/rooms", mine.all), Route("/me/rooms/{room}", mine.put, methods=["PUT"])]
-
-
-def described(config: Config) -> Described:
-    chosen = {
-        "Joined": {"type": "boolean", "description": "Members of a private room have always joined it."},
-        "Starred": {"type": "boolean"},
-        "Notify": {"enum": list(NOTIFY), "description": "What clients notify of. At first `mentions`."},
-        "ReadID": INDEX | {"description": "Messages up to this ID are read. At first 0."},
-    }
-    count = {"type": "integer", "minimum": 0, "maximum": UNREAD_MAX}
-    derived = {
-        "Unread": count | {"description": f"Messages of others above `ReadID`, up to `LastID`. At most {UNREAD_MAX}."},
-        "Mentions": count | {"description": "Those of them whose `Mentions` have the account, `here` or `all`."},
-        "Direct": {"type": ["array", "null"], "items": {"type": "string"}},
-    }
-    return Described(
-        {"/me/rooms": {"get": _list(config)}, "/me/rooms/{room}": {"parameters": [ROOM], "put": _put()}},
-        {"MyRoom": details_shape(config, chosen | derived), "MyRoomChange": {"type": "object", "properties": chosen}},
-    )
-
-
-def _list(config: Config) -> Json:
-    return operation(
-        "getMyRooms",
-        "All rooms that the account may see, as it has them",
-        answer({"type": "array", "items": ref("MyRoom")}, "In order of name", headers=INDEX_HEADER | LINK_HEADER),
-        (400, 401, 409, 503),
-        description=(
-            "An account has joined the rooms that existed when it first changed a record; before that, all rooms. It"
-            " joins others by choice, by writing, or by being mentioned. `@here` and `@all` join a room only while they"
-            f" are unread. The counts cover a room's newest {EXAMINED_MAX:,} messages. Each record is at least as new"
-            " as `X-Raft-Index`. A token that is limited to rooms gets only those."
-        ),
-        parameters=[*page_parameters(config), *consistency()],
-    )
-
-
-def _put() -> Json:
-    return operation(
-        "putMyRoom",
-        "Join, leave, star or mute a room, or mark it as read",
-        answer(ref("MyRoom"), "Committed"),
-        (400, 401, 403, 404, 408, 409, 413, 415, 422, 429, 503, 507),
-        description=(
-            "Missing members stay as they are. A `ReadID` above the room's `LastID` means `LastID`. Requests with only"
-            " a `ReadID` share one log entry per second and node, so they may wait that long; the others count for"
-            " `--post-rate`. A record ends with its room, its account, or the membership in a private room. An account"
-            f" has at most {OWN_RECORDS_MAX:,} records, the cluster {RECORDS_MAX:,} (409 `too_many_records`)."
-        ),
-        parameters=[
-            query("back", {"type": "boolean", "default": False}, "`true`: a lower `ReadID` counts (mark as unread).")
-        ],
-        body=json_body("MyRoomChange"),
-    )
 
 
 async def shown_record(services: Services, session: Session, key: bytes, slices: TimeSlices) -> dict[str, Any] | None:
@@ -127,78 +55,106 @@ async def shown_record(services: Services, session: Session, key: bytes, slices:
     }
 
 
-class _MyRooms:
-    def __init__(self, services: Services) -> None:
-        self._services = services
+@api.Route(
+    "GET /me/rooms",
+    "getMyRooms",
+    "All rooms that the account may see, as it has them",
+    answers=api.answer(
+        {"type": "array", "items": api.ref("MyRoom")}, "In order of name", headers=api.INDEX_HEADER | api.LINK_HEADER
+    ),
+    errors=(400, 401, 409, 503),
+    description=(
+        "An account has joined the rooms that existed when it first changed a record; before that, all rooms. It"
+        " joins others by choice, by writing, or by being mentioned. `@here` and `@all` join a room only while they"
+        f" are unread. The counts cover a room's newest {EXAMINED_MAX:,} messages. Each record is at least as new"
+        " as `X-Raft-Index`. A token that is limited to rooms gets only those."
+    ),
+    parameters=lambda config: [*page_parameters(config), *api.CONSISTENCY],
+)
+async def _get_my_rooms(services: Services, request: Request) -> Response:
+    session = own_session(request)
+    query = query_of(services, request)
+    limit = query.limit(services.config.rooms_limit_default, services.config.rooms_limit_max)
+    after, prefix = query.text("after", strict=True), query.text("prefix") or ""
+    await services.settle(query.local(), query.min_index())
+    await services.require_level(LEVEL, _LIST_LEVEL_WAIT_MS)
+    index, slices = services.replica.applied_index, TimeSlices(services.clock_s)
+    commands = services.replica.state.commands
+    rooms, more = page_of_rooms(services, session, limit, after, prefix)
+    records: dict[bytes, bytes] = {}
+    for room in rooms:
+        await slices.pause_if_due()
+        key = room.name.encode()
+        if (record := await shown_record(services, session, key, slices)) is not None:
+            records[key] = orjson.dumps(record)
+    headers: Headers = []
+    if more:
+        following = {"after": rooms[-1].name, "limit": str(limit)} | ({"prefix": prefix} if prefix else {})
+        if query.local():
+            following["consistency"] = "local"
+        headers.append((b"link", f'</me/rooms?{urlencode(following, quote_via=quote)}>; rel="next"'.encode()))
+    if services.replica.state.commands != commands:  # Rights may have changed during a pause.
+        records = {key: row for key, row in records.items() if services.visibility.sees(session, key)}
+    response = json_response(services, b"[%b]" % b",".join(records.values()), headers=headers)
+    # A stream that starts at this index misses no change of any record.
+    response.headers["x-raft-index"] = str(index)
+    return response
 
-    async def all(self, request: Request) -> Response:
-        services, session = self._services, own_session(request)
-        query = Query(request.scope["query_string"], services.config)
-        limit = query.limit(services.config.rooms_limit_default, services.config.rooms_limit_max)
-        after, prefix = query.text("after", strict=True), query.text("prefix") or ""
-        await services.settle(query.local(), query.min_index())
-        await services.require_level(LEVEL, _LIST_LEVEL_WAIT_MS)
-        index, slices = services.replica.applied_index, TimeSlices(services.clock_s)
-        commands = services.replica.state.commands
-        rooms, more = page_of_rooms(services, session, limit, after, prefix)
-        records: dict[bytes, bytes] = {}
-        for room in rooms:
-            await slices.pause_if_due()
-            key = room.name.encode()
-            if (record := await shown_record(services, session, key, slices)) is not None:
-                records[key] = orjson.dumps(record)
-        headers: Headers = []
-        if more:
-            following = {"after": rooms[-1].name, "limit": str(limit)} | ({"prefix": prefix} if prefix else {})
-            if query.local():
-                following["consistency"] = "local"
-            headers.append((b"link", f'</me/rooms?{urlencode(following, quote_via=quote)}>; rel="next"'.encode()))
-        if services.replica.state.commands != commands:  # Rights may have changed during a pause.
-            records = {key: row for key, row in records.items() if services.visibility.sees(session, key)}
-        response = json_response(services, b"[%b]" % b",".join(records.values()), headers=headers)
-        # A stream that starts at this index misses no change of any record.
-        response.headers["x-raft-index"] = str(index)
-        return response
 
-    async def put(self, request: Request) -> Response:
-        services, session = self._services, own_session(request)
-        key = services.room_of_segment(request.path_params["room"].encode("latin-1"))
-        require_room(session, key)
-        back = Query(request.scope["query_string"], services.config).flag("back", strict=True)
-        mark = _mark_of(session, key, await read_object(request, services.config), back=back)
-        if not mark.only_reads:
-            services.post_limit.check(request.scope.get("client"), session)
-        await services.settle(local=False, min_index=0)
-        await services.require_level(LEVEL)
-        await self._commit(session, key, mark)
-        shown = await shown_record(services, session, key, TimeSlices(services.clock_s))
-        require_current(services, session)
-        if shown is None:
-            raise Problem("room_not_found", f"There is no room {key.decode()!r}.")
-        return json_response(services, shown)
+@api.Route(
+    "PUT /me/rooms/{room}",
+    "putMyRoom",
+    "Join, leave, star or mute a room, or mark it as read",
+    answers=api.answer(api.ref("MyRoom"), "Committed"),
+    errors=(400, 401, 403, 404, 408, 409, 413, 415, 422, 429, 503, 507),
+    description=(
+        "Missing members stay as they are. A `ReadID` above the room's `LastID` means `LastID`. Requests with only"
+        " a `ReadID` share one log entry per second and node, so they may wait that long; the others count for"
+        " `--post-rate`. A record ends with its room, its account, or the membership in a private room. An account"
+        f" has at most {OWN_RECORDS_MAX:,} records, the cluster {RECORDS_MAX:,} (409 `too_many_records`)."
+    ),
+    parameters=[api.flag("back", "`true`: a lower `ReadID` counts (mark as unread).")],
+    body=api.json_body("MyRoomChange"),
+)
+async def _put_my_room(services: Services, request: Request) -> Response:
+    session = own_session(request)
+    key = room_of(services, request)
+    require_room(session, key)
+    back = query_of(services, request).flag("back", strict=True)
+    mark = _mark_of(session, key, await read_object(request, services.config), back=back)
+    if not mark.only_reads:
+        services.post_limit.check(request.scope.get("client"), session)
+    await services.settle(local=False, min_index=0)
+    await services.require_level(LEVEL)
+    await _commit(services, session, key, mark)
+    shown = await shown_record(services, session, key, TimeSlices(services.clock_s))
+    require_current(services, session)
+    if shown is None:
+        raise Problem("room_not_found", f"There is no room {key.decode()!r}.")
+    return json_response(services, shown)
 
-    async def _commit(self, session: Session, key: bytes, mark: Mark) -> None:
-        """Does nothing if the session sees no such room, or has read that far already. Raises Problem."""
-        services = self._services
-        state = services.replica.state
-        room, record = state.listed_room(key), state.my_rooms.record(mark.account, key)
-        if room is None or not services.visibility.sees(session, key):
-            return
-        if mark.read_id is not None:
-            # Messages that arrive while the mark waits are not read.
-            mark = mark._replace(read_id=min(mark.read_id, room.last_id))
-        if mark.only_reads and (mark.read_id or 0) <= record.read_id:
-            return
-        if mark.read_id is not None and not record.joined:
-            # A room that was joined by a mention must stay when the mention is read.
-            unread = await count_unread(
-                services.replica, session.account, key, record.read_id, TimeSlices(services.clock_s)
-            )
-            mark = mark._replace(invited_by=unread.last_personal)
-        if state.my_rooms.has_space(mark.account, key):
-            await commit_change(services, set_marks([mark]))
-        if not state.my_rooms.has_space(mark.account, key):
-            raise void_change("too_many_records")
+
+async def _commit(services: Services, session: Session, key: bytes, mark: Mark) -> None:
+    """Does nothing if the session sees no such room, or has read that far already. Raises Problem."""
+    state = services.replica.state
+    room, record = state.listed_room(key), state.my_rooms.record(mark.account, key)
+    if room is None or not services.visibility.sees(session, key):
+        return
+    if mark.read_id is not None:
+        # Messages that arrive while the mark waits are not read.
+        mark = mark._replace(read_id=min(mark.read_id, room.last_id))
+    if mark.only_reads and (mark.read_id or 0) <= record.read_id:
+        return
+    if mark.read_id is not None and not record.joined:
+        # A room that was joined by a mention must stay when the mention is read.
+        unread = await count_unread(
+            services.replica, session.account, key, record.read_id, TimeSlices(services.clock_s)
+        )
+        mark = mark._replace(invited_by=unread.last_personal)
+    if state.my_rooms.has_space(mark.account, key):
+        await commit_change(services, set_marks([mark]))
+    if not state.my_rooms.has_space(mark.account, key):
+        raise void_change("too_many_records")
 
 
 def _mark_of(session: Session, key: bytes, body: dict[str, Any], *, back: bool) -> Mark:
@@ -220,3 +176,20 @@ def _mark_of(session: Session, key: bytes, body: dict[str, Any], *, back: bool) 
         read_id=body.get("ReadID"),
         back=back,
     )
+
+
+@api.schemas
+def _schemas(config: Config) -> Json:
+    chosen = {
+        "Joined": {"type": "boolean", "description": "Members of a private room have always joined it."},
+        "Starred": {"type": "boolean"},
+        "Notify": {"enum": list(NOTIFY), "description": "What clients notify of. At first `mentions`."},
+        "ReadID": api.INDEX | {"description": "Messages up to this ID are read. At first 0."},
+    }
+    count = {"type": "integer", "minimum": 0, "maximum": UNREAD_MAX}
+    derived = {
+        "Unread": count | {"description": f"Messages of others above `ReadID`, up to `LastID`. At most {UNREAD_MAX}."},
+        "Mentions": count | {"description": "Those of them whose `Mentions` have the account, `here` or `all`."},
+        "Direct": {"type": ["array", "null"], "items": {"type": "string"}},
+    }
+    return {"MyRoom": details_shape(config, chosen | derived), "MyRoomChange": {"type": "object", "properties": chosen}}

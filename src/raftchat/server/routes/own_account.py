@@ -10,7 +10,6 @@ from urllib.parse import quote
 
 from starlette.requests import Request
 from starlette.responses import Response
-from starlette.routing import Route
 
 from raftchat.chat import account_commands as commands
 from raftchat.chat.account_commands import By, Role, SessionKind
@@ -33,95 +32,25 @@ from raftchat.server.access.identity import (
 )
 from raftchat.server.access.login_attempts import begin_attempt
 from raftchat.server.access.respond import json_response, no_content
-from raftchat.server.access.rights import login_required, refuse_api_token
+from raftchat.server.access.rights import login_required
+from raftchat.server.http import api
+from raftchat.server.http.api import Json
 from raftchat.server.http.body import read_object, text_of
 from raftchat.server.http.cookies import Headers, has_own
-from raftchat.server.http.description import (
-    TIME,
-    Described,
-    Json,
-    answer,
-    committed,
-    json_body,
-    name_shape,
-    operation,
-    ref,
-    shape,
-)
 from raftchat.server.http.passwords import password_of
 from raftchat.server.http.problems import Problem, refused_name
-from raftchat.server.http.query import Query
+from raftchat.server.routes.request import own_session, settle_read
 from raftchat.server.routes.team.links import CODES, has_code, register_by_link
 from raftchat.server.services.page_logins import login_of, together
 from raftchat.server.services.pending import rfc3339
 from raftchat.server.services.services import Services
-
-
-def routes(services: Services) -> list[Route]:
-    own = _OwnAccount(services)
-    return [
-        Route("/users", own.register, methods=["POST"]),
-        Route("/login", own.login, methods=["POST"]),
-        Route("/logout", own.logout, methods=["POST"]),
-        # Without these two, a GET would match `/{room}`.
-        Route("/login", _takes_post, include_in_schema=False),
-        Route("/logout", _takes_post, include_in_schema=False),
-        Route("/me", own.me),
-        Route("/me/password", own.change_password, methods=["PUT"]),
-    ]
-
-
-def described(config: Config) -> Described:
-    name, password = _user_shape(config), password_shape(config)
-    account = account_members(config)
-    credentials = {"User": name, "Password": password}
-    return Described(
-        {
-            "/users": {"post": _register()},
-            "/login": {"post": _login(config)},
-            "/logout": {
-                "post": operation(
-                    "logout",
-                    "End the login of the token",
-                    committed(),
-                    (401, 403, 503, 507),
-                    description="204 also if the token was invalid.",
-                )
-            },
-            "/me": {
-                "get": operation("me", "The account and the session of the token", answer(ref("Me")), (400, 401, 503))
-            },
-            "/me/password": {
-                "put": operation(
-                    "changePassword",
-                    "Change one's own password",
-                    committed(),
-                    (400, 401, 403, 409, 413, 415, 422, 429, 503, 507),
-                    description=(
-                        "All other logins of the account end. Not by an API token. Wrong passwords count for"
-                        " `--login-attempts`."
-                    ),
-                    body=json_body("NewPassword"),
-                )
-            },
-        },
-        {
-            "Credentials": shape(credentials),
-            "NewAccount": shape(credentials, Role=ROLE | {"default": "member"}, **CODES),
-            "Account": shape(account),
-            "Login": shape({**account, "Token": TOKEN, "ExpiresAt": TIME}),
-            "Me": shape({**account, "Session": ref("Session")}),
-            "NewPassword": shape({"Password": password, "NewPassword": password}),
-        },
-    )
-
 
 ROLE: Json = {"enum": ["admin", "member"]}
 TOKEN: Json = {"type": "string", "description": "For `Authorization: Bearer`. It is shown only once."}
 
 
 def _user_shape(config: Config) -> Json:
-    return name_shape(config) | {"description": f"At most {config.name_size_max_bytes} bytes of UTF-8."}
+    return api.name_shape(config) | {"description": f"At most {config.name_size_max_bytes} bytes of UTF-8."}
 
 
 def password_shape(config: Config) -> Json:
@@ -142,57 +71,8 @@ def account_members(config: Config) -> Json:
         "User": _user_shape(config),
         "Role": ROLE,
         "Disabled": {"type": "boolean"},
-        "CreatedAt": TIME,
+        "CreatedAt": api.TIME,
     }
-
-
-def _register() -> Json:
-    return operation(
-        "register",
-        "Create an account",
-        answer(ref("Account"), status=201),
-        (400, 401, 403, 404, 409, 413, 415, 422, 429, 503, 507),
-        description=(
-            "Anybody may register with a valid `Setup` or `Invite`; else 403 `setup_…` or `invite_…`. Without them:"
-            " only administrators may give a `Role`; an API token may not give `admin`. With `--auth required`, only"
-            " administrators create accounts (403 `registration_closed`). Names are kept as written. Names that differ"
-            " only in case, composed forms (NFKC), similar letters, or the quotes and hyphens that phones insert"
-            " (`O'Neil`, `O’Neil`) collide: 409 `name_taken`. Letters of several scripts in one name are refused,"
-            " except Japanese, Chinese and Korean combinations; so are white space at the ends, `.` and `..`. The"
-            " password is hashed with argon2id on the node that gets it."
-        ),
-        body=json_body("NewAccount"),
-    )
-
-
-def _login(config: Config) -> Json:
-    return operation(
-        "login",
-        "Log in",
-        answer(ref("Login")),
-        (400, 401, 403, 413, 415, 422, 429, 503, 507),
-        description=(
-            f"The token is valid on every node, for {config.session_age_ms // 86_400_000} days. The answer also sets a"
-            " cookie. A wrong name and a wrong password get the same answer after the same time: 401 `login_failed`."
-            f" An account has at most {SESSIONS_MAX} logins; one more ends the one that would expire first. The label"
-            " of the login is the readable part of the first 100 characters of `User-Agent`."
-        ),
-        body=json_body("Credentials"),
-    )
-
-
-async def _takes_post(request: Request) -> Response:
-    raise Problem("method_not_allowed", "This path takes POST.", headers=[(b"allow", b"POST")])
-
-
-def own_session(request: Request, *, login: bool = False) -> Session:
-    """The client's session. `login`: refuse API tokens. Raises Problem `login_required`, `api_token`."""
-    session = session_of(request.scope)
-    if session is None:
-        raise login_required()
-    if login:
-        refuse_api_token(session)
-    return session
 
 
 def shown_account(account: Account) -> dict[str, Any]:
@@ -222,144 +102,202 @@ def shown_me(session: Session) -> dict[str, Any]:
     return {**shown_account(session.account), "Session": shown_session(login, login)}
 
 
-class _OwnAccount:
-    def __init__(self, services: Services) -> None:
-        self._services = services
+@api.Route(
+    "POST /users",
+    "register",
+    "Create an account",
+    answers=api.answer(api.ref("Account"), status=201),
+    errors=(400, 401, 403, 404, 409, 413, 415, 422, 429, 503, 507),
+    description=(
+        "Anybody may register with a valid `Setup` or `Invite`; else 403 `setup_…` or `invite_…`. Without them:"
+        " only administrators may give a `Role`; an API token may not give `admin`. With `--auth required`, only"
+        " administrators create accounts (403 `registration_closed`). Names are kept as written. Names that differ"
+        " only in case, composed forms (NFKC), similar letters, or the quotes and hyphens that phones insert"
+        " (`O'Neil`, `O’Neil`) collide: 409 `name_taken`. Letters of several scripts in one name are refused,"
+        " except Japanese, Chinese and Korean combinations; so are white space at the ends, `.` and `..`. The"
+        " password is hashed with argon2id on the node that gets it."
+    ),
+    body=api.json_body("NewAccount"),
+    access=api.Access.GUESTS,
+)
+async def _register(services: Services, request: Request) -> Response:
+    body = await read_object(request, services.config)
+    name = text_of(body, "User")
+    try:
+        check_account_name(name, services.config)
+    except Refused as refused:
+        raise refused_name(refused) from None
+    password = password_of(body, "Password", services.config, new=True)
+    role = role_of(body, Role.MEMBER)
+    if has_code(body):
+        return _created(services, await register_by_link(services, request.scope, body, name, password))
+    by = _registrar(services, request, role)
+    if by is None:
+        services.post_limit.check(request.scope.get("client"), session_of(request.scope))
+    if services.replica.state.accounts.guards(name) is not None:
+        raise Problem("name_taken", "This name, or one that looks like it, is taken.")
+    with services.registration_limit.one(request.scope.get("client") if by is None else None):
+        password_hash = await services.passwords.hash(password)
+        command = commands.register(name, password_hash, role, by)
+        index = await commit_account_change(services, session_of(request.scope), command)
+    return _created(services, index)
 
-    async def register(self, request: Request) -> Response:
-        services = self._services
-        body = await read_object(request, services.config)
-        name = text_of(body, "User")
-        try:
-            check_account_name(name, services.config)
-        except Refused as refused:
-            raise refused_name(refused) from None
-        password = password_of(body, "Password", services.config, new=True)
-        role = role_of(body, Role.MEMBER)
-        if has_code(body):
-            return self._created(await register_by_link(services, request.scope, body, name, password))
-        by = self._registrar(request, role)
-        if by is None:
-            services.post_limit.check(request.scope.get("client"), session_of(request.scope))
-        if services.replica.state.accounts.guards(name) is not None:
-            raise Problem("name_taken", "This name, or one that looks like it, is taken.")
-        with services.registration_limit.one(request.scope.get("client") if by is None else None):
-            password_hash = await services.passwords.hash(password)
-            command = commands.register(name, password_hash, role, by)
-            index = await commit_account_change(services, session_of(request.scope), command)
-        return self._created(index)
 
-    def _created(self, index: int) -> Response:
-        services = self._services
-        account = services.replica.state.accounts.by_id.get(index)
-        if account is None:
-            raise Problem("account_not_found", "The account was created, but somebody else deleted it at once.")
-        location = (b"location", f"/users/{quote(account.name, safe='')}".encode())
-        return json_response(services, shown_account(account), 201, [location])
+def _created(services: Services, index: int) -> Response:
+    account = services.replica.state.accounts.by_id.get(index)
+    if account is None:
+        raise Problem("account_not_found", "The account was created, but somebody else deleted it at once.")
+    location = (b"location", f"/users/{quote(account.name, safe='')}".encode())
+    return json_response(services, shown_account(account), 201, [location])
 
-    def _registrar(self, request: Request, role: Role) -> By | None:
-        """The administrator who creates the account; None if the client registers itself. Raises Problem."""
-        session = session_of(request.scope)
-        is_admin = session is not None and session.account.is_admin and session.rooms is None
-        if role is Role.ADMIN or is_admin:
-            by = administrator(self._services, request.scope)
-            if role is Role.ADMIN:
-                require_password_login(by, request.scope)
-            return by
-        if self._services.config.auth != "required":
-            return None
-        try:
-            return administrator(self._services, request.scope)
-        except Problem:
-            raise Problem("registration_closed", "Only administrators can create accounts here.") from None
 
-    async def login(self, request: Request) -> Response:
-        services = self._services
-        config = services.config
-        body = await read_object(request, config)
-        name, password = text_of(body, "User"), password_of(body, "Password", config)
-        # The account may just have been created through another node.
-        await services.settle(local=False, min_index=0)
-        attempt = await begin_attempt(services, name, request.scope)
-        account = services.replica.state.accounts.resolve_for_login(name)
-        password_id = 0 if account is None else account.password_id
-        right = await services.passwords.verify(None if account is None else account.password_hash, password)
-        if account is None or not right:
-            raise attempt.failed()
-        attempt.succeeded()
-        token = new_token(services.random_bytes(TOKEN_SIZE_BYTES))
-        command = commands.begin_session(
-            account.id,
-            digest_of(token.encode()),
-            SessionKind.LOGIN,
-            lifetime_ms=config.session_age_ms,
-            if_password=password_id,
-            label=_readable(request.headers.get("user-agent", ""))[:100],
-        )
-        try:
-            index = await commit_account_change(services, None, command)
-        except Problem as problem:
-            raise attempt.failed() if problem.code == "password_changed" else problem from None
-        session = account.sessions.get(index)
-        if session is None:
-            raise attempt.failed()  # The session has ended already: the account was disabled, or got a new password.
-        cookies = login_cookies(services, request.scope, token, config.session_age_ms // 1000)
-        value = {"Token": token, **shown_account(account), "ExpiresAt": rfc3339(session.expires_ms).decode()}
-        return json_response(services, value, headers=cookies)
+def _registrar(services: Services, request: Request, role: Role) -> By | None:
+    """The administrator who creates the account; None if the client registers itself. Raises Problem."""
+    session = session_of(request.scope)
+    is_admin = session is not None and session.account.is_admin and session.rooms is None
+    if role is Role.ADMIN or is_admin:
+        by = administrator(services, request.scope)
+        if role is Role.ADMIN:
+            require_password_login(by, request.scope)
+        return by
+    if services.config.auth != "required":
+        return None
+    try:
+        return administrator(services, request.scope)
+    except Problem:
+        raise Problem("registration_closed", "Only administrators can create accounts here.") from None
 
-    async def logout(self, request: Request) -> Response:
-        """Answers 204 and deletes the cookies even if the token is invalid: the client is logged out either way."""
-        services = self._services
-        credential = credential_in(services, request.scope)
-        if credential is None:
-            raise login_required()
-        session = None
-        try:
-            session = await identify(services, credential)
-        except Problem as problem:
-            if problem.code != "token_invalid":
-                raise
-        else:
-            # The command is not tied to the session: it must succeed even if the session has ended meanwhile.
-            ended = together(login_of(session) or session)
-            await commit_account_change(services, None, commands.revoke(session.account.id, ended))
-        return no_content(services, forget_cookies(credential, session))
 
-    async def me(self, request: Request) -> Response:
-        session = own_session(request)
-        query = Query(request.scope["query_string"], self._services.config)
-        await self._services.settle(query.local(), query.min_index())
-        return json_response(self._services, shown_me(session), headers=self._own_cookie(request, session))
+@api.Route(
+    "POST /login",
+    "login",
+    "Log in",
+    answers=api.answer(api.ref("Login")),
+    errors=(400, 401, 403, 413, 415, 422, 429, 503, 507),
+    description=lambda config: (
+        f"The token is valid on every node, for {config.session_age_ms // 86_400_000} days. The answer also sets a"
+        " cookie. A wrong name and a wrong password get the same answer after the same time: 401 `login_failed`."
+        f" An account has at most {SESSIONS_MAX} logins; one more ends the one that would expire first. The label"
+        " of the login is the readable part of the first 100 characters of `User-Agent`."
+    ),
+    body=api.json_body("Credentials"),
+    access=api.Access.LOGIN,
+    exclusive=True,
+)
+async def _login(services: Services, request: Request) -> Response:
+    config = services.config
+    body = await read_object(request, config)
+    name, password = text_of(body, "User"), password_of(body, "Password", config)
+    # The account may just have been created through another node.
+    await services.settle(local=False, min_index=0)
+    attempt = await begin_attempt(services, name, request.scope)
+    account = services.replica.state.accounts.resolve_for_login(name)
+    password_id = 0 if account is None else account.password_id
+    right = await services.passwords.verify(None if account is None else account.password_hash, password)
+    if account is None or not right:
+        raise attempt.failed()
+    attempt.succeeded()
+    token = new_token(services.random_bytes(TOKEN_SIZE_BYTES))
+    command = commands.begin_session(
+        account.id,
+        digest_of(token.encode()),
+        SessionKind.LOGIN,
+        lifetime_ms=config.session_age_ms,
+        if_password=password_id,
+        label=_readable(request.headers.get("user-agent", ""))[:100],
+    )
+    try:
+        index = await commit_account_change(services, None, command)
+    except Problem as problem:
+        raise attempt.failed() if problem.code == "password_changed" else problem from None
+    session = account.sessions.get(index)
+    if session is None:
+        raise attempt.failed()  # The session has ended already: the account was disabled, or got a new password.
+    cookies = login_cookies(services, request.scope, token, config.session_age_ms // 1000)
+    value = {"Token": token, **shown_account(account), "ExpiresAt": rfc3339(session.expires_ms).decode()}
+    return json_response(services, value, headers=cookies)
 
-    def _own_cookie(self, request: Request, session: Session) -> Headers:
-        """Add this cluster's own cookie to a login that has only the cookie which all clusters on the host share.
-        Logins from before there was a cookie per cluster are like that."""
-        services = self._services
-        tokens = cookies_in(services, request.scope)
-        token = next((token for token in tokens if digest_of(token) == session.digest), None)
-        if token is None or has_own(tokens[token]):
-            return []
-        age_s = int(session.expires_ms - services.replica.log_time_ms) // 1000
-        return login_cookies(services, request.scope, token.decode(), age_s)[1:]
 
-    async def change_password(self, request: Request) -> Response:
-        """Ends all other logins of the account."""
-        services = self._services
-        session = own_session(request, login=True)
-        account = session.account
-        body = await read_object(request, services.config)
-        old = password_of(body, "Password", services.config)
-        new = password_of(body, "NewPassword", services.config, new=True)
-        # Attempts are limited here too, so that a stolen token does not help to guess the password.
-        attempt = await begin_attempt(services, account.name, request.scope)
-        password_id = account.password_id
-        if not await services.passwords.verify(account.password_hash, old):
-            raise attempt.failed()
-        attempt.succeeded()
-        password_hash = await services.passwords.hash(new)
-        command = commands.set_password(account.id, password_hash, if_password=password_id, keep=session.id)
-        await commit_account_change(services, session, command)
-        return no_content(services)
+@api.Route(
+    "POST /logout",
+    "logout",
+    "End the login of the token",
+    answers=api.COMMITTED,
+    errors=(401, 403, 503, 507),
+    description="204 also if the token was invalid.",
+    access=api.Access.LOGIN,
+    exclusive=True,
+)
+async def _logout(services: Services, request: Request) -> Response:
+    """Answers 204 and deletes the cookies even if the token is invalid: the client is logged out either way."""
+    credential = credential_in(services, request.scope)
+    if credential is None:
+        raise login_required()
+    session = None
+    try:
+        session = await identify(services, credential)
+    except Problem as problem:
+        if problem.code != "token_invalid":
+            raise
+    else:
+        # The command is not tied to the session: it must succeed even if the session has ended meanwhile.
+        ended = together(login_of(session) or session)
+        await commit_account_change(services, None, commands.revoke(session.account.id, ended))
+    return no_content(services, forget_cookies(credential, session))
+
+
+@api.Route(
+    "GET /me",
+    "me",
+    "The account and the session of the token",
+    answers=api.answer(api.ref("Me")),
+    errors=(400, 401, 503),
+)
+async def _me(services: Services, request: Request) -> Response:
+    session = own_session(request)
+    await settle_read(services, request)
+    return json_response(services, shown_me(session), headers=_own_cookie(services, request, session))
+
+
+def _own_cookie(services: Services, request: Request, session: Session) -> Headers:
+    """Add this cluster's own cookie to a login that has only the cookie which all clusters on the host share.
+    Logins from before there was a cookie per cluster are like that."""
+    tokens = cookies_in(services, request.scope)
+    token = next((token for token in tokens if digest_of(token) == session.digest), None)
+    if token is None or has_own(tokens[token]):
+        return []
+    age_s = int(session.expires_ms - services.replica.log_time_ms) // 1000
+    return login_cookies(services, request.scope, token.decode(), age_s)[1:]
+
+
+@api.Route(
+    "PUT /me/password",
+    "changePassword",
+    "Change one's own password",
+    answers=api.COMMITTED,
+    errors=(400, 401, 403, 409, 413, 415, 422, 429, 503, 507),
+    description=(
+        "All other logins of the account end. Not by an API token. Wrong passwords count for `--login-attempts`."
+    ),
+    body=api.json_body("NewPassword"),
+)
+async def _change_password(services: Services, request: Request) -> Response:
+    """Ends all other logins of the account."""
+    session = own_session(request, login=True)
+    account = session.account
+    body = await read_object(request, services.config)
+    old = password_of(body, "Password", services.config)
+    new = password_of(body, "NewPassword", services.config, new=True)
+    # Attempts are limited here too, so that a stolen token does not help to guess the password.
+    attempt = await begin_attempt(services, account.name, request.scope)
+    password_id = account.password_id
+    if not await services.passwords.verify(account.password_hash, old):
+        raise attempt.failed()
+    attempt.succeeded()
+    password_hash = await services.passwords.hash(new)
+    command = commands.set_password(account.id, password_hash, if_password=password_id, keep=session.id)
+    await commit_account_change(services, session, command)
+    return no_content(services)
 
 
 def _readable(header: str) -> str:
@@ -373,3 +311,18 @@ def role_of(body: dict[str, Any], default: Role | None = None) -> Role:
         return Role(text_of(body, "Role", default))
     except ValueError:
         raise Problem("role_invalid", "Role must be admin or member.", kind="invalid_body") from None
+
+
+@api.schemas
+def _schemas(config: Config) -> Json:
+    name, password = _user_shape(config), password_shape(config)
+    account = account_members(config)
+    credentials = {"User": name, "Password": password}
+    return {
+        "Credentials": api.shape(credentials),
+        "NewAccount": api.shape(credentials, Role=ROLE | {"default": "member"}, **CODES),
+        "Account": api.shape(account),
+        "Login": api.shape({**account, "Token": TOKEN, "ExpiresAt": api.TIME}),
+        "Me": api.shape({**account, "Session": api.ref("Session")}),
+        "NewPassword": api.shape({"Password": password, "NewPassword": password}),
+    }

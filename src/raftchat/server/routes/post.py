@@ -26,20 +26,9 @@ from raftchat.server.files.forms import form_boundary, read_form
 from raftchat.server.files.receiving import receiving
 from raftchat.server.files.shapes import FORM
 from raftchat.server.files.storing import require_allowance, store_on_majority
+from raftchat.server.http import api
+from raftchat.server.http.api import Json
 from raftchat.server.http.body import read_body
-from raftchat.server.http.description import (
-    ID,
-    INDEX_HEADER,
-    TIME,
-    Described,
-    Json,
-    answer,
-    json_body,
-    name_shape,
-    operation,
-    ref,
-    shape,
-)
 from raftchat.server.http.json_body import json_of
 from raftchat.server.http.problems import Problem, failed_post, refused_body
 from raftchat.server.http.query import whole_number
@@ -52,48 +41,12 @@ CREATED: Headers = [(b"content-type", b"application/json"), *API_HEADERS]
 _KEY_HEADER = b"idempotency-key"
 _NAMELESS = "guest"
 """The author of a guest's form without `User`."""
+_BODY: Json = {
+    "required": True,
+    "content": {"application/json": {"schema": api.ref("NewMessage")}, "multipart/form-data": {"schema": FORM}},
+}
 REPLAYED: Headers = [(b"idempotent-replayed", b"true")]
 """Added to the 201 of a repeated post."""
-
-
-def described(config: Config) -> Described:
-    post = operation(
-        "postMessage",
-        "Post a message",
-        answer(
-            ref("Posted"),
-            "Committed",
-            status=201,
-            headers={
-                **INDEX_HEADER,
-                "Location": {"schema": {"type": "string"}, "description": "Leads to the message."},
-                "Idempotent-Replayed": {
-                    "schema": {"const": "true"},
-                    "description": "Only if it was posted before, under its Idempotency-Key.",
-                },
-            },
-        ),
-        (400, 401, 403, 408, 409, 413, 415, 422, 429, 503, 507),
-        description=(
-            "201: the message is on disk on a majority of the members. Any node takes it. A room begins with its first"
-            " message. After 503 `outcome_unknown`, the message may be posted, now or later; this answer is `retryable`"
-            " only with an `Idempotency-Key`. After every other answer of 4xx, 503 and 507, the message is not posted."
-            " The same holds for retention changes and removals."
-        ),
-        parameters=[key_parameter(config)],
-        body=json_body("NewMessage"),
-    )
-    post["requestBody"]["content"]["multipart/form-data"] = {"schema": FORM}
-    user = {"description": "Missing: the account's name. A guest has to give one."}
-    return Described(
-        {"/rooms/{room}": {"post": post}},
-        {
-            "NewMessage": shape({"Message": text_shape(config)}, User=name_shape(config) | user, **given_shapes()),
-            "Posted": shape(
-                {"ID": ID, "PostedAt": TIME | {"description": "By the leader's clock. It never goes back."}}
-            ),
-        },
-    )
 
 
 def text_shape(config: Config) -> Json:
@@ -201,7 +154,35 @@ def failed(services: Services, failure: Failure, *, keyed: bool = False) -> Prob
     return failed_post(failure, keyed=keyed)
 
 
-async def post_message(services: Services, scope: Scope, receive: Receive, send: Send, segment: bytes) -> None:
+@api.Route(
+    "POST /rooms/{room}",
+    "postMessage",
+    "Post a message",
+    answers=api.answer(
+        api.ref("Posted"),
+        "Committed",
+        status=201,
+        headers={
+            **api.INDEX_HEADER,
+            "Location": {"schema": {"type": "string"}, "description": "Leads to the message."},
+            "Idempotent-Replayed": {
+                "schema": {"const": "true"},
+                "description": "Only if it was posted before, under its Idempotency-Key.",
+            },
+        },
+    ),
+    errors=(400, 401, 403, 408, 409, 413, 415, 422, 429, 503, 507),
+    description=(
+        "201: the message is on disk on a majority of the members. Any node takes it. A room begins with its first"
+        " message. After 503 `outcome_unknown`, the message may be posted, now or later; this answer is `retryable`"
+        " only with an `Idempotency-Key`. After every other answer of 4xx, 503 and 507, the message is not posted."
+        " The same holds for retention changes and removals."
+    ),
+    parameters=lambda config: [key_parameter(config)],
+    body=_BODY,
+    extra_slashes=True,
+)
+async def _post_message(services: Services, scope: Scope, receive: Receive, send: Send, segment: bytes) -> None:
     """`segment`: the raw path segment that names the room. Raises Problem, ClientGone."""
     began_s = services.clock_s()
     session = session_of(scope)
@@ -225,3 +206,14 @@ async def post_message(services: Services, scope: Scope, receive: Receive, send:
     ]
     await send({"type": "http.response.start", "status": 201, "headers": headers})
     await send({"type": "http.response.body", "body": answer})
+
+
+@api.schemas
+def _schemas(config: Config) -> Json:
+    user = {"description": "Missing: the account's name. A guest has to give one."}
+    return {
+        "NewMessage": api.shape({"Message": text_shape(config)}, User=api.name_shape(config) | user, **given_shapes()),
+        "Posted": api.shape(
+            {"ID": api.ID, "PostedAt": api.TIME | {"description": "By the leader's clock. It never goes back."}}
+        ),
+    }

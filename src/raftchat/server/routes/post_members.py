@@ -15,7 +15,8 @@ from raftchat.server.access.identity import require_current
 from raftchat.server.access.rights import require_room, require_seen
 from raftchat.server.files.shapes import GIVEN_FILES
 from raftchat.server.files.storing import named_files, names_files
-from raftchat.server.http.description import ID, Json, ref, shape
+from raftchat.server.http import api
+from raftchat.server.http.api import Json
 from raftchat.server.http.problems import Problem, unreadable
 from raftchat.server.services.services import Services
 
@@ -38,12 +39,12 @@ def served_shapes() -> dict[str, Json]:
         f" outside code and links. The first {MENTIONS_MAX} `@` count."
     )
     return {
-        "ReplyTo": ID | {"description": "The message that this answers. It may be gone by now."},
-        "Thread": ID | {"description": "Of a reply: the first message of its thread."},
+        "ReplyTo": api.ID | {"description": "The message that this answers. It may be gone by now."},
+        "Thread": api.ID | {"description": "Of a reply: the first message of its thread."},
         "Mentions": {"type": "array", "items": {"type": "string"}, "description": mentions},
-        "Hook": shape({"ID": ID | {"minimum": 0}}, Icon={"type": "string"}, IconURL={"type": "string"})
+        "Hook": api.shape({"ID": api.ID | {"minimum": 0}}, Icon={"type": "string"}, IconURL={"type": "string"})
         | {"description": "An incoming hook posted the message. `Icon` is an emoji. `ID` is 0 after an import."},
-        "Files": {"type": "array", "items": ref("File"), "description": "They stay listed after `MaxFileBytes`."},
+        "Files": {"type": "array", "items": api.ref("File"), "description": "They stay listed after `MaxFileBytes`."},
     }
 
 

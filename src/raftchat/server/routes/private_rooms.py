@@ -11,7 +11,6 @@ from urllib.parse import quote
 
 from starlette.requests import Request
 from starlette.responses import Response
-from starlette.routing import Route
 from starlette.types import Receive, Scope, Send
 
 from raftchat.chat.account_commands import By
@@ -26,142 +25,45 @@ from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.identity import session_of
 from raftchat.server.access.respond import Headers, json_response, no_content
 from raftchat.server.access.rights import auth_open, login_required, require_all_rooms, require_room, require_seen
+from raftchat.server.http import api
+from raftchat.server.http.api import Json
 from raftchat.server.http.body import read_object, text_of
-from raftchat.server.http.description import (
-    ROOM,
-    TIME,
-    USER,
-    Described,
-    Json,
-    answer,
-    committed,
-    consistency,
-    json_body,
-    operation,
-    ref,
-    shape,
-)
 from raftchat.server.http.problems import Problem, void_change
-from raftchat.server.http.query import Query, user_of_segment
+from raftchat.server.http.query import user_of_segment
+from raftchat.server.routes.request import query_of, room_of
 from raftchat.server.services.pending import rfc3339
 from raftchat.server.services.services import Services
-
-
-def routes(services: Services) -> list[Route]:
-    members = _Members(services)
-    return [
-        Route("/rooms/{room}/members", members.all),
-        Route("/rooms/{room}/members/{user}", members.one),
-        Route("/rooms/{room}/members/{user}", members.put, methods=["PUT"]),
-        Route("/rooms/{room}/members/{user}", members.remove, methods=["DELETE"]),
-    ]
-
 
 _ROLE: Json = {"enum": ["owner", "member"]}
 _MANAGERS = "For owners of the room and for administrators; else 403 `owner_only`."
 
 
-def described(config: Config) -> Described:
-    return Described(
-        {
-            "/rooms/{room}": {"put": _put_room()},
-            "/rooms/{room}/members": {"parameters": [ROOM], "get": _get_members()},
-            "/rooms/{room}/members/{user}": {"parameters": [ROOM, USER], **_one_member()},
-        },
-        {
-            "Privacy": {
-                "type": "object",
-                "properties": {
-                    "Private": {"type": "boolean"},
-                    "Create": {"description": "`true`: create a public room."},
-                },
-                "anyOf": [
-                    {"required": ["Private"]},
-                    {"required": ["Create"], "properties": {"Create": {"const": True}}},
-                ],
-            },
-            "RoomPrivacy": shape(
-                {"Name": {"type": "string"}, "Private": {"type": "boolean"}},
-                Role=_ROLE | {"description": "The client's role, if the room is private."},
-            ),
-            "NewRoomMember": {"type": "object", "properties": {"Role": _ROLE | {"default": "member"}}},
-            "RoomMember": shape({"User": {"type": "string"}, "Role": _ROLE, "Since": TIME}),
-        },
-    )
-
-
-def _put_room() -> Json:
-    return operation(
-        "putRoom",
-        "Create a room, make it private, or make it public again",
-        {
-            **answer(ref("RoomPrivacy"), "The room is public, or you are a member already"),
-            **answer(ref("RoomPrivacy"), "Created; or private from now on, and you are its owner", status=201),
-        },
-        (400, 401, 403, 408, 409, 413, 415, 422, 429, 503, 507),
-        description=(
-            "`Create`, for everybody who may post there: the public room is listed until it is removed, even without"
-            f" messages. A private room stays as it is. A cluster has at most {my_rooms.CREATED_MAX:,} created rooms"
-            " and creates none beyond its `MaxRooms` (409 `too_many_rooms`). `Private` has priority."
-            " `true`: the name must be unused (409 `room_in_use`); administrators can make a public room private. For"
-            " non-members the room does not exist: `[]`, 404, not in lists or streams; but posts get 403"
-            " `room_private`. `false`: for owners and administrators, only while the room has no message (409"
-            " `room_not_empty`). With `--auth open` there are no private rooms (403 `auth_open`); older ones stay"
-            f" closed, and administrators can remove them. A cluster has at most {ROOMS_MAX:,} private rooms and"
-            f" {MEMBERS_MAX:,} members in them; one account can make {MADE_MAX:,} (409 `too_many_private_rooms`,"
-            " `too_many_members`). Retention changes neither members nor privacy."
-        ),
-        body=json_body("Privacy"),
-    )
-
-
-def _get_members() -> Json:
-    return operation(
-        "getRoomMembers",
-        "The members of a private room",
-        answer({"type": "array", "items": ref("RoomMember")}, "In order of name"),
-        (400, 401, 403, 404, 422, 503),
-        description="For its members and for administrators. For others there is no such room.",
-        parameters=consistency(),
-    )
-
-
-def _one_member() -> Json:
-    return {
-        "get": operation(
-            "getRoomMember",
-            "One member of a private room",
-            answer(ref("RoomMember"), "The member"),
-            (400, 401, 403, 404, 422, 503),
-            description="An account that is not in the room: 404 `not_a_member`.",
-            parameters=consistency(),
-        ),
-        "put": operation(
-            "putRoomMember",
-            "Add an account to a private room, or change its role",
-            answer(ref("RoomMember"), "Committed"),
-            (400, 401, 403, 404, 408, 409, 413, 415, 422, 429, 503, 507),
-            description=(
-                f"{_MANAGERS} The last owner stays one (409 `last_owner`). Disabled owners do not count unless there is"
-                " no other; then administrators name one."
-            ),
-            body=json_body("NewRoomMember"),
-        ),
-        "delete": operation(
-            "removeRoomMember",
-            "Remove an account from a private room, or leave it",
-            committed(),
-            (400, 401, 403, 404, 409, 422, 429, 503, 507),
-            description=(
-                f"{_MANAGERS} Everybody may leave, except the last owner. A former member sees nothing any more on any"
-                " node within a second."
-            ),
-        ),
-    }
-
-
-async def put_room(services: Services, scope: Scope, receive: Receive, send: Send, segment: bytes) -> None:
-    """`PUT /rooms/{room}`. `segment`: the raw path segment that names the room. Raises Problem."""
+@api.Route(
+    "PUT /rooms/{room}",
+    "putRoom",
+    "Create a room, make it private, or make it public again",
+    answers={
+        **api.answer(api.ref("RoomPrivacy"), "The room is public, or you are a member already"),
+        **api.answer(api.ref("RoomPrivacy"), "Created; or private from now on, and you are its owner", status=201),
+    },
+    errors=(400, 401, 403, 408, 409, 413, 415, 422, 429, 503, 507),
+    description=(
+        "`Create`, for everybody who may post there: the public room is listed until it is removed, even without"
+        f" messages. A private room stays as it is. A cluster has at most {my_rooms.CREATED_MAX:,} created rooms"
+        " and creates none beyond its `MaxRooms` (409 `too_many_rooms`). `Private` has priority."
+        " `true`: the name must be unused (409 `room_in_use`); administrators can make a public room private. For"
+        " non-members the room does not exist: `[]`, 404, not in lists or streams; but posts get 403"
+        " `room_private`. `false`: for owners and administrators, only while the room has no message (409"
+        " `room_not_empty`). With `--auth open` there are no private rooms (403 `auth_open`); older ones stay"
+        f" closed, and administrators can remove them. A cluster has at most {ROOMS_MAX:,} private rooms and"
+        f" {MEMBERS_MAX:,} members in them; one account can make {MADE_MAX:,} (409 `too_many_private_rooms`,"
+        " `too_many_members`). Retention changes neither members nor privacy."
+    ),
+    body=api.json_body("Privacy"),
+    extra_slashes=True,
+)
+async def _put_room(services: Services, scope: Scope, receive: Receive, send: Send, segment: bytes) -> None:
+    """`segment`: the raw path segment that names the room. Raises Problem."""
     services.post_limit.check(scope.get("client"), session_of(scope))
     key = services.room_of_segment(segment)
     body = await read_object(Request(scope, receive), services.config)
@@ -225,98 +127,135 @@ async def _make_public(services: Services, scope: Scope, key: bytes, session: Se
     return json_response(services, {"Name": key.decode(), "Private": False})
 
 
-class _Members:
-    def __init__(self, services: Services) -> None:
-        self._services = services
+@api.Route(
+    "GET /rooms/{room}/members",
+    "getRoomMembers",
+    "The members of a private room",
+    answers=api.answer({"type": "array", "items": api.ref("RoomMember")}, "In order of name"),
+    errors=(400, 401, 403, 404, 422, 503),
+    description="For its members and for administrators. For others there is no such room.",
+    parameters=api.CONSISTENCY,
+)
+async def _get_room_members(services: Services, request: Request) -> Response:
+    key = await _visible_room(services, request)
+    state = services.replica.state
+    members = state.access.rooms[key].members
+    shown = [_shown(state.accounts.by_id[id], member) for id, member in members.items()]
+    return json_response(services, sorted(shown, key=lambda member: member["User"]))
 
-    async def all(self, request: Request) -> Response:
-        key = await self._visible_room(request)
-        services = self._services
-        state = services.replica.state
-        members = state.access.rooms[key].members
-        shown = [_shown(state.accounts.by_id[id], member) for id, member in members.items()]
-        return json_response(services, sorted(shown, key=lambda member: member["User"]))
 
-    async def one(self, request: Request) -> Response:
-        key = await self._visible_room(request)
-        services = self._services
-        account = self._account(request)
-        member = services.replica.state.access.rooms[key].members.get(account.id)
-        if member is None:
-            raise Problem("not_a_member", "This account is not in the room.")
-        return json_response(services, _shown(account, member))
+@api.Route(
+    "GET /rooms/{room}/members/{user}",
+    "getRoomMember",
+    "One member of a private room",
+    answers=api.answer(api.ref("RoomMember"), "The member"),
+    errors=(400, 401, 403, 404, 422, 503),
+    description="An account that is not in the room: 404 `not_a_member`.",
+    parameters=api.CONSISTENCY,
+)
+async def _get_room_member(services: Services, request: Request) -> Response:
+    key = await _visible_room(services, request)
+    account = _account(services, request)
+    member = services.replica.state.access.rooms[key].members.get(account.id)
+    if member is None:
+        raise Problem("not_a_member", "This account is not in the room.")
+    return json_response(services, _shown(account, member))
 
-    async def put(self, request: Request) -> Response:
-        services = self._services
-        services.post_limit.check(request.scope.get("client"), session_of(request.scope))
-        body = await read_object(request, services.config)
-        try:
-            role = RoomRole(text_of(body, "Role", RoomRole.MEMBER))
-        except ValueError:
-            raise Problem("role_invalid", "Role must be owner or member.", kind="invalid_body") from None
-        key, session = await self._prepare_change(request)
+
+@api.Route(
+    "PUT /rooms/{room}/members/{user}",
+    "putRoomMember",
+    "Add an account to a private room, or change its role",
+    answers=api.answer(api.ref("RoomMember"), "Committed"),
+    errors=(400, 401, 403, 404, 408, 409, 413, 415, 422, 429, 503, 507),
+    description=(
+        f"{_MANAGERS} The last owner stays one (409 `last_owner`). Disabled owners do not count unless there is"
+        " no other; then administrators name one."
+    ),
+    body=api.json_body("NewRoomMember"),
+)
+async def _put_room_member(services: Services, request: Request) -> Response:
+    services.post_limit.check(request.scope.get("client"), session_of(request.scope))
+    body = await read_object(request, services.config)
+    try:
+        role = RoomRole(text_of(body, "Role", RoomRole.MEMBER))
+    except ValueError:
+        raise Problem("role_invalid", "Role must be owner or member.", kind="invalid_body") from None
+    key, session = await _prepare_change(services, request)
+    by = _owner_or_admin(services, request.scope, key, session, refusal=_no_room())
+    account = services.replica.state.accounts.resolve(user_of_segment(request.path_params["user"]))
+    if account is None:
+        raise void_change("account_not_found")
+    await commit_account_change(services, session, commands.set_member(key, account.id, role, by))
+    private = services.replica.state.access.rooms.get(key)
+    member = None if private is None else private.members.get(account.id)
+    if member is None:
+        raise Problem("not_a_member", "This account was added, but somebody else removed it at once.")
+    return json_response(services, _shown(account, member))
+
+
+@api.Route(
+    "DELETE /rooms/{room}/members/{user}",
+    "removeRoomMember",
+    "Remove an account from a private room, or leave it",
+    answers=api.COMMITTED,
+    errors=(400, 401, 403, 404, 409, 422, 429, 503, 507),
+    description=(
+        f"{_MANAGERS} Everybody may leave, except the last owner. A former member sees nothing any more on any"
+        " node within a second."
+    ),
+)
+async def _remove_room_member(services: Services, request: Request) -> Response:
+    """Answers 204 even if the account is not a member: it is out of the room either way."""
+    services.post_limit.check(request.scope.get("client"), session_of(request.scope))
+    key, session = await _prepare_change(services, request)
+    if services.visibility.role(session, key) is None:
+        _owner_or_admin(services, request.scope, key, session, refusal=_no_room())
+    account = _account(services, request)
+    if session is not None and session.account is account and services.visibility.role(session, key) is not None:
+        require_all_rooms(session)
+        by = by_of(request.scope, session.account.id)
+    else:
         by = _owner_or_admin(services, request.scope, key, session, refusal=_no_room())
-        account = services.replica.state.accounts.resolve(user_of_segment(request.path_params["user"]))
-        if account is None:
-            raise void_change("account_not_found")
-        await commit_account_change(services, session, commands.set_member(key, account.id, role, by))
-        private = services.replica.state.access.rooms.get(key)
-        member = None if private is None else private.members.get(account.id)
-        if member is None:
-            raise Problem("not_a_member", "This account was added, but somebody else removed it at once.")
-        return json_response(services, _shown(account, member))
+    private = services.replica.state.access.rooms.get(key)
+    if private is not None and account.id in private.members:
+        await commit_account_change(services, session, commands.remove_member(key, account.id, by))
+    return no_content(services)
 
-    async def remove(self, request: Request) -> Response:
-        """Answers 204 even if the account is not a member: it is out of the room either way."""
-        services = self._services
-        services.post_limit.check(request.scope.get("client"), session_of(request.scope))
-        key, session = await self._prepare_change(request)
-        if services.visibility.role(session, key) is None:
-            _owner_or_admin(services, request.scope, key, session, refusal=_no_room())
-        account = self._account(request)
-        if session is not None and session.account is account and services.visibility.role(session, key) is not None:
-            require_all_rooms(session)
-            by = by_of(request.scope, session.account.id)
-        else:
-            by = _owner_or_admin(services, request.scope, key, session, refusal=_no_room())
-        private = services.replica.state.access.rooms.get(key)
-        if private is not None and account.id in private.members:
-            await commit_account_change(services, session, commands.remove_member(key, account.id, by))
-        return no_content(services)
 
-    def _account(self, request: Request) -> Account:
-        account = self._services.replica.state.accounts.named(user_of_segment(request.path_params["user"]))
-        if account is None:
-            raise void_change("account_not_found")
-        return account
+def _account(services: Services, request: Request) -> Account:
+    account = services.replica.state.accounts.named(user_of_segment(request.path_params["user"]))
+    if account is None:
+        raise void_change("account_not_found")
+    return account
 
-    async def _prepare_change(self, request: Request) -> tuple[bytes, Session | None]:
-        """Catch up with the leader, and return the room key and the client's session. Raises Problem."""
-        services = self._services
-        key = services.room_of_segment(request.path_params["room"].encode("latin-1"))
-        session = session_of(request.scope)
-        require_room(session, key)
-        if services.config.auth == "open":
-            raise auth_open()
-        await services.settle(local=False, min_index=0)
-        return key, session
 
-    async def _visible_room(self, request: Request) -> bytes:
-        """The key of the private room in the path. Raises Problem unless the client may see its members."""
-        services = self._services
-        query = Query(request.scope["query_string"], services.config)
-        key = services.room_of_segment(request.path_params["room"].encode("latin-1"))
-        session = session_of(request.scope)
-        require_room(session, key)
-        await services.settle(query.local(), query.min_index())
-        if key not in services.replica.state.access.rooms:
-            raise _no_room()
-        if services.visibility.role(session, key) is None:
-            try:
-                administrator(services, request.scope)
-            except Problem:
-                raise _no_room() from None
-        return key
+async def _prepare_change(services: Services, request: Request) -> tuple[bytes, Session | None]:
+    """Catch up with the leader, and return the room key and the client's session. Raises Problem."""
+    key = room_of(services, request)
+    session = session_of(request.scope)
+    require_room(session, key)
+    if services.config.auth == "open":
+        raise auth_open()
+    await services.settle(local=False, min_index=0)
+    return key, session
+
+
+async def _visible_room(services: Services, request: Request) -> bytes:
+    """The key of the private room in the path. Raises Problem unless the client may see its members."""
+    query = query_of(services, request)
+    key = room_of(services, request)
+    session = session_of(request.scope)
+    require_room(session, key)
+    await services.settle(query.local(), query.min_index())
+    if key not in services.replica.state.access.rooms:
+        raise _no_room()
+    if services.visibility.role(session, key) is None:
+        try:
+            administrator(services, request.scope)
+        except Problem:
+            raise _no_room() from None
+    return key
 
 
 def _owner_or_admin(services: Services, scope: Scope, key: bytes, session: Session | None, refusal: Problem) -> By:
@@ -344,3 +283,26 @@ def _no_room() -> Problem:
 
 def _shown(account: Account, member: Member) -> dict[str, Any]:
     return {"User": account.name, "Role": member.role, "Since": rfc3339(member.since_ms).decode()}
+
+
+@api.schemas
+def _schemas(config: Config) -> Json:
+    return {
+        "Privacy": {
+            "type": "object",
+            "properties": {
+                "Private": {"type": "boolean"},
+                "Create": {"description": "`true`: create a public room."},
+            },
+            "anyOf": [
+                {"required": ["Private"]},
+                {"required": ["Create"], "properties": {"Create": {"const": True}}},
+            ],
+        },
+        "RoomPrivacy": api.shape(
+            {"Name": {"type": "string"}, "Private": {"type": "boolean"}},
+            Role=_ROLE | {"description": "The client's role, if the room is private."},
+        ),
+        "NewRoomMember": {"type": "object", "properties": {"Role": _ROLE | {"default": "member"}}},
+        "RoomMember": api.shape({"User": {"type": "string"}, "Role": _ROLE, "Since": api.TIME}),
+    }

@@ -11,7 +11,6 @@ from urllib.parse import quote, urlencode
 
 from starlette.requests import Request
 from starlette.responses import Response
-from starlette.routing import Route
 from starlette.types import Receive, Scope, Send
 
 from raftchat.chat import commands
@@ -24,59 +23,31 @@ from raftchat.server.access.commits import commit_change
 from raftchat.server.access.identity import session_of
 from raftchat.server.access.respond import Headers, api_headers, json_response, respond, text_headers
 from raftchat.server.access.rights import require_all_rooms, require_room
-from raftchat.server.http.description import (
-    ADMINISTRATORS,
-    ID,
-    INDEX_HEADER,
-    LINK_HEADER,
-    ROOM,
-    TIME,
-    Described,
-    Json,
-    answer,
-    committed,
-    consistency,
-    limit,
-    operation,
-    query,
-    ref,
-    room_shape,
-    shape,
-)
+from raftchat.server.http import api
+from raftchat.server.http.api import Json
 from raftchat.server.http.problems import Problem
 from raftchat.server.http.query import Query
-from raftchat.server.routes.retention import DRY_RUN, dry_run_answer, shown_plan
+from raftchat.server.routes.request import query_of
+from raftchat.server.routes.retention import DRY_RUN, DRY_RUN_ANSWER, shown_plan
 from raftchat.server.services.pending import rfc3339
 from raftchat.server.services.services import Services
 
-
-def routes(services: Services) -> list[Route]:
-    """`/{room}` matches any single segment, so these routes must come after all others."""
-    rooms = _Rooms(services)
-    return [Route("/rooms", rooms.list), Route("/{room}", rooms.redirect)]
-
-
-def described(config: Config) -> Described:
-    return Described(
-        {
-            "/rooms": {"get": _list(config)},
-            "/{room}": {"parameters": [ROOM], "get": _short_url()},
-            "/rooms/{room}": {"delete": _removal()},
-        },
-        {"Room": details_shape(config, {})},
-    )
+_REDIRECT = {
+    "description": "The room exists; the query is kept",
+    "headers": {**api.INDEX_HEADER, "Location": {"schema": {"type": "string"}, "description": "`/rooms/{room}`"}},
+}
 
 
 def details_shape(config: Config, more: Json) -> Json:
     """The schema of `shown_room`, with `more` members."""
-    return shape(
+    return api.shape(
         {
-            "Name": room_shape(config),
+            "Name": api.room_shape(config),
             "Messages": {"type": "integer", "minimum": 0, "description": "0: none yet, or retention removed them."},
             "Bytes": {"type": "integer", "description": "In the log, headers included."},
             "FirstID": {"type": "integer", "minimum": 0, "description": "0: the room has no message."},
-            "LastID": ID | {"minimum": 0, "description": "0: a created or private room without posts."},
-            "LastPostedAt": (TIME | {"description": "For a room without posts: when it was created."}),
+            "LastID": api.ID | {"minimum": 0, "description": "0: a created or private room without posts."},
+            "LastPostedAt": (api.TIME | {"description": "For a room without posts: when it was created."}),
             **more,
         },
         Topic={"type": "string", "description": "Only if the room has one, and you may read it."},
@@ -88,66 +59,10 @@ def details_shape(config: Config, more: Json) -> Json:
 
 def page_parameters(config: Config) -> list[Json]:
     return [
-        limit(config.rooms_limit_default, config.rooms_limit_max),
-        query("after", {"type": "string"}, "Only names greater than this."),
-        query("prefix", {"type": "string"}, "Only names that begin with this."),
+        api.limit(config.rooms_limit_default, config.rooms_limit_max),
+        api.query("after", {"type": "string"}, "Only names greater than this."),
+        api.query("prefix", {"type": "string"}, "Only names that begin with this."),
     ]
-
-
-def _list(config: Config) -> Json:
-    names = {"type": "array", "items": {"type": "string"}}
-    rooms = {"type": "array", "items": ref("Room"), "minItems": 1}
-    return operation(
-        "getRooms",
-        "The rooms in order of name",
-        answer({"oneOf": [names, rooms]}, "Rooms", headers=INDEX_HEADER | LINK_HEADER),
-        (400, 401, 403, 503),
-        description=(
-            "Names are in order of code points. A room whose messages retention removed remains until `EmptyRoomAge`,"
-            " with `Messages` 0, `FirstID` 0 and the old `LastID` and `LastPostedAt`."
-        ),
-        parameters=[
-            *page_parameters(config),
-            query("details", {"type": "boolean", "default": False}, "`true`: objects instead of names."),
-            query(
-                "all",
-                {"type": "boolean", "default": False},
-                "`true`, for administrators: also private rooms that they are not in.",
-            ),
-            *consistency(),
-        ],
-    )
-
-
-def _short_url() -> Json:
-    found = {
-        "description": "The room exists; the query is kept",
-        "headers": {**INDEX_HEADER, "Location": {"schema": {"type": "string"}, "description": "`/rooms/{room}`"}},
-    }
-    return operation(
-        "findRoom",
-        "Redirect from a room's short URL",
-        {"307": found},
-        (400, 401, 403, 404, 422, 503),
-        description="Paths of other routes (`/rooms`, `/raft`, `/ws`, …) have priority.",
-        parameters=consistency(),
-    )
-
-
-def _removal() -> Json:
-    return operation(
-        "removeRoom",
-        "Remove a room and all its messages",
-        dry_run_answer() | committed(),
-        (400, 401, 403, 422, 503, 507),
-        description=(
-            f"{ADMINISTRATORS} Owners may remove their private room, too. The room's policy goes as well. 204 also if"
-            " there is no such room. A later post creates the room again, with higher IDs. WebSockets that watch it"
-            " stay open. The name of a private room stays private: posts are refused until somebody creates the room"
-            " again, or an administrator opens it."
-        ),
-        parameters=[DRY_RUN],
-    )
 
 
 def page_of_rooms(
@@ -194,51 +109,86 @@ def shown_room(services: Services, session: Session | None, room: Room) -> dict[
     return shown
 
 
-class _Rooms:
-    def __init__(self, services: Services) -> None:
-        self._services = services
-
-    async def list(self, request: Request) -> Response:
-        services = self._services
-        query = Query(request.scope["query_string"], services.config)
-        limit = query.limit(services.config.rooms_limit_default, services.config.rooms_limit_max)
-        session = session_of(request.scope)
-        require_all_rooms(session)
-        after, prefix, details = query.text("after", strict=True), query.text("prefix") or "", query.flag("details")
-        everything = query.flag("all")
+@api.Route(
+    "GET /rooms",
+    "getRooms",
+    "The rooms in order of name",
+    answers=api.answer(
+        {
+            "oneOf": [
+                {"type": "array", "items": {"type": "string"}},
+                {"type": "array", "items": api.ref("Room"), "minItems": 1},
+            ]
+        },
+        "Rooms",
+        headers=api.INDEX_HEADER | api.LINK_HEADER,
+    ),
+    errors=(400, 401, 403, 503),
+    description=(
+        "Names are in order of code points. A room whose messages retention removed remains until `EmptyRoomAge`,"
+        " with `Messages` 0, `FirstID` 0 and the old `LastID` and `LastPostedAt`."
+    ),
+    parameters=lambda config: [
+        *page_parameters(config),
+        api.flag("details", "`true`: objects instead of names."),
+        api.flag(
+            "all",
+            "`true`, for administrators: also private rooms that they are not in.",
+        ),
+        *api.CONSISTENCY,
+    ],
+    extra_slashes=True,
+)
+async def _get_rooms(services: Services, request: Request) -> Response:
+    query = query_of(services, request)
+    limit = query.limit(services.config.rooms_limit_default, services.config.rooms_limit_max)
+    session = session_of(request.scope)
+    require_all_rooms(session)
+    after, prefix, details = query.text("after", strict=True), query.text("prefix") or "", query.flag("details")
+    everything = query.flag("all")
+    if everything:
+        await settled_administrator(services, request.scope, query)
+    else:
+        await services.settle(query.local(), query.min_index())
+    rooms, more = page_of_rooms(services, session, limit, after, prefix, everything=everything)
+    headers: Headers = []
+    if more:
+        following = {"after": rooms[-1].name, "limit": str(limit)}
+        if prefix:
+            following["prefix"] = prefix
+        if details:
+            following["details"] = "true"
         if everything:
-            await settled_administrator(services, request.scope, query)
-        else:
-            await services.settle(query.local(), query.min_index())
-        rooms, more = page_of_rooms(services, session, limit, after, prefix, everything=everything)
-        headers: Headers = []
-        if more:
-            following = {"after": rooms[-1].name, "limit": str(limit)}
-            if prefix:
-                following["prefix"] = prefix
-            if details:
-                following["details"] = "true"
-            if everything:
-                following["all"] = "true"
-            if query.local():
-                following["consistency"] = "local"
-            headers.append((b"link", f'</rooms?{urlencode(following, quote_via=quote)}>; rel="next"'.encode()))
-        shown = [shown_room(services, session, room) if details else room.name for room in rooms]
-        return json_response(services, shown, headers=headers)
+            following["all"] = "true"
+        if query.local():
+            following["consistency"] = "local"
+        headers.append((b"link", f'</rooms?{urlencode(following, quote_via=quote)}>; rel="next"'.encode()))
+    shown = [shown_room(services, session, room) if details else room.name for room in rooms]
+    return json_response(services, shown, headers=headers)
 
-    async def redirect(self, request: Request) -> Response:
-        services = self._services
-        segment = request.path_params["room"].encode("latin-1")
-        key = services.room_of_segment(segment)
-        session = session_of(request.scope)
-        require_room(session, key)
-        if not services.visibility.sees(session, key):
-            # This worker may be behind. Only the absence of a room needs confirming.
-            query = Query(request.scope["query_string"], services.config)
-            await services.settle(query.local(), query.min_index())
-        if not services.visibility.sees(session, key):
-            raise Problem("room_not_found", f"There is no room {key.decode()!r}.")
-        return redirect_to_room(services, request, segment)
+
+@api.Route(
+    "GET /{room}",
+    "findRoom",
+    "Redirect from a room's short URL",
+    answers={"307": _REDIRECT},
+    errors=(400, 401, 403, 404, 422, 503),
+    description="Paths of other routes (`/rooms`, `/raft`, `/ws`, …) have priority.",
+    parameters=api.CONSISTENCY,
+    extra_slashes=True,
+)
+async def _find_room(services: Services, request: Request) -> Response:
+    segment = request.path_params["room"].encode("latin-1")
+    key = services.room_of_segment(segment)
+    session = session_of(request.scope)
+    require_room(session, key)
+    if not services.visibility.sees(session, key):
+        # This worker may be behind. Only the absence of a room needs confirming.
+        query = query_of(services, request)
+        await services.settle(query.local(), query.min_index())
+    if not services.visibility.sees(session, key):
+        raise Problem("room_not_found", f"There is no room {key.decode()!r}.")
+    return redirect_to_room(services, request, segment)
 
 
 def redirect_to_room(services: Services, request: Request, segment: bytes) -> Response:
@@ -250,8 +200,23 @@ def redirect_to_room(services: Services, request: Request, segment: bytes) -> Re
     return Response(status_code=307, headers=headers)
 
 
-async def remove_room(services: Services, scope: Scope, receive: Receive, send: Send, segment: bytes) -> None:
-    """`DELETE /rooms/{room}`: remove a room with its messages and policy. `segment`: its raw name in the path.
+@api.Route(
+    "DELETE /rooms/{room}",
+    "removeRoom",
+    "Remove a room and all its messages",
+    answers=DRY_RUN_ANSWER | api.COMMITTED,
+    errors=(400, 401, 403, 422, 503, 507),
+    description=(
+        f"{api.ADMINISTRATORS} Owners may remove their private room, too. The room's policy goes as well. 204 also if"
+        " there is no such room. A later post creates the room again, with higher IDs. WebSockets that watch it"
+        " stay open. The name of a private room stays private: posts are refused until somebody creates the room"
+        " again, or an administrator opens it."
+    ),
+    parameters=[DRY_RUN],
+    extra_slashes=True,
+)
+async def _remove_room(services: Services, scope: Scope, receive: Receive, send: Send, segment: bytes) -> None:
+    """`segment`: the raw path segment that names the room.
 
     Answers 204 even if there is no such room, so that a repeated request ends like the first. Raises Problem.
     """
@@ -279,3 +244,8 @@ def _exists(services: Services, key: bytes) -> bool:
     state = services.replica.state
     has_members = key in state.access.rooms and not state.access.is_vacant(key)
     return state.room(key) is not None or key in state.policies.rooms or key in state.my_rooms.created or has_members
+
+
+@api.schemas
+def _schemas(config: Config) -> Json:
+    return {"Room": details_shape(config, {})}

@@ -14,7 +14,6 @@ from urllib.parse import quote, urlencode
 import orjson
 from starlette.requests import Request
 from starlette.responses import Response
-from starlette.routing import Route
 
 from raftchat.chat.pages import Undeleted
 from raftchat.config import Config
@@ -23,168 +22,130 @@ from raftchat.search.find import Found, Search, index_at
 from raftchat.server.access.identity import session_of
 from raftchat.server.access.respond import Headers, json_response
 from raftchat.server.access.rights import require_room
-from raftchat.server.http.description import (
-    ID,
-    INDEX,
-    INDEX_HEADER,
-    LINK_HEADER,
-    ROOM,
-    TIME,
-    Described,
-    Json,
-    answer,
-    consistency,
-    limit,
-    operation,
-    query,
-    ref,
-    room_shape,
-    shape,
-)
+from raftchat.server.http import api
+from raftchat.server.http.api import Json
 from raftchat.server.http.problems import Problem
 from raftchat.server.http.query import INDEX_MAX, Query, whole_number
-from raftchat.server.routes.own_account import own_session
+from raftchat.server.routes.request import own_session, query_of, room_of
 from raftchat.server.routes.rooms import redirect_to_room
 from raftchat.server.services.search import reading
 from raftchat.server.services.services import Services
 
 _UTC_OFFSET_MAX_MINUTES = 24 * 60
+_OFFSET = {"type": "integer", "minimum": -_UTC_OFFSET_MAX_MINUTES, "maximum": _UTC_OFFSET_MAX_MINUTES, "default": 0}
+_RESULTS = api.answer(
+    {"type": "array", "items": api.ref("Found")}, "Newest first", headers=api.INDEX_HEADER | api.LINK_HEADER
+)
+_WORDS = api.query(
+    "q",
+    {"type": "string", "minLength": 1, "maxLength": language.QUERY_MAX_CHARACTERS},
+    f'At most {language.PARTS_MAX} of: a word, `"a phrase"`, `begin*`, `from:zoe`, `from:me`, `in:general`,'
+    " `in:@zoe` (the direct room with her), `mentions:zoe`, `mentions:me`, `has:file`, `has:link`, `thread:ID`;"
+    " each of these with `-` in front; `on:2026-12-01`, and `before:` and `after:`, which exclude that day."
+    " All must hold, but of several `from:` or `in:` only one.",
+)
 
 
-def routes(services: Services) -> list[Route]:
-    finder = _Finder(services)
+def _paging(config: Config) -> list[Json]:
     return [
-        Route("/search", finder.search),
-        Route("/me/mentions", finder.mentions),
-        Route("/rooms/{room}/at", finder.message_at),
+        api.limit(config.search_limit_default, config.search_limit_max),
+        api.query("before", api.INDEX, "Only messages with a lower ID."),
+        *api.CONSISTENCY,
     ]
 
 
-def described(config: Config) -> Described:
-    results = answer({"type": "array", "items": ref("Found")}, "Newest first", headers=INDEX_HEADER | LINK_HEADER)
-    paging = [
-        limit(config.search_limit_default, config.search_limit_max),
-        query("before", INDEX, "Only messages with a lower ID."),
-        *consistency(),
-    ]
-    mentions = operation(
-        "getMyMentions",
-        "Messages of others that mention the account, `@here` or `@all`",
-        results,
-        (400, 401, 503),
-        description="The same as a search for `mentions:me`.",
-        parameters=paging,
-    )
-    at = operation(
-        "getMessageAt",
-        "The ID of a room's first message at or after a time",
-        answer(shape({"ID": ID | {"type": ["integer", "null"]}}), "For `around`"),
-        (400, 401, 403, 422, 503),
-        description="If all messages are older, that of the last one. null: the room has no messages.",
-        parameters=[query("time", TIME, "With its offset from UTC.") | {"required": True}, *consistency()],
-    )
-    marks = {
-        "type": "array",
-        "items": {"type": "array", "items": {"type": "integer"}, "minItems": 2, "maxItems": 2},
-        "maxItems": language.MARKS_MAX,
-        "description": "Start and exclusive end of each matched part of the text, in code points.",
-    }
-    return Described(
-        {
-            "/search": {"get": _search(config, results, paging)},
-            "/me/mentions": {"get": mentions},
-            "/rooms/{room}/at": {"parameters": [ROOM], "get": at},
-        },
-        {"Found": shape({"RoomName": room_shape(config), "Post": ref("Message"), "Marks": marks})},
-    )
+@api.Route(
+    "GET /search",
+    "search",
+    "Search the messages of all rooms that the client may read",
+    answers=_RESULTS | {"307": {"description": "There is no `q`, and a room is called `search`"}},
+    errors=(400, 401, 503),
+    description=lambda config: (
+        "Searches texts as they are now, and the names and descriptions of files. Case, accents, width and"
+        " punctuation do not matter. Chinese, Japanese, Korean and Thai are found inside a sentence. After"
+        f" {config.search_time_max_ms / 1000:g} s a page ends early, perhaps empty, with a `Link` to the rest."
+    ),
+    parameters=lambda config: [
+        _WORDS | {"required": True},
+        api.query("utc_offset", _OFFSET, "For dates: minutes east of UTC."),
+        *_paging(config),
+    ],
+)
+async def _search(services: Services, request: Request) -> Response:
+    session = session_of(request.scope)
+    given = query_of(services, request)
+    text, offset = given.text("q", strict=True), _utc_offset(given)
+    await services.settle(given.local(), given.min_index())
+    if text is None and services.visibility.sees(session, b"search"):
+        return redirect_to_room(services, request, b"search")
+    try:
+        wanted = language.parse(text or "", services.replica.state, session.account if session else None, offset)
+    except language.BadQuery as error:
+        raise Problem("invalid_search", str(error)) from None
+    return await _results(services, request, given, wanted, "/search")
 
 
-def _search(config: Config, results: Json, paging: list[Json]) -> Json:
-    words = query(
-        "q",
-        {"type": "string", "minLength": 1, "maxLength": language.QUERY_MAX_CHARACTERS},
-        f'At most {language.PARTS_MAX} of: a word, `"a phrase"`, `begin*`, `from:zoe`, `from:me`, `in:general`,'
-        " `in:@zoe` (the direct room with her), `mentions:zoe`, `mentions:me`, `has:file`, `has:link`, `thread:ID`;"
-        " each of these with `-` in front; `on:2026-12-01`, and `before:` and `after:`, which exclude that day."
-        " All must hold, but of several `from:` or `in:` only one.",
-    )
-    offset = {"type": "integer", "minimum": -_UTC_OFFSET_MAX_MINUTES, "maximum": _UTC_OFFSET_MAX_MINUTES, "default": 0}
-    return operation(
-        "search",
-        "Search the messages of all rooms that the client may read",
-        results | {"307": {"description": "There is no `q`, and a room is called `search`"}},
-        (400, 401, 503),
-        description=(
-            "Searches texts as they are now, and the names and descriptions of files. Case, accents, width and"
-            " punctuation do not matter. Chinese, Japanese, Korean and Thai are found inside a sentence. After"
-            f" {config.search_time_max_ms / 1000:g} s a page ends early, perhaps empty, with a `Link` to the rest."
-        ),
-        parameters=[
-            words | {"required": True},
-            query("utc_offset", offset, "For dates: minutes east of UTC."),
-            *paging,
-        ],
-    )
+@api.Route(
+    "GET /me/mentions",
+    "getMyMentions",
+    "Messages of others that mention the account, `@here` or `@all`",
+    answers=_RESULTS,
+    errors=(400, 401, 503),
+    description="The same as a search for `mentions:me`.",
+    parameters=_paging,
+)
+async def _get_my_mentions(services: Services, request: Request) -> Response:
+    session = own_session(request)
+    given = query_of(services, request)
+    await services.settle(given.local(), given.min_index())
+    return await _results(services, request, given, language.mentions_of(session.account), "/me/mentions")
 
 
-class _Finder:
-    def __init__(self, services: Services) -> None:
-        self._services = services
+async def _results(services: Services, request: Request, given: Query, wanted: language.Query, path: str) -> Response:
+    config, replica = services.config, services.replica
+    most, before = given.limit(config.search_limit_default, config.search_limit_max), given.position("before")
+    sees, index = partial(services.visibility.sees, session_of(request.scope)), replica.applied_index
+    with services.search.admitted(), reading():
+        # One more tells whether there is another page.
+        below = INDEX_MAX if before is None else before
+        search = Search(replica.reader, replica.state, wanted, sees, before=below, limit=most + 1)
+        page = _Page(services, search, wanted, most)
+        await services.search.run(page.steps())
+    headers: Headers = []
+    if page.next_before is not None:
+        kept = {name: value for name in ("q", "utc_offset", "consistency") if (value := given.text(name))}
+        following = urlencode({**kept, "before": page.next_before, "limit": most}, quote_via=quote)
+        headers.append((b"link", f'<{path}?{following}>; rel="next"'.encode()))
+    response = json_response(services, page.body, headers=headers)
+    response.headers["x-raft-index"] = str(index)
+    return response
 
-    async def search(self, request: Request) -> Response:
-        services, session = self._services, session_of(request.scope)
-        given = Query(request.scope["query_string"], services.config)
-        text, offset = given.text("q", strict=True), _utc_offset(given)
-        await services.settle(given.local(), given.min_index())
-        if text is None and services.visibility.sees(session, b"search"):
-            return redirect_to_room(services, request, b"search")
-        try:
-            wanted = language.parse(text or "", services.replica.state, session.account if session else None, offset)
-        except language.BadQuery as error:
-            raise Problem("invalid_search", str(error)) from None
-        return await self._answer(request, given, wanted, "/search")
 
-    async def mentions(self, request: Request) -> Response:
-        session = own_session(request)
-        given = Query(request.scope["query_string"], self._services.config)
-        await self._services.settle(given.local(), given.min_index())
-        return await self._answer(request, given, language.mentions_of(session.account), "/me/mentions")
-
-    async def _answer(self, request: Request, given: Query, wanted: language.Query, path: str) -> Response:
-        services, config, replica = self._services, self._services.config, self._services.replica
-        most, before = given.limit(config.search_limit_default, config.search_limit_max), given.position("before")
-        sees, index = partial(services.visibility.sees, session_of(request.scope)), replica.applied_index
-        with services.search.admitted(), reading():
-            # One more tells whether there is another page.
-            below = INDEX_MAX if before is None else before
-            search = Search(replica.reader, replica.state, wanted, sees, before=below, limit=most + 1)
-            page = _Page(services, search, wanted, most)
-            await services.search.run(page.steps())
-        headers: Headers = []
-        if page.next_before is not None:
-            kept = {name: value for name in ("q", "utc_offset", "consistency") if (value := given.text(name))}
-            following = urlencode({**kept, "before": page.next_before, "limit": most}, quote_via=quote)
-            headers.append((b"link", f'<{path}?{following}>; rel="next"'.encode()))
-        response = json_response(services, page.body, headers=headers)
-        response.headers["x-raft-index"] = str(index)
-        return response
-
-    async def message_at(self, request: Request) -> Response:
-        services, session = self._services, session_of(request.scope)
-        key = services.room_of_segment(request.path_params["room"].encode("latin-1"))
-        require_room(session, key)
-        given = Query(request.scope["query_string"], services.config)
-        time_ms = _time_ms(given)
-        await services.settle(given.local(), given.min_index())
-        reader, state = services.replica.reader, services.replica.state
-        room = state.room(key)
-        if room is None or not services.visibility.sees(session, key):
-            return json_response(services, {"ID": None})
-        with reading():
-            index = max(room.floor, index_at(reader, state.applied_index, time_ms))
-            live = Undeleted(reader, state.changes)
-            ids = live.above(key, index - 1, 1, state.applied_index) or live.below(key, index, 1, room.floor)
-        return json_response(services, {"ID": ids[0] if ids else None})
+@api.Route(
+    "GET /rooms/{room}/at",
+    "getMessageAt",
+    "The ID of a room's first message at or after a time",
+    answers=api.answer(api.shape({"ID": api.ID | {"type": ["integer", "null"]}}), "For `around`"),
+    errors=(400, 401, 403, 422, 503),
+    description="If all messages are older, that of the last one. null: the room has no messages.",
+    parameters=[api.query("time", api.TIME, "With its offset from UTC.") | {"required": True}, *api.CONSISTENCY],
+)
+async def _get_message_at(services: Services, request: Request) -> Response:
+    session = session_of(request.scope)
+    key = room_of(services, request)
+    require_room(session, key)
+    given = query_of(services, request)
+    time_ms = _time_ms(given)
+    await services.settle(given.local(), given.min_index())
+    reader, state = services.replica.reader, services.replica.state
+    room = state.room(key)
+    if room is None or not services.visibility.sees(session, key):
+        return json_response(services, {"ID": None})
+    with reading():
+        index = max(room.floor, index_at(reader, state.applied_index, time_ms))
+        live = Undeleted(reader, state.changes)
+        ids = live.above(key, index - 1, 1, state.applied_index) or live.below(key, index, 1, room.floor)
+    return json_response(services, {"ID": ids[0] if ids else None})
 
 
 class _Page:
@@ -241,3 +202,14 @@ def _time_ms(given: Query) -> int:
         if time.tzinfo is not None:
             return round(time.timestamp() * 1000)
     raise Problem("invalid_query", "time must be a time with its offset from UTC, such as 2026-12-01T00:00:00Z.")
+
+
+@api.schemas
+def _schemas(config: Config) -> Json:
+    marks = {
+        "type": "array",
+        "items": {"type": "array", "items": {"type": "integer"}, "minItems": 2, "maxItems": 2},
+        "maxItems": language.MARKS_MAX,
+        "description": "Start and exclusive end of each matched part of the text, in code points.",
+    }
+    return {"Found": api.shape({"RoomName": api.room_shape(config), "Post": api.ref("Message"), "Marks": marks})}

@@ -10,11 +10,10 @@ from typing import Any
 
 from starlette.requests import Request
 from starlette.responses import Response
-from starlette.routing import Route
 
 from raftchat.chat import account_commands as commands
 from raftchat.chat.account_commands import By, SessionKind
-from raftchat.chat.accounts import SESSIONS_MAX, Account
+from raftchat.chat.accounts import SESSIONS_MAX, Account, Session
 from raftchat.chat.errors import Refused
 from raftchat.chat.text import check_label, room_key
 from raftchat.config import Config
@@ -31,269 +30,217 @@ from raftchat.server.access.identity import (
 from raftchat.server.access.origins import is_own_page
 from raftchat.server.access.respond import json_response, no_content
 from raftchat.server.access.rights import require_all_rooms
+from raftchat.server.http import api
+from raftchat.server.http.api import Json
 from raftchat.server.http.body import read_object, text_of
-from raftchat.server.http.description import (
-    ADMINISTRATORS,
-    LABEL_PATTERN,
-    TIME,
-    USER,
-    Described,
-    Json,
-    answer,
-    committed,
-    json_body,
-    operation,
-    ref,
-    shape,
-)
 from raftchat.server.http.problems import Problem, refused_body, refused_name
-from raftchat.server.http.query import Query, whole_number
-from raftchat.server.routes.own_account import TOKEN, own_session, shown_session
+from raftchat.server.http.query import whole_number
+from raftchat.server.routes.own_account import TOKEN, shown_session
+from raftchat.server.routes.request import own_session, query_of
 from raftchat.server.routes.user_admin import admin_and_account
 from raftchat.server.services.page_logins import label_of, listed, login_of, together
 from raftchat.server.services.pending import rfc3339
 from raftchat.server.services.services import Services
 from raftchat.units import parse_duration_ms
 
-
-def routes(services: Services) -> list[Route]:
-    sessions = _Sessions(services)
-    return [
-        Route("/me/page-token", sessions.page_token, methods=["POST"]),
-        *(
-            route
-            for whose in ("/me", "/users/{user}")
-            for route in (
-                Route(f"{whose}/tokens", sessions.make_token, methods=["POST"]),
-                Route(f"{whose}/sessions", sessions.all, methods=["GET", "DELETE"]),
-                Route(f"{whose}/sessions/{{id}}", sessions.one, methods=["DELETE"]),
-            )
-        ),
-    ]
-
-
-def described(config: Config) -> Described:
-    rooms = {"type": ["array", "null"], "items": {"type": "string"}, "description": "Only these rooms. null: all."}
-    session = {
-        "ID": {"type": "integer"},
-        "Kind": {"enum": ["login", "api"]},
-        "Label": {"type": "string"},
-        "Rooms": rooms,
-        "CreatedAt": TIME,
-        "ExpiresAt": TIME,
-        "Current": {"type": "boolean", "description": "The session of this request."},
-    }
-    label = {
-        "type": "string",
-        "default": "",
-        "maxLength": config.name_size_max_bytes,
-        "pattern": LABEL_PATTERN,
-        "description": f"At most {config.name_size_max_bytes} bytes of UTF-8, without control or invisible characters.",
-    }
-    age = {
-        "type": ["string", "integer", "null"],
-        "description": (
-            f"Seconds, or a text with its unit (m, h, d). Missing: {config.token_age_ms // _DAY_MS}d. At most"
-            f" {config.token_age_max_ms // _DAY_MS}d."
-        ),
-    }
-    return Described(
-        {
-            "/me/page-token": {"post": _page_token(config)},
-            **_described_below("/me", "My"),
-            **_described_below("/users/{user}", "Users"),
-        },
-        {
-            "PageToken": shape({"Token": TOKEN, "ExpiresAt": TIME}),
-            "Session": shape(session),
-            "NewToken": shape({**session, "Token": TOKEN}),
-            "TokenWish": {"type": "object", "properties": {"Label": label, "Rooms": rooms, "ExpiresIn": age}},
-        },
-    )
-
-
 _DAY_MS = 86_400_000
 
 
-def _page_token(config: Config) -> Json:
-    return operation(
-        "makePageToken",
-        "A token that the web client shows to other nodes",
-        answer(ref("PageToken")),
-        (400, 401, 403, 409, 503, 507),
-        description=(
-            "For the web client of this node, with the cookie, which other nodes do not get; 403 `origin_forbidden`"
-            f" for others. It is valid for {config.page_token_age_ms // 3_600_000} hours at most, and ends with the"
-            " login. Like an API token, it neither creates nor ends tokens nor sets passwords. It is in no list of"
-            " logins."
-        ),
+_LISTING = "The tokens themselves are not shown. Not for a token that is limited to rooms."
+_ENDING_OWN = "Not by an API token."
+_ENDING_OTHERS = f"{api.ADMINISTRATORS} Of one's own account not by an API token."
+_TOKEN_LIMIT = f"An account has at most {SESSIONS_MAX} API tokens (409 `too_many_tokens`)."
+_SESSION_ID = api.path("id", {"type": "integer", "minimum": 1}, "The session's ID.")
+
+
+async def _account(
+    services: Services, request: Request, *, login: bool, always: bool = False
+) -> tuple[Account, By | None]:
+    """The account that the path names, and the acting administrator if there is one. `login`: refuse an API token
+    for its own account. `always`: refuse it for every account."""
+    if "user" not in request.path_params:
+        session = own_session(request, login=login)
+        # The list reveals all sessions of the account.
+        require_all_rooms(session)
+        query = query_of(services, request)
+        await services.settle(query.local(), query.min_index())
+        return session.account, None
+    by, account = await admin_and_account(services, request)
+    if always or (login and account.id == by.account):
+        require_password_login(by, request.scope)
+    return account, by
+
+
+@api.Route(
+    "GET /me/sessions",
+    "getMySessions",
+    "The logins and API tokens of one's own account",
+    answers=api.answer({"type": "array", "items": api.ref("Session")}),
+    errors=(400, 401, 403, 503),
+    description=_LISTING,
+)
+@api.Route(
+    "GET /users/{user}/sessions",
+    "getUsersSessions",
+    "The logins and API tokens of an account",
+    answers=api.answer({"type": "array", "items": api.ref("Session")}),
+    errors=(400, 401, 403, 404, 503),
+    description=f"{_LISTING} {api.ADMINISTRATORS}",
+)
+async def _get_sessions(services: Services, request: Request) -> Response:
+    account, _ = await _account(services, request, login=False)
+    own, now_ms = _own_login(request), services.replica.log_time_ms
+    return json_response(services, [shown_session(s, own) for s in listed(account) if s.expires_ms > now_ms])
+
+
+@api.Route(
+    "DELETE /me/sessions",
+    "endMySessions",
+    "End all sessions of one's own account except this one",
+    answers=api.COMMITTED,
+    errors=(400, 401, 403, 503, 507),
+    description=_ENDING_OWN,
+)
+@api.Route(
+    "DELETE /users/{user}/sessions",
+    "endUsersSessions",
+    "End all sessions of an account",
+    answers=api.COMMITTED,
+    errors=(400, 401, 403, 404, 503, 507),
+    description=_ENDING_OTHERS,
+)
+async def _end_sessions(services: Services, request: Request) -> Response:
+    account, by = await _account(services, request, login=True)
+    own = _own_login(request)
+    others = [id for id, session in account.sessions.items() if own is None or login_of(session) is not own]
+    ids = None if by is not None else others
+    await commit_account_change(services, session_of(request.scope), commands.revoke(account.id, ids, by))
+    return no_content(services)
+
+
+def _own_login(request: Request) -> Session | None:
+    session = session_of(request.scope)
+    return None if session is None else login_of(session)
+
+
+@api.Route(
+    "DELETE /me/sessions/{id}",
+    "endMySession",
+    "End one session of one's own account",
+    answers=api.COMMITTED,
+    errors=(400, 401, 403, 404, 503, 507),
+    description=_ENDING_OWN,
+    parameters=[_SESSION_ID],
+)
+@api.Route(
+    "DELETE /users/{user}/sessions/{id}",
+    "endUsersSession",
+    "End one session of an account",
+    answers=api.COMMITTED,
+    errors=(400, 401, 403, 404, 503, 507),
+    description=_ENDING_OTHERS,
+    parameters=[_SESSION_ID],
+)
+async def _end_session(services: Services, request: Request) -> Response:
+    session = whole_number(request.path_params["id"])
+    account, by = await _account(services, request, login=True)
+    if session is None or session not in account.sessions:
+        raise Problem("session_not_found", "There is no such session, or it has ended.")
+    own = session_of(request.scope)
+    await commit_account_change(services, own, commands.revoke(account.id, together(account.sessions[session]), by))
+    return no_content(services)
+
+
+@api.Route(
+    "POST /me/tokens",
+    "makeMyToken",
+    "Create an API token of one's own account",
+    answers=api.answer(api.ref("NewToken"), status=201),
+    errors=(400, 401, 403, 404, 409, 413, 415, 422, 503, 507),
+    description=f"By a login: not by an API token. {_TOKEN_LIMIT}",
+    body=api.json_body("TokenWish"),
+)
+@api.Route(
+    "POST /users/{user}/tokens",
+    "makeUsersToken",
+    "Create an API token of an account",
+    answers=api.answer(api.ref("NewToken"), status=201),
+    errors=(400, 401, 403, 404, 409, 413, 415, 422, 503, 507),
+    description=f"{api.ADMINISTRATORS} Not by an API token. {_TOKEN_LIMIT}",
+    body=api.json_body("TokenWish"),
+)
+async def _make_token(services: Services, request: Request) -> Response:
+    account, by = await _account(services, request, login=True, always=True)
+    body = await read_object(request, services.config, "Rooms", "ExpiresIn")
+    label = text_of(body, "Label", "")
+    try:
+        check_label(label, services.config)
+    except Refused as refused:
+        raise refused_body(refused) from None
+    token = new_token(services.random_bytes(TOKEN_SIZE_BYTES))
+    command = commands.begin_session(
+        account.id,
+        digest_of(token.encode()),
+        SessionKind.API,
+        lifetime_ms=lifetime_of(body, services.config, services.config.token_age_ms),
+        label=label,
+        rooms=rooms_of(body, services.config),
+        by=by,
     )
+    index = await commit_account_change(services, session_of(request.scope), command)
+    session = account.sessions.get(index)
+    if session is None:
+        raise Problem("session_not_found", "The token was created, but somebody else revoked it at once.")
+    return json_response(services, {"Token": token, **shown_session(session)}, 201)
 
 
-def _described_below(path: str, whose: str) -> Json:
-    """`path`: the account's path. `whose`: its part of the operation IDs."""
-    own = path == "/me"
-    given = [] if own else [USER]
-    missing = () if own else (404,)
-    who = "Not by an API token." if own else f"{ADMINISTRATORS} Of one's own account not by an API token."
-    of = "one's own account" if own else "an account"
-    made = "By a login: not by an API token." if own else f"{ADMINISTRATORS} Not by an API token."
-    return {
-        f"{path}/sessions": {
-            "parameters": given,
-            "get": operation(
-                f"get{whose}Sessions",
-                f"The logins and API tokens of {of}",
-                answer({"type": "array", "items": ref("Session")}),
-                (400, 401, 403, 503, *missing),
-                description="The tokens themselves are not shown. Not for a token that is limited to rooms."
-                + ("" if own else f" {ADMINISTRATORS}"),
-            ),
-            "delete": operation(
-                f"end{whose}Sessions",
-                f"End all sessions of {of}" + (" except this one" if own else ""),
-                committed(),
-                (400, 401, 403, 503, 507, *missing),
-                description=who,
-            ),
-        },
-        f"{path}/sessions/{{id}}": {
-            "parameters": [
-                *given,
-                {
-                    "name": "id",
-                    "in": "path",
-                    "required": True,
-                    "schema": {"type": "integer", "minimum": 1},
-                    "description": "The session's ID.",
-                },
-            ],
-            "delete": operation(
-                f"end{whose}Session",
-                f"End one session of {of}",
-                committed(),
-                (400, 401, 403, 404, 503, 507),
-                description=who,
-            ),
-        },
-        f"{path}/tokens": {
-            "parameters": given,
-            "post": operation(
-                f"make{whose}Token",
-                f"Create an API token of {of}",
-                answer(ref("NewToken"), status=201),
-                (400, 401, 403, 404, 409, 413, 415, 422, 503, 507),
-                description=f"{made} An account has at most {SESSIONS_MAX} API tokens (409 `too_many_tokens`).",
-                body=json_body("TokenWish"),
-            ),
-        },
-    }
-
-
-class _Sessions:
-    def __init__(self, services: Services) -> None:
-        self._services = services
-
-    async def _account(self, request: Request, *, login: bool, always: bool = False) -> tuple[Account, By | None]:
-        """The account that the path names, and the acting administrator if there is one. `login`: refuse an API token
-        for its own account. `always`: refuse it for every account."""
-        if "user" not in request.path_params:
-            session = own_session(request, login=login)
-            # The list reveals all sessions of the account.
-            require_all_rooms(session)
-            query = Query(request.scope["query_string"], self._services.config)
-            await self._services.settle(query.local(), query.min_index())
-            return session.account, None
-        by, account = await admin_and_account(self._services, request)
-        if always or (login and account.id == by.account):
-            require_password_login(by, request.scope)
-        return account, by
-
-    async def all(self, request: Request) -> Response:
-        """GET lists the sessions. DELETE ends them all; under `/me` it keeps the requesting one."""
-        services = self._services
-        account, by = await self._account(request, login=request.method == "DELETE")
-        requester = session_of(request.scope)
-        own = None if requester is None else login_of(requester)
-        if request.method == "DELETE":
-            others = [id for id, session in account.sessions.items() if own is None or login_of(session) is not own]
-            ids = None if by is not None else others
-            await commit_account_change(services, requester, commands.revoke(account.id, ids, by))
-            return no_content(services)
-        now_ms = services.replica.log_time_ms
-        return json_response(services, [shown_session(s, own) for s in listed(account) if s.expires_ms > now_ms])
-
-    async def one(self, request: Request) -> Response:
-        session = whole_number(request.path_params["id"])
-        account, by = await self._account(request, login=True)
-        if session is None or session not in account.sessions:
-            raise Problem("session_not_found", "There is no such session, or it has ended.")
-        own = session_of(request.scope)
-        await commit_account_change(
-            self._services, own, commands.revoke(account.id, together(account.sessions[session]), by)
-        )
-        return no_content(self._services)
-
-    async def make_token(self, request: Request) -> Response:
-        services = self._services
-        account, by = await self._account(request, login=True, always=True)
-        body = await read_object(request, services.config, "Rooms", "ExpiresIn")
-        label = text_of(body, "Label", "")
-        try:
-            check_label(label, services.config)
-        except Refused as refused:
-            raise refused_body(refused) from None
-        token = new_token(services.random_bytes(TOKEN_SIZE_BYTES))
+@api.Route(
+    "POST /me/page-token",
+    "makePageToken",
+    "A token that the web client shows to other nodes",
+    answers=api.answer(api.ref("PageToken")),
+    errors=(400, 401, 403, 409, 503, 507),
+    description=lambda config: (
+        "For the web client of this node, with the cookie, which other nodes do not get; 403 `origin_forbidden`"
+        f" for others. It is valid for {config.page_token_age_ms // 3_600_000} hours at most, and ends with the"
+        " login. Like an API token, it neither creates nor ends tokens nor sets passwords. It is in no list of"
+        " logins."
+    ),
+)
+async def _make_page_token(services: Services, request: Request) -> Response:
+    """The token with which this node's web client fails over to other nodes. All tabs get the same one, and a new
+    one after half its lifetime. So a login has at most three, however often its pages are loaded."""
+    login = own_session(request, login=True)
+    account, accounts = login.account, services.replica.state.accounts
+    tokens = cookies_in(services, request.scope)
+    secret = next((token for token in tokens if digest_of(token) == login.digest), None)
+    if secret is None or not is_own_page(request.scope):
+        raise Problem("origin_forbidden", "Only this node's web client may do this, with its cookie.")
+    now_ms, half_ms = int(services.replica.log_time_ms), services.config.page_token_age_ms // 2
+    turn = now_ms // half_ms
+    # The password's ID is included, so that a token leaked before a password change is not issued again.
+    token = new_token(hmac.digest(secret, b"page %d %d" % (turn, account.password_id), "sha256"))
+    digest = digest_of(token.encode())
+    if digest not in accounts.sessions:
+        if sum(session.kind is SessionKind.LOGIN for session in account.sessions.values()) >= SESSIONS_MAX:
+            raise Problem("too_many_tokens", "The account has too many logins: a page token would end one of them.")
         command = commands.begin_session(
             account.id,
-            digest_of(token.encode()),
-            SessionKind.API,
-            lifetime_ms=lifetime_of(body, services.config, services.config.token_age_ms),
-            label=label,
-            rooms=rooms_of(body, services.config),
-            by=by,
+            digest,
+            SessionKind.LOGIN,
+            lifetime_ms=min((turn + 2) * half_ms, login.expires_ms) - now_ms,
+            if_password=account.password_id,
+            label=label_of(login),
         )
-        index = await commit_account_change(services, session_of(request.scope), command)
-        session = account.sessions.get(index)
-        if session is None:
-            raise Problem("session_not_found", "The token was created, but somebody else revoked it at once.")
-        return json_response(services, {"Token": token, **shown_session(session)}, 201)
-
-    async def page_token(self, request: Request) -> Response:
-        """The token with which this node's web client fails over to other nodes. All tabs get the same one, and a new
-        one after half its lifetime. So a login has at most three, however often its pages are loaded."""
-        services = self._services
-        login = own_session(request, login=True)
-        account, accounts = login.account, services.replica.state.accounts
-        tokens = cookies_in(services, request.scope)
-        secret = next((token for token in tokens if digest_of(token) == login.digest), None)
-        if secret is None or not is_own_page(request.scope):
-            raise Problem("origin_forbidden", "Only this node's web client may do this, with its cookie.")
-        now_ms, half_ms = int(services.replica.log_time_ms), services.config.page_token_age_ms // 2
-        turn = now_ms // half_ms
-        # The password's ID is included, so that a token leaked before a password change is not issued again.
-        token = new_token(hmac.digest(secret, b"page %d %d" % (turn, account.password_id), "sha256"))
-        digest = digest_of(token.encode())
-        if digest not in accounts.sessions:
-            if sum(session.kind is SessionKind.LOGIN for session in account.sessions.values()) >= SESSIONS_MAX:
-                raise Problem("too_many_tokens", "The account has too many logins: a page token would end one of them.")
-            command = commands.begin_session(
-                account.id,
-                digest,
-                SessionKind.LOGIN,
-                lifetime_ms=min((turn + 2) * half_ms, login.expires_ms) - now_ms,
-                if_password=account.password_id,
-                label=label_of(login),
-            )
-            try:
-                await commit_account_change(services, login, command)
-            except Problem as problem:
-                if problem.code != "token_in_use":  # Another tab was quicker.
-                    raise
-        session = accounts.sessions.get(digest)
-        if session is None:
-            raise token_invalid()
-        return json_response(services, {"Token": token, "ExpiresAt": rfc3339(session.expires_ms).decode()})
+        try:
+            await commit_account_change(services, login, command)
+        except Problem as problem:
+            if problem.code != "token_in_use":  # Another tab was quicker.
+                raise
+    session = accounts.sessions.get(digest)
+    if session is None:
+        raise token_invalid()
+    return json_response(services, {"Token": token, "ExpiresAt": rfc3339(session.expires_ms).decode()})
 
 
 def lifetime_of(body: dict[str, Any], config: Config, default_ms: int) -> int:
@@ -329,3 +276,37 @@ def rooms_of(body: dict[str, Any], config: Config) -> list[str] | None:
     except Refused as refused:
         raise refused_name(refused) from None
     return sorted(set(rooms))
+
+
+@api.schemas
+def _schemas(config: Config) -> Json:
+    rooms = {"type": ["array", "null"], "items": {"type": "string"}, "description": "Only these rooms. null: all."}
+    session = {
+        "ID": {"type": "integer"},
+        "Kind": {"enum": ["login", "api"]},
+        "Label": {"type": "string"},
+        "Rooms": rooms,
+        "CreatedAt": api.TIME,
+        "ExpiresAt": api.TIME,
+        "Current": {"type": "boolean", "description": "The session of this request."},
+    }
+    label = {
+        "type": "string",
+        "default": "",
+        "maxLength": config.name_size_max_bytes,
+        "pattern": api.LABEL_PATTERN,
+        "description": f"At most {config.name_size_max_bytes} bytes of UTF-8, without control or invisible characters.",
+    }
+    age = {
+        "type": ["string", "integer", "null"],
+        "description": (
+            f"Seconds, or a text with its unit (m, h, d). Missing: {config.token_age_ms // _DAY_MS}d. At most"
+            f" {config.token_age_max_ms // _DAY_MS}d."
+        ),
+    }
+    return {
+        "PageToken": api.shape({"Token": TOKEN, "ExpiresAt": api.TIME}),
+        "Session": api.shape(session),
+        "NewToken": api.shape({**session, "Token": TOKEN}),
+        "TokenWish": {"type": "object", "properties": {"Label": label, "Rooms": rooms, "ExpiresIn": age}},
+    }

@@ -19,11 +19,10 @@ from pathlib import Path
 import orjson
 from starlette.requests import Request
 from starlette.responses import Response
-from starlette.routing import Route
 
 from raftchat.config import Config
 from raftchat.server.access.respond import text_headers
-from raftchat.server.http.description import Described, answer, operation
+from raftchat.server.http import api
 from raftchat.server.http.problems import Problem
 from raftchat.server.http.security import PAGE_HEADERS, content_security_policy
 from raftchat.server.page.bundle import ASSETS, PAGE, bundle
@@ -61,16 +60,6 @@ def web_directory() -> Traversable:
     return installed if installed.is_dir() else Path(str(package)).parents[1] / "web"
 
 
-def routes(directory: Traversable, config: Config) -> list[Route]:
-    web = _Web(directory, config)
-    return [Route("/", web.index), Route("/web/{path:path}", web.file)]
-
-
-def described(config: Config) -> Described:
-    page = answer({"type": "string"}, "OK", headers={}, media_type="text/html")
-    return Described({"/": {"get": operation("index", "The web client", page, ())}}, {})
-
-
 def _read(directory: Traversable, prefix: str = "") -> Iterator[tuple[str, bytes]]:
     for entry in directory.iterdir():
         if entry.name.startswith((".", "__")):
@@ -91,7 +80,7 @@ def _accepts_gzip(request: Request) -> bool:
     return weight > 0 and weight >= weights.get("identity", 0)
 
 
-class _Web:
+class WebClient:
     def __init__(self, directory: Traversable, config: Config) -> None:
         # Read at start: an upgrade may replace the directory while this process runs.
         self._sources = dict(_read(directory))
@@ -100,9 +89,18 @@ class _Web:
         self._headers = text_headers(PAGE_HEADERS)
         self._headers["Content-Security-Policy"] = content_security_policy(config.public_urls)
 
+    @api.Route(
+        "GET /",
+        "index",
+        "The web client",
+        answers=api.answer({"type": "string"}, "OK", headers={}, media_type="text/html"),
+        access=api.Access.STATELESS,
+        extra_slashes=True,
+    )
     async def index(self, request: Request) -> Response:
         return self._serve(request, (await self._bundled())[PAGE])
 
+    @api.Route("GET /web/{path:path}", access=api.Access.STATELESS, extra_slashes=True)
     async def file(self, request: Request) -> Response:
         # Looked up among known names: no path from outside ever reaches the file system.
         name = request.path_params["path"]

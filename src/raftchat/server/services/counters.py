@@ -1,6 +1,6 @@
 """A worker's counters, and their sums over all workers of the node.
 
-Counters are plain integers, published once a second if they changed. `server/routes/metrics.py` renders them.
+Counters are plain integers, published once a second if they changed. `metrics.py` renders them.
 """
 
 from __future__ import annotations

@@ -4,41 +4,14 @@ from __future__ import annotations
 
 from starlette.requests import Request
 from starlette.responses import Response
-from starlette.routing import Route
 
 from raftchat.config import KIB, MIB, Config
-from raftchat.server.http.description import INDEX, Described, Json, operation, query
+from raftchat.server.http import api
+from raftchat.server.http.api import Json
 from raftchat.server.http.problems import Problem
 from raftchat.server.services.services import Services
 from raftchat.server.services.social.presence import INTERVAL_S
 from raftchat.server.websocket.stream import HEARTBEAT_MAX_S
-
-
-def routes(services: Services) -> list[Route]:
-    return [Route("/ws", _upgrade_required)]
-
-
-async def _upgrade_required(request: Request) -> Response:
-    raise Problem("upgrade_required", "This is a WebSocket.", headers=[(b"upgrade", b"websocket")])
-
-
-def described(config: Config) -> Described:
-    stream = operation(
-        "stream",
-        "WebSocket: every message as a text frame",
-        {"101": {"description": "Switching to WebSocket"}},
-        (400, 401, 403, 422, 426, 503),
-        description="\n\n".join(
-            (
-                _rules(config),
-                _table("from the node", "meaning", _sent(config)),
-                _table("from the client", "meaning", _taken(config)),
-                _table("close code", "reason", _close_codes(config)),
-            )
-        ),
-        parameters=_parameters(config),
-    )
-    return Described({"/ws": {"get": stream}}, {})
 
 
 def _table(left: str, right: str, rows: dict[str, str]) -> str:
@@ -48,42 +21,40 @@ def _table(left: str, right: str, rows: dict[str, str]) -> str:
 
 def _parameters(config: Config) -> list[Json]:
     return [
-        query(
+        api.query(
             "room",
             {"type": "array", "items": {"type": "string"}},
             f"Only this room. It can be given up to {config.socket_rooms_max} times. Missing: all rooms that the"
             " account may read.",
         ),
-        query(
+        api.query(
             "since",
-            INDEX,
+            api.INDEX,
             "Everything after that ID, once, in order, then new messages, on any node. `0` is everything. Edited"
             " messages come with their new text, deleted ones do not. The last change of each message that was changed"
             " after the ID comes in its place. If the node lacks the ID and no leader confirms it, the handshake is"
             " refused with 503.",
         ),
-        query(
+        api.query(
             "epoch",
-            INDEX,
+            api.INDEX,
             "The cluster's epoch, which changes with a restore; `0`: not known. Give it with `since`; else an ID of the"
             " old cluster may be taken for one of the new. `epoch=0` alone: new messages, with `Hello` first.",
         ),
-        query(
+        api.flag(
             "login",
-            {"type": "boolean", "default": False},
             "`true`: the first frame is a token, and nothing is sent before it. So a resumed stream misses nothing"
             " private.",
         ),
-        query("team", {"type": "boolean", "default": False}, "`true`: also `Team`."),
-        query("me", {"type": "boolean", "default": False}, "`true`: also `MyRoom` and `Account`, once logged in."),
-        query("pictures", {"type": "boolean", "default": False}, "`true`: also `Pictures`."),
-        query("conversation", {"type": "boolean", "default": False}, "`true`: also `Changed`."),
-        query(
+        api.flag("team", "`true`: also `Team`."),
+        api.flag("me", "`true`: also `MyRoom` and `Account`, once logged in."),
+        api.flag("pictures", "`true`: also `Pictures`."),
+        api.flag("conversation", "`true`: also `Changed`."),
+        api.flag(
             "presence",
-            {"type": "boolean", "default": False},
             "`true`: also `Typing` and `Presence`. The account counts as online.",
         ),
-        query(
+        api.query(
             "heartbeat",
             {"type": "integer", "minimum": 1, "maximum": HEARTBEAT_MAX_S},
             "A `Heartbeat` at least every so many seconds.",
@@ -100,7 +71,7 @@ def _rules(config: Config) -> str:
     )
 
 
-def _sent(config: Config) -> dict[str, str]:
+def _node_frames(config: Config) -> dict[str, str]:
     return {
         '`{"RoomName":…,"Post":{"ID":…,"PostedAt":…,"User":…,"Message":…}}`': "A message.",
         '`{"RoomName":…,"Edited":{…},"Index":…}`': (
@@ -152,7 +123,7 @@ def _sent(config: Config) -> dict[str, str]:
     }
 
 
-def _taken(config: Config) -> dict[str, str]:
+def _client_frames(config: Config) -> dict[str, str]:
     return {
         '`{"RoomName":…,"Message":…,"User":…,"Key":…}`': (
             "A post, with the members of `NewMessage`. `Key` is an idempotency key; without one, `Ack` and `Key` of the"
@@ -183,3 +154,26 @@ def _close_codes(config: Config) -> dict[str, str]:
             " last ID."
         ),
     }
+
+
+def _description(config: Config) -> str:
+    tables = (
+        _table("from the node", "meaning", _node_frames(config)),
+        _table("from the client", "meaning", _client_frames(config)),
+        _table("close code", "reason", _close_codes(config)),
+    )
+    return "\n\n".join((_rules(config), *tables))
+
+
+@api.Route(
+    "GET /ws",
+    "stream",
+    "WebSocket: every message as a text frame",
+    answers={"101": {"description": "Switching to WebSocket"}},
+    errors=(400, 401, 403, 422, 426, 503),
+    description=_description,
+    parameters=_parameters,
+)
+async def _upgrade_required(services: Services, request: Request) -> Response:
+    """Only plain HTTP requests come here. `stream.py` serves the WebSocket."""
+    raise Problem("upgrade_required", "This is a WebSocket.", headers=[(b"upgrade", b"websocket")])

@@ -8,7 +8,6 @@ from typing import Any
 
 from starlette.requests import Request
 from starlette.responses import Response
-from starlette.routing import Route
 
 from raftchat.chat.accounts import ACCOUNTS_MAX
 from raftchat.chat.team import commands
@@ -18,25 +17,10 @@ from raftchat.server.access.administration import administrator, require_passwor
 from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.identity import session_of
 from raftchat.server.access.respond import json_response, no_content
+from raftchat.server.http import api
+from raftchat.server.http.api import Json
 from raftchat.server.http.arrival import comes_by_tls
 from raftchat.server.http.body import read_object, text_of
-from raftchat.server.http.description import (
-    ADMINISTRATORS,
-    ID,
-    INDEX,
-    TIME,
-    Described,
-    Json,
-    answer,
-    committed,
-    consistency,
-    json_body,
-    operation,
-    query,
-    ref,
-    room_shape,
-    shape,
-)
 from raftchat.server.http.problems import Problem, void_change
 from raftchat.server.http.query import Query, whole_number
 from raftchat.server.routes.sessions import lifetime_of, rooms_of
@@ -51,143 +35,102 @@ _ADDRESS = rf"^https?://[!$-.0-;=@-~][!$-;=@-~]{{0,{_ADDRESS_MAX}}}$"
 _STATES = {None: "valid", "invite_expired": "expired", "invite_used_up": "used up", "invite_invalid": "void"}
 
 
-def routes(services: Services) -> list[Route]:
-    invites = _Invites(services)
-    return [
-        Route("/invites", invites.all),
-        Route("/invites", invites.create, methods=["POST"]),
-        Route("/invites/{id}", invites.revoke, methods=["DELETE"]),
-    ]
+@api.Route(
+    "GET /invites",
+    "getInvites",
+    "The invites, newest first, without their links",
+    answers=api.answer({"type": "array", "items": api.ref("Invite")})
+    | {"307": {"description": "To the room `invites`"}},
+    errors=(400, 401, 403, 503),
+    description=api.ADMINISTRATORS,
+    parameters=[api.flag("list", "`true`: the list, even if a room is called `invites`."), *api.CONSISTENCY],
+)
+async def _get_invites(services: Services, request: Request) -> Response:
+    asked = request.scope["query_string"]
+    query = Query(asked, services.config)
+    wants_list = query.flag("list", strict=True)
+    await services.settle(query.local(), query.min_index())
+    if not wants_list and services.visibility.sees(session_of(request.scope), b"invites"):
+        location = b"rooms/invites" + (b"?" + asked if asked else b"")
+        return no_content(services, [(b"location", location), (b"content-length", b"0")], 307)
+    administrator(services, request.scope)
+    invites = services.replica.state.team.invites.values()
+    return json_response(services, [_shown(services, invite) for invite in reversed(invites)])
 
 
-def described(config: Config) -> Described:
-    texts = {"type": "array", "items": {"type": "string"}}
-    uses = {"type": ["integer", "null"], "minimum": 1, "maximum": ACCOUNTS_MAX, "description": "null: no limit."}
-    invite = {
-        "ID": ID,
-        "By": {"type": "string"},
-        "CreatedAt": TIME,
-        "ExpiresAt": TIME,
-        "Uses": uses,
-        "Used": {"type": "integer"},
-        "Rooms": texts,
-        "State": {"enum": list(_STATES.values()), "description": "`void`: its creator no longer administers."},
+@api.Route(
+    "POST /invites",
+    "createInvite",
+    "Create an invite link",
+    answers=api.answer(api.ref("NewInvite"), status=201),
+    errors=(400, 401, 403, 404, 409, 413, 415, 422, 503, 507),
+    description=(
+        f"{api.ADMINISTRATORS} Not by an API token. The link is shown only once. It begins with `Address`, else with"
+        " the request's `Host`, unless `--public-urls` names only others. A restore revokes it. At most"
+        f" {INVITES_MAX:,} are valid at a time (409 `too_many_invites`)."
+    ),
+    parameters=[api.flag("qr", "`true`: also the link's QR code.")],
+    body=api.json_body("InviteWish"),
+)
+async def _create_invite(services: Services, request: Request) -> Response:
+    config = services.config
+    by = administrator(services, request.scope)
+    require_password_login(by, request.scope)
+    wants_qr = Query(request.scope["query_string"], config).flag("qr", strict=True)
+    body = await read_object(request, config, "ExpiresIn", "Uses", "Rooms")
+    code = commands.new_code(services.random_bytes)
+    url = f"{_address(request, body, config)}/#//invite/{code}"
+    lifetime_ms = lifetime_of(body, config, _LIFETIME_DAYS * 86_400_000)
+    command = commands.invite(code, lifetime_ms, _uses(body), await _rooms(services, body), by)
+    await services.require_level(commands.LEVEL)
+    await commit_account_change(services, session_of(request.scope), command)
+    invite = services.replica.state.team.invites.get(commands.code_digest(code))
+    if invite is None:
+        raise Problem("invite_not_found", "The invite was created, but somebody else revoked it at once.")
+    qr = {"QR": await asyncio.to_thread(_qr_rows, url)} if wants_qr else {}
+    return json_response(services, {**_shown(services, invite), "URL": url, **qr}, 201)
+
+
+@api.Route(
+    "DELETE /invites/{id}",
+    "revokeInvite",
+    "Revoke an invite",
+    answers=api.COMMITTED,
+    errors=(400, 401, 403, 404, 503, 507),
+    description=api.ADMINISTRATORS,
+    parameters=[api.path("id", api.INDEX | api.ID, "The invite's ID.")],
+)
+async def _revoke_invite(services: Services, request: Request) -> Response:
+    by, wanted = administrator(services, request.scope), whole_number(request.path_params["id"])
+    await services.settle(local=False, min_index=0)
+    if wanted is None or all(invite.id != wanted for invite in services.replica.state.team.invites.values()):
+        raise void_change("invite_not_found")
+    await commit_account_change(services, session_of(request.scope), commands.revoke(wanted, by))
+    return no_content(services)
+
+
+async def _rooms(services: Services, body: dict[str, Any]) -> list[str]:
+    rooms = [] if body.get("Rooms") == [] else rooms_of(body, services.config) or []
+    await services.settle(local=False, min_index=0)
+    state = services.replica.state
+    for room in rooms:
+        if state.access.is_vacant(room.encode()) or room.encode() in state.directs.people:
+            raise Problem("room_not_found", f"There is no room {room!r} that people can join.")
+    return rooms
+
+
+def _shown(services: Services, invite: Invite) -> dict[str, Any]:
+    replica = services.replica
+    return {
+        "ID": invite.id,
+        "By": inviter(services, invite),
+        "CreatedAt": rfc3339(invite.created_ms).decode(),
+        "ExpiresAt": rfc3339(invite.expires_ms).decode(),
+        "Uses": invite.uses or None,
+        "Used": invite.used,
+        "Rooms": invite.rooms,
+        "State": _STATES[invite.refusal(replica.state.accounts, replica.log_time_ms)],
     }
-    wish = {
-        "ExpiresIn": {"type": ["string", "integer", "null"], "description": f"Missing: {_LIFETIME_DAYS}d."},
-        "Uses": uses,
-        "Rooms": {
-            "type": ["array", "null"],
-            "items": room_shape(config),
-            "description": "New accounts join these, even private ones.",
-        },
-        "Address": {"type": "string", "pattern": _ADDRESS, "description": "Of the web client, for the link."},
-    }
-    qr = texts | {"description": "With `qr`: the rows of the link's QR code, `1` for dark, with its margin."}
-    return Described(
-        _paths(),
-        {
-            "Invite": shape(invite),
-            "NewInvite": shape({**invite, "URL": {"type": "string", "description": "It ends with the code."}}, QR=qr),
-            "InviteWish": {"type": "object", "properties": wish},
-        },
-    )
-
-
-def _paths() -> Json:
-    flag = {"type": "boolean", "default": False}
-    listing = operation(
-        "getInvites",
-        "The invites, newest first, without their links",
-        answer({"type": "array", "items": ref("Invite")}) | {"307": {"description": "To the room `invites`"}},
-        (400, 401, 403, 503),
-        description=ADMINISTRATORS,
-        parameters=[query("list", flag, "`true`: the list, even if a room is called `invites`."), *consistency()],
-    )
-    create = operation(
-        "createInvite",
-        "Create an invite link",
-        answer(ref("NewInvite"), status=201),
-        (400, 401, 403, 404, 409, 413, 415, 422, 503, 507),
-        description=(
-            f"{ADMINISTRATORS} Not by an API token. The link is shown only once. It begins with `Address`, else with"
-            " the request's `Host`, unless `--public-urls` names only others. A restore revokes it. At most"
-            f" {INVITES_MAX:,} are valid at a time (409 `too_many_invites`)."
-        ),
-        parameters=[query("qr", flag, "`true`: also the link's QR code.")],
-        body=json_body("InviteWish"),
-    )
-    problems = (400, 401, 403, 404, 503, 507)
-    revoke = operation("revokeInvite", "Revoke an invite", committed(), problems, description=ADMINISTRATORS)
-    which = {"name": "id", "in": "path", "required": True, "schema": INDEX | ID, "description": "The invite's ID."}
-    return {"/invites": {"get": listing, "post": create}, "/invites/{id}": {"parameters": [which], "delete": revoke}}
-
-
-class _Invites:
-    def __init__(self, services: Services) -> None:
-        self._services = services
-
-    async def all(self, request: Request) -> Response:
-        services, asked = self._services, request.scope["query_string"]
-        query = Query(asked, services.config)
-        wants_list = query.flag("list", strict=True)
-        await services.settle(query.local(), query.min_index())
-        if not wants_list and services.visibility.sees(session_of(request.scope), b"invites"):
-            location = b"rooms/invites" + (b"?" + asked if asked else b"")
-            return no_content(services, [(b"location", location), (b"content-length", b"0")], 307)
-        administrator(services, request.scope)
-        invites = services.replica.state.team.invites.values()
-        return json_response(services, [self._shown(invite) for invite in reversed(invites)])
-
-    async def create(self, request: Request) -> Response:
-        services, config = self._services, self._services.config
-        by = administrator(services, request.scope)
-        require_password_login(by, request.scope)
-        wants_qr = Query(request.scope["query_string"], config).flag("qr", strict=True)
-        body = await read_object(request, config, "ExpiresIn", "Uses", "Rooms")
-        code = commands.new_code(services.random_bytes)
-        url = f"{_address(request, body, config)}/#//invite/{code}"
-        lifetime_ms = lifetime_of(body, config, _LIFETIME_DAYS * 86_400_000)
-        command = commands.invite(code, lifetime_ms, _uses(body), await self._rooms(body), by)
-        await services.require_level(commands.LEVEL)
-        await commit_account_change(services, session_of(request.scope), command)
-        invite = services.replica.state.team.invites.get(commands.code_digest(code))
-        if invite is None:
-            raise Problem("invite_not_found", "The invite was created, but somebody else revoked it at once.")
-        qr = {"QR": await asyncio.to_thread(_qr_rows, url)} if wants_qr else {}
-        return json_response(services, {**self._shown(invite), "URL": url, **qr}, 201)
-
-    async def revoke(self, request: Request) -> Response:
-        services = self._services
-        by, wanted = administrator(services, request.scope), whole_number(request.path_params["id"])
-        await services.settle(local=False, min_index=0)
-        if wanted is None or all(invite.id != wanted for invite in services.replica.state.team.invites.values()):
-            raise void_change("invite_not_found")
-        await commit_account_change(services, session_of(request.scope), commands.revoke(wanted, by))
-        return no_content(services)
-
-    async def _rooms(self, body: dict[str, Any]) -> list[str]:
-        services = self._services
-        rooms = [] if body.get("Rooms") == [] else rooms_of(body, services.config) or []
-        await services.settle(local=False, min_index=0)
-        state = services.replica.state
-        for room in rooms:
-            if state.access.is_vacant(room.encode()) or room.encode() in state.directs.people:
-                raise Problem("room_not_found", f"There is no room {room!r} that people can join.")
-        return rooms
-
-    def _shown(self, invite: Invite) -> dict[str, Any]:
-        replica = self._services.replica
-        return {
-            "ID": invite.id,
-            "By": inviter(self._services, invite),
-            "CreatedAt": rfc3339(invite.created_ms).decode(),
-            "ExpiresAt": rfc3339(invite.expires_ms).decode(),
-            "Uses": invite.uses or None,
-            "Used": invite.used,
-            "Rooms": invite.rooms,
-            "State": _STATES[invite.refusal(replica.state.accounts, replica.log_time_ms)],
-        }
 
 
 def _uses(body: dict[str, Any]) -> int:
@@ -213,3 +156,35 @@ def _qr_rows(url: str) -> list[str]:
     import segno
 
     return ["".join(map(str, row)) for row in segno.make_qr(url, error="m").matrix_iter()]
+
+
+@api.schemas
+def _schemas(config: Config) -> Json:
+    texts = {"type": "array", "items": {"type": "string"}}
+    uses = {"type": ["integer", "null"], "minimum": 1, "maximum": ACCOUNTS_MAX, "description": "null: no limit."}
+    invite = {
+        "ID": api.ID,
+        "By": {"type": "string"},
+        "CreatedAt": api.TIME,
+        "ExpiresAt": api.TIME,
+        "Uses": uses,
+        "Used": {"type": "integer"},
+        "Rooms": texts,
+        "State": {"enum": list(_STATES.values()), "description": "`void`: its creator no longer administers."},
+    }
+    wish = {
+        "ExpiresIn": {"type": ["string", "integer", "null"], "description": f"Missing: {_LIFETIME_DAYS}d."},
+        "Uses": uses,
+        "Rooms": {
+            "type": ["array", "null"],
+            "items": api.room_shape(config),
+            "description": "New accounts join these, even private ones.",
+        },
+        "Address": {"type": "string", "pattern": _ADDRESS, "description": "Of the web client, for the link."},
+    }
+    qr = texts | {"description": "With `qr`: the rows of the link's QR code, `1` for dark, with its margin."}
+    return {
+        "Invite": api.shape(invite),
+        "NewInvite": api.shape({**invite, "URL": {"type": "string", "description": "It ends with the code."}}, QR=qr),
+        "InviteWish": {"type": "object", "properties": wish},
+    }

@@ -5,12 +5,10 @@ from __future__ import annotations
 import asyncio
 import hmac
 import logging
-from functools import partial
 from typing import Any
 
 from starlette.requests import Request
 from starlette.responses import Response
-from starlette.routing import Route
 from starlette.types import Scope
 
 from raftchat.chat.account_commands import LOOPBACK, Role, register
@@ -20,8 +18,9 @@ from raftchat.config import Config
 from raftchat.server.access.administration import by_of
 from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.respond import json_response
+from raftchat.server.http import api
+from raftchat.server.http.api import Json
 from raftchat.server.http.body import read_object, text_of
-from raftchat.server.http.description import Described, Json, answer, json_body, operation, ref, shape
 from raftchat.server.http.problems import Problem, void_change
 from raftchat.server.services.services import Services
 
@@ -36,24 +35,6 @@ CODES: Json = {
     "Invite": {"type": ["string", "null"], "description": "The end of an invite link. It creates a member."},
 }
 _POLL_MIN_S, _POLL_MAX_S = 0.02, 1.0
-
-
-def routes(services: Services) -> list[Route]:
-    return [Route("/team/check", partial(_check, services), methods=["POST"])]
-
-
-def described(config: Config) -> Described:
-    check = operation(
-        "checkLink",
-        "Check a setup or invite link without using it",
-        answer(ref("LinkFacts"), "The link is valid"),
-        (400, 401, 403, 413, 415, 422, 503),
-        description="Also for guests with `--auth required`. It refuses a code as `POST /users` would.",
-        body=json_body("LinkCode"),
-    )
-    facts = {"InvitedBy": {"type": "string"}, "Rooms": {"type": "array", "items": {"type": "string"}}}
-    schemas = {"LinkCode": {"type": "object", "properties": CODES}, "LinkFacts": shape(facts)}
-    return Described({"/team/check": {"post": check}}, schemas)
 
 
 async def announce_setup(services: Services, url: str) -> None:
@@ -100,7 +81,17 @@ async def _require_valid(services: Services, body: dict[str, Any]) -> Invite | N
     return invite
 
 
-async def _check(services: Services, request: Request) -> Response:
+@api.Route(
+    "POST /team/check",
+    "checkLink",
+    "Check a setup or invite link without using it",
+    answers=api.answer(api.ref("LinkFacts"), "The link is valid"),
+    errors=(400, 401, 403, 413, 415, 422, 503),
+    description="Also for guests with `--auth required`. It refuses a code as `POST /users` would.",
+    body=api.json_body("LinkCode"),
+    access=api.Access.GUESTS,
+)
+async def _check_link(services: Services, request: Request) -> Response:
     invite = await _require_valid(services, await read_object(request, services.config))
     by, rooms = ("", []) if invite is None else (inviter(services, invite), invite.rooms)
     return json_response(services, {"InvitedBy": by, "Rooms": rooms})
@@ -124,3 +115,10 @@ async def register_by_link(services: Services, scope: Scope, body: dict[str, Any
         return await commit_account_change(services, None, register(name, password_hash, Role.ADMIN, by))
     except Problem as problem:
         raise void_change("setup_done") if problem.code == "admin_only" else problem from None
+
+
+@api.schemas
+def _schemas(config: Config) -> Json:
+    facts = {"InvitedBy": {"type": "string"}, "Rooms": {"type": "array", "items": {"type": "string"}}}
+    schemas = {"LinkCode": {"type": "object", "properties": CODES}, "LinkFacts": api.shape(facts)}
+    return schemas

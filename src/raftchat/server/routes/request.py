@@ -1,0 +1,37 @@
+"""What most handlers read from a request: its query, its room and its session."""
+
+from __future__ import annotations
+
+from starlette.requests import Request
+
+from raftchat.chat.accounts import Session
+from raftchat.server.access.identity import session_of
+from raftchat.server.access.rights import login_required, refuse_api_token
+from raftchat.server.http.query import Query
+from raftchat.server.services.services import Services
+
+
+def query_of(services: Services, request: Request) -> Query:
+    """Raises Problem `invalid_query`."""
+    return Query(request.scope["query_string"], services.config)
+
+
+def room_of(services: Services, request: Request) -> bytes:
+    """The key of the path's `{room}`. Raises Problem `invalid_path`, `room_…`."""
+    return services.room_of_segment(request.path_params["room"].encode("latin-1"))
+
+
+def own_session(request: Request, *, login: bool = False) -> Session:
+    """The client's session. `login`: refuse API tokens. Raises Problem `login_required`, `api_token`."""
+    session = session_of(request.scope)
+    if session is None:
+        raise login_required()
+    if login:
+        refuse_api_token(session)
+    return session
+
+
+async def settle_read(services: Services, request: Request) -> None:
+    """Wait until this worker may answer with the query's `consistency` and `min_index`. Raises Problem."""
+    query = query_of(services, request)
+    await services.settle(query.local(), query.min_index())
