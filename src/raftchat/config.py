@@ -1,6 +1,7 @@
 """Every limit of raft-chat, and the constraints between them. Each name ends with its unit.
 
-`cli/` sets the values from flags, environment and TOML.
+`cli/` sets the values from flags, environment and TOML. Limits that decide the effect of a committed command are not
+settings, because all nodes must agree on them. They are constants in their noun's module in `chat/`.
 """
 
 from __future__ import annotations
@@ -14,16 +15,20 @@ MIB = 1024 * KIB
 AUTH_MODES = ("open", "optional", "required")
 NAME_SIZE_MAX_BYTES = 255
 """The longest name that can be compared with others (chat/names.py)."""
-
+EMPTY_ROOM_AGE_DEFAULT_MS = 3_600_000
+"""For a retention policy that does not say."""
+SEGMENT_HEADER_BYTES = 64
+SEGMENT_SIZE_END_BYTES = 1 << 35
+"""A segment is smaller: record offsets are stored in 32 bits, in units of 8 bytes (docs/log-format.md, "Segment")."""
+REQUEST_ELECTIONS_MIN = 4
+"""The shortest `--request-timeout`, in election timeouts. An election takes up to two (dissertation 9.3), and half the
+time is for finding a leader."""
 
 FEATURE_LEVEL_FIRST = 1
 FEATURE_LEVEL = 2
 """The highest feature level that this program understands.
 
-| level | came with it |
-|---|---|
-| 1 | all that has no level of its own |
-| 2 | the entry that raises the level (`chat/feature_level.py`); marks and created rooms (`chat/rooms/my_rooms.py`) |
+Level 1 is the first release. `COMMANDS` in `chat/state.py` has the level of each kind of command.
 """
 
 
@@ -173,7 +178,6 @@ class Config:
     much was removed."""
 
     # Files
-    # Limits that affect the replicated state are in chat/files/.
     upload_max_bytes: int = 100 * MIB
     """One upload, or all files of one form."""
     picture_max_bytes: int = 512 * KIB
@@ -238,7 +242,6 @@ class Config:
     """A page of messages ends early once it is this large, with a `Link` to the rest."""
 
     # Accounts
-    # Limits that affect the replicated state are in chat/accounts.py: they must be the same on all nodes.
     auth: str = "optional"
     """`open`: anybody may use any name. `optional`: an account's name needs its login. `required`: reading and writing
     need a token."""
@@ -351,83 +354,93 @@ class Config:
         if not self.leader_wait_max_ms:
             wait_ms = min(max(3_000, 3 * self.election_timeout_ms), self.request_timeout_ms // 2)
             object.__setattr__(self, "leader_wait_max_ms", wait_ms)
-        self._validate()
+        self._check_timeouts()
+        self._check_sizes()
+        self._check_maintenance()
+        self._check_client_limits()
 
     @property
     def file_reserve_bytes(self) -> int:
         return self.file_reserve_segments * self.segment_size_bytes
 
-    def _validate(self) -> None:
-        def require(holds: bool, message: str) -> None:
-            if not holds:
-                raise ValueError(message)
-
-        require(
+    def _check_timeouts(self) -> None:
+        _require(
             self.heartbeat_interval_ms * 3 <= self.election_timeout_ms,
             f"election timeout ({self.election_timeout_ms} ms) must be at least three heartbeat intervals "
             f"({self.heartbeat_interval_ms} ms), or a single lost heartbeat starts an election",
         )
-        require(1 <= self.election_spread_percent <= 100, "election spread must be 1 to 100 % (dissertation 3.4)")
-        require(self.view_timeout_ms < self.status_timeout_ms, "view timeout must be less than status timeout")
-        require(self.heartbeat_interval_ms >= 1, "heartbeat interval must be at least 1 ms")
-        require(
+        _require(1 <= self.election_spread_percent <= 100, "election spread must be 1 to 100 % (dissertation 3.4)")
+        _require(self.view_timeout_ms < self.status_timeout_ms, "view timeout must be less than status timeout")
+        _require(self.heartbeat_interval_ms >= 1, "heartbeat interval must be at least 1 ms")
+        _require(
             self.leader_wait_max_ms < self.request_timeout_ms,
             f"the wait for a leader ({self.leader_wait_max_ms} ms) must be shorter than the request timeout "
             f"({self.request_timeout_ms} ms), after which a post's outcome is unknown",
         )
-        require(
+
+    def _check_sizes(self) -> None:
+        _require(
             self.segment_size_bytes >= 4 * KIB and self.segment_size_bytes % 8 == 0,
             f"segment size ({self.segment_size_bytes} bytes) must be a multiple of 8 and at least 4 KiB",
         )
-        require(
-            self.record_size_max_bytes + 64 <= self.segment_size_bytes,
+        _require(
+            self.record_size_max_bytes + SEGMENT_HEADER_BYTES <= self.segment_size_bytes,
             f"a record ({self.record_size_max_bytes} bytes) must fit into a segment ({self.segment_size_bytes} bytes)",
         )
-        require(
+        _require(
             self.record_size_max_bytes <= self.append_size_max_bytes <= self.inflight_max_bytes,
             "record size ≤ append size ≤ in-flight bytes",
         )
-        require(
+        _require(
             self.append_size_max_bytes + 4 * KIB <= self.peer_frame_max_bytes
             and self.proposal_batch_max_bytes + 4 * KIB <= min(self.peer_frame_max_bytes, self.ipc_frame_max_bytes),
             "one append and one batch of proposals must fit into a frame",
         )
-        require(
+        # A post's record: header, room name, and two JSON strings in which one byte may become six.
+        post_max = 48 + self.name_size_max_bytes + 6 * (self.message_size_max_bytes + self.name_size_max_bytes) + 64
+        _require(post_max <= self.record_size_max_bytes, "the largest post must fit into a record")
+
+    def _check_maintenance(self) -> None:
+        _require(
             1 <= self.store_interval_ms <= self.retention_interval_ms,
             f"retention interval ({self.retention_interval_ms} ms) must be at least the maintenance interval "
             f"({self.store_interval_ms} ms)",
         )
-        require(min(self.delete_grace_ms, self.roll_interval_ms, self.clock_settle_ms) >= 0, "times are not negative")
-        require(self.compaction_turn_ms >= 2, "a compaction turn has two halves, so it needs at least 2 ms")
-        require(1 <= self.compaction_live_max_percent < 100, "compaction threshold must be 1 to 99 %")
-        require(
+        _require(min(self.delete_grace_ms, self.roll_interval_ms, self.clock_settle_ms) >= 0, "times are not negative")
+        _require(self.compaction_turn_ms >= 2, "a compaction turn has two halves, so it needs at least 2 ms")
+        _require(1 <= self.compaction_live_max_percent < 100, "compaction threshold must be 1 to 99 %")
+        _require(
             MIB <= self.compaction_rate_min_bytes_per_s <= self.compaction_rate_max_bytes_per_s,
             "compaction needs at least 1 MiB/s to come to an end",
         )
-        require(
+        _require(
             1 <= self.transfer_rate_min_bytes_per_s <= self.transfer_rate_max_bytes_per_s,
             "lowest rate of a transfer ≤ highest",
         )
-        require(self.unlink_rate_max_bytes_per_s >= 1, "unlink rate must be positive")
-        require(self.auth in AUTH_MODES, f"authentication is one of {', '.join(AUTH_MODES)}")
-        require(self.password_threads >= 1 and self.password_passes >= 1, "a password needs a thread and a pass")
-        require(0 <= self.key_age_min_ms <= self.key_age_ms, "a key's shortest age ≤ its age")
-        require(self.password_memory_kib >= 8, "argon2 needs 8 KiB")
-        require(self.login_attempts_max >= 0 and self.login_window_ms >= 1, "limits for logins are not negative")
+        _require(self.unlink_rate_max_bytes_per_s >= 1, "unlink rate must be positive")
+
+    def _check_client_limits(self) -> None:
+        _require(self.auth in AUTH_MODES, f"authentication is one of {', '.join(AUTH_MODES)}")
+        _require(self.password_threads >= 1 and self.password_passes >= 1, "a password needs a thread and a pass")
+        _require(0 <= self.key_age_min_ms <= self.key_age_ms, "a key's shortest age ≤ its age")
+        _require(self.password_memory_kib >= 8, "argon2 needs 8 KiB")
+        _require(self.login_attempts_max >= 0 and self.login_window_ms >= 1, "limits for logins are not negative")
         limits = (self.initial_max_age_ms, self.initial_max_messages, self.initial_max_bytes, self.initial_max_rooms)
-        require(all(limit is None or limit >= 1 for limit in limits), "a limit of a policy is at least 1")
-        require(
+        _require(all(limit is None or limit >= 1 for limit in limits), "a limit of a policy is at least 1")
+        _require(
             self.connections_per_address_max >= 0 and self.post_rate_per_s >= 0 and self.post_burst_ms >= 1,
             "limits for an address are not negative",
         )
-        # A post's record: header, room name, and two JSON strings in which one byte may become six.
-        post_max = 48 + self.name_size_max_bytes + 6 * (self.message_size_max_bytes + self.name_size_max_bytes) + 64
-        require(post_max <= self.record_size_max_bytes, "the largest post must fit into a record")
-        require(
+        _require(
             self.name_size_max_bytes <= NAME_SIZE_MAX_BYTES,
             f"names of more than {NAME_SIZE_MAX_BYTES} bytes cannot be compared",
         )
-        require(self.page_limit_default <= self.page_limit_max, "default page ≤ largest page")
+        _require(self.page_limit_default <= self.page_limit_max, "default page ≤ largest page")
+
+
+def _require(holds: bool, message: str) -> None:
+    if not holds:
+        raise ValueError(message)
 
 
 class Flag(NamedTuple):

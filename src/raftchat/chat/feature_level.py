@@ -3,7 +3,7 @@
 A node halts at an unknown kind of entry, so a new kind may be proposed only when all members know it. Nodes announce
 `KNOWN` in their handshakes. When every member, learners included, has announced a higher level, the leader commits it.
 A node that has applied the level may use its features. The level never falls.
-`config.FEATURE_LEVEL` lists what each level added.
+`state.COMMANDS` has the level of each kind of command.
 """
 
 from __future__ import annotations

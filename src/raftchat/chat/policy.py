@@ -10,9 +10,9 @@ from typing import Any
 
 from raftchat.chat.errors import Refused
 from raftchat.chat.long_json import in_order
+from raftchat.config import EMPTY_ROOM_AGE_DEFAULT_MS
 from raftchat.units import parse_duration_ms, parse_size
 
-EMPTY_ROOM_AGE_DEFAULT_MS = 3_600_000
 POLICY_MAX = 2**53 - 1
 """The largest limit, in milliseconds, bytes or items. Every JSON parser represents it exactly."""
 _UNIT = re.compile(r"(?:(?i:ms|[shd])|m)\s*\Z")

@@ -14,9 +14,10 @@ from urllib.parse import urlencode
 
 from raftchat.chat import names
 from raftchat.cli import api
+from raftchat.config import Config
 from raftchat.console.terminal import escape
 
-ROOMS_PAGE, USERS_PAGE = 10_000, 1000
+ROOMS_PAGE, USERS_PAGE = Config().rooms_limit_max, Config().users_limit_max
 
 
 @contextmanager

@@ -31,7 +31,7 @@ from raftchat.cli.serve_options import (
     store_options,
 )
 from raftchat.cli.settings import config_option, option, warn_of_unknown
-from raftchat.config import AUTH_MODES, Config
+from raftchat.config import AUTH_MODES, REQUEST_ELECTIONS_MIN, SEGMENT_HEADER_BYTES, SEGMENT_SIZE_END_BYTES, Config
 from raftchat.console import logs
 from raftchat.console.exits import CANNOT_START, DONE, NodeFailed
 from raftchat.datadir import identity, ownership
@@ -51,11 +51,7 @@ log = logging.getLogger(__name__)
 
 DEFAULTS = Config()
 BAR_WIDTH = 20
-SEGMENT_SIZE_MIN_BYTES = DEFAULTS.record_size_max_bytes + 64
-SEGMENT_SIZE_END_BYTES = 1 << 35
-"""Record offsets are stored in 32 bits, in units of 8 bytes (docs/log-format.md, "Segment")."""
-REQUEST_ELECTIONS_MIN = 4
-"""An election takes up to two election timeouts (dissertation 9.3), and half the time is for finding a leader."""
+SEGMENT_SIZE_MIN_BYTES = DEFAULTS.record_size_max_bytes + SEGMENT_HEADER_BYTES
 
 EPILOG = """
 \b

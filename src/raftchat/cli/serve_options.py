@@ -8,7 +8,7 @@ import click
 
 from raftchat.cli.param_types import Age, GivenPath, Number, PositiveSize, Rate, Size
 from raftchat.cli.settings import F, option
-from raftchat.config import FLAGS, MIB, Config
+from raftchat.config import EMPTY_ROOM_AGE_DEFAULT_MS, FLAGS, MIB, Config
 from raftchat.peers.security import PeerFiles
 from raftchat.units import format_duration, format_size
 
@@ -61,7 +61,8 @@ def store_options(function: F) -> F:
                 "--empty-room-age",
                 "initial_empty_room_age_ms",
                 type=Age(),
-                help=f"Remove a room that is empty for this long.  [default: 1h] {at_first}",
+                help="Remove a room that is empty for this long.  "
+                f"[default: {format_duration(EMPTY_ROOM_AGE_DEFAULT_MS)}] {at_first}",
             ),
             option(
                 "--max-upload",

@@ -10,9 +10,10 @@ import click
 from raftchat.cli import api, lookalikes, output
 from raftchat.cli.api import example
 from raftchat.cli.secrets import password_option, read_password, try_password
+from raftchat.config import Config
 from raftchat.console import terminal
 
-PAGE = 1000
+PAGE = Config().users_limit_max
 
 EPILOG = """
 \b

@@ -18,10 +18,10 @@ from raftchat.chat import retention
 from raftchat.chat.commands import set_retention
 from raftchat.chat.errors import Refused
 from raftchat.chat.files.commands import LEVEL as FILES_LEVEL
-from raftchat.chat.policy import EMPTY_ROOM_AGE_DEFAULT_MS, POLICY_MAX, Policy
+from raftchat.chat.policy import POLICY_MAX, Policy
 from raftchat.chat.retention import Plan
 from raftchat.chat.retention_clock import RetentionClock
-from raftchat.config import Config
+from raftchat.config import EMPTY_ROOM_AGE_DEFAULT_MS, Config
 from raftchat.server.access.administration import Manager, cluster_manager, room_manager
 from raftchat.server.access.commits import commit_change
 from raftchat.server.access.respond import json_response, no_content
