@@ -18,11 +18,12 @@ import click
 
 from raftchat import __version__, text_files
 from raftchat.cli import local_nodes, output
+from raftchat.cli.node_options import DEFAULT_PORT
 from raftchat.cli.param_types import expand_home
 from raftchat.cli.settings import Setting
 from raftchat.console.exits import RUNTIME
 
-DEFAULT_URL = "http://127.0.0.1:9121"
+DEFAULT_URL = f"http://127.0.0.1:{DEFAULT_PORT}"
 """The URL of a node that was started without --port."""
 TIMEOUT_S = 30.0
 PROBE_TIMEOUT_S = 3.0
@@ -70,9 +71,9 @@ def url_option(function: Any) -> Any:
         envvar="RAFTCHAT_URL",
         metavar="URL",
         callback=_checked,
-        help="HTTP API of any node. By default, the command tries port 9121 of this machine. If no node answers there,"
-        " it uses and names a node on a loopback address that is run by root, a system account or you.  [default:"
-        " RAFTCHAT_URL, else the node on this machine]",
+        help=f"HTTP API of any node. By default, the command tries port {DEFAULT_PORT} of this machine. If no node "
+        "answers there, it uses and names a node on a loopback address that is run by root, a system account or you.  "
+        "[default: RAFTCHAT_URL, else the node on this machine]",
     )(function)
 
 
@@ -201,16 +202,16 @@ def ask_pages(url: str, path: str) -> Iterator[Any]:
         path = following[1] if (following := re.search(r'<(/[^>]*)>; rel="next"', link)) else ""
 
 
-def one(url: str, answer: Any, *members: str) -> dict[str, Any]:
+def require_object(url: str, answer: Any, *members: str) -> dict[str, Any]:
     """Return `answer` if it is an object with these members. Otherwise raise RequestFailed."""
     if not isinstance(answer, dict) or not answer.keys() >= set(members):
         raise RequestFailed(f"the server at {url} is not raft-chat")
     return answer
 
 
-def each(url: str, answer: Any, *members: str) -> list[dict[str, Any]]:
+def require_objects(url: str, answer: Any, *members: str) -> list[dict[str, Any]]:
     """Return `answer` if it is a list of objects with these members. Otherwise raise RequestFailed."""
-    return [one(url, item, *members) for item in (answer if isinstance(answer, list) else [None])]
+    return [require_object(url, item, *members) for item in (answer if isinstance(answer, list) else [None])]
 
 
 def _answer(url: str, request: Request, timeout_s: float = TIMEOUT_S, *, as_guest: bool = False) -> tuple[Any, str]:
@@ -248,10 +249,10 @@ def _no_answer(url: str, error: Exception) -> str:
         return f"{url} does not speak HTTPS: use --url http:{url.partition(':')[2]}"
     if isinstance(reason, ConnectionResetError) and url.startswith("http:"):
         return f"{url} ends the connection; if that node has a certificate, use --url https:{url.partition(':')[2]}"
-    words = getattr(reason, "strerror", None) or reason
+    detail = getattr(reason, "strerror", None) or reason
     if isinstance(url, _DiscoveredUrl) and url == DEFAULT_URL:
-        return f"no node runs on this machine, nor answers at {url} ({words}); name a node with --url"
-    return f"no node answers at {url} ({words}); set --url to the URL that a node printed when it started"
+        return f"no node runs on this machine, nor answers at {url} ({detail}); name a node with --url"
+    return f"no node answers at {url} ({detail}); set --url to the URL that a node printed when it started"
 
 
 def _tls(url: str) -> ssl.SSLContext | None:

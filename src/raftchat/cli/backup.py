@@ -13,6 +13,7 @@ from raftchat.backup.backup import Backup
 from raftchat.backup.backup import backup as make_backup
 from raftchat.backup.verify import Finding, verify
 from raftchat.cli import output
+from raftchat.cli.node_options import existing_data_dir, source_id_option
 from raftchat.cli.param_types import GivenPath, Number
 from raftchat.cli.settings import option
 from raftchat.cli.verify import oldest_message
@@ -38,7 +39,7 @@ Exit codes: 0 done, 2 wrong usage, 3 cannot read or write, 4 corrupt data.
 
 @click.command(epilog=EPILOG, short_help="Copy a node's data directory, also while it runs.")
 @click.argument("destination", metavar="DEST", type=GivenPath())
-@option("--id", "node_id", type=Number(1), default=1, help="Node id, for the default of --data-dir.")
+@source_id_option
 @option("--data-dir", type=GivenPath(file_okay=False), help="The node's data directory.  [default: ./raft-chat-<id>]")
 @click.option(
     "--keep",
@@ -52,9 +53,7 @@ def backup(destination: str, node_id: int, data_dir: str | None, keep: int | Non
     The copy holds everything that was acknowledged before it began.
     """
     output.setup_logging("backup")
-    source = data_dir or f"raft-chat-{node_id}"
-    if not os.path.isdir(source):
-        raise click.UsageError(f"there is no directory {source}; name the node's data directory with --data-dir")
+    source = existing_data_dir(data_dir, node_id)
     with output.exit_on_error():
         if keep is None:
             _report(destination, _copy(source, destination))
@@ -63,7 +62,7 @@ def backup(destination: str, node_id: int, data_dir: str | None, keep: int | Non
             return
         with rotation.staged(source, Path(destination)) as new:
             made = _copy(source, str(new))
-            lacking = [os.path.basename(fault.path) for fault in _require_sound(source, str(new))]
+            lacking = [os.path.basename(fault.path) for fault in _verify_new_backup(source, str(new))]
             path, removed = rotation.rotate(new, keep, datetime.now(UTC), lacking)
         _report(str(path), made)
         for path in removed:
@@ -81,8 +80,8 @@ def _copy(source: str, destination: str) -> Backup:
         return make_backup(source, destination, on_progress)
 
 
-def _require_sound(source: str, copy: str) -> list[Finding]:
-    """Returns the faults of uploaded files. One that is lost for good must not end the backups of all else."""
+def _verify_new_backup(source: str, copy: str) -> list[Finding]:
+    """Returns the faults of uploaded files. A file that is lost for good must not stop all further backups."""
     with output.progress("Verifying the backup") as on_progress:
         report = verify(copy, on_progress, oldest_message)
     found, uploads = [*report.corrupt, *report.unreadable, *report.warnings], Path(FileStore(copy).directory)

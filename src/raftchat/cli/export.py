@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-import os
-
 import click
 
 from raftchat.cli import output
-from raftchat.cli.param_types import GivenPath, Number
+from raftchat.cli.node_options import existing_data_dir, source_id_option
+from raftchat.cli.param_types import GivenPath
 from raftchat.cli.settings import option
 from raftchat.console.exits import CORRUPT
 from raftchat.migration import exporting
@@ -28,16 +27,14 @@ Exit codes: 0 done, 2 wrong usage, 3 cannot read or write, 4 corrupt data or mis
 
 @click.command(epilog=EPILOG, short_help="Write people, rooms, messages and files as JSON Lines.")
 @click.argument("destination", metavar="FILE", type=GivenPath(dir_okay=False))
-@option("--id", "node_id", type=Number(1), default=1, help="Node id, for the default of --data-dir.")
+@source_id_option
 @option("--data-dir", type=GivenPath(file_okay=False), help="Of a node, or a backup.  [default: ./raft-chat-<id>]")
 @click.option("--as", "account", metavar="NAME", help="Only the rooms that this account may read.")
 @click.option("--public", is_flag=True, help="Only the public rooms.")
 def export(destination: str, node_id: int, data_dir: str | None, account: str | None, public: bool) -> None:
     """Write people, rooms and messages to FILE, and their files to a folder beside it. The node may be running."""
     output.setup_logging("export")
-    source = data_dir or f"raft-chat-{node_id}"
-    if not os.path.isdir(source):
-        raise click.UsageError(f"there is no directory {source}; name the node's data directory with --data-dir")
+    source = existing_data_dir(data_dir, node_id)
     if destination == "-" or destination.lower().endswith((".zip", ".gz")):
         raise click.UsageError("an export is a plain file with a folder beside it; name it like team.jsonl")
     with output.exit_on_error(), output.progress(f"Exporting {source}") as on_progress:

@@ -42,9 +42,9 @@ def _path(room: str) -> str:
 
 
 def _hooks(url: str, room: str) -> list[dict[str, Any]]:
-    hooks = api.each(url, api.ask(url, _path(room)), "ID", "Label", "Status", "CreatedBy")
+    hooks = api.require_objects(url, api.ask(url, _path(room)), "ID", "Label", "Status", "CreatedBy")
     for each in hooks:
-        api.each(url, each.get("Deliveries", []), "MessageID", "TriedAt", "Attempts", "Error")
+        api.require_objects(url, each.get("Deliveries", []), "MessageID", "TriedAt", "Attempts", "Error")
     return hooks
 
 
@@ -62,7 +62,7 @@ def create(url: str, room: str, label: str, to: str | None, word: str) -> None:
     body = {"Label": label} | ({} if to is None else {"Target": to, "Word": word})
     with api.exit_on_error():
         lookalikes.refuse_lookalike(url, room)
-        made = api.one(url, api.send(url, _path(room), "POST", body), "ID", once)
+        made = api.require_object(url, api.send(url, _path(room), "POST", body), "ID", once)
     output.echo(str(made[once]))
     output.echo(f"Hook {made['ID']} is created. Its {'URL' if to is None else 'secret'} is not shown again.", err=True)
 
@@ -159,13 +159,13 @@ def outgoing(url: str, allow: set[str], deny: set[str], enabled: bool | None) ->
     """
     change: dict[str, Any] = {} if enabled is None else {"Enabled": enabled}
     with api.exit_on_error():
-        policy = api.one(url, api.ask(url, _POLICY), "Allowed", "Enabled")
+        policy = api.require_object(url, api.ask(url, _POLICY), "Allowed", "Enabled")
         if missing := deny - set(policy["Allowed"]):
             raise api.RequestFailed(f"{min(missing)} is not on the list")
         if allow or deny:
             change["Allowed"] = sorted({*policy["Allowed"], *allow} - deny)
         if change:
-            policy = api.one(url, api.send(url, _POLICY, "PUT", change), "Allowed", "Enabled")
+            policy = api.require_object(url, api.send(url, _POLICY, "PUT", change), "Allowed", "Enabled")
     output.echo(f"Outgoing hooks are {'on' if policy['Enabled'] else 'off'}. Allowed:")
     for entry in policy["Allowed"] or ["nothing"]:
         output.echo(f"  {entry}")

@@ -8,7 +8,8 @@ import shlex
 import click
 
 from raftchat.cli import output
-from raftchat.cli.param_types import GivenPath, Number, PeerUrls, require_no_gaps
+from raftchat.cli.node_options import check_new_cluster, data_dir_of, new_cluster_option, new_id_option
+from raftchat.cli.param_types import GivenPath, Number
 from raftchat.cli.settings import option
 from raftchat.migration.importing import FORMATS, REPORT, Plan, import_exports
 
@@ -34,10 +35,8 @@ Exit codes: 0 done (what could not come along is listed), 2 wrong usage, 3 canno
 
 @click.command("import", epilog=EPILOG, short_help="Create a new cluster from Slack, Mattermost or an export.")
 @click.argument("sources", metavar="FORMAT FILE [[FORMAT] FILE]...", nargs=-1, required=True)
-@option("--id", "node_id", type=Number(1), default=1, help="The new node's id: its place in --cluster.")
-@option(
-    "--cluster", type=PeerUrls(), default="http://127.0.0.1:9021", help="Peer URLs of the new cluster, in order of id."
-)
+@new_id_option
+@new_cluster_option
 @option("--data-dir", type=GivenPath(file_okay=False), help="The new data directory.  [default: ./raft-chat-<id>]")
 @click.option("--epoch", type=Number(2, 2**53), help="The cluster's epoch.  [default: derived from the exports]")
 @click.option(
@@ -61,10 +60,8 @@ def import_(
     FORMAT is slack, mattermost, or jsonl for what `raft-chat export` wrote. FILE may be a ZIP or an unpacked folder.
     """
     output.setup_logging("import")
-    if node_id > len(cluster):
-        raise click.UsageError(f"--id {node_id} is outside --cluster, which names {len(cluster)}")
-    require_no_gaps(cluster)
-    target = data_dir or f"raft-chat-{node_id}"
+    check_new_cluster(node_id, cluster)
+    target = data_dir_of(data_dir, node_id)
     plan = Plan(_pairs(sources), target, node_id, cluster, epoch, passwords, download_files)
     with output.exit_on_error():
         made = import_exports(plan, output.progress, lambda found: output.echo(f"found:    {found}"))

@@ -47,7 +47,7 @@ def create(
     with api.exit_on_error():
         for room in rooms:
             lookalikes.refuse_lookalike(url, room)
-        made = api.one(url, api.send(url, "/invites", "POST", body), "ID", "URL", "ExpiresAt")
+        made = api.require_object(url, api.send(url, "/invites", "POST", body), "ID", "URL", "ExpiresAt")
     output.echo(str(made["URL"]))
     if qr:
         segno.make_qr(made["URL"]).terminal(sys.stderr, compact=True)
@@ -61,7 +61,7 @@ def list_invites(url: str, as_json: bool) -> None:
     """List the invites, newest first."""
     with api.exit_on_error():
         answer = api.ask(url, "/invites?list=true")
-        invites = api.each(url, answer, "ID", "State", "Used", "Uses", "ExpiresAt", "By", "Rooms")
+        invites = api.require_objects(url, answer, "ID", "State", "Used", "Uses", "ExpiresAt", "By", "Rooms")
     if as_json:
         click.echo(terminal.as_json(invites))
         return

@@ -50,8 +50,8 @@ def rooms(url: str, name: str) -> list[str]:
     try:
         if name in api.ask(url, f"/rooms?{urlencode({'prefix': name, 'limit': 1})}"):
             return []
-        mine = names.looks(name)
-        return [other for other in _all(url, "/rooms", ROOMS_PAGE) if names.looks(other) == mine and other != name]
+        wanted = names.looks(name)
+        return [other for other in _all(url, "/rooms", ROOMS_PAGE) if names.looks(other) == wanted and other != name]
     except api.RequestFailed:
         return []
 
@@ -69,8 +69,8 @@ def rooms_beginning(url: str, prefix: str) -> list[str]:
 def users(url: str, name: str) -> list[str]:
     """Accounts that look like `name`, for administrators. Names in another script are left out: possible impostors."""
     try:
-        mine = names.looks(name)
-        return [other for other in _all(url, "/users", USERS_PAGE) if names.looks(other) == mine]
+        wanted = names.looks(name)
+        return [other for other in _all(url, "/users", USERS_PAGE) if names.looks(other) == wanted]
     except api.RequestFailed:
         return []
 

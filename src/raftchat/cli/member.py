@@ -36,7 +36,7 @@ def member() -> None:
     """List and change the members of the cluster."""
 
 
-done_as_json = click.option("--json", "as_json", is_flag=True, help="Print the change as a JSON object.")
+json_option = click.option("--json", "as_json", is_flag=True, help="Print the change as a JSON object.")
 
 
 def _change(url: str, path: str, method: str = "POST", body: bytes = b"") -> None:
@@ -55,7 +55,7 @@ def _report(as_json: bool, text: str, done: dict[str, Any]) -> None:
 def list_members(url: str, as_json: bool) -> None:
     """List all members and their replication progress."""
     with api.exit_on_error():
-        info = api.one(url, api.ask(url, "/raft"), *STATUS_FIELDS)
+        info = api.require_object(url, api.ask(url, "/raft"), *STATUS_FIELDS)
     click.echo(terminal.as_json(info["Members"]) if as_json else table(info))
 
 
@@ -70,7 +70,7 @@ def list_members(url: str, as_json: bool) -> None:
     )
 )
 @api.url_option
-@done_as_json
+@json_option
 @click.argument("node", metavar="ID", type=NODE)
 @click.argument("peer_url", metavar="PEER_URL")
 @click.option("--learner", is_flag=True, help="Add it as a non-voting member that is not promoted automatically.")
@@ -87,7 +87,7 @@ def add(url: str, node: int, peer_url: str, learner: bool, as_json: bool) -> Non
 
 @member.command(epilog=example("raft-chat member remove 3"), short_help="Remove node ID permanently.")
 @api.url_option
-@done_as_json
+@json_option
 @click.argument("node", metavar="ID", type=NODE)
 def remove(url: str, node: int, as_json: bool) -> None:
     """Remove node ID. The node stops, and cannot start again as that member."""
@@ -97,7 +97,7 @@ def remove(url: str, node: int, as_json: bool) -> None:
 
 @member.command(epilog=example("raft-chat member promote 5"))
 @api.url_option
-@done_as_json
+@json_option
 @click.argument("node", metavar="ID", type=NODE)
 def promote(url: str, node: int, as_json: bool) -> None:
     """Make learner ID a voter, once it has caught up."""
@@ -107,7 +107,7 @@ def promote(url: str, node: int, as_json: bool) -> None:
 
 @member.command(epilog=example("raft-chat member demote 5"))
 @api.url_option
-@done_as_json
+@json_option
 @click.argument("node", metavar="ID", type=NODE)
 def demote(url: str, node: int, as_json: bool) -> None:
     """Make voter ID a learner."""
@@ -119,7 +119,7 @@ def demote(url: str, node: int, as_json: bool) -> None:
     epilog=example("raft-chat member transfer", "raft-chat member transfer 2"), short_help="Hand leadership over."
 )
 @api.url_option
-@done_as_json
+@json_option
 @click.argument("to", metavar="[ID]", type=NODE, required=False)
 def transfer(url: str, to: int | None, as_json: bool) -> None:
     """Hand leadership over to node ID, or to the most up-to-date voter."""

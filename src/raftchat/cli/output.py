@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import contextlib
 import logging
-import os
 import sys
 import time
 from collections.abc import Callable, Iterator
@@ -39,18 +38,18 @@ def exit_on_error() -> Iterator[None]:
     try:
         yield
     except NodeFailed as failure:
-        _end(failure.code, str(failure))
+        _exit(failure.code, str(failure))
     except (CorruptFile, CorruptLog) as error:
-        _end(CORRUPT, str(error))
+        _exit(CORRUPT, str(error))
     except (StorageError, LogError) as error:
-        _end(CANNOT_START, str(error))
+        _exit(CANNOT_START, str(error))
     except OSError as error:
-        _end(CANNOT_START, explain_os_error(error))
+        _exit(CANNOT_START, explain_os_error(error))
     except KeyboardInterrupt:
-        _end(RUNTIME, "Interrupted")
+        _exit(RUNTIME, "Interrupted")
 
 
-def _end(code: int, message: str) -> None:
+def _exit(code: int, message: str) -> None:
     log.error("%s", message)
     raise SystemExit(code)
 
@@ -63,17 +62,17 @@ def progress(what: str) -> Iterator[OnProgress]:
             yield on_progress
     else:
         log.info("%s", what)
-        yield _lines(what)
+        yield _log_lines(what)
 
 
-def _lines(what: str) -> OnProgress:
-    said = began = time.monotonic()
+def _log_lines(what: str) -> OnProgress:
+    logged = began = time.monotonic()
 
     def on_progress(done: int, total: int) -> None:
-        nonlocal said
+        nonlocal logged
         now = time.monotonic()
-        if now - said >= LOG_INTERVAL_S:
-            said = now
+        if now - logged >= LOG_INTERVAL_S:
+            logged = now
             left = round((now - began) * (total - done) / done) if done else None
             log.info("%s", what, extra={"bytes": done, "of_bytes": total, "seconds_left": left})
 
@@ -88,14 +87,14 @@ def _bar(what: str) -> Iterator[OnProgress]:
         return f"{format_size(done or 0)} of {format_size(total_bytes)}"
 
     with click.progressbar(length=1, label=as_text(what), item_show_func=shown, file=sys.stderr) as bar:
-        pending: Any = bar
+        state: Any = bar
 
         def on_progress(done: int, total: int) -> None:
             nonlocal total_bytes
             total_bytes = total
-            pending.length = max(total, 1)
-            if done > pending.pos:
-                pending.update(done - pending.pos, done)
+            state.length = max(total, 1)
+            if done > state.pos:
+                state.update(done - state.pos, done)
 
         yield on_progress
 
@@ -108,4 +107,4 @@ def echo(line: str, *, err: bool = False, is_bad: bool = False) -> None:
 
 def red(text: str) -> str:
     """Colour `text` if stdout is a terminal and NO_COLOR is not set (no-color.org)."""
-    return click.style(text, fg="red") if sys.stdout.isatty() and not os.environ.get("NO_COLOR") else text
+    return click.style(text, fg="red") if logs.is_coloured(sys.stdout) else text

@@ -183,12 +183,3 @@ class PeerUrls(click.ParamType):  # type: ignore[type-arg]  # generic only in ne
         if len({urlsplit(url).scheme for url in named}) > 1:
             self.fail("some are https:// and some http://; all nodes must use the same scheme", param, ctx)
         return urls
-
-
-def require_no_gaps(cluster: list[str]) -> None:
-    """Raise UsageError if the peer URLs of a new cluster have an empty place."""
-    if "" in cluster:
-        raise click.UsageError(
-            f"place {cluster.index('') + 1} in --cluster is empty, but a new cluster has no removed ids: name "
-            "every node's URL. (To wait for an existing cluster that does not answer now, use --join.)"
-        )

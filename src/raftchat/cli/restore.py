@@ -8,10 +8,11 @@ import shlex
 import click
 
 from raftchat.backup.restore import NewCluster
-from raftchat.backup.restore import restore as make_directory
+from raftchat.backup.restore import restore as restore_directory
 from raftchat.backup.uploaded_files import COPY_AGAIN
 from raftchat.cli import output
-from raftchat.cli.param_types import GivenPath, Number, PeerUrls, require_no_gaps
+from raftchat.cli.node_options import check_new_cluster, data_dir_of, new_cluster_option, new_id_option
+from raftchat.cli.param_types import GivenPath, Number
 from raftchat.cli.settings import option
 
 EPOCHS = 2**31
@@ -41,10 +42,8 @@ Exit codes: 0 done, 2 wrong usage, 3 cannot read or write, 4 the copy is corrupt
 
 @click.command(epilog=EPILOG, short_help="Create a new cluster from a copy.")
 @click.argument("source", metavar="SRC", type=GivenPath(exists=True, file_okay=False))
-@option("--id", "node_id", type=Number(1), default=1, help="The new node's id: its place in --cluster.")
-@option(
-    "--cluster", type=PeerUrls(), default="http://127.0.0.1:9021", help="Peer URLs of the new cluster, in order of id."
-)
+@new_id_option
+@new_cluster_option
 @option(
     "--data-dir",
     type=GivenPath(file_okay=False),
@@ -64,10 +63,8 @@ def restore(
 ) -> None:
     """Create the data directory for one node of a new cluster, with the messages, rooms and policies of a copy."""
     output.setup_logging("restore")
-    if node_id > len(cluster):
-        raise click.UsageError(f"--id {node_id} is outside --cluster, which names {len(cluster)}")
-    require_no_gaps(cluster)
-    target = data_dir or f"raft-chat-{node_id}"
+    check_new_cluster(node_id, cluster)
+    target = data_dir_of(data_dir, node_id)
     new = NewCluster(
         node_id,
         cluster,
@@ -76,7 +73,7 @@ def restore(
         retention=not no_retention,
     )
     with output.exit_on_error(), output.progress(f"Restoring {source}") as on_progress:
-        made = make_directory(source, target, new, on_progress, up_to_fault=up_to_fault)
+        made = restore_directory(source, target, new, on_progress, up_to_fault=up_to_fault)
     for fault in made.faults:
         output.echo(f"not used: {fault}")
     for loss in [*made.lost, *made.lost_files]:

@@ -42,8 +42,12 @@ def room() -> None:
     """List rooms, and manage private rooms and their members."""
 
 
-def path_of(name: str) -> str:
+def _path(name: str) -> str:
     return f"/rooms/{quote(name, safe='')}"
+
+
+def _member_path(name: str, user: str) -> str:
+    return f"{_path(name)}/members/{quote(user, safe='')}"
 
 
 @room.command(epilog=example("raft-chat room private board"))
@@ -53,7 +57,7 @@ def private(url: str, name: str) -> None:
     """Make NAME a private room, with you as its owner."""
     with api.exit_on_error():
         lookalikes.refuse_lookalike(url, name)
-        api.send(url, path_of(name), "PUT", {"Private": True})
+        api.send(url, _path(name), "PUT", {"Private": True})
     output.echo(f"{name} is private.")
 
 
@@ -64,7 +68,7 @@ def open_room(url: str, name: str) -> None:
     """Make NAME public again. It must have no messages."""
     with api.exit_on_error():
         lookalikes.refuse_lookalike(url, name)
-        api.send(url, path_of(name), "PUT", {"Private": False})
+        api.send(url, _path(name), "PUT", {"Private": False})
     output.echo(f"{name} is everybody's.")
 
 
@@ -87,12 +91,12 @@ def members(url: str, name: str, as_json: bool) -> None:
 def _members(url: str, name: str) -> list[dict[str, Any]]:
     """The members of the room, or of its only lookalike: a guess is harmless for a read. Raises RequestFailed."""
     try:
-        return api.each(url, api.ask(url, f"{path_of(name)}/members"), *MEMBER_FIELDS)
+        return api.require_objects(url, api.ask(url, f"{_path(name)}/members"), *MEMBER_FIELDS)
     except api.RequestFailed as error:
         others = lookalikes.rooms(url, name) if error.code == "room_not_found" else []
         if len(others) != 1:
             raise
-        found = api.each(url, api.ask(url, f"{path_of(others[0])}/members"), *MEMBER_FIELDS)
+        found = api.require_objects(url, api.ask(url, f"{_path(others[0])}/members"), *MEMBER_FIELDS)
         output.echo(
             f"There is no room {lookalikes.as_typed(name)}. These are in {lookalikes.as_typed(others[0])}:", err=True
         )
@@ -108,9 +112,7 @@ def let_in(url: str, name: str, user: str, owner: bool) -> None:
     """Add USER to the private room NAME."""
     with api.exit_on_error(), lookalikes.hints(url, room=name, user=user):
         role = {"Role": "owner" if owner else "member"}
-        member = api.one(
-            url, api.send(url, f"{path_of(name)}/members/{quote(user, safe='')}", "PUT", role), *MEMBER_FIELDS
-        )
+        member = api.require_object(url, api.send(url, _member_path(name, user), "PUT", role), *MEMBER_FIELDS)
     output.echo(f"{member['User']} is in {name}{' and owns it' if owner else ''}.")
 
 
@@ -121,7 +123,7 @@ def let_in(url: str, name: str, user: str, owner: bool) -> None:
 def take_out(url: str, name: str, user: str) -> None:
     """Remove USER from the private room NAME. Name yourself to leave."""
     with api.exit_on_error(), lookalikes.hints(url, room=name, user=user):
-        api.send(url, f"{path_of(name)}/members/{quote(user, safe='')}", "DELETE")
+        api.send(url, _member_path(name, user), "DELETE")
     output.echo(f"{user} is not in {name}.")
 
 
@@ -136,10 +138,10 @@ def list_rooms(url: str, prefix: str, as_json: bool) -> None:
         if as_json:
             rooms = [room for page in pages for room in page]
             click.echo(terminal.as_json(rooms))
-            are_any = bool(rooms)
+            has_rooms = bool(rooms)
         else:
-            are_any = _show(pages)
-        if not are_any and prefix and (others := lookalikes.rooms_beginning(url, prefix)):
+            has_rooms = _show(pages)
+        if not has_rooms and prefix and (others := lookalikes.rooms_beginning(url, prefix)):
             output.echo(
                 f"No room has this prefix. Did you mean {' or '.join(map(lookalikes.as_typed, others))}?", err=True
             )
@@ -147,15 +149,15 @@ def list_rooms(url: str, prefix: str, as_json: bool) -> None:
 
 def _show(pages: Iterator[list[dict[str, Any]]]) -> bool:
     """Print the table, and return whether it has any room."""
-    are_any = False
+    has_rooms = False
     for number, page in enumerate(pages):
         if number == 0:
             output.echo(f"{'MESSAGES':>10}  {'BYTES':>10}  {'LAST POSTED':<24}  NAME")
         for room in page:
             size, posted = format_size(room["Bytes"]), room["LastPostedAt"] or ""
             output.echo(f"{room['Messages']:>10}  {size:>10}  {posted:<24}  {lookalikes.as_shown(room['Name'])}")
-        are_any = are_any or bool(page)
-    return are_any
+        has_rooms = has_rooms or bool(page)
+    return has_rooms
 
 
 def _pages(url: str, prefix: str) -> Iterator[list[dict[str, Any]]]:
@@ -163,7 +165,7 @@ def _pages(url: str, prefix: str) -> Iterator[list[dict[str, Any]]]:
     more = True
     while more:
         answer, more = api.ask_page(url, f"/rooms?{urlencode(query)}")
-        page = api.each(url, answer, "Name", "Messages", "Bytes", "LastPostedAt")
+        page = api.require_objects(url, answer, "Name", "Messages", "Bytes", "LastPostedAt")
         yield page
         if not page:
             return

@@ -56,7 +56,7 @@ def search(url: str, query: tuple[str, ...], limit: int, as_json: bool) -> None:
 def _results(url: str, query: str, limit: int) -> Iterator[dict[str, Any]]:
     given = {"q": query, "limit": limit, "utc_offset": time.localtime().tm_gmtoff // 60}
     for page in api.ask_pages(url, f"/search?{urlencode(given, errors='replace')}"):
-        yield from api.each(url, page, "RoomName", "Post", "Marks")
+        yield from api.require_objects(url, page, "RoomName", "Post", "Marks")
 
 
 def _line(found: dict[str, Any]) -> str:

@@ -105,8 +105,8 @@ def write_token(token: str, path: str | None) -> None:
     if _is_special_file(path):
         own = _descriptor(path)
         # Duplicate the descriptor: reopening would truncate its file, or write from the start.
-        with open(path if own is None else os.dup(own), "w") as there:
-            there.write(token + "\n")
+        with open(path if own is None else os.dup(own), "w") as file:
+            file.write(token + "\n")
         return
     # Create a new file, because others may be able to read an existing one. Replace a link's target, not the link.
     path = os.path.realpath(path)

@@ -14,6 +14,7 @@ import sys
 import time
 from collections.abc import Iterator
 from datetime import timedelta
+from functools import partial
 from typing import TYPE_CHECKING, Any, TextIO
 from urllib.parse import urlsplit
 
@@ -21,7 +22,8 @@ import click
 
 from raftchat.certificates import BadCertificate, server_context
 from raftchat.cli import local_nodes
-from raftchat.cli.param_types import Duration, GivenPath, Hosts, Number, PeerUrls, PublicUrls, require_no_gaps
+from raftchat.cli.node_options import DEFAULT_CLUSTER, DEFAULT_PORT, data_dir_of, require_no_gaps
+from raftchat.cli.param_types import Duration, GivenPath, Hosts, Number, PeerUrls, PublicUrls
 from raftchat.cli.serve_options import (
     PEER_EPILOG,
     STORE_EPILOG,
@@ -88,7 +90,7 @@ taken, another node's directory, a newer format, a permission), 4 corrupt data, 
 @option(
     "--cluster",
     type=PeerUrls(),
-    default="http://127.0.0.1:9021",
+    default=DEFAULT_CLUSTER,
     help="Peer URLs of all members, in order of id. This node listens for peers on its own URL. Leave the places of"
     " removed ids empty: URL1,URL2,,URL4. Once a node has a data directory, only its own place matters.",
 )
@@ -98,7 +100,9 @@ taken, another node's directory, a newer format, a permission), 4 corrupt data, 
     help="Never create a cluster: wait until the other nodes in --cluster have added this node. Without this flag, a "
     "node also joins their cluster if it already exists.",
 )
-@option("--port", type=Number(0, 65535), default=9121, help="Port of the HTTP API and web client; 0: any free port.")
+@option(
+    "--port", type=Number(0, 65535), default=DEFAULT_PORT, help="Port of the HTTP API and web client; 0: any free port."
+)
 @option(
     "--host",
     "hosts",
@@ -207,7 +211,7 @@ def serve(
     logs.set_node_id(node_id)
     logs.setup("node", log_format=log_format, level=log_level)
     warn_of_unknown(serve, os.environ)
-    data_dir = os.path.abspath(data_dir or f"raft-chat-{node_id}")
+    data_dir = os.path.abspath(data_dir_of(data_dir, node_id))
     tls = _tls_files(tls_cert, tls_key)
     peer_files = peer_files_of(cluster, cluster_key_file, peer_cert, peer_key, peer_ca)
     with _failures_logged(node_id):
@@ -215,46 +219,55 @@ def serve(
         if tls is not None:
             server_context(*tls)
         with _lock_directory(data_dir) as lock:
-            ask = _ask_as(node_id, security)
-            stored = ownership.examine(data_dir, node_id, cluster, ask)
-            if stored is None and not join and "" in cluster:
-                # Gaps are valid only in an existing cluster: this may be a member that lost its directory.
-                join = _has_begun(cluster, node_id, ask)
-                require_no_gaps(cluster if not join else [])
-            peer = _bind_peer(cluster, node_id, hosts, port, security)
-            http = _bind_http(hosts, port)
-            log.info("Listening", extra={"peers": shown(peer), "clients": shown(http)})
-            if stored is None and join:
-                _join(data_dir, node_id, cluster, ask)
-            elif stored is None:
-                ownership.bootstrap(data_dir, node_id, cluster)
+            peer, http = _bind_and_initialize(data_dir, node_id, cluster, hosts, port, security, join=join)
             scheme = "http" if tls is None else "https"
-
-            def announced() -> contextlib.AbstractContextManager[None]:
-                mine = identity.load(data_dir)
-                return local_nodes.announced("" if mine is None else mine.cluster_id, node_id, scheme, http)
-
-            code = run_node(
-                NodeSettings(
-                    node_id=node_id,
-                    data_dir=data_dir,
-                    workers=workers,
-                    url=_url(scheme, hosts[0], http[0].getsockname()[1]),
-                    http=http,
-                    peer=peer,
-                    announced=announced,
-                    cluster=cluster,
-                    lock_fd=lock.fd,
-                    config=config,
-                    log_format=log_format,
-                    log_level=log_level,
-                    environ=os.environ,
-                    peer_files=peer_files,
-                    tls=tls,
-                    on_progress=progress_bar("Receiving", sys.stderr) if shows_bar else None,
-                )
+            settings = NodeSettings(
+                node_id=node_id,
+                data_dir=data_dir,
+                workers=workers,
+                url=_url(scheme, hosts[0], http[0].getsockname()[1]),
+                http=http,
+                peer=peer,
+                announced=partial(_announced, data_dir, node_id, scheme, http),
+                cluster=cluster,
+                lock_fd=lock.fd,
+                config=config,
+                log_format=log_format,
+                log_level=log_level,
+                environ=os.environ,
+                peer_files=peer_files,
+                tls=tls,
+                on_progress=progress_bar("Receiving", sys.stderr) if shows_bar else None,
             )
-    raise SystemExit(code)
+            raise SystemExit(run_node(settings))
+
+
+def _bind_and_initialize(
+    data_dir: str, node_id: int, cluster: list[str], hosts: list[str], port: int, security: PeerSecurity, *, join: bool
+) -> tuple[list[socket.socket], list[socket.socket]]:
+    """Returns the peer and HTTP sockets. A new directory is initialized only once they are bound. Raises NodeFailed."""
+    ask = _ask_as(node_id, security)
+    is_new = ownership.examine(data_dir, node_id, cluster, ask) is None
+    if is_new and not join and "" in cluster:
+        # Gaps are valid only in an existing cluster: this may be a member that lost its directory.
+        join = _has_begun(cluster, node_id, ask)
+        if not join:
+            require_no_gaps(cluster)
+    peer = _bind_peer(cluster, node_id, hosts, port, security)
+    http = _bind_http(hosts, port)
+    log.info("Listening", extra={"peers": shown(peer), "clients": shown(http)})
+    if is_new and join:
+        _join(data_dir, node_id, cluster, ask)
+    elif is_new:
+        ownership.bootstrap(data_dir, node_id, cluster)
+    return peer, http
+
+
+def _announced(
+    data_dir: str, node_id: int, scheme: str, http: list[socket.socket]
+) -> contextlib.AbstractContextManager[None]:
+    stored = identity.load(data_dir)
+    return local_nodes.announced("" if stored is None else stored.cluster_id, node_id, scheme, http)
 
 
 def check_id(node_id: int, cluster: list[str]) -> None:

@@ -35,34 +35,34 @@ def limit_options(function: F) -> F:
 def store_options(function: F) -> F:
     """Add the storage options. The command receives them under the field names of `Config`."""
     limits = Config()
-    at_first = "Only for a new cluster's first policy (first day, first 10000 entries); later: PUT /retention."
+    first_policy_only = "Only for a new cluster's first policy (first day, first 10000 entries); later: PUT /retention."
     for add in reversed(
         [
-            option("--max-age", "initial_max_age_ms", type=Age(), help=f"Remove older messages. {at_first}"),
+            option("--max-age", "initial_max_age_ms", type=Age(), help=f"Remove older messages. {first_policy_only}"),
             option(
                 "--max-messages",
                 "initial_max_messages",
                 type=Number(1),
-                help=f"Remove the oldest messages beyond this number, across all rooms. {at_first}",
+                help=f"Remove the oldest messages beyond this number, across all rooms. {first_policy_only}",
             ),
             option(
                 "--max-bytes",
                 "initial_max_bytes",
                 type=PositiveSize(),
-                help=f"Remove the oldest messages beyond this total size. {at_first}",
+                help=f"Remove the oldest messages beyond this total size. {first_policy_only}",
             ),
             option(
                 "--max-rooms",
                 "initial_max_rooms",
                 type=Number(1),
-                help=f"Beyond this number of rooms, remove those longest without a post. {at_first}",
+                help=f"Beyond this number of rooms, remove those longest without a post. {first_policy_only}",
             ),
             option(
                 "--empty-room-age",
                 "initial_empty_room_age_ms",
                 type=Age(),
                 help="Remove a room that is empty for this long.  "
-                f"[default: {format_duration(EMPTY_ROOM_AGE_DEFAULT_MS)}] {at_first}",
+                f"[default: {format_duration(EMPTY_ROOM_AGE_DEFAULT_MS)}] {first_policy_only}",
             ),
             option(
                 "--max-upload",

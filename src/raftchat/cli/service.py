@@ -19,7 +19,7 @@ from raftchat import text_files
 from raftchat.cli import output, systemd
 from raftchat.cli.param_types import GivenPath
 from raftchat.cli.serve import check_id, serve
-from raftchat.cli.settings import letters
+from raftchat.cli.settings import normalized_name
 from raftchat.console.exits import NodeFailed
 from raftchat.peers import key_file
 
@@ -123,10 +123,10 @@ def _stored() -> dict[str, Any]:
         written = tomllib.loads(text_files.read(str(systemd.CONFIG)))
     except (text_files.Unreadable, tomllib.TOMLDecodeError) as error:
         raise click.ClickException(f"{systemd.CONFIG}: {error}") from None
-    spelled = {letters(name): name for name in NODE_OPTIONS}
-    if unknown := [name for name in written if letters(name) not in spelled]:
+    spelled = {normalized_name(name): name for name in NODE_OPTIONS}
+    if unknown := [name for name in written if normalized_name(name) not in spelled]:
         raise click.ClickException(f"{systemd.CONFIG}: there is no option {unknown[0]!r}")
-    return {spelled[letters(name)]: value for name, value in written.items()}
+    return {spelled[normalized_name(name)]: value for name, value in written.items()}
 
 
 def _named(given: dict[str, str | bool | None]) -> dict[str, Any]:
@@ -180,7 +180,7 @@ def _install(texts: dict[Path, str], key: bytes | None, data_dir: Path) -> None:
     new = [name for name in (systemd.NODE, systemd.TIMER) if not (systemd.UNIT_DIRECTORY / name).exists()]
     user = systemd.account()
     for directory in (data_dir, systemd.BACKUPS):
-        systemd.give_directory(directory, user)
+        systemd.create_owned_directory(directory, user)
     contents = {path: text.encode() for path, text in texts.items()} | ({systemd.KEY: key} if key else {})
     for path, data in contents.items():
         only_for = user if path == systemd.KEY else None

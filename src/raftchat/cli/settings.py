@@ -90,12 +90,12 @@ def _read(ctx: click.Context, param: click.Parameter, path: str | None) -> None:
         for p in ctx.command.params
         if isinstance(p, click.Option) and p.name is not None and _key(p) not in ("config", "help")
     }
-    spelled = {letters(key): key for key in known}
+    spelled = {normalized_name(key): key for key in known}
     settings: dict[str, Any] = {}
     places: dict[str, str] = {}
     for written, value in values.items():
         place = f"{written!r} in {path}, line {_line_of(written, text)}"
-        key = spelled.get(letters(written))
+        key = spelled.get(normalized_name(written))
         if key is None:
             raise click.BadParameter(f"{path}: {_unknown(written, value, known)}", ctx, param)
         name = known[key]
@@ -111,7 +111,7 @@ def _key(parameter: click.Parameter) -> str:
     return parameter.opts[0].lstrip("-")
 
 
-def letters(key: str) -> str:
+def normalized_name(key: str) -> str:
     """Normalise an option's name, so that `data-dir`, `data_dir` and `DataDir` are equal."""
     return re.sub("[-_ ]", "", key).lower()
 
@@ -126,8 +126,8 @@ def _unknown(key: str, value: Any, known: Mapping[str, str]) -> str:
     if isinstance(value, dict):
         return f"options belong at the top of the file, not in a table: take out the line [{key}]"
     near = difflib.get_close_matches(key.lower(), known, 1)
-    meant = f" (did you mean {near[0]!r}?)" if near else ""
-    return f"there is no option {key!r}{meant}; there are {', '.join(sorted(known))}"
+    suggestion = f" (did you mean {near[0]!r}?)" if near else ""
+    return f"there is no option {key!r}{suggestion}; there are {', '.join(sorted(known))}"
 
 
 def _hint(text: str, error: str) -> str:

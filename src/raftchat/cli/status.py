@@ -44,7 +44,7 @@ def status(url: str, as_json: bool, watch: bool) -> None:
     with contextlib.suppress(KeyboardInterrupt):  # Ctrl-C ends --watch.
         while True:
             try:
-                info = api.one(url, api.ask(url, "/raft"), *STATUS_FIELDS)
+                info = api.require_object(url, api.ask(url, "/raft"), *STATUS_FIELDS)
                 text = terminal.as_json(info) if as_json else table(info)
                 code = 0 if info["Leader"] else RUNTIME
             except api.RequestFailed as error:
@@ -64,7 +64,7 @@ def status(url: str, as_json: bool, watch: bool) -> None:
 def _guest_status(url: str) -> str:
     """The status that needs no login, so that an operator in a hurry needs no token."""
     try:
-        ready = api.one(url, api.ask(url, "/readyz", as_guest=True), "Leader", "Term", "CommitIndex")
+        ready = api.require_object(url, api.ask(url, "/readyz", as_guest=True), "Leader", "Term", "CommitIndex")
     except api.RequestFailed as error:
         return str(error)
     return (

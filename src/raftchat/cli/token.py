@@ -45,7 +45,7 @@ def _account_path(user: str | None) -> str:
 
 def _with_token(url: str, answer: Any) -> dict[str, Any]:
     """Return `answer` if its token is safe for stdout and headers. Otherwise raise RequestFailed."""
-    found = api.one(url, answer, "Token", "ExpiresAt")
+    found = api.require_object(url, answer, "Token", "ExpiresAt")
     if not re.fullmatch(r"[!-~]+", str(found["Token"])):
         raise api.RequestFailed(f"the server at {url} is not raft-chat")
     return found
@@ -118,7 +118,7 @@ def list_tokens(url: str, user: str | None, as_json: bool) -> None:
     """List the sessions and tokens of an account."""
     with api.exit_on_error(), lookalikes.hints(url, user=user):
         answer = api.ask(url, f"{_account_path(user)}/sessions")
-        sessions = api.each(url, answer, "ID", "Kind", "Label", "Rooms", "ExpiresAt", "Current")
+        sessions = api.require_objects(url, answer, "ID", "Kind", "Label", "Rooms", "ExpiresAt", "Current")
     if as_json:
         click.echo(terminal.as_json(sessions))
         return

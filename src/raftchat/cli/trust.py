@@ -41,7 +41,7 @@ def trust(directory: str) -> None:
             raise StorageError(f"{directory} is not the data directory of a node: it has no identity file")
         with closing(DirectoryLock(directory)):
             trusted = incarnation.trust(directory)
-            _give_to_owner(directory)
+            _chown_to_owner(directory)
     click.echo(
         f"{directory}: the node counts as soon as it is started"
         if trusted
@@ -49,7 +49,7 @@ def trust(directory: str) -> None:
     )
 
 
-def _give_to_owner(directory: str) -> None:
+def _chown_to_owner(directory: str) -> None:
     """When run as root, give the written files to the directory's owner."""
     if os.geteuid() == 0:
         owner = os.stat(directory)

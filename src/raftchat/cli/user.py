@@ -64,7 +64,7 @@ def list_users(url: str, as_json: bool) -> None:
         while page is None or len(page) == PAGE:
             query = {"limit": PAGE} | ({"after": users[-1]["User"]} if users else {})
             answer = api.ask(url, f"/users?{urlencode(query)}")
-            page = api.each(url, answer, "User", "Role", "Disabled", "Sessions", "CreatedAt")
+            page = api.require_objects(url, answer, "User", "Role", "Disabled", "Sessions", "CreatedAt")
             users += page
     if as_json:
         click.echo(terminal.as_json(users))

@@ -7,7 +7,7 @@ from dataclasses import asdict
 import click
 
 from raftchat.backup.verify import Finding, Report
-from raftchat.backup.verify import verify as read_everything
+from raftchat.backup.verify import verify as verify_directory
 from raftchat.chat.errors import NewerState
 from raftchat.chat.state import ChatState
 from raftchat.cli import output
@@ -39,7 +39,7 @@ def verify(directory: str, as_json: bool) -> None:
     """
     output.setup_logging("verify")
     with output.exit_on_error(), output.progress(f"Reading {directory}") as on_progress:
-        report = read_everything(directory, on_progress, oldest_message)
+        report = verify_directory(directory, on_progress, oldest_message)
     click.echo(_json(report) if as_json else _text(report))
     raise SystemExit(_code(report))
 

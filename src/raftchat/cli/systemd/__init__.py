@@ -93,7 +93,7 @@ def write(path: Path, data: bytes, only_for: pwd.struct_passwd | None = None) ->
     os.replace(file.name, path)
 
 
-def give_directory(path: Path, user: pwd.struct_passwd) -> None:
+def create_owned_directory(path: Path, user: pwd.struct_passwd) -> None:
     """Create it for the account. One that holds anything keeps its owner: a mistyped path must do no harm."""
     path.mkdir(parents=True, exist_ok=True)
     if not set(os.listdir(path)) - {"lost+found"}:
