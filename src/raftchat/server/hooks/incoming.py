@@ -30,8 +30,8 @@ from raftchat.server.http.json_body import json_of
 from raftchat.server.http.problems import Problem, refused_body, void_change
 from raftchat.server.http.query import whole_number
 from raftchat.server.routes.idempotency import key_parameter
+from raftchat.server.routes.message_members import conversation_members
 from raftchat.server.routes.post import commit_post, idempotency_key
-from raftchat.server.routes.post_members import talk_members
 from raftchat.server.services.services import Services
 
 HOOK_ID = api.path("id", api.INDEX | api.ID)
@@ -83,7 +83,9 @@ async def _post_to_hook(services: Services, request: Request) -> Response:
     }
     if not body["Message"]:
         raise refused_body(Refused("message_empty", "The payload has no text, blocks or attachments to show."))
-    value = post_value(body, config, talk_members(services, hook.key, body) | {"Hook": _hook_member(hook, payload)})
+    value = post_value(
+        body, config, conversation_members(services, hook.key, body) | {"Hook": _hook_member(hook, payload)}
+    )
     await commit_post(services, None, Command(KIND_POST, hook.key, value), key)
     # Senders compare the body with exactly these two bytes.
     return Response(b"ok", media_type="text/plain", headers=text_headers(api_headers(services)))

@@ -31,8 +31,8 @@ from raftchat.server.http.body import read_object
 from raftchat.server.http.problems import Problem, refused_body, void_change
 from raftchat.server.http.query import INDEX_MAX, whole_number
 from raftchat.server.routes.idempotency import key_parameter, keyed_record
+from raftchat.server.routes.message_members import conversation_members, find_message
 from raftchat.server.routes.post import failed, idempotency_key, text_shape
-from raftchat.server.routes.post_members import find_message, talk_members
 from raftchat.server.routes.request import query_of, room_of
 from raftchat.server.services.services import Services
 
@@ -106,7 +106,7 @@ async def _edit_message(services: Services, request: Request) -> Response:
     if not _is_author(services, session, found):
         raise Problem("not_author", "Only the account that posted a message may edit it.")
     text = body.get("Message")
-    members = found.members | {"Mentions": [], "EditedAt": ""} | talk_members(services, key, {"Message": text})
+    members = found.members | {"Mentions": [], "EditedAt": ""} | conversation_members(services, key, {"Message": text})
     try:
         command = edit_message(key, message_id, session.account.id, found.user, text, services.config, members)
     except Refused as refused:

@@ -30,7 +30,7 @@ from raftchat.server.http.api import Json
 from raftchat.server.http.problems import Problem, unreadable
 from raftchat.server.http.query import INDEX_MAX, Query
 from raftchat.server.http.security import API_HEADERS
-from raftchat.server.routes.post_members import served_shapes
+from raftchat.server.routes.message_members import served_schemas
 from raftchat.server.services.services import Services
 
 log = logging.getLogger(__name__)
@@ -237,12 +237,10 @@ def _link(request: PageRequest, page: Page) -> bytes:
 
 @api.schemas
 def _schemas(config: Config) -> Json:
-    edited = {"description": "Only of a message that was edited: the time of the last edit."}
     text = {"type": "string", "maxLength": config.message_size_max_bytes, "description": "Empty only with `Files`."}
     message = api.shape(
         {"ID": api.ID, "PostedAt": api.TIME, "User": api.name_shape(config), "Message": text},
-        EditedAt=api.TIME | edited,
-        **served_shapes(),
+        **served_schemas(),
         **_conversation_shapes(),
     )
     return {"Message": message}

@@ -34,7 +34,12 @@ from raftchat.server.http.problems import Problem, failed_post, refused_body
 from raftchat.server.http.query import whole_number
 from raftchat.server.http.security import API_HEADERS
 from raftchat.server.routes.idempotency import check_key, key_parameter, keyed_record, settled
-from raftchat.server.routes.post_members import given_shapes, needs_preparing, prepared, talk_members
+from raftchat.server.routes.message_members import (
+    conversation_members,
+    needs_preparing,
+    posted_schemas,
+    prepare_members,
+)
 from raftchat.server.services.services import Services
 
 CREATED: Headers = [(b"content-type", b"application/json"), *API_HEADERS]
@@ -75,7 +80,7 @@ def value_of_post(
 ) -> bytes:
     """Check a post's decoded body and the client's rights in room `key`. Returns the record's value. Raises Problem.
 
-    The client's account joins the room. `members`: the result of `prepared`, if the body needs that.
+    The client's account joins the room. `members`: the result of `prepare_members`, if the body needs that.
     """
     if session is not None:
         require_room(session, key)
@@ -84,7 +89,7 @@ def value_of_post(
     if services.replica.state.access.rooms:
         require_seen(services, session, key)
     if members is not None:
-        members = {**talk_members(services, key, body), **members}
+        members = {**conversation_members(services, key, body), **members}
     try:
         value = post_value(body, services.config, members)
     except Refused as refused:
@@ -100,7 +105,7 @@ async def command_of_post(services: Services, key: bytes, body: Any, session: Se
     members = None
     if needs_preparing(body):
         await services.settle(local=False, min_index=0)
-        members = await prepared(services, key, body, session)
+        members = await prepare_members(services, key, body, session)
     else:
         await seen_or_settled(services, session, key)
     return Command(KIND_POST, key, value_of_post(services, key, body, session, members))
@@ -212,7 +217,9 @@ async def _post_message(services: Services, scope: Scope, receive: Receive, send
 def _schemas(config: Config) -> Json:
     user = {"description": "Missing: the account's name. A guest has to give one."}
     return {
-        "NewMessage": api.shape({"Message": text_shape(config)}, User=api.name_shape(config) | user, **given_shapes()),
+        "NewMessage": api.shape(
+            {"Message": text_shape(config)}, User=api.name_shape(config) | user, **posted_schemas()
+        ),
         "Posted": api.shape(
             {"ID": api.ID, "PostedAt": api.TIME | {"description": "By the leader's clock. It never goes back."}}
         ),

@@ -19,8 +19,8 @@ from raftchat.chat.text import room_key
 from raftchat.ipc.outcome import Failure, Outcome, Posted
 from raftchat.server.http.problems import Problem, refused_name
 from raftchat.server.routes.idempotency import check_key, is_settled, keyed_record, settled
+from raftchat.server.routes.message_members import needs_preparing, prepare_members
 from raftchat.server.routes.post import failed, value_of_post
-from raftchat.server.routes.post_members import needs_preparing, prepared
 from raftchat.server.services.hub import Sink
 from raftchat.server.services.services import Services
 from raftchat.server.services.socket_login import SocketLogin
@@ -140,7 +140,7 @@ class SocketPosts:
         body, members = parsed(post.frame), None
         if post.needs_preparing and not self._login.revoked:
             try:
-                members = await prepared(self._services, post.room, body, self._login.session)
+                members = await prepare_members(self._services, post.room, body, self._login.session)
             except Problem as problem:
                 self._end(post.key, problem)
                 return

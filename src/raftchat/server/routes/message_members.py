@@ -1,6 +1,10 @@
-"""Resolves what a post has besides its author and text (`chat.message.MEMBERS`), for REST and WebSockets alike.
+"""The members (fields) of a message in the API: their OpenAPI schemas, and how a post gets their values.
 
-Programs may post back what they were served, so members that do not apply are left out, not refused.
+A new member of `chat.message.MEMBERS` needs an entry in `served_schemas`, and in `posted_schemas` if clients send it.
+`conversation_members` sets it from the body and the state; `prepare_members` does if that has to wait.
+
+REST and WebSockets share this. Programs may post back what they were served, so members that do not apply are left
+out, not refused.
 """
 
 from __future__ import annotations
@@ -24,7 +28,7 @@ _LEVEL_WAIT_MS = 300
 """A new cluster reaches its level within this time. During an upgrade the post goes without members, as it used to."""
 
 
-def given_shapes() -> dict[str, Json]:
+def posted_schemas() -> dict[str, Json]:
     """The schemas of the members that a client may post."""
     return {
         "ReplyTo": {"description": "The ID of the message that this answers. Left out unless it is in this room."},
@@ -32,13 +36,14 @@ def given_shapes() -> dict[str, Json]:
     }
 
 
-def served_shapes() -> dict[str, Json]:
-    """The schemas of the members as they are served."""
+def served_schemas() -> dict[str, Json]:
+    """The schemas of all `MEMBERS`, as they are served."""
     mentions = (
         "`here`, `all`, and the accounts that could read the room, if the text has them after `@`, in any case,"
         f" outside code and links. The first {MENTIONS_MAX} `@` count."
     )
     return {
+        "EditedAt": api.TIME | {"description": "Only of a message that was edited: the time of the last edit."},
         "ReplyTo": api.ID | {"description": "The message that this answers. It may be gone by now."},
         "Thread": api.ID | {"description": "Of a reply: the first message of its thread."},
         "Mentions": {"type": "array", "items": {"type": "string"}, "description": mentions},
@@ -51,14 +56,16 @@ def served_shapes() -> dict[str, Json]:
 def needs_preparing(body: Any) -> bool:
     """Whether this decoded body refers to something that may just have been made through another node.
 
-    Then the worker must catch up with the leader and call `prepared`.
+    Then the worker must catch up with the leader and call `prepare_members`.
     """
     if type(body) is not dict:
         return False
     return "ReplyTo" in body or names_files(body) or (type(text := body.get("Message")) is str and may_mention(text))
 
 
-async def prepared(services: Services, key: bytes, body: dict[str, Any], session: Session | None) -> dict[str, Any]:
+async def prepare_members(
+    services: Services, key: bytes, body: dict[str, Any], session: Session | None
+) -> dict[str, Any]:
     """Do all that a post must wait for. Returns the members that result from it. Raises Problem."""
     require_room(session, key)
     require_seen(services, session, key)
@@ -74,7 +81,7 @@ async def prepared(services: Services, key: bytes, body: dict[str, Any], session
     return members
 
 
-def talk_members(services: Services, key: bytes, body: dict[str, Any]) -> dict[str, Any]:
+def conversation_members(services: Services, key: bytes, body: dict[str, Any]) -> dict[str, Any]:
     """`ReplyTo`, `Thread` and `Mentions` of a post to the room `key`. Raises Problem `unreadable`."""
     state = services.replica.state
     members: dict[str, Any] = {}
@@ -85,11 +92,11 @@ def talk_members(services: Services, key: bytes, body: dict[str, Any]) -> dict[s
         # A thread ends when retention removes its first message.
         members = {"ReplyTo": parent, "Thread": root if root >= state.rooms[key].floor else parent}
     if type(text := body.get("Message")) is str and "@" in text:
-        members["Mentions"] = mentioned(state, key, text)
+        members["Mentions"] = _mentions(state, key, text)
     return members
 
 
-def mentioned(state: ChatState, key: bytes, text: str) -> list[str]:
+def _mentions(state: ChatState, key: bytes, text: str) -> list[str]:
     """The `Mentions` of a text in the room `key`."""
     readers: set[str] = set(EVERYBODY)
 
