@@ -28,7 +28,7 @@ from raftchat.units import format_duration
 
 PAGE = Path(__file__).resolve().parents[1] / "docs" / "reference.md"
 METHODS = ("get", "post", "put", "patch", "delete")
-FINER = {
+CODE_GROUPS = {
     "invalid_body": "several, of a body",
     "invalid_name": "several, of a name",
     "outcome_unknown_keyed": "`outcome_unknown`, with an `Idempotency-Key`",
@@ -66,7 +66,7 @@ def plain(text: str) -> str:
 
 
 def page() -> str:
-    described = document(config.Config())
+    spec = document(config.Config())
     lines = [
         "# Reference",
         "",
@@ -76,9 +76,9 @@ def page() -> str:
             "[Every request](#every-request) · [Routes](#routes) · [Bodies](#bodies) · [Errors](#errors) ·"
             " [Commands](#commands) · [Environment](#environment) · [Limits](#limits) · [Metrics](#metrics)"
         ),
-        *requests(described),
-        *routes(described),
-        *bodies(described),
+        *requests(spec),
+        *routes(spec),
+        *bodies(spec),
         *errors(),
         *commands(),
         "## Environment",
@@ -86,28 +86,28 @@ def page() -> str:
         *table("variable", "meaning", rows=([f"`{name}`", meaning] for name, meaning in ENVIRONMENT.items())),
         *limits(),
         "## Metrics",
-        *table("metric", "type", "meaning", rows=measured()),
+        *table("metric", "type", "meaning", rows=metric_rows()),
     ]
     spaced = re.sub(r"^(#+ .*)$", r"\n\1\n", "\n".join(lines), flags=re.M)
     return re.sub(r"\n{3,}", "\n\n", spaced).strip() + "\n"
 
 
-def requests(described: Json) -> Iterator[str]:
+def requests(spec: Json) -> Iterator[str]:
     yield "## Every request"
-    facts = re.findall(r"^- \*\*(.*?)\*\*: (.*)$", described["info"]["description"], re.M)
-    security = described["components"]["securitySchemes"].values()
+    facts = re.findall(r"^- \*\*(.*?)\*\*: (.*)$", spec["info"]["description"], re.M)
+    security = spec["components"]["securitySchemes"].values()
     names = [f"Cookie `{scheme['name']}`" if "name" in scheme else "`Authorization: Bearer`" for scheme in security]
     facts += [(name, scheme["description"]) for name, scheme in zip(names, security, strict=True)]
-    headers = described["components"]["headers"]
+    headers = spec["components"]["headers"]
     spelled = {"RaftIndex": "X-Raft-Index", "RetryAfter": "Retry-After"}
     facts += [(f"`{spelled.get(name, name)}`", header["description"]) for name, header in headers.items()]
     yield from table("subject", "facts", rows=facts)
 
 
-def operations(described: Json) -> Iterator[tuple[str, str, Json, list[Json]]]:
+def operations(spec: Json) -> Iterator[tuple[str, str, Json, list[Json]]]:
     """Path, method, operation, and all its parameters."""
-    components = described["components"]["parameters"]
-    for path, item in described["paths"].items():
+    components = spec["components"]["parameters"]
+    for path, item in spec["paths"].items():
         for method in METHODS:
             if method in item:
                 given = [*item.get("parameters", ()), *item[method].get("parameters", ())]
@@ -115,13 +115,13 @@ def operations(described: Json) -> Iterator[tuple[str, str, Json, list[Json]]]:
                 yield path, method.upper(), item[method], given
 
 
-def routes(described: Json) -> Iterator[str]:
-    every = sorted(operations(described), key=lambda one: _place(one[0]))
+def routes(spec: Json) -> Iterator[str]:
+    every = sorted(operations(spec), key=lambda one: _route_order(one[0]))
     yield "## Routes"
     used = Counter(str(parameter) for _, _, _, given in every for parameter in given)
-    every_kind = {str(one): one for _, _, _, given in every for one in given}
-    names = Counter((one["name"], one["in"]) for one in every_kind.values())
-    common = {key: one for key, one in every_kind.items() if used[key] > 2 and names[one["name"], one["in"]] == 1}
+    distinct = {str(one): one for _, _, _, given in every for one in given}
+    names = Counter((one["name"], one["in"]) for one in distinct.values())
+    common = {key: one for key, one in distinct.items() if used[key] > 2 and names[one["name"], one["in"]] == 1}
     yield ""
     yield "Parameters that several routes have:"
     yield from table("parameter", "type", "meaning", rows=map(_parameter, common.values()))
@@ -133,11 +133,13 @@ def routes(described: Json) -> Iterator[str]:
         if own:
             yield from table("parameter", "type", "meaning", rows=map(_parameter, own))
         yield ""
-        yield from _ends(operation, [f"`{one['name']}`" for one in given if str(one) in common and one["in"] != "path"])
+        yield from _body_and_responses(
+            operation, [f"`{one['name']}`" for one in given if str(one) in common and one["in"] != "path"]
+        )
         yield ""
 
 
-def _place(path: str) -> tuple[bool, bool, str]:
+def _route_order(path: str) -> tuple[bool, bool, str]:
     """Rooms first, then the others by name; what machines ask comes last."""
     return (
         path in ("/", "/livez", "/readyz", "/metrics", "/openapi.json", "/{room}"),
@@ -149,27 +151,31 @@ def _place(path: str) -> tuple[bool, bool, str]:
 def _parameter(parameter: Json) -> list[str]:
     where = {"header": ", a header", "path": ", in the path"}.get(parameter["in"], "")
     shape = parameter["schema"]
-    return [f"`{parameter['name']}`{where}", kind(shape), parameter.get("description") or shape.get("description", "")]
+    return [
+        f"`{parameter['name']}`{where}",
+        type_text(shape),
+        parameter.get("description") or shape.get("description", ""),
+    ]
 
 
-def _ends(operation: Json, common: list[str]) -> Iterator[str]:
+def _body_and_responses(operation: Json, common: list[str]) -> Iterator[str]:
     if common:
         yield f"- Also: {', '.join(common)}"
     if "requestBody" in operation:
         body = operation["requestBody"]
-        shapes = [kind(content["schema"]) for content in body["content"].values()]
+        shapes = [type_text(content["schema"]) for content in body["content"].values()]
         yield f"- Body: {body.get('description') or ', '.join(shapes)}"
     problems = []
     for status, answer in operation["responses"].items():
         if "$ref" in answer:
             problems.append(status)
             continue
-        shapes = [kind(content["schema"]) for content in answer.get("content", {}).values()]
-        told = [*([] if shapes and answer["description"] in ("OK", "Done") else [answer["description"]]), *shapes]
+        shapes = [type_text(content["schema"]) for content in answer.get("content", {}).values()]
+        parts = [*([] if shapes and answer["description"] in ("OK", "Done") else [answer["description"]]), *shapes]
         headers = {
             name: header["description"] for name, header in answer.get("headers", {}).items() if "$ref" not in header
         }
-        yield " ".join([f"- {status}: {': '.join(told)}.", *(f"`{name}`: {text}" for name, text in headers.items())])
+        yield " ".join([f"- {status}: {': '.join(parts)}.", *(f"`{name}`: {text}" for name, text in headers.items())])
     if problems:
         yield f"- [Errors](#errors): {', '.join(problems)}"
 
@@ -178,36 +184,36 @@ def _name(reference: Json) -> str:
     return str(reference["$ref"].rpartition("/")[2])
 
 
-def kind(shape: Json) -> str:
+def type_text(shape: Json) -> str:
     """The type of a value, with its range and default."""
     if "$ref" in shape:
         return f"[{_name(shape)}](#{_name(shape).lower()})"
     if "oneOf" in shape:
-        return " or ".join(kind(one) for one in shape["oneOf"])
+        return " or ".join(type_text(one) for one in shape["oneOf"])
     if "const" in shape:
         return f"`{str(shape['const']).lower()}`"
     if "enum" in shape:
-        told = ", ".join("null" if value is None else f"`{value}`" for value in shape["enum"])
+        text = ", ".join("null" if value is None else f"`{value}`" for value in shape["enum"])
     else:
         types = shape.get("type", "anything")
-        told = types if isinstance(types, str) else ", ".join(types)
+        text = types if isinstance(types, str) else ", ".join(types)
         if "items" in shape:
-            told = told.replace("array", f"array of {kind(shape['items'])}")
+            text = text.replace("array", f"array of {type_text(shape['items'])}")
         if "format" in shape and shape["format"] != "password":
-            told = "date and time" if told == "string" else told.replace("string", "date and time")
+            text = "date and time" if text == "string" else text.replace("string", "date and time")
     least, most = shape.get("minimum"), shape.get("maximum")
     if most is not None and most < 2**50:
-        told += f" from {least} to {most}"
+        text += f" from {least} to {most}"
     elif least:
-        told += f" from {least}"
-    return told + (f"; default `{str(shape['default']).lower()}`" if shape.get("default") not in (None, "") else "")
+        text += f" from {least}"
+    return text + (f"; default `{str(shape['default']).lower()}`" if shape.get("default") not in (None, "") else "")
 
 
-def bodies(described: Json) -> Iterator[str]:
+def bodies(spec: Json) -> Iterator[str]:
     yield "## Bodies"
     yield ""
     yield "Members in *italics* may be missing."
-    for name, shape in sorted(described["components"]["schemas"].items()):
+    for name, shape in sorted(spec["components"]["schemas"].items()):
         yield ""
         yield f"### {name}"
         yield ""
@@ -217,8 +223,12 @@ def bodies(described: Json) -> Iterator[str]:
 
 def _members(shape: Json, before: str = "") -> Iterator[list[str]]:
     for name, member in shape.get("properties", {}).items():
-        told = f"`{before}{name}`"
-        yield [told if name in shape.get("required", ()) else f"*{told}*", kind(member), member.get("description", "")]
+        text = f"`{before}{name}`"
+        yield [
+            text if name in shape.get("required", ()) else f"*{text}*",
+            type_text(member),
+            member.get("description", ""),
+        ]
         yield from _members(member, f"{before}{name}.")
         yield from _members(member.get("items", {}), f"{before}{name}[].")
 
@@ -226,7 +236,7 @@ def _members(shape: Json, before: str = "") -> Iterator[list[str]]:
 def errors() -> Iterator[str]:
     yield "## Errors"
     rows = [
-        [str(status), FINER.get(code, f"`{code}`"), "yes" if retryable else "", meaning]
+        [str(status), CODE_GROUPS.get(code, f"`{code}`"), "yes" if retryable else "", meaning]
         for code, (status, retryable, meaning) in sorted(KINDS.items(), key=lambda item: item[1].status)
     ]
     yield from table("status", "`code`", "retryable", "meaning", rows=rows)
@@ -279,12 +289,12 @@ def _options(context: click.Context) -> list[list[str]]:
     return [_option(*record) for record in records if record is not None]
 
 
-def _option(name: str, told: str) -> list[str]:
+def _option(name: str, text: str) -> list[str]:
     """What stands in brackets in its help gets a column of its own."""
-    given = re.findall(r"\s*\[(?:default: )?([^\]]*)\]", told)
-    told = re.sub(r"\s*\[[^\]]*\]", "", told)
+    given = re.findall(r"\s*\[(?:default: )?([^\]]*)\]", text)
+    text = re.sub(r"\s*\[[^\]]*\]", "", text)
     ranges = re.sub(r"(\d+)<=x<=(\d+)", r"\1 to \2", re.sub(r"x>=(\d+)", r"from \1", "; ".join(given)))
-    return [f"`{name}`", plain(ranges), plain(told)]
+    return [f"`{name}`", plain(ranges), plain(text)]
 
 
 def _epilog(command: click.Command) -> list[str]:
@@ -314,8 +324,8 @@ def limits() -> Iterator[str]:
             assert isinstance(below.value, ast.Constant)
             if name in options:
                 continue
-            told = [f"`{name}`", value(name, getattr(values, name)), str(below.value.value)]
-            rows.setdefault(groups[limit.lineno - 1], []).append(told)
+            row = [f"`{name}`", value(name, getattr(values, name)), str(below.value.value)]
+            rows.setdefault(groups[limit.lineno - 1], []).append(row)
     yield "## Limits"
     yield ""
     yield "These are fixed. Options set others: see `raft-chat serve`."
@@ -339,7 +349,7 @@ def value(name: str, number: Any) -> str:
     return f"{number:,}"
 
 
-def measured() -> Iterator[list[str]]:
+def metric_rows() -> Iterator[list[str]]:
     for metric in metrics.every():
         name = metric.name + "_total" * (metric.type == "counter")
         labels = {label for sample in metric.samples for label in sample.labels} - {"le"}

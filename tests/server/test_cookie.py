@@ -14,8 +14,8 @@ import pytest
 from websockets.exceptions import InvalidStatus
 from websockets.sync.client import connect
 
-from raftchat.server.http import arrival
-from raftchat.server.http.arrival import tls_before
+from raftchat.server.http import host_and_tls
+from raftchat.server.http.host_and_tls import is_tls_at_proxy
 from tests.certificates import Authority
 from tests.server.support import Worker, read_answer, running
 from tests.server.test_login import FAST, PASSWORD, bearer, login, member
@@ -76,8 +76,8 @@ def test_a_proxy_is_believed_on_this_machine_and_elsewhere_what_was_configured(
     headers: dict[str, str], near: bool, far: bool
 ) -> None:
     head = [(name.lower().encode(), value.encode()) for name, value in headers.items()]
-    assert tls_before(CONFIG, head, near=True) is near
-    assert tls_before(CONFIG, head, near=False) is far
+    assert is_tls_at_proxy(CONFIG, head, near=True) is near
+    assert is_tls_at_proxy(CONFIG, head, near=False) is far
 
 
 def test_over_plain_http_the_cookie_has_no_prefix(worker: Worker) -> None:
@@ -188,7 +188,7 @@ def test_what_a_proxy_says_is_not_remembered_for_others(
 ) -> None:
     """Heads that came before are not parsed again, and this one means one thing here and another from elsewhere."""
     near = [near_first]
-    monkeypatch.setattr(arrival, "is_near", lambda host: near[0])
+    monkeypatch.setattr(host_and_tls, "is_local_address", lambda host: near[0])
     with running(tmp_path, config=replace(CONFIG, auth="required")) as worker:
         alice = member(worker, "alice", Role="admin")
         lines = ["GET /rooms/a HTTP/1.1", "Host: x", "X-Forwarded-Proto: https", f"Cookie: raftchat={alice}", "", ""]

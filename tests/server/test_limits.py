@@ -19,7 +19,7 @@ from raftchat.config import Config
 from raftchat.ipc.frames import Refusal
 from raftchat.server import server
 from raftchat.server.http import limits
-from raftchat.server.http.limits import Connections, PostLimit, RegistrationLimit, is_near, who
+from raftchat.server.http.limits import Connections, PostLimit, RegistrationLimit, address_key, is_local_address
 from tests.certificates import Authority
 from tests.server.support import Worker, read_answer, running, wait_for
 from tests.server.test_login import bearer, login, member, register
@@ -38,12 +38,12 @@ from tests.server.test_posts import problem
     ],
 )
 def test_who_counts_as_one(one: str, other: str, same: bool) -> None:
-    assert (who(one) == who(other)) is same
+    assert (address_key(one) == address_key(other)) is same
 
 
 def test_only_this_machine_is_near() -> None:
     near = ["127.0.0.1", "127.9.9.9", "::1", "::ffff:127.0.0.1", ""]
-    assert [host for host in (*near, "10.0.0.1", "::ffff:10.0.0.1", "2001:db8::1") if is_near(host)] == near
+    assert [host for host in (*near, "10.0.0.1", "::ffff:10.0.0.1", "2001:db8::1") if is_local_address(host)] == near
 
 
 def test_counts_go_up_and_down_and_nothing_is_left() -> None:

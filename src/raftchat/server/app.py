@@ -24,8 +24,8 @@ from raftchat.server.access.identity import (
     identify,
     is_current,
     session_of,
+    session_or_guest,
     token_invalid,
-    visitor,
 )
 from raftchat.server.access.origins import SAFE_METHODS, preflight_headers, require_origin, with_cors
 from raftchat.server.access.respond import Headers, api_headers, respond, text_headers
@@ -104,7 +104,7 @@ class App:
         if access is Access.LOGIN or scope["method"] == "OPTIONS":
             return None
         credential = credential_in(services, scope)
-        scope[SESSION] = session = await visitor(services, credential, to_change=to_change)
+        scope[SESSION] = session = await session_or_guest(services, credential, to_change=to_change)
         if access is not Access.GUESTS and not administers_as_guest(services, scope):
             require_login(services, session)
         return None if session is None else credential

@@ -18,7 +18,7 @@ from raftchat.chat.rooms.access_commands import RoomRole, note
 from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.identity import session_of
 from raftchat.server.access.rights import login_required, refuse_api_token
-from raftchat.server.http.arrival import is_tls
+from raftchat.server.http.host_and_tls import is_tls
 from raftchat.server.http.problems import Problem
 from raftchat.server.http.query import Query
 from raftchat.server.services.services import Services

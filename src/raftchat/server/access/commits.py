@@ -10,7 +10,7 @@ from raftchat.chat.account_commands import bind_to_session
 from raftchat.chat.accounts import Session
 from raftchat.chat.commands import Command
 from raftchat.ipc.outcome import Failure, Outcome, Posted
-from raftchat.server.http.problems import failed_change, void_change
+from raftchat.server.http.problems import failed_change, refused_command
 from raftchat.server.services.services import Services
 
 _Record = TypeVar("_Record")
@@ -58,5 +58,5 @@ async def commit_account_change(services: Services, session: Session | None, com
 
     posted = await commit_change(services, command, read_refusal)
     if refusal is not None:
-        raise void_change(refusal)
+        raise refused_command(refusal)
     return posted.id

@@ -16,7 +16,6 @@ from typing import NamedTuple
 from starlette.types import Scope
 
 from raftchat.chat.accounts import Session
-from raftchat.server.http.arrival import comes_by_tls
 from raftchat.server.http.cookies import (
     GUEST,
     Headers,
@@ -27,6 +26,7 @@ from raftchat.server.http.cookies import (
     set_cookies,
     tokens_of,
 )
+from raftchat.server.http.host_and_tls import uses_tls
 from raftchat.server.http.problems import Problem
 from raftchat.server.services.page_logins import is_alive
 from raftchat.server.services.services import Services
@@ -88,19 +88,19 @@ def credential_of(headers: Iterable[tuple[bytes, bytes]], *, https: bool, cluste
 
 def credential_in(services: Services, scope: Scope) -> Credential | None:
     """The credential of a request or a WebSocket handshake."""
-    https = comes_by_tls(services.config, scope)
+    https = uses_tls(services.config, scope)
     return credential_of(scope["headers"], https=https, cluster_id=services.replica.cluster_id)
 
 
 def cookies_in(services: Services, scope: Scope) -> dict[bytes, tuple[bytes, ...]]:
     """Token → names of the request's cookies that carry it."""
-    https = comes_by_tls(services.config, scope)
+    https = uses_tls(services.config, scope)
     return tokens_of(scope["headers"], https=https, cluster_id=services.replica.cluster_id)
 
 
 def login_cookies(services: Services, scope: Scope, token: str, age_s: int) -> Headers:
     """The headers that store a token in the client's cookies."""
-    https = comes_by_tls(services.config, scope)
+    https = uses_tls(services.config, scope)
     return set_cookies(token, https=https, cluster_id=services.replica.cluster_id, age_s=age_s)
 
 
@@ -119,14 +119,14 @@ def forget_cookies(credential: Credential | None, ended: Session | None = None) 
     return headers
 
 
-def known(services: Services, credential: Credential) -> Session | None:
+def live_session(services: Services, credential: Credential) -> Session | None:
     """The credential's live session; None if there is none, or this worker has not applied it yet."""
     # No generator here: this runs for every logged-in request on the fast path.
     replica = services.replica
     session = replica.state.accounts.sessions.get(credential.digest)
     if session is not None and is_alive(replica, session):
         return session
-    return None if credential.fallback is None else known(services, credential.fallback)
+    return None if credential.fallback is None else live_session(services, credential.fallback)
 
 
 def _stored_sessions(services: Services, credential: Credential) -> Iterator[Session]:
@@ -145,16 +145,18 @@ async def identify(services: Services, credential: Credential, *, to_change: boo
     An unknown token may just have been created through another node, so this worker catches up first. It also does so
     for a write (`to_change`), unless `Replica.caught_up`. Reads check again when they are answered (`is_current`).
     """
-    session = known(services, credential)
+    session = live_session(services, credential)
     if session is None or (to_change and not services.replica.caught_up):
         await services.settle(local=False, min_index=0)
-        session = known(services, credential)
+        session = live_session(services, credential)
     if session is None:
         raise token_invalid(credential, next(_stored_sessions(services, credential), None))
     return session
 
 
-async def visitor(services: Services, credential: Credential | None, *, to_change: bool = False) -> Session | None:
+async def session_or_guest(
+    services: Services, credential: Credential | None, *, to_change: bool = False
+) -> Session | None:
     """The client's session; None for a guest. Raises Problem as `identify` does."""
     if credential is None:
         return None

@@ -15,7 +15,7 @@ from starlette.types import Scope
 from raftchat.chat.errors import Refused
 from raftchat.chat.names import alike
 from raftchat.ipc.frames import WHO_SIZE_BYTES
-from raftchat.server.http.limits import is_near, who
+from raftchat.server.http.limits import address_key, is_local_address
 from raftchat.server.http.problems import Problem, no_leader
 from raftchat.server.services.services import Services
 
@@ -40,10 +40,10 @@ class Attempt:
 
 async def begin_attempt(services: Services, name: str, scope: Scope) -> Attempt:
     """To be called before a password is compared. Raises Problem: `too_many_logins`, `passwords_busy`, `no_leader`."""
-    services.passwords.require_room()
+    services.passwords.require_capacity()
     client = scope.get("client")
     host = str(client[0]) if client is not None else ""
-    attempt = Attempt(services, _account(name), _digest(who(host)), is_near(host))
+    attempt = Attempt(services, _account(name), _digest(address_key(host)), is_local_address(host))
     try:
         wait_ms = await services.link.attempt(
             attempt.account, attempt.address, near=attempt.near, timeout_ms=services.config.request_timeout_ms

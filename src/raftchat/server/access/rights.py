@@ -51,13 +51,13 @@ def require_all_rooms(session: Session | None) -> None:
         raise Problem("room_forbidden", "This token is limited to certain rooms.")
 
 
-def require_seen(services: Services, session: Session | None, key: bytes) -> None:
+def require_visible(services: Services, session: Session | None, key: bytes) -> None:
     """Raises Problem `room_private` if the room is private and the poster is not a member."""
     if services.visibility.is_hidden(session, key):
         raise Problem("room_private", "This is a private room: only its members may post there.")
 
 
-async def seen_or_settled(services: Services, session: Session | None, key: bytes) -> None:
+async def settle_if_hidden(services: Services, session: Session | None, key: bytes) -> None:
     """Catch up before a post to a private room is refused: the poster may just have become a member.
 
     Raises Problem `token_invalid`, and those of `settle`.

@@ -13,7 +13,7 @@ from http import HTTPStatus
 from typing import Any, Protocol
 
 from raftchat.chat.accounts import Session
-from raftchat.server.access.identity import Credential, known, visitor
+from raftchat.server.access.identity import Credential, live_session, session_or_guest
 from raftchat.server.access.respond import Headers
 from raftchat.server.access.rights import require_login
 from raftchat.server.http.problems import Problem, internal_error
@@ -93,7 +93,7 @@ class FastCycle:
         """Handle the complete request. It is answered exactly once, now or later."""
         try:
             credential = self._credential
-            session = None if credential is None else known(self._services, credential)
+            session = None if credential is None else live_session(self._services, credential)
             if (credential is not None and session is None) or (self.changes and not self._services.replica.caught_up):
                 # The loop keeps only a weak reference to the task.
                 self._identifying = asyncio.get_running_loop().create_task(self._identify(credential))
@@ -105,7 +105,7 @@ class FastCycle:
     async def _identify(self, credential: Credential | None) -> None:
         try:
             await self._services.wait_started(to_change=self.changes)
-            session = await visitor(self._services, credential)
+            session = await session_or_guest(self._services, credential)
             require_login(self._services, session)
             self._run(session)
         except Exception as error:

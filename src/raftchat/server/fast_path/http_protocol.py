@@ -18,8 +18,8 @@ from uvicorn.protocols.http.httptools_impl import HttpToolsProtocol
 from raftchat.config import Config
 from raftchat.server.fast_path.cycle import CycleSelector, FastCycle, MakeCycle, lines, status_line
 from raftchat.server.fast_path.request_head_cache import RequestHeadCache
-from raftchat.server.http.arrival import require_host
 from raftchat.server.http.body import IS_UPLOAD, TRANSPORT
+from raftchat.server.http.host_and_tls import require_host
 from raftchat.server.http.limits import Connections
 from raftchat.server.http.problems import Problem
 from raftchat.server.http.security import API_HEADERS, Headers

@@ -6,7 +6,7 @@ import asyncio
 from functools import partial
 
 from raftchat.chat.accounts import Session
-from raftchat.server.access.identity import Credential, is_current, known, token_invalid
+from raftchat.server.access.identity import Credential, is_current, live_session, token_invalid
 from raftchat.server.access.rights import require_room
 from raftchat.server.fast_path.cycle import ANSWER, NO_EVENT, Connection, FastCycle, MakeCycle, lines
 from raftchat.server.http.problems import Problem, no_leader
@@ -101,7 +101,7 @@ def page_head(
 
     def session_now() -> Session | None:
         """Raises Problem."""
-        session = None if credential is None else known(services, credential)
+        session = None if credential is None else live_session(services, credential)
         if credential is not None and session is None:
             raise token_invalid(credential)
         require_room(session, request.key)

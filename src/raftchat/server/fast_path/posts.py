@@ -11,8 +11,8 @@ from raftchat.chat.commands import KIND_POST
 from raftchat.chat.errors import Refused
 from raftchat.chat.text import check_user
 from raftchat.ipc.outcome import Failure, Outcome
-from raftchat.server.access.identity import Credential, known
-from raftchat.server.access.rights import require_name, require_room, require_seen
+from raftchat.server.access.identity import Credential, live_session
+from raftchat.server.access.rights import require_name, require_room, require_visible
 from raftchat.server.fast_path.cycle import NO_EVENT, Connection, FastCycle, lines
 from raftchat.server.fast_path.request_head_cache import RequestHeadCache
 from raftchat.server.http.json_body import json_of
@@ -101,7 +101,7 @@ def fast_posts(services: Services, head_cache: RequestHeadCache) -> FastPosts:
             user = name.decode()
             check_user(user, config)
             require_room(session, key)
-            require_seen(services, session, key)
+            require_visible(services, session, key)
             require_name(services, user, session)
         except (UnicodeDecodeError, Refused, Problem):
             return False
@@ -115,7 +115,7 @@ def fast_posts(services: Services, head_cache: RequestHeadCache) -> FastPosts:
     return FastPosts(
         head_cache.find,
         services.link,
-        partial(known, services),
+        partial(live_session, services),
         may_post,
         end,
         services.counters.observe_posts,

@@ -8,7 +8,7 @@ from raftchat.server.access.identity import Credential, credential_of
 from raftchat.server.fast_path.cycle import Connection, CycleSelector, MakeCycle
 from raftchat.server.fast_path.pages import page_head
 from raftchat.server.fast_path.posts import post_head
-from raftchat.server.http.arrival import is_tls, tls_before
+from raftchat.server.http.host_and_tls import is_tls, is_tls_at_proxy
 from raftchat.server.http.query import whole_number
 from raftchat.server.routes.messages import Pages
 from raftchat.server.services.services import Services
@@ -36,7 +36,7 @@ def cycle_selector(services: Services) -> CycleSelector:
 
     def credential_in(protocol: Connection, *, near: bool) -> Credential | None:
         headers = protocol.headers
-        https = is_tls(protocol.scheme) or tls_before(config, headers, near=near)
+        https = is_tls(protocol.scheme) or is_tls_at_proxy(config, headers, near=near)
         return credential_of(headers, https=https, cluster_id=replica.cluster_id)
 
     def select_cycle(protocol: Connection) -> MakeCycle | None:

@@ -16,12 +16,12 @@ from raftchat.server.access.identity import is_current, session_of
 from raftchat.server.access.origins import header_of
 from raftchat.server.access.respond import api_headers
 from raftchat.server.files.headers import content_headers, has_tag, wanted_range
-from raftchat.server.files.rights import readable
+from raftchat.server.files.rights import readable_file
 from raftchat.server.http.body import TRANSPORT
-from raftchat.server.http.problems import Problem, void_change
+from raftchat.server.http.problems import Problem, refused_command
 from raftchat.server.services.services import Services
 
-FOR_EVER = b"private, max-age=31536000, immutable"
+_IMMUTABLE = b"private, max-age=31536000, immutable"
 
 
 class _Pieces:
@@ -46,7 +46,7 @@ class _Pieces:
         request = {"Want": "piece", "Hash": self._digest, "Offset": part.start, "Size": len(part)}
         holding, data = await self._services.link.files(request)
         if holding is not Holding.STORED or not self._accepts(data, part):
-            raise void_change("file_unavailable")
+            raise refused_command("file_unavailable")
         return data
 
     def _read(self, part: range) -> bytes | None:
@@ -75,7 +75,9 @@ class _Pieces:
 class Download(Response):
     """Raises Problem before the first byte. After that, a failure or a lost right breaks the connection."""
 
-    def __init__(self, services: Services, file: Attachment, *, as_attachment: bool, caching: bytes = FOR_EVER) -> None:
+    def __init__(
+        self, services: Services, file: Attachment, *, as_attachment: bool, caching: bytes = _IMMUTABLE
+    ) -> None:
         super().__init__()
         self._services = services
         self._file = file
@@ -124,6 +126,9 @@ class Download(Response):
 
     async def _next(self, scope: Scope, pieces: _Pieces) -> bytes:
         data, session = await pieces.next(), session_of(scope)
-        if not is_current(self._services, session) or readable(self._services, session, self._file["Hash"]) is None:
-            raise void_change("file_not_found")
+        if (
+            not is_current(self._services, session)
+            or readable_file(self._services, session, self._file["Hash"]) is None
+        ):
+            raise refused_command("file_not_found")
         return data

@@ -10,7 +10,7 @@ from starlette.types import Scope
 
 from raftchat.chat.errors import Refused
 from raftchat.server.access.origins import header_of
-from raftchat.server.files.receiving import IncomingFile, Reception
+from raftchat.server.files.receiving import IncomingFile, IncomingFiles
 from raftchat.server.http.problems import Problem
 
 _PARTS_MAX = 100
@@ -65,21 +65,21 @@ class _Parts:
         self.is_complete = True
 
 
-async def read_form(reception: Reception, boundary: bytes, files_max: int, text_max_bytes: int) -> dict[str, str]:
+async def read_form(upload: IncomingFiles, boundary: bytes, files_max: int, text_max_bytes: int) -> dict[str, str]:
     """The fields that are not files. The files are in `reception.files`. Raises Problem, Refused, OSError."""
     try:
-        return await _read(reception, _Parts(boundary), files_max, text_max_bytes)
+        return await _read(upload, _Parts(boundary), files_max, text_max_bytes)
     except Refused:
         raise
     except ValueError as error:
         raise Problem("invalid_form", f"The form cannot be read: {str(error)[:200]}.") from None
 
 
-async def _read(reception: Reception, parts: _Parts, files_max: int, text_max_bytes: int) -> dict[str, str]:
+async def _read(upload: IncomingFiles, parts: _Parts, files_max: int, text_max_bytes: int) -> dict[str, str]:
     fields: dict[bytes, bytearray] = {}
     part: IncomingFile | bytearray = bytearray()
     size_bytes = 0
-    async for data in reception.body(text_max_bytes):
+    async for data in upload.body(text_max_bytes):
         parts.parser.write(data)
         while parts.events:
             event = parts.events.popleft()
@@ -87,9 +87,9 @@ async def _read(reception: Reception, parts: _Parts, files_max: int, text_max_by
                 _, options = parse_options_header(event.get(b"content-disposition"))
                 if not (escaped := options.get(b"filename")):
                     part = fields[options.get(b"name", b"")] = bytearray()
-                elif len(reception.files) < files_max:
+                elif len(upload.files) < files_max:
                     name = _ESCAPED.sub(lambda found: bytes([int(found[1], 16)]), escaped).decode(errors="replace")
-                    part = reception.begin_file(name, event.get(b"content-type", b"").decode("latin-1"))
+                    part = upload.begin_file(name, event.get(b"content-type", b"").decode("latin-1"))
                 else:
                     raise Refused("files_too_many", f"The form has too many files; the limit is {files_max}.")
             elif isinstance(part, bytearray):
@@ -97,7 +97,7 @@ async def _read(reception: Reception, parts: _Parts, files_max: int, text_max_by
             else:
                 await (part.finish() if event is None else part.add(event))
         size_bytes += len(data)
-        if size_bytes - sum(file.size_bytes for file in reception.files) > text_max_bytes:
+        if size_bytes - sum(file.size_bytes for file in upload.files) > text_max_bytes:
             raise Problem("body_too_large", f"Without its files, a form has at most {text_max_bytes} bytes.")
     if not parts.is_complete:
         raise ValueError("it ends before its last boundary")

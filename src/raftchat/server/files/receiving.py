@@ -18,7 +18,7 @@ from raftchat.datadir.file_store import STEP_BYTES, NewFile
 from raftchat.server.access.identity import session_of
 from raftchat.server.access.origins import header_of
 from raftchat.server.http.body import IS_UPLOAD, ClientGone, closing_headers, require_unencoded
-from raftchat.server.http.limits import who
+from raftchat.server.http.limits import address_key
 from raftchat.server.http.problems import Problem, refused_body
 from raftchat.server.http.query import whole_number
 from raftchat.server.services.services import Services
@@ -47,7 +47,7 @@ class IncomingFile:
         self._handed_bytes = 0
         self._writing: asyncio.Future[Any] | None = None
 
-    def described(self) -> Attachment:
+    def attachment(self) -> Attachment:
         kind = media_type(self.name, self._declared_type, self.head)
         return {"Hash": self.digest, "Name": self.name, "Type": kind, "Size": self.size_bytes}
 
@@ -92,7 +92,7 @@ class IncomingFile:
             self.digest, self.path = self._file.finish(), self._file.path
 
 
-class Reception:
+class IncomingFiles:
     """The files of one request. Together they have at most `max_bytes`."""
 
     def __init__(self, services: Services, scope: Scope, receive: Receive, max_bytes: int) -> None:
@@ -147,13 +147,13 @@ def declared_size(scope: Scope) -> int:
 
 
 @asynccontextmanager
-async def receiving(services: Services, scope: Scope, receive: Receive, max_bytes: int) -> AsyncIterator[Reception]:
+async def receiving(services: Services, scope: Scope, receive: Receive, max_bytes: int) -> AsyncIterator[IncomingFiles]:
     """Removes the temporary files at the end, and turns the block's Refused and OSError into Problem."""
-    session, reception = session_of(scope), Reception(services, scope, receive, max_bytes)
-    client = who(str((scope.get("client") or [""])[0])) if session is None else session.account.id
+    session, upload = session_of(scope), IncomingFiles(services, scope, receive, max_bytes)
+    client = address_key(str((scope.get("client") or [""])[0])) if session is None else session.account.id
     with services.files.uploading(client):
         try:
-            yield reception
+            yield upload
         except Refused as refused:
             raise refused_body(refused) from None
         except OSError as error:
@@ -163,5 +163,5 @@ async def receiving(services: Services, scope: Scope, receive: Receive, max_byte
             log.error("An upload cannot be written: %s", error)
             raise Problem("file_not_stored", "This node cannot write the file. Try another node.") from None
         finally:
-            for file in reception.files:
+            for file in upload.files:
                 await file.close()

@@ -29,7 +29,9 @@ def own_upload(services: Services, session: Session | None, digest: str, *, post
     return {"Hash": digest, "Name": upload.name, "Type": upload.media_type, "Size": upload.size_bytes}
 
 
-def readable(services: Services, session: Session | None, digest: str, name: str | None = None) -> Attachment | None:
+def readable_file(
+    services: Services, session: Session | None, digest: str, name: str | None = None
+) -> Attachment | None:
     """A file that the client may download, as it was posted under `name` if it was. Raises Problem `unreadable`."""
     found = None
     for file in islice(_in_messages(services, session, digest), _EXAMINED_MAX):
@@ -49,10 +51,10 @@ def _in_messages(services: Services, session: Session | None, digest: str) -> It
     for key in references.rooms_of(digest):
         for message_id in references.messages_of(key, digest) if services.visibility.sees(session, key) else ():
             try:
-                said = services.replica.said(key, message_id) or {}
+                fields = services.replica.said(key, message_id) or {}
             except Exception as error:
                 raise unreadable() from error
-            for file in said.get("Files", ()):
+            for file in fields.get("Files", ()):
                 if file["Hash"] == digest:
                     yield {name: file[name] for name in ("Hash", "Name", "Type", "Size")}
                 elif file.get("Preview") == digest:

@@ -13,8 +13,8 @@ from raftchat.chat.files.references import REFERENCES_MAX
 from raftchat.chat.files.uploads import GUESTS
 from raftchat.ipc.file_requests import Holding
 from raftchat.server.files.receiving import IncomingFile
-from raftchat.server.files.rights import own_upload, readable
-from raftchat.server.http.problems import Problem, refused_body, void_change
+from raftchat.server.files.rights import own_upload, readable_file
+from raftchat.server.http.problems import Problem, refused_body, refused_command
 from raftchat.server.services.services import Services
 from raftchat.units import format_size
 
@@ -34,7 +34,7 @@ async def named_files(services: Services, session: Session | None, key: bytes, g
         files = [_resolved(services, session, chosen_by_client(each)) for each in given]
     except Refused as refused:
         raise refused_body(refused) from None
-    require_allowance(services, key, files)
+    require_file_limits(services, key, files)
     await store_on_majority(services, named=sizes_of(files))
     return files
 
@@ -42,25 +42,25 @@ async def named_files(services: Services, session: Session | None, key: bytes, g
 def _resolved(services: Services, session: Session | None, chosen: Attachment) -> Attachment:
     def find(digest: str) -> Attachment:
         file = own_upload(services, session, digest, posted_too=True)
-        if (file := file or readable(services, session, digest, chosen.get("Name"))) is None:
-            raise void_change("file_unknown")
+        if (file := file or readable_file(services, session, digest, chosen.get("Name"))) is None:
+            raise refused_command("file_unknown")
         return file
 
     preview = {"PreviewSize": find(chosen["Preview"])["Size"]} if "Preview" in chosen else {}
     return find(chosen["Hash"]) | chosen | preview
 
 
-def require_allowance(services: Services, key: bytes, files: list[Attachment]) -> None:
+def require_file_limits(services: Services, key: bytes, files: list[Attachment]) -> None:
     """Raises Problem `too_many_files`, or `file_too_large` if retention would remove these files at once."""
     state, sizes = services.replica.state, sizes_of(files)
     if sizes and len(state.files.references) + len(sizes) > REFERENCES_MAX:
-        raise void_change("too_many_files")
+        raise refused_command("too_many_files")
     for policy in (state.policies.rooms.get(key), state.policies.cluster):
         if policy is not None and policy.max_file_bytes is not None and sum(sizes.values()) > policy.max_file_bytes:
             raise Problem("file_too_large", f"Retention keeps only {format_size(policy.max_file_bytes)} of files here.")
 
 
-def require_quota(services: Services, uploader: Session | None, size_bytes: int) -> None:
+def require_upload_quota(services: Services, uploader: Session | None, size_bytes: int) -> None:
     """Raises Problem `too_many_uploads` if the account has too much that it has not posted."""
     config, now_ms = services.config, services.replica.log_time_ms
     account = GUESTS if uploader is None else uploader.account.id
@@ -68,7 +68,7 @@ def require_quota(services: Services, uploader: Session | None, size_bytes: int)
     sizes = [upload.size_bytes for upload in waiting if upload.account == account and upload.expires_ms > now_ms]
     total_bytes = sum(sizes) + min(size_bytes, config.upload_max_bytes)
     if len(sizes) >= config.unposted_max or total_bytes > max(config.unposted_max_bytes, config.upload_max_bytes):
-        raise void_change("too_many_uploads")
+        raise refused_command("too_many_uploads")
 
 
 async def store_on_majority(services: Services, new: Sequence[IncomingFile] = (), named: Iterable[str] = ()) -> None:
@@ -78,7 +78,7 @@ async def store_on_majority(services: Services, new: Sequence[IncomingFile] = ()
     if holding is Holding.DISK_FULL:
         raise Problem("disk_full", "The disks of a majority of the nodes have no space for this file.")
     if holding is not Holding.STORED:
-        raise void_change("file_unknown" if holding is Holding.NOWHERE and not new else "file_not_stored")
+        raise refused_command("file_unknown" if holding is Holding.NOWHERE and not new else "file_not_stored")
 
 
 async def require_copied(services: Services, leaving: int) -> None:
@@ -86,4 +86,4 @@ async def require_copied(services: Services, leaving: int) -> None:
     if services.replica.state.files:
         holding, _ = await services.link.files({"Want": "spare", "Node": leaving})
         if holding is Holding.FETCHING:
-            raise void_change("files_not_copied")
+            raise refused_command("files_not_copied")

@@ -22,12 +22,12 @@ from raftchat.chat.text import check_user
 from raftchat.config import Config
 from raftchat.server.access.identity import digest_of
 from raftchat.server.access.respond import api_headers, text_headers
-from raftchat.server.hooks.status import session_for, status_of
+from raftchat.server.hooks.status import hook_status, session_for
 from raftchat.server.http import api
 from raftchat.server.http.api import Json
 from raftchat.server.http.body import read_body
 from raftchat.server.http.json_body import json_of
-from raftchat.server.http.problems import Problem, refused_body, void_change
+from raftchat.server.http.problems import Problem, refused_body, refused_command
 from raftchat.server.http.query import whole_number
 from raftchat.server.routes.idempotency import key_parameter
 from raftchat.server.routes.message_members import conversation_members
@@ -69,11 +69,11 @@ async def _post_to_hook(services: Services, request: Request) -> Response:
     hook = services.replica.state.hooks.by_id.get(whole_number(request.path_params["id"]) or 0)
     digest = digest_of(request.path_params["secret"].encode("latin-1")).hex()
     if hook is None or hook.url or not hmac.compare_digest(hook.secret, digest):
-        raise void_change("hook_not_found")
+        raise refused_command("hook_not_found")
     if hook.stopped:
         advice = "An administrator can turn hooks on with `raft-chat hook outgoing --on`."
         raise Problem("hook_off", f"This hook is off, because the chat was restored from a backup. {advice}")
-    if status_of(services, hook) != "active":
+    if hook_status(services, hook) != "active":
         raise Problem("account_disabled", "The account that created this hook is disabled, or cannot see its room.")
     services.post_limit.check(request.scope.get("client"), session_for(services, hook))
     body = {
@@ -104,9 +104,9 @@ def _payload(body: bytes) -> dict[str, Any]:
     return payload
 
 
-def _author(services: Services, *wishes: str) -> str:
+def _author(services: Services, *candidates: str) -> str:
     """The first valid name, changed so that nobody mistakes it for an account's."""
-    names = (" ".join(_within(wish, _NAME_SIZE_MAX_BYTES).split()) for wish in wishes)
+    names = (" ".join(_truncated(candidate, _NAME_SIZE_MAX_BYTES).split()) for candidate in candidates)
     name = next((name for name in names if _is_valid(name, services.config)), "Hook")
     variants = chain((name, f"{name} (hook)"), (f"{name} (hook {number})" for number in count(2)))
     return next(variant for variant in variants if services.replica.state.accounts.guards(variant) is None)
@@ -120,14 +120,16 @@ def _is_valid(name: str, config: Config) -> bool:
     return True
 
 
-def _within(text: str, size_max_bytes: int) -> str:
+def _truncated(text: str, size_max_bytes: int) -> str:
     return text.encode()[:size_max_bytes].decode(errors="ignore")
 
 
 def _shortened(text: str, size_max_bytes: int) -> str:
     """The beginning of a long alert is worth more than a refusal that nobody reads."""
     text = text.rstrip()
-    return text if len(text.encode()) <= size_max_bytes else _within(text, size_max_bytes - len(_CUT.encode())) + _CUT
+    return (
+        text if len(text.encode()) <= size_max_bytes else _truncated(text, size_max_bytes - len(_CUT.encode())) + _CUT
+    )
 
 
 def _hook_member(hook: Hook, payload: dict[str, Any]) -> dict[str, Any]:

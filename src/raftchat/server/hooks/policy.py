@@ -34,10 +34,10 @@ _AUDITED_MAX = 500
 )
 async def _get_hook_policy(services: Services, request: Request) -> Response:
     await settled_administrator(services, request.scope, query_of(services, request))
-    return _shown(services)
+    return _policy_response(services)
 
 
-def _shown(services: Services) -> Response:
+def _policy_response(services: Services) -> Response:
     hooks = services.replica.state.hooks
     return json_response(services, {"Allowed": hooks.allowed, "Enabled": hooks.epoch in (None, services.replica.epoch)})
 
@@ -72,7 +72,7 @@ async def _put_hook_policy(services: Services, request: Request) -> Response:
         changes = (("+" if entry in allowed else "-") + entry for entry in sorted({*allowed} ^ {*hooks.allowed}))
         await manager.audit(services, "allow hook receivers", " ".join(changes)[:_AUDITED_MAX])
         await commit_account_change(services, manager.session, allow_targets(by, allowed))
-    return _shown(services)
+    return _policy_response(services)
 
 
 @api.schemas

@@ -56,7 +56,7 @@ async def post(target: Target, allowed: Sequence[str], headers: Headers, body: b
                 return Answer(0, f"The name leads to {found[0]}. An administrator has to allow this internal address.")
             reader, writer = await _connect(target, addresses)
             try:
-                return _judged(await _exchange(reader, writer, target, headers, body))
+                return _answer_of(await _exchange(reader, writer, target, headers, body))
             finally:
                 writer.transport.abort()
     except TimeoutError:
@@ -127,7 +127,7 @@ async def _exchange(
     return event
 
 
-def _judged(response: h11.Response) -> Answer:
+def _answer_of(response: h11.Response) -> Answer:
     status = response.status_code
     if status // 100 == 2:
         return Answer(status, "")

@@ -19,17 +19,17 @@ from raftchat.server.access.administration import administrator, room_manager
 from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.identity import TOKEN_SIZE_BYTES, digest_of, session_of
 from raftchat.server.access.respond import json_response, no_content
-from raftchat.server.access.rights import login_required, require_room, require_seen
+from raftchat.server.access.rights import login_required, require_room, require_visible
 from raftchat.server.hooks.incoming import HOOK_ID
 from raftchat.server.hooks.request import SECRET_PREFIX, TIMEOUT_S
 from raftchat.server.hooks.sender import ATTEMPTS_MAX, PAUSE_MAX_S, STEPS_PER_S
-from raftchat.server.hooks.status import STATUSES, status_of
+from raftchat.server.hooks.status import STATUSES, hook_status
 from raftchat.server.http import api
 from raftchat.server.http.api import Json
-from raftchat.server.http.arrival import comes_by_tls
 from raftchat.server.http.body import read_object, text_of
+from raftchat.server.http.host_and_tls import uses_tls
 from raftchat.server.http.paths import proxy_prefix
-from raftchat.server.http.problems import Problem, refused_body, void_change
+from raftchat.server.http.problems import Problem, refused_body, refused_command
 from raftchat.server.http.query import whole_number
 from raftchat.server.routes.request import room_of, settle_read
 from raftchat.server.services.page_logins import login_of
@@ -58,7 +58,9 @@ async def _get_hooks(services: Services, request: Request) -> Response:
     by = _requester(services, request)
     if services.visibility.is_hidden(session_of(request.scope), key):
         return json_response(services, [])
-    return json_response(services, [_shown(services, hook, by) for hook in services.replica.state.hooks.of_room(key)])
+    return json_response(
+        services, [_hook_json(services, hook, by) for hook in services.replica.state.hooks.of_room(key)]
+    )
 
 
 @api.Route(
@@ -84,10 +86,12 @@ async def _create_hook(services: Services, request: Request) -> Response:
     if session is not None and (session.kind is not SessionKind.LOGIN or login_of(session) is not session):
         raise Problem("api_token", "A hook would outlast this token. Create it after a login with a password.")
     services.post_limit.check(request.scope.get("client"), session)
-    label, target, word = _wanted(await read_object(request, services.config, "Target", "Word"), services.config)
+    label, target, word = _new_hook_members(
+        await read_object(request, services.config, "Target", "Word"), services.config
+    )
     await services.settle(local=False, min_index=0)
     await services.require_level(LEVEL)
-    require_seen(services, session, key)
+    require_visible(services, session, key)
     if target and (origin := target_of(target).origin) not in services.replica.state.hooks.allowed:
         raise Problem("address_not_allowed", f"An administrator has to allow {origin} first.")
     random = services.random_bytes(TOKEN_SIZE_BYTES)
@@ -97,7 +101,7 @@ async def _create_hook(services: Services, request: Request) -> Response:
     if (hook := services.replica.state.hooks.by_id.get(hook_id)) is None:
         raise Problem("room_private", "You lost access to the room while the hook was created.")
     once = {"Secret": secret} if target else {"URL": f"{_base_url(services, request)}/hooks/{hook_id}/{secret}"}
-    return json_response(services, _shown(services, hook, by) | once, 201)
+    return json_response(services, _hook_json(services, hook, by) | once, 201)
 
 
 @api.Route(
@@ -133,7 +137,7 @@ async def _retry_hook(services: Services, request: Request) -> Response:
 def _base_url(services: Services, request: Request) -> str:
     """This node as the client reached it, unless `--public-urls` knows better."""
     config = services.config
-    own = f"{'https' if comes_by_tls(config, request.scope) else 'http'}://{request.headers.get('host', '')}"
+    own = f"{'https' if uses_tls(config, request.scope) else 'http'}://{request.headers.get('host', '')}"
     if config.public_urls and own not in config.public_urls:
         return config.public_urls[0]
     return own + proxy_prefix(request.scope["headers"]).decode("latin-1")
@@ -165,30 +169,30 @@ async def _managed(services: Services, request: Request, what: str) -> Hook:
     await services.settle(local=False, min_index=0)
     hook = services.replica.state.hooks.by_id.get(hook_id)
     if hook is None or hook.key != key or services.visibility.is_hidden(session, key):
-        raise void_change("hook_not_found")
+        raise refused_command("hook_not_found")
     if hook.by != by:
         await (await room_manager(services, request.scope, key)).audit(services, what, f"{hook.room} {hook.id}")
     return hook
 
 
-def _shown(services: Services, hook: Hook, reader: int) -> dict[str, Any]:
+def _hook_json(services: Services, hook: Hook, reader: int) -> dict[str, Any]:
     creator = services.replica.state.accounts.by_id.get(hook.by)
     shown: dict[str, Any] = {
         "ID": hook.id,
         "Label": hook.label,
         "CreatedBy": None if creator is None else creator.name,
         "CreatedAt": rfc3339(hook.created_ms).decode(),
-        "Status": status_of(services, hook),
+        "Status": hook_status(services, hook),
     }
     if hook.url:
         # The path of a receiver is often its password.
         shown["Target"] = hook.url if reader == hook.by else target_of(hook.url).origin
         shown["Word"] = hook.word
-        shown["Deliveries"] = [_shown_delivery(delivery) for delivery in reversed(hook.deliveries)]
+        shown["Deliveries"] = [_delivery_json(delivery) for delivery in reversed(hook.deliveries)]
     return shown
 
 
-def _shown_delivery(delivery: Delivery) -> dict[str, Any]:
+def _delivery_json(delivery: Delivery) -> dict[str, Any]:
     return {
         "MessageID": delivery.message,
         "TriedAt": rfc3339(delivery.time_ms).decode(),
@@ -198,7 +202,7 @@ def _shown_delivery(delivery: Delivery) -> dict[str, Any]:
     }
 
 
-def _wanted(body: dict[str, Any], config: Config) -> tuple[str, str, str]:
+def _new_hook_members(body: dict[str, Any], config: Config) -> tuple[str, str, str]:
     """Label, target and word of a new hook. Raises Problem."""
     label, target, word = (text_of(body, member, "") for member in ("Label", "Target", "Word"))
     try:

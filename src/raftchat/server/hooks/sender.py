@@ -21,7 +21,7 @@ from raftchat.chat.hooks.commands import Delivery, Progress, report_progress
 from raftchat.chat.hooks.registry import Hook, with_deliveries
 from raftchat.server.access.commits import commit_change
 from raftchat.server.hooks import request
-from raftchat.server.hooks.status import status_of
+from raftchat.server.hooks.status import hook_status
 from raftchat.server.http.problems import Problem
 from raftchat.server.services.services import Services
 
@@ -35,7 +35,7 @@ ATTEMPTS_MAX = 1000
 
 _SEARCHED_MAX = 100
 """Messages in one step."""
-_LOOK_INTERVAL_S = 0.05
+_POLL_INTERVAL_S = 0.05
 _REPORT_INTERVAL_S = 1.0
 _REPORTS_MAX = 20
 """In one entry, which must fit into a record."""
@@ -89,12 +89,12 @@ class Sender:
                 await self._changed.wait()
                 self._changed.clear()
                 self._start_and_end(tasks)
-                await asyncio.sleep(_LOOK_INTERVAL_S)
+                await asyncio.sleep(_POLL_INTERVAL_S)
 
     def _may_send(self, hook: Hook) -> bool:
         services = self._services
         leads = services.is_ready and services.link.leader.node_id == self.node_id and services.replica.replayed
-        return leads and hook.id in services.replica.state.hooks.outgoing and status_of(services, hook) == "active"
+        return leads and hook.id in services.replica.state.hooks.outgoing and hook_status(services, hook) == "active"
 
     def _is_current(self, run: _Run) -> bool:
         return run.started_at == run.hook.started_at and self._may_send(run.hook)
@@ -113,9 +113,9 @@ class Sender:
                 self._runs[hook.id] = _Run(hook, hook.started_at, hook.cursor, max(hook.deliveries, default=None))
         for run in self._runs.values():
             if (run.task is None or run.task.done()) and self._has_backlog(run):
-                run.task = tasks.create_task(self._work_off(run))
+                run.task = tasks.create_task(self._send_backlog(run))
 
-    async def _work_off(self, run: _Run) -> None:
+    async def _send_backlog(self, run: _Run) -> None:
         try:
             while self._has_backlog(run):
                 async with self._step:
@@ -139,8 +139,8 @@ class Sender:
         run.cursor = max(run.cursor, run.hook.cursor, room.floor - 1)
         ids = replica.reader.above(key, run.cursor, _SEARCHED_MAX, room.last_id)
         for message in ids:
-            said = replica.said(key, message)
-            if said is not None and begins_with(said["Message"], run.hook.word):
+            fields = replica.said(key, message)
+            if fields is not None and begins_with(fields["Message"], run.hook.word):
                 return message
             run.cursor = message
         if not ids:

@@ -25,7 +25,7 @@ def session_for(services: Services, hook: Hook) -> Session | None:
     return Session(hook.id, account, b"", SessionKind.LOGIN, "", frozenset((hook.key,)), hook.created_ms, 0)
 
 
-def status_of(services: Services, hook: Hook) -> str:
+def hook_status(services: Services, hook: Hook) -> str:
     """One of STATUSES. A hook works only while it is `active`."""
     hooks, session = services.replica.state.hooks, session_for(services, hook)
     if (session is not None and session.account.disabled) or services.visibility.is_hidden(session, hook.key):

@@ -23,7 +23,7 @@ TRANSPORT = "raftchat.transport"
 _CODED_BY = frozenset((b"content-encoding", b"transfer-encoding"))
 _CODINGS = frozenset((b"br", b"compress", b"deflate", b"gzip", b"x-compress", b"x-gzip", b"zstd"))
 """Other values are ignored: many programs put a charset into Content-Encoding by mistake."""
-_ALIKE_MIN = 0.7
+_SIMILARITY_MIN = 0.7
 """Similarity above which a name counts as a typo. ExpiresAt and ExpiresIn are similar, User and Role are not."""
 _CHECKED_MEMBERS_MAX = 20
 
@@ -76,16 +76,16 @@ async def read_object(request: Request, config: Config, *optional: str) -> dict[
     if type(value) is not dict:
         raise Problem("body_wrong_type", "The body must be a JSON object.", kind="invalid_body")
     for member in islice(value.keys() - set(optional), _CHECKED_MEMBERS_MAX if optional else 0):
-        for meant in optional:
-            if meant not in value and _alike(member, meant):
-                detail = f"The body has the unknown member {member[:40]!r}. Did you mean {meant}?"
+        for expected in optional:
+            if expected not in value and _is_similar(member, expected):
+                detail = f"The body has the unknown member {member[:40]!r}. Did you mean {expected}?"
                 raise Problem("body_unknown_member", detail, kind="invalid_body")
     return value
 
 
-def _alike(one: str, other: str) -> bool:
-    plain, meant = (name[:40].replace("_", "").replace("-", "").casefold() for name in (one, other))
-    return SequenceMatcher(None, plain, meant).ratio() > _ALIKE_MIN
+def _is_similar(one: str, other: str) -> bool:
+    plain, expected = (name[:40].replace("_", "").replace("-", "").casefold() for name in (one, other))
+    return SequenceMatcher(None, plain, expected).ratio() > _SIMILARITY_MIN
 
 
 def text_of(body: dict[str, Any], member: str, default: str | None = None) -> str:

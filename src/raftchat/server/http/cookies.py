@@ -29,8 +29,8 @@ def tokens_of(
 ) -> dict[bytes, tuple[bytes, ...]]:
     """Candidate tokens for this cluster, each with the names of its cookies. The first valid token counts.
 
-    `https`: the request came over TLS (`arrival.py`), so only `__Host-` cookies count. Sibling hosts, and attackers on
-    a plain HTTP connection, can set the others (RFC 6265bis, section 4.1.3).
+    `https`: the request came over TLS (`host_and_tls.py`), so only `__Host-` cookies count. Sibling hosts, and
+    attackers on a plain HTTP connection, can set the others (RFC 6265bis, section 4.1.3).
     """
     cookies: dict[bytes, bytes] = {}
     for header, value in headers:

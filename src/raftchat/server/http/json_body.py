@@ -27,14 +27,14 @@ def json_of(body: bytes) -> Any:
         return orjson.loads(body)
     except orjson.JSONDecodeError:
         # Editors on Windows write a byte order mark, which a parser may ignore (RFC 8259 section 8.1).
-        body = without_mark(body)
+        body = without_bom(body)
     try:
         return orjson.loads(body)
     except orjson.JSONDecodeError as error:
         raise Problem("invalid_json", f"{_what_is_wrong(body, error)}.") from None
 
 
-def without_mark(body: bytes) -> bytes:
+def without_bom(body: bytes) -> bytes:
     return body[len(BOM_UTF8) :] if body.startswith(BOM_UTF8) else body
 
 

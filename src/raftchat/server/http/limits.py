@@ -18,7 +18,7 @@ from raftchat.server.http.problems import Problem
 
 
 @lru_cache(4096)
-def who(host: str) -> str:
+def address_key(host: str) -> str:
     """The key under which an address is limited. An IPv6 client controls its whole /64, so that counts as one."""
     try:
         address = ipaddress.ip_address(host.partition("%")[0])
@@ -32,7 +32,7 @@ def who(host: str) -> str:
 
 
 @lru_cache(4096)
-def is_near(host: str) -> bool:
+def is_local_address(host: str) -> bool:
     """Whether the address is on this machine. It may then be a proxy with many clients."""
     try:
         address = ipaddress.ip_address(host.partition("%")[0])
@@ -46,7 +46,7 @@ def is_near(host: str) -> bool:
 class Connections:
     """Counts the open connections of each address."""
 
-    def __init__(self, config: Config, exempt: Callable[[str], bool] = is_near) -> None:
+    def __init__(self, config: Config, exempt: Callable[[str], bool] = is_local_address) -> None:
         self._max = config.connections_per_address_max
         self._exempt = exempt
         self._counts: dict[str, int] = {}
@@ -54,7 +54,7 @@ class Connections:
 
     def enter(self, host: str) -> bool:
         """Count a connection and return whether it is allowed. Call `leave` once afterwards in either case."""
-        key = who(host)
+        key = address_key(host)
         count = self._counts[key] = self._counts.get(key, 0) + 1
         if self._max and count > self._max and not self._exempt(host):
             self.refused += 1
@@ -62,7 +62,7 @@ class Connections:
         return True
 
     def leave(self, host: str) -> None:
-        key = who(host)
+        key = address_key(host)
         if self._counts[key] == 1:
             del self._counts[key]
         else:
@@ -79,7 +79,9 @@ class PostLimit:
     A local address may be a proxy or a bot, so a logged-in client there is limited by account only.
     """
 
-    def __init__(self, config: Config, clock_s: Callable[[], float], near: Callable[[str], bool] = is_near) -> None:
+    def __init__(
+        self, config: Config, clock_s: Callable[[], float], near: Callable[[str], bool] = is_local_address
+    ) -> None:
         self._clock_s = clock_s
         self._is_near = near
         self._rate_per_s = rate = config.post_rate_per_s
@@ -102,7 +104,7 @@ class PostLimit:
             buckets.append(("account", self._accounts, session.account.id))
         host = None if client is None else str(client[0])
         if host is not None and (session is None or not self._is_near(host)):
-            buckets.append(("address", self._addresses, who(host)))
+            buckets.append(("address", self._addresses, address_key(host)))
         now_s = self._clock_s()
         waits = [limit.take(key, now_s) for _, limit, key in buckets]
         wait_s = max(waits, default=0.0)
@@ -123,7 +125,9 @@ class PostLimit:
 class RegistrationLimit:
     """Rate-limits new accounts per address. Local addresses are exempt, because they may be a proxy."""
 
-    def __init__(self, config: Config, clock_s: Callable[[], float], near: Callable[[str], bool] = is_near) -> None:
+    def __init__(
+        self, config: Config, clock_s: Callable[[], float], near: Callable[[str], bool] = is_local_address
+    ) -> None:
         self._clock_s = clock_s
         self._is_near = near
         most = config.registrations_per_hour
@@ -136,7 +140,7 @@ class RegistrationLimit:
         if self._addresses is None or host is None or self._is_near(host):
             yield
             return
-        wait_s = self._addresses.take(who(host), self._clock_s())
+        wait_s = self._addresses.take(address_key(host), self._clock_s())
         if wait_s:
             seconds = math.ceil(wait_s)
             raise Problem(
@@ -147,5 +151,5 @@ class RegistrationLimit:
         try:
             yield
         except Problem:
-            self._addresses.refund(who(host), self._clock_s())
+            self._addresses.refund(address_key(host), self._clock_s())
             raise

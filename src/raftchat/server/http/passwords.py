@@ -74,7 +74,7 @@ class Passwords:
 
         return await self._run(verify)
 
-    def require_room(self) -> None:
+    def require_capacity(self) -> None:
         """Raise Problem `passwords_busy` if the queue is full."""
         if self._waiting >= self._config.password_queue_max:
             raise Problem("passwords_busy", "This node has too many password checks waiting.")
@@ -83,7 +83,7 @@ class Passwords:
         self._pool.shutdown(wait=False, cancel_futures=True)
 
     async def _run(self, work: Callable[[], T]) -> T:
-        self.require_room()
+        self.require_capacity()
         self._waiting += 1
         try:
             return await asyncio.get_running_loop().run_in_executor(self._pool, work)

@@ -364,7 +364,7 @@ def failed_change(failure: Failure) -> Problem:
     return Problem(problem.code, _CHANGE_DETAILS.get(failure, problem.detail))
 
 
-def void_change(reason: str) -> Problem:
+def refused_command(reason: str) -> Problem:
     """The problem for a command on accounts, private rooms or messages that was rejected when it was applied."""
     if reason == "forbidden":
         return Problem("admin_only", "The account that requested this is no longer an administrator.")

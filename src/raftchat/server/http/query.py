@@ -79,8 +79,8 @@ class Query:
         """Raise Problem `invalid_query` for any other parameter: a misspelt `dry_run` must not cause a real run."""
         for name in self._values:
             if name not in known:
-                there_are = f"there is {', '.join(known)}" if known else "there are none"
-                raise Problem("invalid_query", f"{name[:100]!r} is not a parameter of this request; {there_are}.")
+                hint = f"there is {', '.join(known)}" if known else "there are none"
+                raise Problem("invalid_query", f"{name[:100]!r} is not a parameter of this request; {hint}.")
 
     def text(self, name: str, *, strict: bool = False) -> str | None:
         """The value, or None if it is missing or empty, as forms and scripts leave it. `strict` keeps an empty value:

@@ -20,7 +20,7 @@ from raftchat.server.files.storing import require_copied
 from raftchat.server.http import api
 from raftchat.server.http.api import Json
 from raftchat.server.http.body import read_body
-from raftchat.server.http.json_body import json_of, why_not_utf8, without_mark
+from raftchat.server.http.json_body import json_of, why_not_utf8, without_bom
 from raftchat.server.http.problems import KINDS, Problem, failed_change
 from raftchat.server.http.query import whole_number
 from raftchat.server.routes.request import query_of
@@ -28,7 +28,7 @@ from raftchat.server.services.services import Services
 from raftchat.units import format_duration, parse_peer_url
 
 
-async def status_of(services: Services, timeout_ms: int, code: str, *, view: bool = False) -> dict[str, Any]:
+async def raft_status(services: Services, timeout_ms: int, code: str, *, view: bool = False) -> dict[str, Any]:
     """The Raft process's status report; for `view` see `RaftLink.status`. Raises Problem `code` if none arrives."""
     try:
         return await services.link.status(timeout_ms, view=view)
@@ -73,7 +73,7 @@ def _view_description(config: Config) -> str:
 async def _report(services: Services, request: Request) -> dict[str, Any]:
     require_administrator_if_any(services, request.scope)
     # The Raft process answers at once or hangs, so a longer timeout would not help.
-    return await status_of(services, services.config.status_timeout_ms, "raft_process_silent", view=True)
+    return await raft_status(services, services.config.status_timeout_ms, "raft_process_silent", view=True)
 
 
 @api.Route(
@@ -136,7 +136,7 @@ async def _add_member(services: Services, request: Request) -> Response:
     if role not in (None, "learner", "voter"):
         raise Problem("invalid_query", "role must be learner or voter.")
     body = await read_body(request.scope, request.receive, services.config.body_size_max_bytes)
-    body = without_mark(body)
+    body = without_bom(body)
     if not body.strip() or len(body) > URL_SIZE_MAX_BYTES or not body.isascii() or b"\0" in body:
         foreign = why_not_utf8(body)
         hint = "The body is the new member's peer URL, as http://10.0.0.4:12379"

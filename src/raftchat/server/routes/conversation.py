@@ -19,7 +19,7 @@ from raftchat.server.access.identity import require_current, session_of
 from raftchat.server.access.respond import json_response, no_content
 from raftchat.server.access.rights import require_room
 from raftchat.server.http import api
-from raftchat.server.http.problems import Problem, failed_change, unreadable, void_change
+from raftchat.server.http.problems import Problem, failed_change, refused_command, unreadable
 from raftchat.server.routes.message_by_id import MESSAGE_ID, message_in_path
 from raftchat.server.routes.message_members import find_message
 from raftchat.server.routes.request import own_session, query_of, room_of
@@ -125,7 +125,7 @@ async def _toggle(services: Services, session: Session, command: Command) -> Res
     elif not services.replica.state.conversation.is_done(key, toggle):
         refusal = await _commit(services, bind_to_session(command, session.account.id, session.id))
     if refusal is not None and (toggle.on or refusal != "message_not_found"):
-        raise void_change(refusal)
+        raise refused_command(refusal)
     return no_content(services)
 
 

@@ -16,12 +16,12 @@ from raftchat.server.access.respond import json_response
 from raftchat.server.files.download import Download
 from raftchat.server.files.forms import form_boundary, read_form
 from raftchat.server.files.receiving import declared_size, receiving
-from raftchat.server.files.rights import readable, uploader_of
+from raftchat.server.files.rights import readable_file, uploader_of
 from raftchat.server.files.shapes import BYTES, FILE, HASH, NAME, RAW_BODY
-from raftchat.server.files.storing import require_quota, store_on_majority
+from raftchat.server.files.storing import require_upload_quota, store_on_majority
 from raftchat.server.http import api
 from raftchat.server.http.api import Json
-from raftchat.server.http.problems import Problem, void_change
+from raftchat.server.http.problems import Problem, refused_command
 from raftchat.server.http.query import Query
 from raftchat.server.routes.request import query_of
 from raftchat.server.services.services import Services
@@ -50,24 +50,24 @@ async def _upload_file(services: Services, request: Request) -> Response:
     scope, config = request.scope, services.config
     name, uploader = Query(scope["query_string"], config).text("name"), uploader_of(services, session_of(scope))
     services.post_limit.check(scope.get("client"), session_of(scope))
-    require_quota(services, uploader, declared_size(scope))
-    async with receiving(services, scope, request.receive, config.upload_max_bytes) as reception:
+    require_upload_quota(services, uploader, declared_size(scope))
+    async with receiving(services, scope, request.receive, config.upload_max_bytes) as upload:
         if (boundary := form_boundary(scope)) is None:
-            await reception.whole_body(name or UNNAMED)
+            await upload.whole_body(name or UNNAMED)
         else:
-            await read_form(reception, boundary, 1, config.body_size_max_bytes)
-        if not reception.files:
+            await read_form(upload, boundary, 1, config.body_size_max_bytes)
+        if not upload.files:
             raise Problem("invalid_form", "The form has no file.")
-        (incoming,) = reception.files
+        (incoming,) = upload.files
         incoming.name = checked_name(name or incoming.name)
-        require_quota(services, uploader, incoming.size_bytes)
+        require_upload_quota(services, uploader, incoming.size_bytes)
         await store_on_majority(services, [incoming])
-        file = incoming.described()
+        file = incoming.attachment()
         try:
             await commit_account_change(services, uploader, note_upload(file, config.upload_age_ms))
         except Problem as problem:
             # Unlike a post, an upload is always safe to repeat.
-            raise (void_change("file_not_stored") if problem.code == "outcome_unknown" else problem) from None
+            raise (refused_command("file_not_stored") if problem.code == "outcome_unknown" else problem) from None
     location = f"/files/{file['Hash']}/{quote(file['Name'], safe='')}"
     return json_response(services, {"File": file}, 201, [(b"location", location.encode())])
 
@@ -97,8 +97,8 @@ async def _get_file(services: Services, request: Request) -> Response:
     as_attachment = query.flag("download")
     await services.settle(query.local(), query.min_index())
     is_valid = is_digest(digest) and len(name) <= NAME_MAX_BYTES
-    if not is_valid or (file := readable(services, session_of(request.scope), digest, name)) is None:
-        raise void_change("file_not_found")
+    if not is_valid or (file := readable_file(services, session_of(request.scope), digest, name)) is None:
+        raise refused_command("file_not_found")
     return Download(services, file | {"Name": name}, as_attachment=as_attachment)
 
 

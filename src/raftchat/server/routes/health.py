@@ -13,7 +13,7 @@ from raftchat.config import Config
 from raftchat.server.http import api
 from raftchat.server.http.api import Json
 from raftchat.server.http.problems import Problem
-from raftchat.server.routes.cluster import status_of
+from raftchat.server.routes.cluster import raft_status
 from raftchat.server.services.services import BEHIND, Services
 
 LAG_MAX = 1000
@@ -62,7 +62,7 @@ class _Health:
             raise Problem("not_ready", "No leader is known.")
         # `link.leader` is only the Raft process's last report. If the process hangs, its peers elect another leader
         # after an election timeout. So check that it still answers.
-        status = await status_of(self._services, self._services.config.election_timeout_ms, "not_ready")
+        status = await raft_status(self._services, self._services.config.election_timeout_ms, "not_ready")
         if link.leader.behind:
             raise Problem("not_ready", f"This node takes no posts. {BEHIND}")
         lag = replica.committed_index - replica.applied_index
@@ -100,7 +100,7 @@ class _Health:
         services = self._services
         status: dict[str, Any] | None
         try:
-            status = await status_of(services, services.config.election_timeout_ms, "not_ready")
+            status = await raft_status(services, services.config.election_timeout_ms, "not_ready")
         except Problem:
             status = None
         # This is an eighth of a worker's imports. Loaded late and in a thread, it delays neither start nor requests.

@@ -19,7 +19,7 @@ from raftchat.config import Config
 from raftchat.ipc.outcome import Outcome, Posted
 from raftchat.server.access.commits import outcome_of
 from raftchat.server.access.identity import require_current
-from raftchat.server.access.rights import require_name, require_seen
+from raftchat.server.access.rights import require_name, require_visible
 from raftchat.server.http.api import Json
 from raftchat.server.http.problems import Problem
 from raftchat.server.services.link import KeyedRecord
@@ -56,14 +56,14 @@ def keyed_record(services: Services, command: Command, key: bytes) -> KeyedRecor
     return KeyedRecord(services.pack(*command, meta), digest_of(other_form(key)))
 
 
-def is_settled(services: Services, room: bytes, outcome: Outcome) -> bool:
-    """Whether the outcome of a keyed post to this room (key) is final. If not, call `settled`."""
+def is_final(services: Services, room: bytes, outcome: Outcome) -> bool:
+    """Whether the outcome of a keyed post to this room (key) is final. If not, call `final_outcome`."""
     if not isinstance(outcome, Posted):
         return True
     return not outcome.before and not services.replica.state.removed_rooms.had(room, outcome.id)
 
 
-async def settled(
+async def final_outcome(
     services: Services, session: Session | None, room: bytes, value: bytes, key: bytes, outcome: Outcome
 ) -> Outcome:
     """The final outcome of a keyed post. Posts the record's `value` again if the message was removed with its room.
@@ -71,14 +71,14 @@ async def settled(
     On return this worker has applied the message, unless the node is behind. Raises Problem if the client may no longer
     post it.
     """
-    while isinstance(outcome, Posted) and not is_settled(services, room, outcome):
+    while isinstance(outcome, Posted) and not is_final(services, room, outcome):
         with suppress(Problem):
             # The post, or the removal of its room, may just have happened through another node.
             await services.settle(local=False, min_index=outcome.id)
         if not services.replica.state.removed_rooms.had(room, outcome.id):
             break
         require_current(services, session)
-        require_seen(services, session, room)
+        require_visible(services, session, room)
         require_name(services, orjson.loads(b"{%b}" % value)["User"], session)
         key = key_after(key, outcome.id)
         record = keyed_record(services, Command(KIND_POST, room, value), key)

@@ -28,7 +28,7 @@ from raftchat.server.access.rights import auth_open, login_required, require_roo
 from raftchat.server.http import api
 from raftchat.server.http.api import Json
 from raftchat.server.http.body import read_object
-from raftchat.server.http.problems import Problem, refused_body, void_change
+from raftchat.server.http.problems import Problem, refused_body, refused_command
 from raftchat.server.http.query import INDEX_MAX, whole_number
 from raftchat.server.routes.idempotency import key_parameter, keyed_record
 from raftchat.server.routes.message_members import conversation_members, find_message
@@ -178,8 +178,8 @@ def _find_visible(services: Services, session: Session | None, key: bytes, messa
 
 
 def _find(services: Services, key: bytes, message_id: int) -> _Found | None:
-    said = find_message(services, key, message_id)
-    return None if said is None else _Found(key, message_id, said["User"], members_of(said))
+    fields = find_message(services, key, message_id)
+    return None if fields is None else _Found(key, message_id, fields["User"], members_of(fields))
 
 
 def _is_author(services: Services, session: Session, found: _Found) -> bool:
@@ -222,7 +222,7 @@ async def _commit(
     if took_effect:
         return outcome
     if _find(services, command.key, change.id) is not None:
-        raise void_change(services.replica.state.change_refusal(command.key, change) or "too_many_changes")
+        raise refused_command(services.replica.state.change_refusal(command.key, change) or "too_many_changes")
     return None
 
 

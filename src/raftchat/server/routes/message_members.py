@@ -16,7 +16,7 @@ from raftchat.chat.conversation.mentions import EVERYBODY, MENTIONS_MAX, may_men
 from raftchat.chat.message import MEMBERS_LEVEL
 from raftchat.chat.state import ChatState
 from raftchat.server.access.identity import require_current
-from raftchat.server.access.rights import require_room, require_seen
+from raftchat.server.access.rights import require_room, require_visible
 from raftchat.server.files.shapes import GIVEN_FILES
 from raftchat.server.files.storing import named_files, names_files
 from raftchat.server.http import api
@@ -68,7 +68,7 @@ async def prepare_members(
 ) -> dict[str, Any]:
     """Do all that a post must wait for. Returns the members that result from it. Raises Problem."""
     require_room(session, key)
-    require_seen(services, session, key)
+    require_visible(services, session, key)
     members: dict[str, Any] = {}
     if not services.replica.level_overdue:
         try:
@@ -87,8 +87,8 @@ def conversation_members(services: Services, key: bytes, body: dict[str, Any]) -
     members: dict[str, Any] = {}
     if state.level < MEMBERS_LEVEL:
         return members
-    if type(parent := body.get("ReplyTo")) is int and (said := find_message(services, key, parent)) is not None:
-        root = said.get("Thread", parent)
+    if type(parent := body.get("ReplyTo")) is int and (fields := find_message(services, key, parent)) is not None:
+        root = fields.get("Thread", parent)
         # A thread ends when retention removes its first message.
         members = {"ReplyTo": parent, "Thread": root if root >= state.rooms[key].floor else parent}
     if type(text := body.get("Message")) is str and "@" in text:

@@ -22,10 +22,10 @@ from raftchat.server.access.rights import require_room
 from raftchat.server.http import api
 from raftchat.server.http.api import Json
 from raftchat.server.http.body import read_object
-from raftchat.server.http.problems import Problem, void_change
+from raftchat.server.http.problems import Problem, refused_command
 from raftchat.server.http.query import INDEX_MAX
 from raftchat.server.routes.request import own_session, query_of, room_of
-from raftchat.server.routes.rooms import details_shape, page_of_rooms, page_parameters, shown_room
+from raftchat.server.routes.rooms import details_shape, page_of_rooms, page_parameters, room_json
 from raftchat.server.services.services import Services
 from raftchat.server.services.unread import EXAMINED_MAX, UNREAD_MAX, TimeSlices, count_unread
 
@@ -33,13 +33,13 @@ _LIST_LEVEL_WAIT_MS = 300
 """Short, because the web client shows nothing until it has the list or the refusal."""
 
 
-async def shown_record(services: Services, session: Session, key: bytes, slices: TimeSlices) -> dict[str, Any] | None:
+async def my_room_json(services: Services, session: Session, key: bytes, slices: TimeSlices) -> dict[str, Any] | None:
     """One room as the session's account has it. None if the session sees no such room."""
     state = services.replica.state
     room = state.listed_room(key)
     if room is None or not services.visibility.sees(session, key):
         return None
-    shown, record = shown_room(services, session, room), state.my_rooms.record(session.account.id, key)
+    shown, record = room_json(services, session, room), state.my_rooms.record(session.account.id, key)
     unread = await count_unread(services.replica, session.account, key, record.read_id, slices)
     if not services.visibility.sees(session, key):
         return None
@@ -85,7 +85,7 @@ async def _get_my_rooms(services: Services, request: Request) -> Response:
     for room in rooms:
         await slices.pause_if_due()
         key = room.name.encode()
-        if (record := await shown_record(services, session, key, slices)) is not None:
+        if (record := await my_room_json(services, session, key, slices)) is not None:
             records[key] = orjson.dumps(record)
     headers: Headers = []
     if more:
@@ -127,7 +127,7 @@ async def _put_my_room(services: Services, request: Request) -> Response:
     await services.settle(local=False, min_index=0)
     await services.require_level(LEVEL)
     await _commit(services, session, key, mark)
-    shown = await shown_record(services, session, key, TimeSlices(services.clock_s))
+    shown = await my_room_json(services, session, key, TimeSlices(services.clock_s))
     require_current(services, session)
     if shown is None:
         raise Problem("room_not_found", f"There is no room {key.decode()!r}.")
@@ -154,7 +154,7 @@ async def _commit(services: Services, session: Session, key: bytes, mark: Mark) 
     if state.my_rooms.has_space(mark.account, key):
         await commit_change(services, set_marks([mark]))
     if not state.my_rooms.has_space(mark.account, key):
-        raise void_change("too_many_records")
+        raise refused_command("too_many_records")
 
 
 def _mark_of(session: Session, key: bytes, body: dict[str, Any], *, back: bool) -> Mark:

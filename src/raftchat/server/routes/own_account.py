@@ -65,7 +65,7 @@ def password_shape(config: Config) -> Json:
 
 
 def account_members(config: Config) -> Json:
-    """The schemas of the JSON members that `shown_account` returns."""
+    """The schemas of the JSON members that `account_json` returns."""
     return {
         "ID": {"type": "integer"},
         "User": _user_shape(config),
@@ -75,7 +75,7 @@ def account_members(config: Config) -> Json:
     }
 
 
-def shown_account(account: Account) -> dict[str, Any]:
+def account_json(account: Account) -> dict[str, Any]:
     return {
         "ID": account.id,
         "User": account.name,
@@ -85,7 +85,7 @@ def shown_account(account: Account) -> dict[str, Any]:
     }
 
 
-def shown_session(session: Session, own: Session | None = None) -> dict[str, Any]:
+def session_json(session: Session, own: Session | None = None) -> dict[str, Any]:
     return {
         "ID": session.id,
         "Kind": session.kind,
@@ -97,9 +97,9 @@ def shown_session(session: Session, own: Session | None = None) -> dict[str, Any
     }
 
 
-def shown_me(session: Session) -> dict[str, Any]:
+def me_json(session: Session) -> dict[str, Any]:
     login = login_of(session) or session
-    return {**shown_account(session.account), "Session": shown_session(login, login)}
+    return {**account_json(session.account), "Session": session_json(login, login)}
 
 
 @api.Route(
@@ -148,7 +148,7 @@ def _created(services: Services, index: int) -> Response:
     if account is None:
         raise Problem("account_not_found", "The account was created, but somebody else deleted it at once.")
     location = (b"location", f"/users/{quote(account.name, safe='')}".encode())
-    return json_response(services, shown_account(account), 201, [location])
+    return json_response(services, account_json(account), 201, [location])
 
 
 def _registrar(services: Services, request: Request, role: Role) -> By | None:
@@ -214,7 +214,7 @@ async def _login(services: Services, request: Request) -> Response:
     if session is None:
         raise attempt.failed()  # The session has ended already: the account was disabled, or got a new password.
     cookies = login_cookies(services, request.scope, token, config.session_age_ms // 1000)
-    value = {"Token": token, **shown_account(account), "ExpiresAt": rfc3339(session.expires_ms).decode()}
+    value = {"Token": token, **account_json(account), "ExpiresAt": rfc3339(session.expires_ms).decode()}
     return json_response(services, value, headers=cookies)
 
 
@@ -256,7 +256,7 @@ async def _logout(services: Services, request: Request) -> Response:
 async def _me(services: Services, request: Request) -> Response:
     session = own_session(request)
     await settle_read(services, request)
-    return json_response(services, shown_me(session), headers=_own_cookie(services, request, session))
+    return json_response(services, me_json(session), headers=_own_cookie(services, request, session))
 
 
 def _own_cookie(services: Services, request: Request, session: Session) -> Headers:

@@ -15,12 +15,12 @@ from raftchat.server.access.respond import json_response, no_content
 from raftchat.server.access.rights import require_all_rooms
 from raftchat.server.files.download import Download
 from raftchat.server.files.receiving import receiving
-from raftchat.server.files.rights import readable
+from raftchat.server.files.rights import readable_file
 from raftchat.server.files.shapes import BYTES, HASH, RAW_BODY
 from raftchat.server.files.storing import store_on_majority
 from raftchat.server.http import api
 from raftchat.server.http.api import Json
-from raftchat.server.http.problems import Problem, void_change
+from raftchat.server.http.problems import Problem, refused_command
 from raftchat.server.http.query import user_of_segment
 from raftchat.server.routes.request import own_session, settle_read
 from raftchat.server.services.services import Services
@@ -85,7 +85,7 @@ async def _delete_avatar(services: Services, request: Request) -> Response:
     await settle_read(services, request)
     manager = cluster_manager(services, request.scope)
     if (account := services.replica.state.accounts.resolve(user_of_segment(request.path_params["user"]))) is None:
-        raise void_change("account_not_found")
+        raise refused_command("account_not_found")
     await manager.audit(services, "remove avatar", account.name)
     return await _delete(services, request, account.id)
 
@@ -104,7 +104,7 @@ async def _delete_avatar(services: Services, request: Request) -> Response:
 async def _get_logo(services: Services, request: Request) -> Response:
     await settle_read(services, request)
     digest = services.replica.state.files.logo
-    if digest is None or (file := readable(services, None, digest)) is None:
+    if digest is None or (file := readable_file(services, None, digest)) is None:
         raise Problem("file_not_found", "The team has no logo.")
     # The web client names the version, which saves it a request at each load.
     caching = b"max-age=31536000, immutable" if request.query_params.get("v") == digest else b"no-cache"
@@ -143,10 +143,10 @@ async def _delete_logo(services: Services, request: Request) -> Response:
 
 async def _put(services: Services, request: Request, owner: int, manager: Manager | None = None) -> Response:
     scope = request.scope
-    async with receiving(services, scope, request.receive, services.config.picture_max_bytes) as reception:
-        file = await reception.whole_body(UNNAMED)
+    async with receiving(services, scope, request.receive, services.config.picture_max_bytes) as upload:
+        file = await upload.whole_body(UNNAMED)
         if picture_type(file.head) is None:
-            raise void_change("picture_invalid")
+            raise refused_command("picture_invalid")
         if manager is not None:
             await manager.audit(services, "set logo", "")
         await store_on_majority(services, [file])

@@ -21,11 +21,11 @@ from raftchat.ipc.outcome import Failure, Posted
 from raftchat.server.access.commits import outcome_of
 from raftchat.server.access.identity import require_current, session_of
 from raftchat.server.access.respond import Headers
-from raftchat.server.access.rights import require_name, require_room, require_seen, seen_or_settled
+from raftchat.server.access.rights import require_name, require_room, require_visible, settle_if_hidden
 from raftchat.server.files.forms import form_boundary, read_form
 from raftchat.server.files.receiving import receiving
 from raftchat.server.files.shapes import FORM
-from raftchat.server.files.storing import require_allowance, store_on_majority
+from raftchat.server.files.storing import require_file_limits, store_on_majority
 from raftchat.server.http import api
 from raftchat.server.http.api import Json
 from raftchat.server.http.body import read_body
@@ -33,7 +33,7 @@ from raftchat.server.http.json_body import json_of
 from raftchat.server.http.problems import Problem, failed_post, refused_body
 from raftchat.server.http.query import whole_number
 from raftchat.server.http.security import API_HEADERS
-from raftchat.server.routes.idempotency import check_key, key_parameter, keyed_record, settled
+from raftchat.server.routes.idempotency import check_key, final_outcome, key_parameter, keyed_record
 from raftchat.server.routes.message_members import (
     conversation_members,
     needs_preparing,
@@ -87,7 +87,7 @@ def value_of_post(
         if type(body) is dict and "User" not in body:
             body["User"] = session.account.name
     if services.replica.state.access.rooms:
-        require_seen(services, session, key)
+        require_visible(services, session, key)
     if members is not None:
         members = {**conversation_members(services, key, body), **members}
     try:
@@ -107,7 +107,7 @@ async def command_of_post(services: Services, key: bytes, body: Any, session: Se
         await services.settle(local=False, min_index=0)
         members = await prepare_members(services, key, body, session)
     else:
-        await seen_or_settled(services, session, key)
+        await settle_if_hidden(services, session, key)
     return Command(KIND_POST, key, value_of_post(services, key, body, session, members))
 
 
@@ -115,19 +115,19 @@ async def _command_of_form(services: Services, scope: Scope, receive: Receive, k
     """Receive a post together with its files, and wait until a majority stores them. Raises Problem, ClientGone."""
     session, config = session_of(scope), services.config
     require_room(session, key)
-    await seen_or_settled(services, session, key)
-    require_seen(services, session, key)
-    async with receiving(services, scope, receive, config.upload_max_bytes) as reception:
-        fields = await read_form(reception, boundary, ATTACHMENTS_MAX, config.body_size_max_bytes)
+    await settle_if_hidden(services, session, key)
+    require_visible(services, session, key)
+    async with receiving(services, scope, receive, config.upload_max_bytes) as upload:
+        fields = await read_form(upload, boundary, ATTACHMENTS_MAX, config.body_size_max_bytes)
         body = {**fields, "ReplyTo": whole_number(fields.get("ReplyTo", ""))}
         if session is None:
             body.setdefault("User", _NAMELESS)
-        members = {"Files": [file.described() for file in reception.files]}
+        members = {"Files": [file.attachment() for file in upload.files]}
         await services.settle(local=False, min_index=0)
-        require_allowance(services, key, members["Files"])
-        if reception.files:
+        require_file_limits(services, key, members["Files"])
+        if upload.files:
             value_of_post(services, key, body, session, members)  # A post that is refused must store nothing.
-            await store_on_majority(services, reception.files)
+            await store_on_majority(services, upload.files)
     require_current(services, session)
     return Command(KIND_POST, key, value_of_post(services, key, body, session, members))
 
@@ -138,7 +138,7 @@ async def commit_post(services: Services, session: Session | None, command: Comm
         outcome = await outcome_of(services.link.propose, services.pack(*command))
     else:
         outcome = await outcome_of(services.link.propose_keyed, keyed_record(services, command, key))
-        outcome = await settled(services, session, command.key, command.value, key, outcome)
+        outcome = await final_outcome(services, session, command.key, command.value, key, outcome)
     if isinstance(outcome, Failure):
         raise failed(services, outcome, keyed=key is not None)
     return outcome

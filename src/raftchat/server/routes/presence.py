@@ -8,7 +8,7 @@ from starlette.responses import Response
 from raftchat.config import Config
 from raftchat.ipc.frames import SIGNAL_LEVEL
 from raftchat.server.access.respond import json_response, no_content
-from raftchat.server.access.rights import require_all_rooms, require_room, seen_or_settled
+from raftchat.server.access.rights import require_all_rooms, require_room, settle_if_hidden
 from raftchat.server.http import api
 from raftchat.server.http.api import Json
 from raftchat.server.http.body import read_object
@@ -49,7 +49,7 @@ async def _post_typing(services: Services, request: Request) -> Response:
     key = room_of(services, request)
     require_room(session, key)
     await services.require_level(SIGNAL_LEVEL)
-    await seen_or_settled(services, session, key)
+    await settle_if_hidden(services, session, key)
     services.social.typing.types(session, key)
     return no_content(services)
 

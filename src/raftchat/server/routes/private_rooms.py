@@ -24,11 +24,11 @@ from raftchat.server.access.administration import administrator, by_of, owner_on
 from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.identity import session_of
 from raftchat.server.access.respond import Headers, json_response, no_content
-from raftchat.server.access.rights import auth_open, login_required, require_all_rooms, require_room, require_seen
+from raftchat.server.access.rights import auth_open, login_required, require_all_rooms, require_room, require_visible
 from raftchat.server.http import api
 from raftchat.server.http.api import Json
 from raftchat.server.http.body import read_object, text_of
-from raftchat.server.http.problems import Problem, void_change
+from raftchat.server.http.problems import Problem, refused_command
 from raftchat.server.http.query import user_of_segment
 from raftchat.server.routes.request import query_of, room_of
 from raftchat.server.services.pending import rfc3339
@@ -91,7 +91,7 @@ async def _put_room(services: Services, scope: Scope, receive: Receive, send: Se
 
 async def _create(services: Services, key: bytes, session: Session | None) -> Response:
     await services.require_level(my_rooms.LEVEL)
-    require_seen(services, session, key)
+    require_visible(services, session, key)
     if (role := services.visibility.role(session, key)) is not None:
         return json_response(services, {"Name": key.decode(), "Private": True, "Role": role})
     state = services.replica.state
@@ -111,7 +111,7 @@ async def _make_private(services: Services, scope: Scope, key: bytes, session: S
     if made:
         access = services.replica.state.access
         if key in access.rooms and not access.is_vacant(key):
-            raise void_change("room_private")
+            raise refused_command("room_private")
         await commit_account_change(services, session, commands.make_private(key, by_of(scope, session.account.id)))
     headers: Headers = [(b"location", b"/rooms/" + quote(key, safe="").encode())] if made else []
     shown = {"Name": key.decode(), "Private": True, "Role": services.visibility.role(session, key)}
@@ -120,7 +120,7 @@ async def _make_private(services: Services, scope: Scope, key: bytes, session: S
 
 async def _make_public(services: Services, scope: Scope, key: bytes, session: Session | None) -> Response:
     if key in services.replica.state.access.rooms:
-        by = _owner_or_admin(services, scope, key, session, refusal=void_change("room_private"))
+        by = _owner_or_admin(services, scope, key, session, refusal=refused_command("room_private"))
         await commit_account_change(services, session, commands.open_to_all(key, by))
     elif session is None:
         raise login_required()
@@ -140,7 +140,7 @@ async def _get_room_members(services: Services, request: Request) -> Response:
     key = await _visible_room(services, request)
     state = services.replica.state
     members = state.access.rooms[key].members
-    shown = [_shown(state.accounts.by_id[id], member) for id, member in members.items()]
+    shown = [_member_json(state.accounts.by_id[id], member) for id, member in members.items()]
     return json_response(services, sorted(shown, key=lambda member: member["User"]))
 
 
@@ -159,7 +159,7 @@ async def _get_room_member(services: Services, request: Request) -> Response:
     member = services.replica.state.access.rooms[key].members.get(account.id)
     if member is None:
         raise Problem("not_a_member", "This account is not in the room.")
-    return json_response(services, _shown(account, member))
+    return json_response(services, _member_json(account, member))
 
 
 @api.Route(
@@ -185,13 +185,13 @@ async def _put_room_member(services: Services, request: Request) -> Response:
     by = _owner_or_admin(services, request.scope, key, session, refusal=_no_room())
     account = services.replica.state.accounts.resolve(user_of_segment(request.path_params["user"]))
     if account is None:
-        raise void_change("account_not_found")
+        raise refused_command("account_not_found")
     await commit_account_change(services, session, commands.set_member(key, account.id, role, by))
     private = services.replica.state.access.rooms.get(key)
     member = None if private is None else private.members.get(account.id)
     if member is None:
         raise Problem("not_a_member", "This account was added, but somebody else removed it at once.")
-    return json_response(services, _shown(account, member))
+    return json_response(services, _member_json(account, member))
 
 
 @api.Route(
@@ -226,7 +226,7 @@ async def _remove_room_member(services: Services, request: Request) -> Response:
 def _account(services: Services, request: Request) -> Account:
     account = services.replica.state.accounts.named(user_of_segment(request.path_params["user"]))
     if account is None:
-        raise void_change("account_not_found")
+        raise refused_command("account_not_found")
     return account
 
 
@@ -264,7 +264,7 @@ def _owner_or_admin(services: Services, scope: Scope, key: bytes, session: Sessi
     if session is not None and role is not None:
         require_all_rooms(session)
         if key in services.replica.state.directs.people:
-            raise void_change("room_direct")
+            raise refused_command("room_direct")
         if role is RoomRole.OWNER or session.account.is_admin:
             return by_of(scope, session.account.id)
         raise owner_only()
@@ -278,10 +278,10 @@ def _owner_or_admin(services: Services, scope: Scope, key: bytes, session: Sessi
 
 
 def _no_room() -> Problem:
-    return void_change("room_not_found")
+    return refused_command("room_not_found")
 
 
-def _shown(account: Account, member: Member) -> dict[str, Any]:
+def _member_json(account: Account, member: Member) -> dict[str, Any]:
     return {"User": account.name, "Role": member.role, "Since": rfc3339(member.since_ms).decode()}
 
 

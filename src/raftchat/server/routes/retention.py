@@ -30,7 +30,7 @@ from raftchat.server.http.api import Json
 from raftchat.server.http.body import read_body
 from raftchat.server.http.json_body import json_of
 from raftchat.server.http.problems import Problem, refused_body, unreadable
-from raftchat.server.routes.cluster import status_of
+from raftchat.server.routes.cluster import raft_status
 from raftchat.server.routes.request import query_of, room_of
 from raftchat.server.services.services import Services
 from raftchat.units import format_duration
@@ -104,7 +104,7 @@ async def _get(services: Services, request: Request) -> Response:
     query, key = query_of(services, request), _key_of(services, request)
     await services.settle(query.local(), query.min_index())
     await _manager(services, request, key)
-    return json_response(services, _shown_policy(services, key))
+    return json_response(services, _policy_json(services, key))
 
 
 @api.Route(
@@ -142,7 +142,7 @@ async def _put(services: Services, request: Request) -> Response:
         await services.require_level(FILES_LEVEL)
     await manager.audit(services, "set retention", key.decode())
     await commit_change(services, set_retention(key, policy))
-    return json_response(services, {**_shown_policy(services, key), **await _held_back(services, key, policy)})
+    return json_response(services, {**_policy_json(services, key), **await _held_back(services, key, policy)})
 
 
 async def _dry_run(services: Services, key: bytes, policy: Policy | None, manager: Manager) -> Response:
@@ -153,7 +153,7 @@ async def _dry_run(services: Services, key: bytes, policy: Policy | None, manage
     except (_log.LogError, OSError) as error:
         log.error("A retention dry run cannot read the log: %s", error)
         raise unreadable() from None
-    shown = shown_plan(plan)
+    shown = plan_json(plan)
     if policy is not None and policy.max_file_bytes is not None:
         references = services.replica.state.files.references
         size_bytes = references.bytes_in(key) if key else references.size_bytes
@@ -169,7 +169,7 @@ async def _held_back(services: Services, key: bytes, policy: Policy | None) -> d
     if in_force.max_age_ms is None:
         return {}
     try:
-        status = await status_of(services, services.config.status_timeout_ms, "raft_process_silent", view=True)
+        status = await raft_status(services, services.config.status_timeout_ms, "raft_process_silent", view=True)
     except Problem:
         return {}  # The request itself has succeeded.
     held = [member[_HELD_BACK] for member in status["Members"] if member.get(_HELD_BACK)]
@@ -219,7 +219,7 @@ def _stored(services: Services, key: bytes) -> Policy | None:
     return policies.rooms.get(key) if key else policies.cluster
 
 
-def _shown_policy(services: Services, key: bytes) -> dict[str, Any]:
+def _policy_json(services: Services, key: bytes) -> dict[str, Any]:
     own = _stored(services, key) or Policy()
     if not key:
         return own.shown(cluster=True)
@@ -266,7 +266,7 @@ def _policy(body: bytes, key: bytes) -> Policy:
         raise refused_body(refused) from None
 
 
-def shown_plan(plan: Plan) -> dict[str, Any]:
+def plan_json(plan: Plan) -> dict[str, Any]:
     """The answer of a dry run: at most `_LISTED_MAX` rooms, the greatest losses first."""
     shown = plan.to_json()
     shown["Rooms"].sort(key=lambda room: (-room["Messages"], room["Name"]))
@@ -298,7 +298,7 @@ _SIZE: Json = {
     ),
 }
 _FILES = "A size as `MaxBytes`. Beyond it, the oldest messages lose their files, and stay. Equal files count once."
-_FILES_SHOWN: Json = {"type": "integer", "description": "Only if it is set."}
+_FILES_SERVED: Json = {"type": "integer", "description": "Only if it is set."}
 _COUNT: Json = {"type": ["integer", "null"], "minimum": 1, "maximum": POLICY_MAX}
 _LIMITS = {"MaxAge": _AGE, "MaxMessages": _COUNT, "MaxBytes": _SIZE}
 _CLUSTER_LIMITS: Json = {
@@ -321,17 +321,17 @@ _CLUSTER_LIMITS: Json = {
 
 @api.schemas
 def _schemas(config: Config) -> Json:
-    cluster, room = _shown_limits(_CLUSTER_LIMITS), _shown_limits(_LIMITS)
+    cluster, room = _served_limits(_CLUSTER_LIMITS), _served_limits(_LIMITS)
     held_back = api.ref("RemovalHeldBack")
-    effective = api.shape(room, MaxFileBytes=_FILES_SHOWN) | {
+    effective = api.shape(room, MaxFileBytes=_FILES_SERVED) | {
         "description": "What is in force, including the cluster's `MaxAge`."
     }
     return {
         "NewRetention": _new_policy(_CLUSTER_LIMITS),
         "NewRoomRetention": _new_policy(_LIMITS, Effective={"description": "Ignored."}),
-        "Retention": api.shape(cluster, MaxFileBytes=_FILES_SHOWN, RemovalHeldBack=held_back),
+        "Retention": api.shape(cluster, MaxFileBytes=_FILES_SERVED, RemovalHeldBack=held_back),
         "RoomRetention": api.shape(
-            {**room, "Effective": effective}, MaxFileBytes=_FILES_SHOWN, RemovalHeldBack=held_back
+            {**room, "Effective": effective}, MaxFileBytes=_FILES_SERVED, RemovalHeldBack=held_back
         ),
         "DryRun": _dry_run_shape(config),
         "RemovalHeldBack": {
@@ -390,6 +390,6 @@ def _new_policy(limits: Json, **more: Json) -> Json:
     }
 
 
-def _shown_limits(limits: Json) -> Json:
+def _served_limits(limits: Json) -> Json:
     """Ages in seconds, sizes in bytes."""
     return {name: {"type": ["number" if name in ("MaxAge", "EmptyRoomAge") else "integer", "null"]} for name in limits}

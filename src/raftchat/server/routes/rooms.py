@@ -28,7 +28,7 @@ from raftchat.server.http.api import Json
 from raftchat.server.http.problems import Problem
 from raftchat.server.http.query import Query
 from raftchat.server.routes.request import query_of
-from raftchat.server.routes.retention import DRY_RUN, DRY_RUN_ANSWER, shown_plan
+from raftchat.server.routes.retention import DRY_RUN, DRY_RUN_ANSWER, plan_json
 from raftchat.server.services.pending import rfc3339
 from raftchat.server.services.services import Services
 
@@ -39,7 +39,7 @@ _REDIRECT = {
 
 
 def details_shape(config: Config, more: Json) -> Json:
-    """The schema of `shown_room`, with `more` members."""
+    """The schema of `room_json`, with `more` members."""
     return api.shape(
         {
             "Name": api.room_shape(config),
@@ -89,7 +89,7 @@ def page_of_rooms(
     return rooms[:limit], more or len(rooms) > limit
 
 
-def shown_room(services: Services, session: Session | None, room: Room) -> dict[str, Any]:
+def room_json(services: Services, session: Session | None, room: Room) -> dict[str, Any]:
     state, key = services.replica.state, room.name.encode()
     shown: dict[str, Any] = {
         "Name": room.name,
@@ -163,7 +163,7 @@ async def _get_rooms(services: Services, request: Request) -> Response:
         if query.local():
             following["consistency"] = "local"
         headers.append((b"link", f'</rooms?{urlencode(following, quote_via=quote)}>; rel="next"'.encode()))
-    shown = [shown_room(services, session, room) if details else room.name for room in rooms]
+    shown = [room_json(services, session, room) if details else room.name for room in rooms]
     return json_response(services, shown, headers=headers)
 
 
@@ -224,7 +224,7 @@ async def _remove_room(services: Services, scope: Scope, receive: Receive, send:
     manager = await room_manager(services, scope, key)
     if Query(scope["query_string"], services.config).flag("dry_run", strict=True):
         await services.settle(local=False, min_index=0)
-        await json_response(services, shown_plan(_losses(services, key)))(scope, receive, send)
+        await json_response(services, plan_json(_losses(services, key)))(scope, receive, send)
         return
     if not _exists(services, key):
         # This worker may be behind. A linearizable read confirms that there is no such room, without a log entry.

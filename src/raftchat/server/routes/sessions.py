@@ -35,7 +35,7 @@ from raftchat.server.http.api import Json
 from raftchat.server.http.body import read_object, text_of
 from raftchat.server.http.problems import Problem, refused_body, refused_name
 from raftchat.server.http.query import whole_number
-from raftchat.server.routes.own_account import TOKEN, shown_session
+from raftchat.server.routes.own_account import TOKEN, session_json
 from raftchat.server.routes.request import own_session, query_of
 from raftchat.server.routes.user_admin import admin_and_account
 from raftchat.server.services.page_logins import label_of, listed, login_of, together
@@ -90,7 +90,7 @@ async def _account(
 async def _get_sessions(services: Services, request: Request) -> Response:
     account, _ = await _account(services, request, login=False)
     own, now_ms = _own_login(request), services.replica.log_time_ms
-    return json_response(services, [shown_session(s, own) for s in listed(account) if s.expires_ms > now_ms])
+    return json_response(services, [session_json(s, own) for s in listed(account) if s.expires_ms > now_ms])
 
 
 @api.Route(
@@ -191,7 +191,7 @@ async def _make_token(services: Services, request: Request) -> Response:
     session = account.sessions.get(index)
     if session is None:
         raise Problem("session_not_found", "The token was created, but somebody else revoked it at once.")
-    return json_response(services, {"Token": token, **shown_session(session)}, 201)
+    return json_response(services, {"Token": token, **session_json(session)}, 201)
 
 
 @api.Route(

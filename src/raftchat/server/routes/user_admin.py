@@ -25,9 +25,9 @@ from raftchat.server.http import api
 from raftchat.server.http.api import Json
 from raftchat.server.http.body import read_object
 from raftchat.server.http.passwords import password_of
-from raftchat.server.http.problems import void_change
+from raftchat.server.http.problems import refused_command
 from raftchat.server.http.query import user_of_segment
-from raftchat.server.routes.own_account import ROLE, account_members, password_shape, role_of, shown_account
+from raftchat.server.routes.own_account import ROLE, account_json, account_members, password_shape, role_of
 from raftchat.server.routes.people import CONTAINS, find_accounts
 from raftchat.server.routes.request import query_of
 from raftchat.server.services.page_logins import listed
@@ -38,7 +38,7 @@ _ACT_ERRORS = (400, 401, 403, 404, 409, 503, 507)
 _NEEDS_LOGIN = "An API token cannot do this to an administrator."
 
 
-def shown_record(record: Record) -> dict[str, Any]:
+def _audit_json(record: Record) -> dict[str, Any]:
     return {
         "ID": record.id,
         "At": rfc3339(record.time_ms).decode(),
@@ -55,7 +55,7 @@ async def admin_and_account(services: Services, request: Request) -> tuple[By, A
     by = await settled_administrator(services, request.scope, query_of(services, request))
     account = services.replica.state.accounts.named(user_of_segment(request.path_params["user"]))
     if account is None:
-        raise void_change("account_not_found")
+        raise refused_command("account_not_found")
     return by, account
 
 
@@ -83,7 +83,7 @@ async def _get_users(services: Services, request: Request) -> Response:
     if more:
         following = urlencode({"after": found[-1].name, "limit": limit} | ({"contains": part} if part else {}))
         headers.append((b"link", f'</users?{following}>; rel="next"'.encode()))
-    return json_response(services, [_shown(account) for account in found], headers=headers)
+    return json_response(services, [_user_json(account) for account in found], headers=headers)
 
 
 @api.Route(
@@ -96,7 +96,7 @@ async def _get_users(services: Services, request: Request) -> Response:
 )
 async def _get_user(services: Services, request: Request) -> Response:
     _, account = await admin_and_account(services, request)
-    return json_response(services, _shown(account))
+    return json_response(services, _user_json(account))
 
 
 @api.Route(
@@ -145,11 +145,11 @@ async def _get_audit(services: Services, request: Request) -> Response:
     state = services.replica.state
     # Owners' records are stored separately, so that they cannot push out those of administrators.
     records = sorted((*state.accounts.audit, *state.access.acts))
-    return json_response(services, [shown_record(record) for record in records[-limit:]])
+    return json_response(services, [_audit_json(record) for record in records[-limit:]])
 
 
-def _shown(account: Account) -> dict[str, Any]:
-    return {**shown_account(account), "Sessions": len(listed(account))}
+def _user_json(account: Account) -> dict[str, Any]:
+    return {**account_json(account), "Sessions": len(listed(account))}
 
 
 @api.Route(

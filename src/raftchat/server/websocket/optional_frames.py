@@ -12,8 +12,8 @@ import orjson
 from raftchat.chat.account_commands import Role
 from raftchat.chat.accounts import Session
 from raftchat.server.http.problems import Problem
-from raftchat.server.routes.my_rooms import shown_record
-from raftchat.server.routes.own_account import shown_me
+from raftchat.server.routes.my_rooms import my_room_json
+from raftchat.server.routes.own_account import me_json
 from raftchat.server.services.hub import Rooms, text_frame
 from raftchat.server.services.own_rooms import Watcher
 from raftchat.server.services.services import Services
@@ -91,7 +91,7 @@ class OptionalFrames:
                 watcher.woken.clear()
                 if account.role is not role:
                     role = account.role
-                    self._send({"Account": shown_me(session)})
+                    self._send({"Account": me_json(session)})
                 await self._send_records(session, watcher.rooms)
                 await watcher.woken.wait()
         except Problem:
@@ -106,7 +106,7 @@ class OptionalFrames:
             await self._socket.drained()
             key = keys.pop()
             if self._rooms is None or key in self._rooms:
-                record = await shown_record(services, session, key, slices)
+                record = await my_room_json(services, session, key, slices)
                 if record is not None:
                     self._send({"MyRoom": record, "Index": services.replica.applied_index})
             await slices.pause_if_due()

@@ -18,7 +18,7 @@ from raftchat.chat.message import Members
 from raftchat.chat.text import room_key
 from raftchat.ipc.outcome import Failure, Outcome, Posted
 from raftchat.server.http.problems import Problem, refused_name
-from raftchat.server.routes.idempotency import check_key, is_settled, keyed_record, settled
+from raftchat.server.routes.idempotency import check_key, final_outcome, is_final, keyed_record
 from raftchat.server.routes.message_members import needs_preparing, prepare_members
 from raftchat.server.routes.post import failed, value_of_post
 from raftchat.server.services.hub import Sink
@@ -200,7 +200,7 @@ class SocketPosts:
         outcome: Outcome,
     ) -> None:
         """Pass a keyed post's outcome to `decided`, after further checks if it needs them."""
-        if is_settled(self._services, command.key, outcome):
+        if is_final(self._services, command.key, outcome):
             decided(outcome)
             return
         # The loop keeps only a weak reference to the task.
@@ -218,7 +218,7 @@ class SocketPosts:
     ) -> None:
         services = self._services
         try:
-            outcome = await settled(services, session, command.key, command.value, idempotency, outcome)
+            outcome = await final_outcome(services, session, command.key, command.value, idempotency, outcome)
         except Problem as problem:
             self._end(idempotency.decode(), problem)
             return

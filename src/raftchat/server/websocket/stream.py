@@ -15,7 +15,7 @@ from starlette.types import Receive, Scope, Send
 
 from raftchat.chat.errors import Refused
 from raftchat.chat.text import room_key
-from raftchat.server.access.identity import Credential, credential_in, digest_of, identify, visitor
+from raftchat.server.access.identity import Credential, credential_in, digest_of, identify, session_or_guest
 from raftchat.server.access.origins import require_origin
 from raftchat.server.access.respond import reject_socket
 from raftchat.server.access.rights import require_rooms
@@ -69,7 +69,7 @@ class Stream:
             await services.wait_applied(0)
             require_origin(services, scope)
             credential = credential_in(services, scope)
-            session = await visitor(services, credential)
+            session = await session_or_guest(services, credential)
             require_rooms(session, options.rooms)
             reset = await self._reset(options)
         except Problem as problem:

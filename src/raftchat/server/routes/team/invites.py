@@ -19,9 +19,9 @@ from raftchat.server.access.identity import session_of
 from raftchat.server.access.respond import json_response, no_content
 from raftchat.server.http import api
 from raftchat.server.http.api import Json
-from raftchat.server.http.arrival import comes_by_tls
 from raftchat.server.http.body import read_object, text_of
-from raftchat.server.http.problems import Problem, void_change
+from raftchat.server.http.host_and_tls import uses_tls
+from raftchat.server.http.problems import Problem, refused_command
 from raftchat.server.http.query import Query, whole_number
 from raftchat.server.routes.sessions import lifetime_of, rooms_of
 from raftchat.server.routes.team.links import inviter
@@ -55,7 +55,7 @@ async def _get_invites(services: Services, request: Request) -> Response:
         return no_content(services, [(b"location", location), (b"content-length", b"0")], 307)
     administrator(services, request.scope)
     invites = services.replica.state.team.invites.values()
-    return json_response(services, [_shown(services, invite) for invite in reversed(invites)])
+    return json_response(services, [_invite_json(services, invite) for invite in reversed(invites)])
 
 
 @api.Route(
@@ -88,7 +88,7 @@ async def _create_invite(services: Services, request: Request) -> Response:
     if invite is None:
         raise Problem("invite_not_found", "The invite was created, but somebody else revoked it at once.")
     qr = {"QR": await asyncio.to_thread(_qr_rows, url)} if wants_qr else {}
-    return json_response(services, {**_shown(services, invite), "URL": url, **qr}, 201)
+    return json_response(services, {**_invite_json(services, invite), "URL": url, **qr}, 201)
 
 
 @api.Route(
@@ -104,7 +104,7 @@ async def _revoke_invite(services: Services, request: Request) -> Response:
     by, wanted = administrator(services, request.scope), whole_number(request.path_params["id"])
     await services.settle(local=False, min_index=0)
     if wanted is None or all(invite.id != wanted for invite in services.replica.state.team.invites.values()):
-        raise void_change("invite_not_found")
+        raise refused_command("invite_not_found")
     await commit_account_change(services, session_of(request.scope), commands.revoke(wanted, by))
     return no_content(services)
 
@@ -119,7 +119,7 @@ async def _rooms(services: Services, body: dict[str, Any]) -> list[str]:
     return rooms
 
 
-def _shown(services: Services, invite: Invite) -> dict[str, Any]:
+def _invite_json(services: Services, invite: Invite) -> dict[str, Any]:
     replica = services.replica
     return {
         "ID": invite.id,
@@ -141,7 +141,7 @@ def _uses(body: dict[str, Any]) -> int:
 
 
 def _address(request: Request, body: dict[str, Any], config: Config) -> str:
-    own = f"{'https' if comes_by_tls(config, request.scope) else 'http'}://{request.headers.get('host', '')}"
+    own = f"{'https' if uses_tls(config, request.scope) else 'http'}://{request.headers.get('host', '')}"
     if config.public_urls and own not in config.public_urls:
         own = config.public_urls[0]
     address = text_of(body, "Address", own)
@@ -172,7 +172,7 @@ def _schemas(config: Config) -> Json:
         "Rooms": texts,
         "State": {"enum": list(_STATES.values()), "description": "`void`: its creator no longer administers."},
     }
-    wish = {
+    request_members = {
         "ExpiresIn": {"type": ["string", "integer", "null"], "description": f"Missing: {_LIFETIME_DAYS}d."},
         "Uses": uses,
         "Rooms": {
@@ -186,5 +186,5 @@ def _schemas(config: Config) -> Json:
     return {
         "Invite": api.shape(invite),
         "NewInvite": api.shape({**invite, "URL": {"type": "string", "description": "It ends with the code."}}, QR=qr),
-        "InviteWish": {"type": "object", "properties": wish},
+        "InviteWish": {"type": "object", "properties": request_members},
     }

@@ -23,7 +23,7 @@ from raftchat.server.routes.request import settle_read
 from raftchat.server.services.services import Services
 
 
-def shown_team(services: Services) -> dict[str, Any]:
+def _team_json(services: Services) -> dict[str, Any]:
     state = services.replica.state
     return {"Name": state.team.name, "Logo": state.files.logo}
 
@@ -40,7 +40,7 @@ def shown_team(services: Services) -> dict[str, Any]:
 )
 async def _get_team(services: Services, request: Request) -> Response:
     await settle_read(services, request)
-    return json_response(services, shown_team(services))
+    return json_response(services, _team_json(services))
 
 
 @api.Route(
@@ -62,7 +62,7 @@ async def _name_team(services: Services, request: Request) -> Response:
         raise refused_body(refused) from None
     await services.require_level(LEVEL)
     await commit_account_change(services, session_of(request.scope), set_name(name.strip(), by))
-    return json_response(services, shown_team(services))
+    return json_response(services, _team_json(services))
 
 
 @api.schemas

@@ -13,7 +13,7 @@ from collections.abc import Iterable
 from starlette.types import Scope
 
 from raftchat.config import Config
-from raftchat.server.http.limits import is_near
+from raftchat.server.http.limits import is_local_address
 from raftchat.server.http.problems import Problem
 
 _BY_TLS = frozenset(("https", "wss"))
@@ -40,14 +40,14 @@ def is_tls(scheme: str | None) -> bool:
     return scheme in _BY_TLS
 
 
-def comes_by_tls(config: Config, scope: Scope) -> bool:
+def uses_tls(config: Config, scope: Scope) -> bool:
     if is_tls(scope.get("scheme")):
         return True
     client = scope.get("client")
-    return tls_before(config, scope["headers"], near=client is not None and is_near(str(client[0])))
+    return is_tls_at_proxy(config, scope["headers"], near=client is not None and is_local_address(str(client[0])))
 
 
-def tls_before(config: Config, headers: Iterable[tuple[bytes, bytes]], *, near: bool) -> bool:
+def is_tls_at_proxy(config: Config, headers: Iterable[tuple[bytes, bytes]], *, near: bool) -> bool:
     """Whether a plain HTTP request reached a proxy over TLS. `near`: the connection is from this machine."""
     # The first header of each name counts. A client that adds one harms only itself.
     head = dict(reversed(list(headers)))
