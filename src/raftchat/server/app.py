@@ -28,13 +28,14 @@ from raftchat.server.access.identity import (
     token_invalid,
 )
 from raftchat.server.access.origins import SAFE_METHODS, preflight_headers, require_origin, with_cors
-from raftchat.server.access.respond import Headers, api_headers, respond, text_headers
+from raftchat.server.access.respond import api_headers, respond, text_headers
 from raftchat.server.access.rights import require_login
 from raftchat.server.http.api import Access
 from raftchat.server.http.body import ClientGone
 from raftchat.server.http.paths import ROOM_PREFIX, is_room, with_adjusted_links, without_extra_slashes
 from raftchat.server.http.problems import Problem, internal_error
 from raftchat.server.http.query import Query
+from raftchat.server.http.security import Headers
 from raftchat.server.routes.static import WebClient
 from raftchat.server.routing import Resource, Router
 from raftchat.server.services.services import Services

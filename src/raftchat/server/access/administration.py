@@ -129,7 +129,7 @@ def administrator(services: Services, scope: Scope) -> By:
             return by_of(scope, LOCAL_ADMIN)
         raise login_required()
     if not session.account.is_admin or session.rooms is not None:
-        raise Problem("admin_only", "Only administrators may do this.")
+        raise Problem("admin_only")
     return by_of(scope, session.account.id)
 
 
@@ -196,4 +196,4 @@ async def room_manager(services: Services, scope: Scope, key: bytes) -> Manager:
 
 
 def owner_only() -> Problem:
-    return Problem("owner_only", "Only owners of this room, and administrators, may do this.")
+    return Problem("owner_only")

@@ -18,7 +18,6 @@ from starlette.types import Scope
 from raftchat.chat.accounts import Session
 from raftchat.server.http.cookies import (
     GUEST,
-    Headers,
     drop_cookies,
     guest_cookie,
     has_own,
@@ -28,6 +27,7 @@ from raftchat.server.http.cookies import (
 )
 from raftchat.server.http.host_and_tls import uses_tls
 from raftchat.server.http.problems import Problem
+from raftchat.server.http.security import Headers
 from raftchat.server.services.page_logins import is_alive
 from raftchat.server.services.services import Services
 

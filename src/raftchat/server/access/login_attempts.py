@@ -35,7 +35,7 @@ class Attempt:
     def failed(self) -> Problem:
         """Count the failure and return its answer, which is the same for a wrong name and a wrong password."""
         self.services.counters.passwords_wrong += 1
-        return Problem("login_failed", "There is no account of that name with that password.")
+        return Problem("login_failed")
 
 
 async def begin_attempt(services: Services, name: str, scope: Scope) -> Attempt:

@@ -9,10 +9,8 @@ from starlette.responses import Response
 from starlette.types import Send
 
 from raftchat.server.http.problems import Problem
-from raftchat.server.http.security import API_HEADERS
+from raftchat.server.http.security import API_HEADERS, Headers
 from raftchat.server.services.services import Services
-
-Headers = list[tuple[bytes, bytes]]
 
 
 def api_headers(services: Services) -> Headers:

@@ -10,9 +10,14 @@ from raftchat.server.services.page_logins import login_of
 from raftchat.server.services.services import Services
 
 
+def is_api_token(session: Session | None) -> bool:
+    """Page tokens count too: all sessions but a login with a password."""
+    return session is not None and (session.kind is not SessionKind.LOGIN or login_of(session) is not session)
+
+
 def refuse_api_token(session: Session | None) -> None:
     """Guards actions that would let a token extend its own life or rights. Raises Problem `api_token`."""
-    if session is not None and (session.kind is not SessionKind.LOGIN or login_of(session) is not session):
+    if is_api_token(session):
         raise Problem(
             "api_token",
             "This needs a login with a password. An API token or page token cannot create or revoke other tokens, "

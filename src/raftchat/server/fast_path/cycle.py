@@ -14,10 +14,9 @@ from typing import Any, Protocol
 
 from raftchat.chat.accounts import Session
 from raftchat.server.access.identity import Credential, live_session, session_or_guest
-from raftchat.server.access.respond import Headers
 from raftchat.server.access.rights import require_login
 from raftchat.server.http.problems import Problem, internal_error
-from raftchat.server.http.security import API_HEADERS
+from raftchat.server.http.security import API_HEADERS, Headers
 from raftchat.server.services.services import Services
 
 log = logging.getLogger(__name__)

@@ -18,7 +18,7 @@ from raftchat.server.access.respond import api_headers
 from raftchat.server.files.headers import content_headers, has_tag, wanted_range
 from raftchat.server.files.rights import readable_file
 from raftchat.server.http.body import TRANSPORT
-from raftchat.server.http.problems import Problem, refused_command
+from raftchat.server.http.problems import Problem
 from raftchat.server.services.services import Services
 
 _IMMUTABLE = b"private, max-age=31536000, immutable"
@@ -46,7 +46,7 @@ class _Pieces:
         request = {"Want": "piece", "Hash": self._digest, "Offset": part.start, "Size": len(part)}
         holding, data = await self._services.link.files(request)
         if holding is not Holding.STORED or not self._accepts(data, part):
-            raise refused_command("file_unavailable")
+            raise Problem("file_unavailable")
         return data
 
     def _read(self, part: range) -> bytes | None:
@@ -130,5 +130,5 @@ class Download(Response):
             not is_current(self._services, session)
             or readable_file(self._services, session, self._file["Hash"]) is None
         ):
-            raise refused_command("file_not_found")
+            raise Problem("file_not_found")
         return data

@@ -14,7 +14,7 @@ from raftchat.chat.files.uploads import GUESTS
 from raftchat.ipc.file_requests import Holding
 from raftchat.server.files.receiving import IncomingFile
 from raftchat.server.files.rights import own_upload, readable_file
-from raftchat.server.http.problems import Problem, refused_body, refused_command
+from raftchat.server.http.problems import Problem, refused_body
 from raftchat.server.services.services import Services
 from raftchat.units import format_size
 
@@ -43,7 +43,7 @@ def _resolved(services: Services, session: Session | None, chosen: Attachment) -
     def find(digest: str) -> Attachment:
         file = own_upload(services, session, digest, posted_too=True)
         if (file := file or readable_file(services, session, digest, chosen.get("Name"))) is None:
-            raise refused_command("file_unknown")
+            raise Problem("file_unknown")
         return file
 
     preview = {"PreviewSize": find(chosen["Preview"])["Size"]} if "Preview" in chosen else {}
@@ -54,7 +54,7 @@ def require_file_limits(services: Services, key: bytes, files: list[Attachment])
     """Raises Problem `too_many_files`, or `file_too_large` if retention would remove these files at once."""
     state, sizes = services.replica.state, sizes_of(files)
     if sizes and len(state.files.references) + len(sizes) > REFERENCES_MAX:
-        raise refused_command("too_many_files")
+        raise Problem("too_many_files")
     for policy in (state.policies.rooms.get(key), state.policies.cluster):
         if policy is not None and policy.max_file_bytes is not None and sum(sizes.values()) > policy.max_file_bytes:
             raise Problem("file_too_large", f"Retention keeps only {format_size(policy.max_file_bytes)} of files here.")
@@ -68,7 +68,7 @@ def require_upload_quota(services: Services, uploader: Session | None, size_byte
     sizes = [upload.size_bytes for upload in waiting if upload.account == account and upload.expires_ms > now_ms]
     total_bytes = sum(sizes) + min(size_bytes, config.upload_max_bytes)
     if len(sizes) >= config.unposted_max or total_bytes > max(config.unposted_max_bytes, config.upload_max_bytes):
-        raise refused_command("too_many_uploads")
+        raise Problem("too_many_uploads")
 
 
 async def store_on_majority(services: Services, new: Sequence[IncomingFile] = (), named: Iterable[str] = ()) -> None:
@@ -78,7 +78,7 @@ async def store_on_majority(services: Services, new: Sequence[IncomingFile] = ()
     if holding is Holding.DISK_FULL:
         raise Problem("disk_full", "The disks of a majority of the nodes have no space for this file.")
     if holding is not Holding.STORED:
-        raise refused_command("file_unknown" if holding is Holding.NOWHERE and not new else "file_not_stored")
+        raise Problem("file_unknown" if holding is Holding.NOWHERE and not new else "file_not_stored")
 
 
 async def require_copied(services: Services, leaving: int) -> None:
@@ -86,4 +86,4 @@ async def require_copied(services: Services, leaving: int) -> None:
     if services.replica.state.files:
         holding, _ = await services.link.files({"Want": "spare", "Node": leaving})
         if holding is Holding.FETCHING:
-            raise refused_command("files_not_copied")
+            raise Problem("files_not_copied")

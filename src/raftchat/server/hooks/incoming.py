@@ -27,7 +27,7 @@ from raftchat.server.http import api
 from raftchat.server.http.api import Json
 from raftchat.server.http.body import read_body
 from raftchat.server.http.json_body import json_of
-from raftchat.server.http.problems import Problem, refused_body, refused_command
+from raftchat.server.http.problems import Problem, refused_body
 from raftchat.server.http.query import whole_number
 from raftchat.server.routes.idempotency import key_parameter
 from raftchat.server.routes.message_members import conversation_members
@@ -69,7 +69,7 @@ async def _post_to_hook(services: Services, request: Request) -> Response:
     hook = services.replica.state.hooks.by_id.get(whole_number(request.path_params["id"]) or 0)
     digest = digest_of(request.path_params["secret"].encode("latin-1")).hex()
     if hook is None or hook.url or not hmac.compare_digest(hook.secret, digest):
-        raise refused_command("hook_not_found")
+        raise Problem("hook_not_found")
     if hook.stopped:
         advice = "An administrator can turn hooks on with `raft-chat hook outgoing --on`."
         raise Problem("hook_off", f"This hook is off, because the chat was restored from a backup. {advice}")

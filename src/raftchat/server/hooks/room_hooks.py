@@ -8,7 +8,6 @@ from typing import Any
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.chat.account_commands import SessionKind
 from raftchat.chat.errors import Refused
 from raftchat.chat.hooks.addresses import URL_SIZE_MAX, target_of
 from raftchat.chat.hooks.commands import LEVEL, Delivery, create_hook, remove_hook, retry_hook
@@ -19,7 +18,7 @@ from raftchat.server.access.administration import administrator, room_manager
 from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.identity import TOKEN_SIZE_BYTES, digest_of, session_of
 from raftchat.server.access.respond import json_response, no_content
-from raftchat.server.access.rights import login_required, require_room, require_visible
+from raftchat.server.access.rights import is_api_token, login_required, require_room, require_visible
 from raftchat.server.hooks.incoming import HOOK_ID
 from raftchat.server.hooks.request import SECRET_PREFIX, TIMEOUT_S
 from raftchat.server.hooks.sender import ATTEMPTS_MAX, PAUSE_MAX_S, STEPS_PER_S
@@ -27,12 +26,11 @@ from raftchat.server.hooks.status import STATUSES, hook_status
 from raftchat.server.http import api
 from raftchat.server.http.api import Json
 from raftchat.server.http.body import read_object, text_of
-from raftchat.server.http.host_and_tls import uses_tls
+from raftchat.server.http.host_and_tls import request_origin
 from raftchat.server.http.paths import proxy_prefix
-from raftchat.server.http.problems import Problem, refused_body, refused_command
+from raftchat.server.http.problems import Problem, refused_body
 from raftchat.server.http.query import whole_number
 from raftchat.server.routes.request import room_of, settle_read
-from raftchat.server.services.page_logins import login_of
 from raftchat.server.services.pending import rfc3339
 from raftchat.server.services.services import Services
 
@@ -83,7 +81,7 @@ async def _get_hooks(services: Services, request: Request) -> Response:
 async def _create_hook(services: Services, request: Request) -> Response:
     key, session = _key(services, request), session_of(request.scope)
     by = _requester(services, request)
-    if session is not None and (session.kind is not SessionKind.LOGIN or login_of(session) is not session):
+    if is_api_token(session):
         raise Problem("api_token", "A hook would outlast this token. Create it after a login with a password.")
     services.post_limit.check(request.scope.get("client"), session)
     label, target, word = _new_hook_members(
@@ -137,7 +135,7 @@ async def _retry_hook(services: Services, request: Request) -> Response:
 def _base_url(services: Services, request: Request) -> str:
     """This node as the client reached it, unless `--public-urls` knows better."""
     config = services.config
-    own = f"{'https' if uses_tls(config, request.scope) else 'http'}://{request.headers.get('host', '')}"
+    own = request_origin(config, request.scope)
     if config.public_urls and own not in config.public_urls:
         return config.public_urls[0]
     return own + proxy_prefix(request.scope["headers"]).decode("latin-1")
@@ -169,7 +167,7 @@ async def _managed(services: Services, request: Request, what: str) -> Hook:
     await services.settle(local=False, min_index=0)
     hook = services.replica.state.hooks.by_id.get(hook_id)
     if hook is None or hook.key != key or services.visibility.is_hidden(session, key):
-        raise refused_command("hook_not_found")
+        raise Problem("hook_not_found")
     if hook.by != by:
         await (await room_manager(services, request.scope, key)).audit(services, what, f"{hook.room} {hook.id}")
     return hook

@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-Headers = list[tuple[bytes, bytes]]
+from raftchat.server.http.security import Headers
 
 GUEST = b"guest"
 _GUEST_AGE_S = 30 * 24 * 3600

@@ -47,6 +47,12 @@ def uses_tls(config: Config, scope: Scope) -> bool:
     return is_tls_at_proxy(config, scope["headers"], near=client is not None and is_local_address(str(client[0])))
 
 
+def request_origin(config: Config, scope: Scope) -> str:
+    """Scheme and `Host` as the client used them: `https://chat.example.org`."""
+    host = next((value for name, value in scope["headers"] if name == b"host"), b"")
+    return f"{'https' if uses_tls(config, scope) else 'http'}://{host.decode('latin-1')}"
+
+
 def is_tls_at_proxy(config: Config, headers: Iterable[tuple[bytes, bytes]], *, near: bool) -> bool:
     """Whether a plain HTTP request reached a proxy over TLS. `near`: the connection is from this machine."""
     # The first header of each name counts. A client that adds one harms only itself.

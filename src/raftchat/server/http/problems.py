@@ -279,13 +279,14 @@ and `outcome_unknown_keyed` stands for `outcome_unknown`."""
 
 class Problem(Exception):
     def __init__(
-        self, code: str, detail: str, *, kind: str | None = None, headers: Iterable[tuple[bytes, bytes]] = ()
+        self, code: str, detail: str = "", *, kind: str | None = None, headers: Iterable[tuple[bytes, bytes]] = ()
     ) -> None:
-        """`kind`: the key in KINDS, if it differs from `code`. `headers`: additional response headers."""
-        super().__init__(detail)
+        """`detail`: by default the kind's meaning. `kind`: the key in KINDS, if it differs from `code`. `headers`:
+        additional response headers."""
+        self.status, self.retryable, meaning = KINDS[kind or code]
         self.code = code
-        self.detail = detail
-        self.status, self.retryable, _ = KINDS[kind or code]
+        self.detail = detail or meaning
+        super().__init__(self.detail)
         self._headers = list(headers)
 
     def headers(self) -> Headers:
@@ -312,10 +313,6 @@ class Problem(Exception):
                 "retryable": self.retryable,
             }
         )
-
-
-def _default_problem(code: str) -> Problem:
-    return Problem(code, KINDS[code].meaning)
 
 
 def refused_name(error: Refused) -> Problem:
@@ -351,11 +348,10 @@ _CHANGE_DETAILS = {
 def failed_post(failure: Failure, *, keyed: bool = False) -> Problem:
     """`keyed`: the post has an idempotency key, so a retry is safe whatever the outcome was."""
     if keyed and failure is Failure.UNKNOWN:
-        kind = "outcome_unknown_keyed"
-        return Problem("outcome_unknown", KINDS[kind].meaning, kind=kind)
+        return Problem("outcome_unknown", kind="outcome_unknown_keyed")
     if failure is Failure.BAD:
         return Problem("internal_error", "The log rejected the encoding of this record.")
-    return _default_problem(_FAILURES[failure])
+    return Problem(_FAILURES[failure])
 
 
 def failed_change(failure: Failure) -> Problem:
@@ -368,11 +364,11 @@ def refused_command(reason: str) -> Problem:
     """The problem for a command on accounts, private rooms or messages that was rejected when it was applied."""
     if reason == "forbidden":
         return Problem("admin_only", "The account that requested this is no longer an administrator.")
-    return _default_problem(reason)
+    return Problem(reason)
 
 
 def unreadable() -> Problem:
-    return _default_problem("unreadable")
+    return Problem("unreadable")
 
 
 def no_leader() -> Problem:
@@ -380,4 +376,4 @@ def no_leader() -> Problem:
 
 
 def internal_error() -> Problem:
-    return _default_problem("internal_error")
+    return Problem("internal_error")

@@ -21,7 +21,7 @@ from raftchat.server.files.shapes import BYTES, FILE, HASH, NAME, RAW_BODY
 from raftchat.server.files.storing import require_upload_quota, store_on_majority
 from raftchat.server.http import api
 from raftchat.server.http.api import Json
-from raftchat.server.http.problems import Problem, refused_command
+from raftchat.server.http.problems import Problem
 from raftchat.server.http.query import Query
 from raftchat.server.routes.request import query_of
 from raftchat.server.services.services import Services
@@ -67,7 +67,7 @@ async def _upload_file(services: Services, request: Request) -> Response:
             await commit_account_change(services, uploader, note_upload(file, config.upload_age_ms))
         except Problem as problem:
             # Unlike a post, an upload is always safe to repeat.
-            raise (refused_command("file_not_stored") if problem.code == "outcome_unknown" else problem) from None
+            raise (Problem("file_not_stored") if problem.code == "outcome_unknown" else problem) from None
     location = f"/files/{file['Hash']}/{quote(file['Name'], safe='')}"
     return json_response(services, {"File": file}, 201, [(b"location", location.encode())])
 
@@ -98,7 +98,7 @@ async def _get_file(services: Services, request: Request) -> Response:
     await services.settle(query.local(), query.min_index())
     is_valid = is_digest(digest) and len(name) <= NAME_MAX_BYTES
     if not is_valid or (file := readable_file(services, session_of(request.scope), digest, name)) is None:
-        raise refused_command("file_not_found")
+        raise Problem("file_not_found")
     return Download(services, file | {"Name": name}, as_attachment=as_attachment)
 
 

@@ -23,13 +23,13 @@ from raftchat.chat.pages import Page
 from raftchat.chat.rooms.room import Room
 from raftchat.config import MIB, Config
 from raftchat.server.access.identity import session_of
-from raftchat.server.access.respond import Headers, respond
+from raftchat.server.access.respond import respond
 from raftchat.server.access.rights import require_room
 from raftchat.server.http import api
 from raftchat.server.http.api import Json
 from raftchat.server.http.problems import Problem, unreadable
 from raftchat.server.http.query import INDEX_MAX, Query
-from raftchat.server.http.security import API_HEADERS
+from raftchat.server.http.security import API_HEADERS, Headers
 from raftchat.server.routes.message_members import served_schemas
 from raftchat.server.services.services import Services
 

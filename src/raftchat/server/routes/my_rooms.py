@@ -17,13 +17,14 @@ from raftchat.chat.rooms.my_rooms import LEVEL, NOTIFY, OWN_RECORDS_MAX, RECORDS
 from raftchat.config import Config
 from raftchat.server.access.commits import commit_change
 from raftchat.server.access.identity import require_current
-from raftchat.server.access.respond import Headers, json_response
+from raftchat.server.access.respond import json_response
 from raftchat.server.access.rights import require_room
 from raftchat.server.http import api
 from raftchat.server.http.api import Json
 from raftchat.server.http.body import read_object
-from raftchat.server.http.problems import Problem, refused_command
+from raftchat.server.http.problems import Problem
 from raftchat.server.http.query import INDEX_MAX
+from raftchat.server.http.security import Headers
 from raftchat.server.routes.request import own_session, query_of, room_of
 from raftchat.server.routes.rooms import details_shape, page_of_rooms, page_parameters, room_json
 from raftchat.server.services.services import Services
@@ -154,7 +155,7 @@ async def _commit(services: Services, session: Session, key: bytes, mark: Mark) 
     if state.my_rooms.has_space(mark.account, key):
         await commit_change(services, set_marks([mark]))
     if not state.my_rooms.has_space(mark.account, key):
-        raise refused_command("too_many_records")
+        raise Problem("too_many_records")
 
 
 def _mark_of(session: Session, key: bytes, body: dict[str, Any], *, back: bool) -> Mark:

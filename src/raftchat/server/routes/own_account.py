@@ -36,9 +36,10 @@ from raftchat.server.access.rights import login_required
 from raftchat.server.http import api
 from raftchat.server.http.api import Json
 from raftchat.server.http.body import read_object, text_of
-from raftchat.server.http.cookies import Headers, has_own
+from raftchat.server.http.cookies import has_own
 from raftchat.server.http.passwords import password_of
 from raftchat.server.http.problems import Problem, refused_name
+from raftchat.server.http.security import Headers
 from raftchat.server.routes.request import own_session, settle_read
 from raftchat.server.routes.team.links import CODES, has_code, register_by_link
 from raftchat.server.services.page_logins import login_of, together
@@ -135,7 +136,7 @@ async def _register(services: Services, request: Request) -> Response:
     if by is None:
         services.post_limit.check(request.scope.get("client"), session_of(request.scope))
     if services.replica.state.accounts.guards(name) is not None:
-        raise Problem("name_taken", "This name, or one that looks like it, is taken.")
+        raise Problem("name_taken")
     with services.registration_limit.one(request.scope.get("client") if by is None else None):
         password_hash = await services.passwords.hash(password)
         command = commands.register(name, password_hash, role, by)

@@ -20,7 +20,7 @@ from raftchat.server.files.shapes import BYTES, HASH, RAW_BODY
 from raftchat.server.files.storing import store_on_majority
 from raftchat.server.http import api
 from raftchat.server.http.api import Json
-from raftchat.server.http.problems import Problem, refused_command
+from raftchat.server.http.problems import Problem
 from raftchat.server.http.query import user_of_segment
 from raftchat.server.routes.request import own_session, settle_read
 from raftchat.server.services.services import Services
@@ -85,7 +85,7 @@ async def _delete_avatar(services: Services, request: Request) -> Response:
     await settle_read(services, request)
     manager = cluster_manager(services, request.scope)
     if (account := services.replica.state.accounts.resolve(user_of_segment(request.path_params["user"]))) is None:
-        raise refused_command("account_not_found")
+        raise Problem("account_not_found")
     await manager.audit(services, "remove avatar", account.name)
     return await _delete(services, request, account.id)
 
@@ -146,7 +146,7 @@ async def _put(services: Services, request: Request, owner: int, manager: Manage
     async with receiving(services, scope, request.receive, services.config.picture_max_bytes) as upload:
         file = await upload.whole_body(UNNAMED)
         if picture_type(file.head) is None:
-            raise refused_command("picture_invalid")
+            raise Problem("picture_invalid")
         if manager is not None:
             await manager.audit(services, "set logo", "")
         await store_on_majority(services, [file])

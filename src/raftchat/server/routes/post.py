@@ -20,7 +20,6 @@ from raftchat.config import Config
 from raftchat.ipc.outcome import Failure, Posted
 from raftchat.server.access.commits import outcome_of
 from raftchat.server.access.identity import require_current, session_of
-from raftchat.server.access.respond import Headers
 from raftchat.server.access.rights import require_name, require_room, require_visible, settle_if_hidden
 from raftchat.server.files.forms import form_boundary, read_form
 from raftchat.server.files.receiving import receiving
@@ -32,7 +31,7 @@ from raftchat.server.http.body import read_body
 from raftchat.server.http.json_body import json_of
 from raftchat.server.http.problems import Problem, failed_post, refused_body
 from raftchat.server.http.query import whole_number
-from raftchat.server.http.security import API_HEADERS
+from raftchat.server.http.security import API_HEADERS, Headers
 from raftchat.server.routes.idempotency import check_key, final_outcome, key_parameter, keyed_record
 from raftchat.server.routes.message_members import (
     conversation_members,

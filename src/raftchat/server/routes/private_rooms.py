@@ -23,13 +23,14 @@ from raftchat.config import Config
 from raftchat.server.access.administration import administrator, by_of, owner_only
 from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.identity import session_of
-from raftchat.server.access.respond import Headers, json_response, no_content
+from raftchat.server.access.respond import json_response, no_content
 from raftchat.server.access.rights import auth_open, login_required, require_all_rooms, require_room, require_visible
 from raftchat.server.http import api
 from raftchat.server.http.api import Json
 from raftchat.server.http.body import read_object, text_of
-from raftchat.server.http.problems import Problem, refused_command
+from raftchat.server.http.problems import Problem
 from raftchat.server.http.query import user_of_segment
+from raftchat.server.http.security import Headers
 from raftchat.server.routes.request import query_of, room_of
 from raftchat.server.services.pending import rfc3339
 from raftchat.server.services.services import Services
@@ -93,14 +94,13 @@ async def _create(services: Services, key: bytes, session: Session | None) -> Re
     await services.require_level(my_rooms.LEVEL)
     require_visible(services, session, key)
     if (role := services.visibility.role(session, key)) is not None:
-        return json_response(services, {"Name": key.decode(), "Private": True, "Role": role})
+        return _room_response(services, key, {"Private": True, "Role": role})
     state = services.replica.state
     made = not state.is_listed(key)
     joined = session is None or state.my_rooms.record(session.account.id, key).joined
     if key not in state.my_rooms.created or not joined:
         await commit_account_change(services, session, my_rooms.create_room(key))
-    headers: Headers = [(b"location", b"/rooms/" + quote(key, safe="").encode())] if made else []
-    return json_response(services, {"Name": key.decode(), "Private": False}, 201 if made else 200, headers)
+    return _room_response(services, key, {"Private": False}, is_new=made)
 
 
 async def _make_private(services: Services, scope: Scope, key: bytes, session: Session | None) -> Response:
@@ -111,20 +111,23 @@ async def _make_private(services: Services, scope: Scope, key: bytes, session: S
     if made:
         access = services.replica.state.access
         if key in access.rooms and not access.is_vacant(key):
-            raise refused_command("room_private")
+            raise Problem("room_private")
         await commit_account_change(services, session, commands.make_private(key, by_of(scope, session.account.id)))
-    headers: Headers = [(b"location", b"/rooms/" + quote(key, safe="").encode())] if made else []
-    shown = {"Name": key.decode(), "Private": True, "Role": services.visibility.role(session, key)}
-    return json_response(services, shown, 201 if made else 200, headers)
+    return _room_response(services, key, {"Private": True, "Role": services.visibility.role(session, key)}, is_new=made)
+
+
+def _room_response(services: Services, key: bytes, privacy: Json, *, is_new: bool = False) -> Response:
+    headers: Headers = [(b"location", b"/rooms/" + quote(key, safe="").encode())] if is_new else []
+    return json_response(services, {"Name": key.decode(), **privacy}, 201 if is_new else 200, headers)
 
 
 async def _make_public(services: Services, scope: Scope, key: bytes, session: Session | None) -> Response:
     if key in services.replica.state.access.rooms:
-        by = _owner_or_admin(services, scope, key, session, refusal=refused_command("room_private"))
+        by = _owner_or_admin(services, scope, key, session, refusal=Problem("room_private"))
         await commit_account_change(services, session, commands.open_to_all(key, by))
     elif session is None:
         raise login_required()
-    return json_response(services, {"Name": key.decode(), "Private": False})
+    return _room_response(services, key, {"Private": False})
 
 
 @api.Route(
@@ -182,10 +185,10 @@ async def _put_room_member(services: Services, request: Request) -> Response:
     except ValueError:
         raise Problem("role_invalid", "Role must be owner or member.", kind="invalid_body") from None
     key, session = await _prepare_change(services, request)
-    by = _owner_or_admin(services, request.scope, key, session, refusal=_no_room())
+    by = _owner_or_admin(services, request.scope, key, session, refusal=Problem("room_not_found"))
     account = services.replica.state.accounts.resolve(user_of_segment(request.path_params["user"]))
     if account is None:
-        raise refused_command("account_not_found")
+        raise Problem("account_not_found")
     await commit_account_change(services, session, commands.set_member(key, account.id, role, by))
     private = services.replica.state.access.rooms.get(key)
     member = None if private is None else private.members.get(account.id)
@@ -210,13 +213,13 @@ async def _remove_room_member(services: Services, request: Request) -> Response:
     services.post_limit.check(request.scope.get("client"), session_of(request.scope))
     key, session = await _prepare_change(services, request)
     if services.visibility.role(session, key) is None:
-        _owner_or_admin(services, request.scope, key, session, refusal=_no_room())
+        _owner_or_admin(services, request.scope, key, session, refusal=Problem("room_not_found"))
     account = _account(services, request)
     if session is not None and session.account is account and services.visibility.role(session, key) is not None:
         require_all_rooms(session)
         by = by_of(request.scope, session.account.id)
     else:
-        by = _owner_or_admin(services, request.scope, key, session, refusal=_no_room())
+        by = _owner_or_admin(services, request.scope, key, session, refusal=Problem("room_not_found"))
     private = services.replica.state.access.rooms.get(key)
     if private is not None and account.id in private.members:
         await commit_account_change(services, session, commands.remove_member(key, account.id, by))
@@ -226,7 +229,7 @@ async def _remove_room_member(services: Services, request: Request) -> Response:
 def _account(services: Services, request: Request) -> Account:
     account = services.replica.state.accounts.named(user_of_segment(request.path_params["user"]))
     if account is None:
-        raise refused_command("account_not_found")
+        raise Problem("account_not_found")
     return account
 
 
@@ -249,12 +252,12 @@ async def _visible_room(services: Services, request: Request) -> bytes:
     require_room(session, key)
     await services.settle(query.local(), query.min_index())
     if key not in services.replica.state.access.rooms:
-        raise _no_room()
+        raise Problem("room_not_found")
     if services.visibility.role(session, key) is None:
         try:
             administrator(services, request.scope)
         except Problem:
-            raise _no_room() from None
+            raise Problem("room_not_found") from None
     return key
 
 
@@ -264,7 +267,7 @@ def _owner_or_admin(services: Services, scope: Scope, key: bytes, session: Sessi
     if session is not None and role is not None:
         require_all_rooms(session)
         if key in services.replica.state.directs.people:
-            raise refused_command("room_direct")
+            raise Problem("room_direct")
         if role is RoomRole.OWNER or session.account.is_admin:
             return by_of(scope, session.account.id)
         raise owner_only()
@@ -275,10 +278,6 @@ def _owner_or_admin(services: Services, scope: Scope, key: bytes, session: Sessi
     if key not in services.replica.state.access.rooms:
         raise refusal
     return by
-
-
-def _no_room() -> Problem:
-    return refused_command("room_not_found")
 
 
 def _member_json(account: Account, member: Member) -> dict[str, Any]:

@@ -21,12 +21,13 @@ from raftchat.config import Config
 from raftchat.server.access.administration import room_manager, settled_administrator
 from raftchat.server.access.commits import commit_change
 from raftchat.server.access.identity import session_of
-from raftchat.server.access.respond import Headers, api_headers, json_response, respond, text_headers
+from raftchat.server.access.respond import api_headers, json_response, respond, text_headers
 from raftchat.server.access.rights import require_all_rooms, require_room
 from raftchat.server.http import api
 from raftchat.server.http.api import Json
 from raftchat.server.http.problems import Problem
 from raftchat.server.http.query import Query
+from raftchat.server.http.security import Headers
 from raftchat.server.routes.request import query_of
 from raftchat.server.routes.retention import DRY_RUN, DRY_RUN_ANSWER, plan_json
 from raftchat.server.services.pending import rfc3339

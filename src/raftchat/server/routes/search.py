@@ -20,12 +20,13 @@ from raftchat.config import Config
 from raftchat.search import query as language
 from raftchat.search.find import Found, Search, index_at
 from raftchat.server.access.identity import session_of
-from raftchat.server.access.respond import Headers, json_response
+from raftchat.server.access.respond import json_response
 from raftchat.server.access.rights import require_room
 from raftchat.server.http import api
 from raftchat.server.http.api import Json
 from raftchat.server.http.problems import Problem
 from raftchat.server.http.query import INDEX_MAX, Query, whole_number
+from raftchat.server.http.security import Headers
 from raftchat.server.routes.request import own_session, query_of, room_of
 from raftchat.server.routes.rooms import redirect_to_room
 from raftchat.server.services.search import reading

@@ -145,7 +145,7 @@ async def _end_session(services: Services, request: Request) -> Response:
     session = whole_number(request.path_params["id"])
     account, by = await _account(services, request, login=True)
     if session is None or session not in account.sessions:
-        raise Problem("session_not_found", "There is no such session, or it has ended.")
+        raise Problem("session_not_found")
     own = session_of(request.scope)
     await commit_account_change(services, own, commands.revoke(account.id, together(account.sessions[session]), by))
     return no_content(services)

@@ -15,7 +15,7 @@ from raftchat.server.access.rights import require_room
 from raftchat.server.http import api
 from raftchat.server.http.api import Json
 from raftchat.server.http.body import read_object, text_of
-from raftchat.server.http.problems import refused_body, refused_command
+from raftchat.server.http.problems import Problem, refused_body
 from raftchat.server.routes.request import own_session, query_of, room_of
 from raftchat.server.services.services import Services
 
@@ -34,7 +34,7 @@ async def _get_topic(services: Services, request: Request) -> Response:
     require_room(session, key)
     await services.settle(query.local(), query.min_index())
     if not services.visibility.sees(session, key):
-        raise refused_command("room_not_found")
+        raise Problem("room_not_found")
     return json_response(services, {"Topic": services.replica.state.topics.text(key)})
 
 
@@ -63,7 +63,7 @@ async def _put_topic(services: Services, request: Request) -> Response:
     await services.settle(local=False, min_index=0)
     await services.require_level(LEVEL)
     if not services.visibility.sees(session, key):
-        raise refused_command("room_not_found")
+        raise Problem("room_not_found")
     if text != services.replica.state.topics.text(key):
         await commit_account_change(services, session, command)
     return json_response(services, {"Topic": text})

@@ -20,13 +20,14 @@ from raftchat.config import Config
 from raftchat.server.access.administration import administrator, require_password_login, settled_administrator
 from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.identity import session_of
-from raftchat.server.access.respond import Headers, json_response, no_content
+from raftchat.server.access.respond import json_response, no_content
 from raftchat.server.http import api
 from raftchat.server.http.api import Json
 from raftchat.server.http.body import read_object
 from raftchat.server.http.passwords import password_of
-from raftchat.server.http.problems import refused_command
+from raftchat.server.http.problems import Problem
 from raftchat.server.http.query import user_of_segment
+from raftchat.server.http.security import Headers
 from raftchat.server.routes.own_account import ROLE, account_json, account_members, password_shape, role_of
 from raftchat.server.routes.people import CONTAINS, find_accounts
 from raftchat.server.routes.request import query_of
@@ -55,7 +56,7 @@ async def admin_and_account(services: Services, request: Request) -> tuple[By, A
     by = await settled_administrator(services, request.scope, query_of(services, request))
     account = services.replica.state.accounts.named(user_of_segment(request.path_params["user"]))
     if account is None:
-        raise refused_command("account_not_found")
+        raise Problem("account_not_found")
     return by, account
 
 

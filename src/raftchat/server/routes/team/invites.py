@@ -20,9 +20,11 @@ from raftchat.server.access.respond import json_response, no_content
 from raftchat.server.http import api
 from raftchat.server.http.api import Json
 from raftchat.server.http.body import read_object, text_of
-from raftchat.server.http.host_and_tls import uses_tls
-from raftchat.server.http.problems import Problem, refused_command
-from raftchat.server.http.query import Query, whole_number
+from raftchat.server.http.host_and_tls import request_origin
+from raftchat.server.http.problems import Problem
+from raftchat.server.http.query import whole_number
+from raftchat.server.routes.request import query_of
+from raftchat.server.routes.rooms import redirect_to_room
 from raftchat.server.routes.sessions import lifetime_of, rooms_of
 from raftchat.server.routes.team.links import inviter
 from raftchat.server.services.pending import rfc3339
@@ -46,13 +48,11 @@ _STATES = {None: "valid", "invite_expired": "expired", "invite_used_up": "used u
     parameters=[api.flag("list", "`true`: the list, even if a room is called `invites`."), *api.CONSISTENCY],
 )
 async def _get_invites(services: Services, request: Request) -> Response:
-    asked = request.scope["query_string"]
-    query = Query(asked, services.config)
+    query = query_of(services, request)
     wants_list = query.flag("list", strict=True)
     await services.settle(query.local(), query.min_index())
     if not wants_list and services.visibility.sees(session_of(request.scope), b"invites"):
-        location = b"rooms/invites" + (b"?" + asked if asked else b"")
-        return no_content(services, [(b"location", location), (b"content-length", b"0")], 307)
+        return redirect_to_room(services, request, b"invites")
     administrator(services, request.scope)
     invites = services.replica.state.team.invites.values()
     return json_response(services, [_invite_json(services, invite) for invite in reversed(invites)])
@@ -76,7 +76,7 @@ async def _create_invite(services: Services, request: Request) -> Response:
     config = services.config
     by = administrator(services, request.scope)
     require_password_login(by, request.scope)
-    wants_qr = Query(request.scope["query_string"], config).flag("qr", strict=True)
+    wants_qr = query_of(services, request).flag("qr", strict=True)
     body = await read_object(request, config, "ExpiresIn", "Uses", "Rooms")
     code = commands.new_code(services.random_bytes)
     url = f"{_address(request, body, config)}/#//invite/{code}"
@@ -104,7 +104,7 @@ async def _revoke_invite(services: Services, request: Request) -> Response:
     by, wanted = administrator(services, request.scope), whole_number(request.path_params["id"])
     await services.settle(local=False, min_index=0)
     if wanted is None or all(invite.id != wanted for invite in services.replica.state.team.invites.values()):
-        raise refused_command("invite_not_found")
+        raise Problem("invite_not_found")
     await commit_account_change(services, session_of(request.scope), commands.revoke(wanted, by))
     return no_content(services)
 
@@ -141,7 +141,7 @@ def _uses(body: dict[str, Any]) -> int:
 
 
 def _address(request: Request, body: dict[str, Any], config: Config) -> str:
-    own = f"{'https' if uses_tls(config, request.scope) else 'http'}://{request.headers.get('host', '')}"
+    own = request_origin(config, request.scope)
     if config.public_urls and own not in config.public_urls:
         own = config.public_urls[0]
     address = text_of(body, "Address", own)

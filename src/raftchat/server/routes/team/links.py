@@ -71,9 +71,9 @@ async def _require_valid(services: Services, body: dict[str, Any]) -> Invite | N
     state = services.replica.state
     if is_setup:
         if state.accounts.admins:
-            raise refused_command("setup_done")
+            raise Problem("setup_done")
         if not code or not hmac.compare_digest(code.encode(), state.team.setup_code.encode()):
-            raise refused_command("setup_invalid")
+            raise Problem("setup_invalid")
         return None
     invite = state.team.invites.get(code_digest(code))
     if refusal := "invite_invalid" if invite is None else invite.refusal(state.accounts, services.replica.log_time_ms):
@@ -106,7 +106,7 @@ async def register_by_link(services: Services, scope: Scope, body: dict[str, Any
     if invite is not None and body.get("Role") == Role.ADMIN:
         raise Problem("admin_only", "An invite creates a member. An administrator can change the role afterwards.")
     if services.replica.state.accounts.guards(name) is not None:
-        raise refused_command("name_taken")
+        raise Problem("name_taken")
     password_hash, by = await services.passwords.hash(password), by_of(scope, LOOPBACK)
     if invite is not None:
         return await commit_account_change(services, None, accept(body["Invite"], name, password_hash, by.address))
@@ -114,7 +114,7 @@ async def register_by_link(services: Services, scope: Scope, body: dict[str, Any
         # LOOPBACK loses its right with the first administrator, so only one of several requests succeeds.
         return await commit_account_change(services, None, register(name, password_hash, Role.ADMIN, by))
     except Problem as problem:
-        raise refused_command("setup_done") if problem.code == "admin_only" else problem from None
+        raise Problem("setup_done") if problem.code == "admin_only" else problem from None
 
 
 @api.schemas
