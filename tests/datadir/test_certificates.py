@@ -62,7 +62,7 @@ def test_a_certificate_that_runs_out_is_told_in_time(authority: Authority, caplo
     issued = {
         days: authority.issue(f"in {days}", ends=NOW + datetime.timedelta(days=days)).cert for days in (-1, 3, 20, 40)
     }
-    watch(*issued.values(), "nowhere.pem").tell()
+    watch(*issued.values(), "nowhere.pem").warn_of_expiry()
     told = [(record.levelname, record.getMessage(), vars(record).get("path")) for record in caplog.records]
     assert "nowhere.pem" in told[0][1]
     assert told[1] == ("ERROR", "A certificate has expired: replace the file, then send SIGHUP", issued[-1])
@@ -77,7 +77,7 @@ def test_a_certificate_that_was_replaced_runs_out_until_the_new_one_is_used(
     own = authority.issue(ends=NOW + datetime.timedelta(days=3))
     watched = watch(own.cert)
     authority.issue(ends=NOW + datetime.timedelta(days=90))
-    watched.tell()
+    watched.warn_of_expiry()
     assert "A certificate expires soon: its file was replaced; send SIGHUP" in caplog.text
     caplog.clear()
     watched.reload()

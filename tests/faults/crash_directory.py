@@ -151,7 +151,7 @@ class _Receiver(SnapshotReceiver):
         manifest = Manifest(newest.index, newest.term, name, size_bytes, segments)
         # Another connection: what was asked for on the one before is not answered here.
         self._asked.clear()
-        self._gather(cast("Any", self), Frames(), manifest)
+        self._receive_files(cast("Any", self), Frames(), manifest)
         self._finish(manifest)
 
     def send(self, data: bytes) -> None:

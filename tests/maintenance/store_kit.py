@@ -19,7 +19,7 @@ from raftchat.datadir.deallocation import free_unused_tail
 from raftchat.datadir.hard_state import OsFile
 from raftchat.maintenance.files import StoreFiles
 from raftchat.maintenance.maintenance import Maintenance
-from raftchat.maintenance.ports import StoredSnapshot, View
+from raftchat.maintenance.ports import LogView, StoredSnapshot
 from raftchat.node.open_directory import OpenDirectory, open_directory
 
 URLS = ["http://127.0.0.1:1"]
@@ -104,11 +104,11 @@ class LogOwner:
         self.log.end_sync(point)
         self.commit_index = self.log.last_index
 
-    def view(self) -> View:
+    def view(self) -> LogView:
         segments = self.log.segments()
         if [known.path for known in segments] != [known.path for known in self._segments]:
             self._segments = segments  # As `LogOwnerProxy` does: the same list for as long as it is these files.
-        return View(
+        return LogView(
             self._segments,
             self.log.retired(),
             self.commit_index,
@@ -147,7 +147,7 @@ class LogOwner:
         self.log.roll()
         free_unused_tail(path, used_bytes)
 
-    def posts_wait(self, wait: bool) -> None:
+    def pause_posts(self, wait: bool) -> None:
         self.waits = wait
         self.full = self.stuck = False
 

@@ -32,7 +32,7 @@ def everything(directory: DataDir) -> dict[str, bytes]:
     return {str(path): path.read_bytes() for path in directory.path.rglob("*") if path.is_file()}
 
 
-def look(directory: DataDir, settling: Callable[[], object] = lambda: None) -> list[Exception]:
+def check(directory: DataDir, settling: Callable[[], object] = lambda: None) -> list[Exception]:
     """`settling()`: what happens between the two looks. What the node ended with."""
     failures: list[Exception] = []
 
@@ -41,7 +41,7 @@ def look(directory: DataDir, settling: Callable[[], object] = lambda: None) -> l
 
     async def run() -> None:
         watch = DeletedFileWatch(str(directory.path), directory.log.segments, failures.append, sleep, lambda _: None)
-        await watch.look(everything=True)
+        await watch.check(everything=True)
 
     asyncio.run(run())
     return failures
@@ -49,7 +49,7 @@ def look(directory: DataDir, settling: Callable[[], object] = lambda: None) -> l
 
 def test_nothing_is_done_while_all_is_there(node: DataDir) -> None:
     before = everything(node)
-    assert look(node) == []
+    assert check(node) == []
     assert everything(node) == before
 
 
@@ -63,7 +63,7 @@ def test_a_sealed_segment_comes_back(node: DataDir, linked: bool, tmp_path: Path
     before = everything(node)
     for segment in node.log.segments()[:-1]:
         os.unlink(segment.path)
-    assert look(node) == []
+    assert check(node) == []
     assert everything(node) == before
 
 
@@ -74,12 +74,12 @@ def test_the_newest_snapshot_comes_back(node: DataDir, what: str, tmp_path: Path
     watch = DeletedFileWatch(
         str(node.path), node.log.segments, failures.append, lambda _: asyncio.sleep(0), lambda _: None
     )
-    asyncio.run(watch.look(everything=False))
+    asyncio.run(watch.check(everything=False))
     for number in range(3):  # The node itself removes all but the two newest.
         node.post("a", 2)
         newest = node.seal()
         snapshot.prune(str(node.path / "snapshots"), keep=1 if number == 2 else 2)
-        asyncio.run(watch.look(everything=False))
+        asyncio.run(watch.check(everything=False))
     before = everything(node)
     if what == "moved":
         os.rename(newest, tmp_path / "moved")
@@ -88,7 +88,7 @@ def test_the_newest_snapshot_comes_back(node: DataDir, what: str, tmp_path: Path
     if what == "the directory":
         (node.path / "snapshots").rmdir()
     if what != "at the end":
-        asyncio.run(watch.look(everything=False))
+        asyncio.run(watch.check(everything=False))
         assert everything(node) == before
     watch.close()
     assert not failures
@@ -101,7 +101,7 @@ def test_what_is_written_to_comes_back_and_the_node_ends(node: DataDir, name: st
     held = OsFile(str(node.path / "hard-state"))
     for path in node.path.glob(name):
         path.unlink()
-    (failure,) = look(node)
+    (failure,) = check(node)
     held.close()
     assert isinstance(failure, NodeFailed)
     assert failure.code == CORRUPT
@@ -118,10 +118,10 @@ def test_another_file_in_place_of_the_active_one(node: DataDir) -> None:
         watch = DeletedFileWatch(
             str(node.path), node.log.segments, failures.append, lambda _: asyncio.sleep(0), lambda _: None
         )
-        await watch.look(everything=False)
+        await watch.check(everything=False)
         shutil.copy(active, f"{active}.new")
         os.rename(f"{active}.new", active)
-        await watch.look(everything=False)
+        await watch.check(everything=False)
 
     asyncio.run(run())
     assert "restore a backup" in str(failures[0])
@@ -136,7 +136,7 @@ def test_a_directory_that_is_being_removed_is_left_alone(node: DataDir, what: st
             (node.path / what).unlink()
 
     os.unlink(node.log.segments()[-1].path)
-    assert look(node, settling) == []
+    assert check(node, settling) == []
     assert not list(node.path.glob("log/*.tmp"))
 
 
@@ -158,7 +158,7 @@ def test_a_directory_that_takes_long_to_remove_is_left_alone(node: DataDir, endi
     if ending:
         watch.close()
     else:
-        asyncio.run(watch.look(everything=False))
+        asyncio.run(watch.check(everything=False))
     assert not failures
     assert not going
     assert not list(node.path.glob("log/*"))
@@ -180,7 +180,7 @@ def test_what_the_node_removes_itself_is_no_alarm(node: DataDir, monkeypatch: py
         return function(*arguments)
 
     monkeypatch.setattr(asyncio, "to_thread", late)
-    assert look(node) == []
+    assert check(node) == []
     assert {str(path) for path in node.path.glob("log/*.log")} == {segment.path for segment in node.log.segments()}
     assert len([segment for segment in before if not os.path.exists(segment.path)]) >= 1
 
@@ -197,7 +197,7 @@ def test_what_was_let_go_meanwhile_does_not_come_back(node: DataDir, monkeypatch
 
     monkeypatch.setattr(file_rescue, "save", slow)
     os.unlink(first.path)
-    assert look(node) == []
+    assert check(node) == []
     assert first.path not in everything(node)
     assert not list(node.path.glob("log/*.tmp"))
 
@@ -210,16 +210,16 @@ def test_without_room_the_node_goes_on_until_there_is_some(
     os.unlink(node.log.segments()[0].path)
     with monkeypatch.context() as full:
         full.setattr(file_rescue, "save", failing(28, "No space left on device"))
-        assert look(node) == []
+        assert check(node) == []
     assert "do not stop this node" in caplog.text
-    assert look(node) == []
+    assert check(node) == []
     assert everything(node) == before
 
 
 def test_what_cannot_be_written_back_ends_the_node(node: DataDir, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(file_rescue, "save", failing(5, "Input/output error"))
     os.unlink(node.log.segments()[0].path)
-    (failure,) = look(node)
+    (failure,) = check(node)
     assert "Input/output error" in str(failure)
     assert "restore a backup" in str(failure)
 
@@ -234,7 +234,7 @@ def failing(number: int, why: str) -> Callable[..., str]:
 def test_a_log_that_was_moved_away_can_be_moved_back(node: DataDir) -> None:
     """An empty directory in its place would take it in."""
     (node.path / "log").rename(node.path / "old")
-    (failure,) = look(node)
+    (failure,) = check(node)
     assert "put the files back" in str(failure)
     assert not (node.path / "log").exists()
 

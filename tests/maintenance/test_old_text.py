@@ -131,7 +131,7 @@ def test_old_text_that_stayed_while_the_disk_was_full_goes_once_there_is_room(st
     edited = say(store, "before-edit")
     store.fill("other")
     edit(store, edited, "edited")
-    store.owner.posts_wait = lambda wait: None  # type: ignore[method-assign]  # It stays as full as it is.
+    store.owner.pause_posts = lambda wait: None  # type: ignore[method-assign]  # It stays as full as it is.
     store.owner.full = True
     later(store)
     assert b"before-edit" in on_disk(store), "nothing is written to a full disk for the sake of text alone"

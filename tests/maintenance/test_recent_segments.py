@@ -85,7 +85,7 @@ def test_on_a_full_disk_room_is_won_from_what_is_recent_too(tmp_path: Path, conf
     store = open_store(tmp_path, config)
     removed(store)
     assert store.opened.log.first_index == 1
-    store.owner.posts_wait = lambda wait: None  # type: ignore[method-assign]  # It stays as full as it is.
+    store.owner.pause_posts = lambda wait: None  # type: ignore[method-assign]  # It stays as full as it is.
     store.owner.full = True
     store.rounds(2)
     assert store.opened.log.first_index > 1

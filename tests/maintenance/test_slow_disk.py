@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from raftchat.maintenance.slow_disk import STILL_INTERVAL_S, SlowDisk
+from raftchat.maintenance.slow_disk import REPEAT_INTERVAL_S, SlowDisk
 
 
 def test_it_is_told_when_it_lasts_and_when_it_is_over(caplog: pytest.LogCaptureFixture) -> None:
@@ -24,6 +24,6 @@ def test_it_is_told_when_it_lasts_and_when_it_is_over(caplog: pytest.LogCaptureF
     assert flush(0.01, 20) == 0
     assert flush(0.8, 20) == 1
     assert "The disk is slow: flushes of the log take up to 0.8 s" in caplog.text
-    assert flush(0.8, round(STILL_INTERVAL_S / 0.8)) == 2
+    assert flush(0.8, round(REPEAT_INTERVAL_S / 0.8)) == 2
     assert flush(0.01, 50) == 3
     assert "no longer slow" in caplog.text

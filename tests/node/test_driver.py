@@ -327,15 +327,15 @@ def test_at_the_end_of_the_last_segment_commands_are_taken_and_posts_are_not(
     monkeypatch.setattr(alone.log, "active_used_bytes", CONFIG.segment_size_bytes - kept_bytes, raising=False)
     assert [answer(records) for records in (post(), command + post())] == [refused] * 2
     assert isinstance(answer(command), Accepted)
-    assert alone.driver.disk_is == (True, False)
+    assert alone.driver.disk_state == (True, False)
     monkeypatch.setattr(alone.log, "active_used_bytes", CONFIG.segment_size_bytes - kept_bytes // 2, raising=False)
     assert answer(command) == refused
-    assert alone.driver.disk_is == (True, True)
-    alone.driver.posts_wait(True)
+    assert alone.driver.disk_state == (True, True)
+    alone.driver.pause_posts(True)
     assert isinstance(answer(command), Accepted)
     monkeypatch.setattr(alone.log, "active_used_bytes", 0, raising=False)
     assert answer(post()) == refused
-    alone.driver.posts_wait(False)
+    alone.driver.pause_posts(False)
     assert isinstance(answer(post()), Accepted)
 
 
@@ -724,7 +724,7 @@ class IncarnationStore:
         self.ended += self.writable
         return self.writable
 
-    def begin_anew(self) -> int:
+    def begin_incarnation(self) -> int:
         return 8 if self.writable else 0
 
 

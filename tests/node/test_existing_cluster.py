@@ -11,7 +11,7 @@ from raftchat.datadir import identity
 from raftchat.datadir.cluster_view import ClusterView
 from raftchat.datadir.identity import Identity
 from raftchat.node.membership import existing_cluster
-from raftchat.node.membership.existing_cluster import ExistingCluster, judge
+from raftchat.node.membership.existing_cluster import ExistingCluster, choose_cluster
 
 A, B, C, D = (f"http://{host}:12379" for host in ("alpha", "beta", "gamma", "delta"))
 MINE = identity.bootstrap(3, [A, B, C])
@@ -30,27 +30,27 @@ HAS_ME = {1: A, 3: C, 4: D}
 def test_it_belongs_to_the_cluster_that_has_it_at_its_url() -> None:
     """Of several that tell, the one that knows the latest membership counts."""
     latest = view(HAS_ME, at=9)
-    assert judge(MINE, {A: view({1: A, 3: C}), B: latest}) == (latest, "")
+    assert choose_cluster(MINE, {A: view({1: A, 3: C}), B: latest}) == (latest, "")
 
 
 def test_a_restored_cluster_has_another_epoch() -> None:
     restored = view(MINE.members, cluster=MINE.cluster_id, epoch=1743240913)
-    assert judge(MINE, {A: restored}) == (restored, "")
+    assert choose_cluster(MINE, {A: restored}) == (restored, "")
 
 
 def test_a_version_that_does_not_say_whether_it_is_new_is_believed_once_it_has_members() -> None:
-    assert judge(MINE, {A: view(HAS_ME, is_new=None)})[0]
-    assert judge(MINE, {A: view(HAS_ME, at=0, is_new=None)}) == (None, "")
+    assert choose_cluster(MINE, {A: view(HAS_ME, is_new=None)})[0]
+    assert choose_cluster(MINE, {A: view(HAS_ME, at=0, is_new=None)}) == (None, "")
 
 
 @pytest.mark.parametrize("is_new", [True, False])
 def test_its_own_cluster_is_none_to_join(is_new: bool) -> None:
     """Whether it begins, or has begun and this member lost its directory: it is of it already."""
-    assert judge(MINE, {A: view(MINE.members, cluster=MINE.cluster_id, is_new=is_new)}) == (None, "")
+    assert choose_cluster(MINE, {A: view(MINE.members, cluster=MINE.cluster_id, is_new=is_new)}) == (None, "")
 
 
 def test_nobody_answers() -> None:
-    assert judge(MINE, {}) == (None, "")
+    assert choose_cluster(MINE, {}) == (None, "")
 
 
 IN_THE_WAY = {
@@ -70,7 +70,7 @@ IN_THE_WAY = {
 
 @pytest.mark.parametrize(("told", "words"), IN_THE_WAY.values(), ids=IN_THE_WAY.keys())
 def test_what_is_in_the_way_is_told_with_the_remedy(told: dict[str, ClusterView], words: str) -> None:
-    found, problem = judge(MINE, told)
+    found, problem = choose_cluster(MINE, told)
     assert found is None
     assert words in problem
 

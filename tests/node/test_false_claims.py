@@ -41,7 +41,7 @@ FAR = (1, 2**31, 2**40, 2**61, 2**62 - 1)
 class Anew(IncarnationStore):
     """Each life has a number of its own."""
 
-    def begin_anew(self) -> int:
+    def begin_incarnation(self) -> int:
         self.lives = getattr(self, "lives", 100) + 1
         return self.lives
 

@@ -40,7 +40,7 @@ class Transport:
 def forwarded(leader: int = 2) -> tuple[Forwards, Transport, Worker]:
     transport, worker = Transport(), Worker()
     forwards = Forwards(CONFIG, transport)
-    forwards.leader_is(leader, 0)
+    forwards.set_leader(leader, 0)
     forwards.send(worker, 5, b"records", leader, 0)
     return forwards, transport, worker
 
@@ -95,12 +95,12 @@ def test_a_broken_connection_makes_the_outcome_unknown() -> None:
 
 def test_a_former_leader_has_an_election_timeout_to_answer() -> None:
     forwards, transport, worker = forwarded()
-    forwards.leader_is(3, 100)
+    forwards.set_leader(3, 100)
     assert forwards.deadline_ms == 100 + CONFIG.election_timeout_ms
     forwards.send(worker, 6, b"", 3, 100)
-    forwards.leader_is(3, forwards.deadline_ms - 1)
+    forwards.set_leader(3, forwards.deadline_ms - 1)
     assert worker.told == []
-    forwards.leader_is(3, forwards.deadline_ms)
+    forwards.set_leader(3, forwards.deadline_ms)
     assert worker.told == [(5, Refusal.LOST)]
     assert forwards.deadline_ms == 100 + CONFIG.request_timeout_ms
     forwards.accepted(ForwardAccepted(transport.sent[1][1].request, 7, 4, 0))
@@ -109,9 +109,9 @@ def test_a_former_leader_has_an_election_timeout_to_answer() -> None:
 
 def test_a_leader_that_comes_back_in_time_is_waited_for() -> None:
     forwards, transport, worker = forwarded()
-    forwards.leader_is(0, 100)
-    forwards.leader_is(2, 200)
-    forwards.leader_is(2, 200 + 2 * CONFIG.election_timeout_ms)
+    forwards.set_leader(0, 100)
+    forwards.set_leader(2, 200)
+    forwards.set_leader(2, 200 + 2 * CONFIG.election_timeout_ms)
     assert worker.told == []
     forwards.accepted(ForwardAccepted(transport.sent[0][1].request, 7, 4, 0))
     assert worker.told == [Accepted(5, 7, 4, 0)]
@@ -121,9 +121,9 @@ def test_who_gets_no_answer_for_as_long_as_a_client_waits_is_told_lost() -> None
     forwards, transport, worker = forwarded()
     forwards.send(worker, 6, b"", 2, 1_000)
     assert forwards.deadline_ms == CONFIG.request_timeout_ms
-    forwards.leader_is(2, forwards.deadline_ms - 1)
+    forwards.set_leader(2, forwards.deadline_ms - 1)
     assert worker.told == []
-    forwards.leader_is(2, forwards.deadline_ms)
+    forwards.set_leader(2, forwards.deadline_ms)
     assert worker.told == [(5, Refusal.LOST)]
     assert (forwards.waiting, forwards.deadline_ms) == (1, 1_000 + CONFIG.request_timeout_ms)
     forwards.accepted(ForwardAccepted(transport.sent[1][1].request, 7, 4, 0))
@@ -135,7 +135,7 @@ def test_an_answer_to_a_request_of_a_life_before_is_nobodys() -> None:
     for first in (1 << 40, 1 << 50):
         transport, worker = Transport(), Worker()
         forwards = Forwards(CONFIG, transport, first)
-        forwards.leader_is(2, 0)
+        forwards.set_leader(2, 0)
         forwards.send(worker, 5, b"records", 2, 0)
         lives.append((forwards, transport.sent[0][1].request, worker))
     (_, late, _), (forwards, _, worker) = lives

@@ -70,8 +70,8 @@ def test_two_members_prove_the_key_and_have_a_session_however_the_bytes_are_cut(
     assert (mine.peer, theirs.peer) == (2, 1)
     assert mine.session is not None
     assert theirs.session is not None
-    assert theirs.session.dialled.is_of(mine.session.dialled.of(b"frame"), b"frame")
-    assert mine.session.accepted.is_of(theirs.session.accepted.of(b"answer"), b"answer")
+    assert theirs.session.dialled.verify(mine.session.dialled.of(b"frame"), b"frame")
+    assert mine.session.accepted.verify(theirs.session.accepted.of(b"answer"), b"answer")
     assert mine.session.dialled.of(b"x") != theirs.session.accepted.of(b"x")
 
 

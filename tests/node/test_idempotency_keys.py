@@ -41,8 +41,8 @@ class Node:
         )
         return self.table
 
-    def look(self, records: bytes) -> Accepted | Refusal | None:
-        return self.table.look(records)
+    def find_repeat(self, records: bytes) -> Accepted | Refusal | None:
+        return self.table.find_repeat(records)
 
     def append(self, *records: bytes, term: int = 1) -> None:
         self.log.append(b"".join(records), term, TIME_MS + self.log.last_index)
@@ -54,23 +54,23 @@ def node(tmp_path: Path) -> Node:
 
 
 def test_a_key_is_known_from_the_moment_its_post_is_in_the_log(node: Node) -> None:
-    assert node.look(post("a")) is None
+    assert node.find_repeat(post("a")) is None
     node.append(post("x"), post("a"), post(None))
-    assert node.look(post("a")) == Accepted(0, 2, 1, TIME_MS)
+    assert node.find_repeat(post("a")) == Accepted(0, 2, 1, TIME_MS)
     node.committed = 2
-    assert node.look(post("a")) == Accepted(0, 2, 0, TIME_MS)
-    assert node.look(post("a", "other")) is Refusal.KEY_REUSED
-    assert node.look(post("a", room="other")) is Refusal.KEY_REUSED
-    assert node.look(post("b")) is None
-    assert node.look(post(None)) is None
+    assert node.find_repeat(post("a")) == Accepted(0, 2, 0, TIME_MS)
+    assert node.find_repeat(post("a", "other")) is Refusal.KEY_REUSED
+    assert node.find_repeat(post("a", room="other")) is Refusal.KEY_REUSED
+    assert node.find_repeat(post("b")) is None
+    assert node.find_repeat(post(None)) is None
 
 
 def test_a_batch_with_a_known_key_or_the_same_key_twice_is_to_come_one_by_one(node: Node) -> None:
     node.append(post("a"))
-    assert node.look(post("a") + post("b")) is Refusal.ONE_BY_ONE
-    assert node.look(post(None) + post("a")) is Refusal.ONE_BY_ONE
-    assert node.look(post("b") + post("b")) is Refusal.ONE_BY_ONE
-    assert node.look(post("b") + post("c") + post(None)) is None
+    assert node.find_repeat(post("a") + post("b")) is Refusal.ONE_BY_ONE
+    assert node.find_repeat(post(None) + post("a")) is Refusal.ONE_BY_ONE
+    assert node.find_repeat(post("b") + post("b")) is Refusal.ONE_BY_ONE
+    assert node.find_repeat(post("b") + post("c") + post(None)) is None
 
 
 def test_what_was_cut_from_the_log_is_forgotten_and_what_took_its_place_is_known(node: Node) -> None:
@@ -80,10 +80,10 @@ def test_what_was_cut_from_the_log_is_forgotten_and_what_took_its_place_is_known
     node.log.truncate_suffix(2)
     node.append(post("d"), post("e"), term=2)
     for key, index in (("a", 1), ("b", 2), ("d", 3), ("e", 4)):
-        found = node.look(post(key))
+        found = node.find_repeat(post(key))
         assert isinstance(found, Accepted), key
         assert found.first_index == index
-    assert node.look(post("c")) is None
+    assert node.find_repeat(post("c")) is None
     assert len(node.table) == 4
 
 
@@ -94,9 +94,9 @@ def test_what_was_cut_is_forgotten_although_what_took_its_place_is_committed_alr
     node.log.truncate_suffix(1)
     node.append(post("d"), post("e"), term=2)
     node.committed = 3
-    assert node.look(post("b")) is None
-    assert node.look(post("c")) is None
-    assert node.look(post("d")) == Accepted(0, 2, 0, TIME_MS + 1)
+    assert node.find_repeat(post("b")) is None
+    assert node.find_repeat(post("c")) is None
+    assert node.find_repeat(post("d")) == Accepted(0, 2, 0, TIME_MS + 1)
     assert len(node.table) == 3
 
 
@@ -107,7 +107,7 @@ def test_a_snapshot_holds_the_keys_up_to_its_entry_and_the_log_the_rest(node: No
     node.begin(held, 60)
     assert len(node.table) == 60
     for number in range(100):
-        found = node.look(post(f"k{number}"))
+        found = node.find_repeat(post(f"k{number}"))
         assert isinstance(found, Accepted), number
         assert found.first_index == number + 1
     assert b"".join(node.table.encode(100)) == b"".join(node.begin(b"", 0).encode(100))
@@ -116,14 +116,14 @@ def test_a_snapshot_holds_the_keys_up_to_its_entry_and_the_log_the_rest(node: No
 def test_no_post_is_refused_for_the_keys_of_others(node: Node, caplog: pytest.LogCaptureFixture) -> None:
     """A hundred count, and none goes in its first ten minutes: more than that are kept then."""
     for number in range(150):
-        assert node.look(post(f"k{number}")) is None
+        assert node.find_repeat(post(f"k{number}")) is None
         node.append(post(f"k{number}"))
-    assert isinstance(node.look(post("k0")), Accepted)
+    assert isinstance(node.find_repeat(post("k0")), Accepted)
     assert len(node.table) == 150
     assert not caplog.records
     node.log.append(post("later"), 1, TIME_MS + CONFIG.key_age_min_ms + 1000)
-    assert node.look(post("k0")) is None
-    assert isinstance(node.look(post("k149")), Accepted)
+    assert node.find_repeat(post("k0")) is None
+    assert isinstance(node.find_repeat(post("k149")), Accepted)
     assert len(node.table) == 100
     assert node.table.forgotten_early == 51
     for number in range(3):

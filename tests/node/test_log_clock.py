@@ -24,7 +24,7 @@ def clock() -> LogClock:
 @pytest.mark.parametrize("step_ms", [-MINUTE_MS, -1, 0, MINUTE_MS])
 def test_small_steps_are_followed(clock: LogClock, step_ms: int) -> None:
     assert clock.read(WALL_MS + step_ms, 5000, leads=True) == WALL_MS + step_ms
-    assert not clock.leapt_ms
+    assert not clock.jump_ms
 
 
 def test_the_wall_clock_is_believed_as_it_is_at_the_start() -> None:
@@ -35,14 +35,14 @@ def test_the_wall_clock_is_believed_as_it_is_at_the_start() -> None:
 def test_a_leap_ahead_is_not_followed_and_told_once(clock: LogClock, caplog: pytest.LogCaptureFixture) -> None:
     for passed_ms in range(0, SETTLE_MS, 1000):
         assert clock.read(WALL_MS + YEAR_MS + passed_ms, 5000 + passed_ms, leads=True) == WALL_MS + passed_ms
-    assert clock.leapt_ms == YEAR_MS
+    assert clock.jump_ms == YEAR_MS
     assert [record.levelname for record in caplog.records] == ["ERROR"]
 
 
 def test_once_it_is_right_again_it_is_believed(clock: LogClock) -> None:
     clock.read(WALL_MS + YEAR_MS, 5000, leads=True)
     assert clock.read(WALL_MS + 2000, 7000, leads=True) == WALL_MS + 2000
-    assert not clock.leapt_ms
+    assert not clock.jump_ms
 
 
 def test_what_lasts_is_believed_by_who_leads_with_it(clock: LogClock, caplog: pytest.LogCaptureFixture) -> None:
@@ -52,7 +52,7 @@ def test_what_lasts_is_believed_by_who_leads_with_it(clock: LogClock, caplog: py
     assert clock.read(ahead_ms, 5000 + SETTLE_MS, leads=True) == ahead_ms
     assert [record.levelname for record in caplog.records] == ["ERROR", "WARNING"]
     assert clock.read(ahead_ms + 10, 5010 + SETTLE_MS, leads=True) == ahead_ms + 10
-    assert not clock.leapt_ms
+    assert not clock.jump_ms
 
 
 def test_who_follows_meanwhile_does_not_come_to_believe_it(clock: LogClock) -> None:
@@ -70,7 +70,7 @@ def test_a_second_leap_has_to_last_by_itself(clock: LogClock) -> None:
 def test_a_leap_back_is_told_and_stamps_nothing_ahead_of_the_wall_clock(clock: LogClock) -> None:
     """The log raises what would go back to the time of its last entry."""
     assert clock.read(WALL_MS - DAY_MS, 5000, leads=True) == WALL_MS - DAY_MS
-    assert clock.leapt_ms == -DAY_MS
+    assert clock.jump_ms == -DAY_MS
 
 
 def test_clocks_that_drift_apart_for_months_are_believed(clock: LogClock) -> None:

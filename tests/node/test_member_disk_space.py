@@ -26,7 +26,7 @@ class Leader:
         self.woken += 1
 
     def lacking(self, now_ms: float = NOW_MS, *, full: bool, match: int) -> bool:
-        self.room.look(status(n2=replace(follower(match), full=full)), now_ms)
+        self.room.check(status(n2=replace(follower(match), full=full)), now_ms)
         return self.room.lacking
 
 

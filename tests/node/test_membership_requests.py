@@ -213,7 +213,7 @@ def test_without_a_way_to_the_leader_it_waits_and_then_says_so() -> None:
 
 def test_who_does_not_lead_says_so_to_followers_that_think_it_does() -> None:
     desk = follower()
-    desk.changes.came(3, 55, ADD)
+    desk.changes.forwarded(3, 55, ADD)
     desk.turn()
     assert desk.transport.sent == [(3, ChangeAnswer(55, ChangeResult(RETRY)))]
 

@@ -23,7 +23,7 @@ class Member:
         self.ended: list[int] = []
         self.data_dir = str(data_dir)
         identity = joined(4, "http://node4", "c1", 2, 9)
-        self.belonging = RemovalDetector(
+        self.detector = RemovalDetector(
             identity, self.data_dir, "http://api", lambda: self.committed, self.ended.append, lambda: False
         )
 
@@ -42,39 +42,39 @@ def test_the_log_alone_sends_nobody_away(member: Member) -> None:
     for index, membership in ((1, members([1])), (3, members([1, 4])), (9, members([1], [4])), (12, members([1]))):
         member.commits(index, membership)
     assert member.ended == []
-    member.belonging.told(1, 12)
-    member.belonging.told(1, 12)
+    member.detector.on_not_member(1, 12)
+    member.detector.on_not_member(1, 12)
     assert member.ended == [12]
     assert removed.load(member.data_dir) == 12
 
 
 def test_what_came_before_it_joined_is_about_another_life(member: Member) -> None:
     member.commits(6, members([1]))
-    member.belonging.told(1, 6)
-    member.belonging.told(1, 9)
+    member.detector.on_not_member(1, 6)
+    member.detector.on_not_member(1, 9)
     assert member.ended == []
 
 
 def test_a_peer_that_is_behind_sends_nobody_away(member: Member) -> None:
-    member.belonging.told(1, 9)
+    member.detector.on_not_member(1, 9)
     member.commits(20, members([1, 4]))
-    member.belonging.told(1, 19)
-    member.belonging.told(1, 20)
+    member.detector.on_not_member(1, 19)
+    member.detector.on_not_member(1, 20)
     member.commits(21, members([1]))
-    member.belonging.told(1, 20)
+    member.detector.on_not_member(1, 20)
     assert member.ended == []
     assert removed.load(member.data_dir) is None
 
 
 def test_a_peer_that_is_ahead_knows_better(member: Member) -> None:
     member.commits(20, members([1, 4]))
-    member.belonging.told(1, 21)
-    member.belonging.told(2, 22)
+    member.detector.on_not_member(1, 21)
+    member.detector.on_not_member(2, 22)
     assert member.ended == [21]
     assert removed.load(member.data_dir) == 21
 
 
 def test_others_are_told_what_is_committed(member: Member) -> None:
     member.commits(20, members([1, 4]))
-    view = cluster_info.decode(member.belonging.describe())
+    view = cluster_info.decode(member.detector.describe())
     assert view == ClusterView("c1", 2, 20, {1: "http://node1", 4: "http://node4"}, "http://api", False)

@@ -70,7 +70,7 @@ def make_room(path: str, manifest: Manifest, core: Core) -> bool:
                 lambda: restarts.append(True),
                 None,
             )
-            fetching._make_room(manifest)
+            fetching._discard_log(manifest)
         finally:
             opened.log.close()
 

@@ -329,7 +329,7 @@ def test_strangers_who_stay_do_not_keep_a_member_out() -> None:
         member = Node(2, urls(sockets), config, security=KEYED)
         await member.peers.start([sockets[2]])
         await until("in", lambda: member.peers.connected(1))
-        assert len(node.peers._shaking) <= config.peer_handshakes_max + 1
+        assert len(node.peers._handshaking) <= config.peer_handshakes_max + 1
         assert not holding.done()
         holding.cancel()
         for sock in held:

@@ -34,13 +34,13 @@ def test_what_was_left_out_put_in_repeated_or_exchanged_is_noticed() -> None:
 
     def heard(order: list[int]) -> list[bool]:
         receiver = Mac(ONE)
-        return [receiver.is_of(*marked[at]) for at in order]
+        return [receiver.verify(*marked[at]) for at in order]
 
     assert heard([0, 1, 2, 3]) == [True] * 4
     assert heard([0, 2]) == [True, False]
     assert heard([0, 0]) == [True, False]
     assert heard([1, 0]) == [False, False]
-    assert not Mac(OTHER).is_of(*marked[0])
+    assert not Mac(OTHER).verify(*marked[0])
 
 
 def test_the_two_directions_and_other_words_have_other_keys() -> None:

@@ -79,16 +79,16 @@ def test_the_log_goes_first_if_both_do_not_fit_but_not_at_once(tmp_path: Path) -
     disk.own_bytes = 10 * MIB
     for _ in range(CONFIG.transfer_attempts_max):
         assert "the local log will be deleted" in str(disk.fail(8 * MIB))
-        assert not disk.room.fits_instead()
+        assert not disk.room.should_discard_log()
         disk.room.pause(disk.fail(8 * MIB), disk.wait)
-    assert disk.room.fits_instead()
+    assert disk.room.should_discard_log()
     assert "give this node a larger disk" in str(disk.fail(9 * MIB)), "10 MiB are free then, with the reserve"
-    assert not disk.room.fits_instead()
+    assert not disk.room.should_discard_log()
 
 
 def test_the_sender_is_told_how_much_fits(tmp_path: Path) -> None:
     disk = Disk(tmp_path, RESERVE_BYTES + 9 * MIB)
-    room_bytes = disk.room.for_files()
+    room_bytes = disk.room.available_bytes()
     assert room_bytes == 8 * MIB
     disk.room.require(room_bytes)
     disk.fail(room_bytes + 8)

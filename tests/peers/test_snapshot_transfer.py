@@ -130,14 +130,14 @@ def leader(tmp_path: Path, request: pytest.FixtureRequest) -> Iterator[Leader]:
 def receiver(
     leader: Leader,
     data_dir: Path,
-    on_gathered: Callable[[Manifest], object],
+    on_received: Callable[[Manifest], object],
     index: int = 1,
     node_id: int = 2,
     free_bytes: Callable[[str], int] = files.free_bytes,
 ) -> SnapshotReceiver:
     data_dir.mkdir(exist_ok=True)
     return SnapshotReceiver(
-        CONFIG, CLUSTER, node_id, str(data_dir), 1, leader.url, index, on_gathered, leader.security, None, free_bytes
+        CONFIG, CLUSTER, node_id, str(data_dir), 1, leader.url, index, on_received, leader.security, None, free_bytes
     )
 
 
@@ -593,8 +593,8 @@ def test_only_one_receiver_gathers_at_a_time_and_only_its_word_counts() -> None:
     started: list[tuple[Stalled, Callable[[Manifest], None]]] = []
     installed: list[int] = []
 
-    def start(snapshot: InstallSnapshot, on_gathered: Callable[[Manifest], None]) -> SnapshotReceiver:
-        started.append((Stalled(snapshot.sender), on_gathered))
+    def start(snapshot: InstallSnapshot, on_received: Callable[[Manifest], None]) -> SnapshotReceiver:
+        started.append((Stalled(snapshot.sender), on_received))
         return started[-1][0]
 
     catch_up = CatchUp(start, lambda index, term: True, installed.append)

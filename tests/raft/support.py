@@ -87,7 +87,7 @@ class Node:
     def ready(self) -> Ready:
         if self.raft.rolled_back and self.can_write_life:
             self.incarnation, self.recovering = self.incarnation + 1000, True
-            self.raft.begin_life(self.incarnation)
+            self.raft.begin_incarnation(self.incarnation)
         if self.raft.recovered:
             self.recovering = False
             self.raft.end_recovery()

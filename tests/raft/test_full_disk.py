@@ -11,7 +11,7 @@ from tests.raft.support import CONFIG, Cluster, T
 
 def full(cluster: Cluster, *nodes: int) -> None:
     for node in cluster.nodes.values():
-        node.raft.disk_is(full=node.id in nodes)
+        node.raft.set_disk_full(full=node.id in nodes)
 
 
 def wait_for_leader(cluster: Cluster, limit_ms: float) -> tuple[int, float]:
@@ -56,18 +56,18 @@ def test_the_only_voter_waits_for_nobody() -> None:
     assert after_ms <= 1.3 * T
 
 
-@pytest.mark.parametrize(("who", "has_room"), [((), True), ((3,), True), ((2, 3), False)])
-def test_the_leader_knows_whether_a_majority_can_store_more(who: tuple[int, ...], has_room: bool) -> None:
+@pytest.mark.parametrize(("who", "majority_has_space"), [((), True), ((3,), True), ((2, 3), False)])
+def test_the_leader_knows_whether_a_majority_can_store_more(who: tuple[int, ...], majority_has_space: bool) -> None:
     cluster = Cluster.of(3)
     cluster.elect(1)
     full(cluster, *who)
     cluster.beat(1)
     status = cluster[1].raft.status()
     assert [node for node, follower in status.followers.items() if follower.full] == list(who)
-    assert cluster[1].raft.has_room == has_room
+    assert cluster[1].raft.majority_has_space == majority_has_space
     full(cluster)
     cluster.beat(1)
-    assert cluster[1].raft.has_room
+    assert cluster[1].raft.majority_has_space
 
 
 def test_reads_go_on_with_all_disks_full() -> None:

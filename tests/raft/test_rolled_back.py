@@ -70,7 +70,7 @@ def test_what_it_had_acknowledged_counts_no_more(cluster: Cluster) -> None:
     told = [m for to, m in cluster.step(1, refusal) if to == 3]
     assert [m.index for m in told if isinstance(m, RolledBack)] == [cluster[1].log.last_index]
     assert cluster[1].raft.status().followers[3].recovering
-    assert cluster[1].raft.status().followers[3].forgot_index == cluster[1].log.last_index
+    assert cluster[1].raft.status().followers[3].lost_index == cluster[1].log.last_index
 
 
 def test_from_then_on_it_gives_no_vote(cluster: Cluster) -> None:

@@ -196,7 +196,7 @@ class FakeRaft(asyncio.Protocol):
         if self.refuse is not None:
             self.send(frames.encode_refused(batch, self.refuse))
             return
-        if self.keys is not None and (known := self.keys.look(records)):
+        if self.keys is not None and (known := self.keys.find_repeat(records)):
             if isinstance(known, Accepted):
                 self.send(frames.encode_accepted(known._replace(batch=batch)))
             else:

@@ -51,7 +51,7 @@ def _described(segment: Segment) -> SegmentFile:
 
 
 class Receiver:
-    """One attempt: `on_gathered(manifest)` when all is there and durable. It runs as long as its node does."""
+    """One attempt: `on_received(manifest)` when all is there and durable. It runs as long as its node does."""
 
     def __init__(
         self,
@@ -59,7 +59,7 @@ class Receiver:
         simulation: Simulation,
         wanted: InstallSnapshot,
         attempt: int,
-        on_gathered: Callable[[Manifest], None],
+        on_received: Callable[[Manifest], None],
     ) -> None:
         self.sender = wanted.sender
         self.ended = False
@@ -71,7 +71,7 @@ class Receiver:
         self._simulation = simulation
         self._plan = simulation.plan
         self._index = wanted.last_index
-        self._on_gathered = on_gathered
+        self._on_received = on_received
         self._cancelled = False
         self._random = stream(simulation.plan.seed, f"install/{node.id}/{node.life}/{attempt}")
         self._manifest: Manifest | None = None
@@ -140,7 +140,7 @@ class Receiver:
             self._finish(self._manifest)
             self.ended = True
             if not self._cancelled:
-                self._on_gathered(self._manifest)
+                self._on_received(self._manifest)
 
     def _begin(self, manifest: Manifest) -> None:
         """Let go of what belongs to another snapshot; go on with what is here."""

@@ -19,7 +19,7 @@ from raftchat.chat.state import ChatState
 from raftchat.datadir import snapshot as snapshots
 from raftchat.maintenance import old_text
 from raftchat.maintenance.maintenance import Maintenance
-from raftchat.maintenance.ports import StoredSnapshot, View
+from raftchat.maintenance.ports import LogView, StoredSnapshot
 from raftchat.node.maintenance_thread import better_below
 from raftchat.raft import NotLeader, Overloaded
 from tests.reference_log.log import (
@@ -140,12 +140,12 @@ class Keeper:
 
     # Owner
 
-    def view(self) -> View:
+    def view(self) -> LogView:
         layout = (self._log.active_sequence, self._changes)
         if layout != self._layout:
             self._layout, self._segments = layout, self._log.segments()
         raft = self._node.raft
-        return View(
+        return LogView(
             self._segments,
             self._log.retired(),
             raft.commit_index,
@@ -154,7 +154,7 @@ class Keeper:
             self._log.active_used_bytes,
             0,
             1,
-            *self._node.driver.disk_is,
+            *self._node.driver.disk_state,
             level=KNOWN,
         )
 
@@ -191,9 +191,9 @@ class Keeper:
         self._log.roll()
         self._node.wake()
 
-    def posts_wait(self, wait: bool) -> None:
+    def pause_posts(self, wait: bool) -> None:
         self._reached["ballast given up" if wait else "ballast made again"] += 1
-        self._node.driver.posts_wait(wait)
+        self._node.driver.pause_posts(wait)
         self._node.wake()
 
     def hand_over(self, heard_within_ms: int) -> int:

@@ -132,7 +132,7 @@ class SimNode:
             keys=self.keys,
             incarnations=storage,
         )
-        self._disk_was = self.driver.disk_is
+        self._disk_was = self.driver.disk_state
 
     def crash(self, *, power_lost: bool) -> None:
         """`power_lost`: what was not synced may be gone. Otherwise only the process dies."""
@@ -248,10 +248,10 @@ class SimNode:
         except PowerLoss:
             self.machine_stops()
             return
-        if self.driver.disk_is != self._disk_was:
-            self._disk_was = self.driver.disk_is
+        if self.driver.disk_state != self._disk_was:
+            self._disk_was = self.driver.disk_state
             self.keeper.wake()
-        if self.driver.clock_leapt:
+        if self.driver.clock_jumped:
             self._trace.reached["clock leap not followed"] += 1
         raft = self.raft
         # Nobody lies here, so the code would.
@@ -301,10 +301,10 @@ class SimNode:
 
     # Snapshots
 
-    def _fetch(self, wanted: InstallSnapshot, on_gathered: Callable[[Manifest], None]) -> Any:
+    def _fetch(self, wanted: InstallSnapshot, on_received: Callable[[Manifest], None]) -> Any:
         self._attempts += 1
         self._trace.reached["snapshot transfer begun"] += 1
-        return Receiver(self, self._simulation, wanted, self._attempts, on_gathered)
+        return Receiver(self, self._simulation, wanted, self._attempts, on_received)
 
     def snapshot_asked(self, peer: int) -> None:
         """As `RaftProcess._snapshot_asked`: who begins again and again gets entries, if they are here."""

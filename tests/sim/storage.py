@@ -142,7 +142,7 @@ class Storage:
         self._reached["recovering member healed"] += 1
         return True
 
-    def begin_anew(self) -> int:
+    def begin_incarnation(self) -> int:
         self.incarnation += 1
         self.recovering = True
         return self.incarnation

@@ -13,21 +13,21 @@ from raftchat.supervisor.credential_copies import CredentialCopies
 def test_what_is_replaced_counts_once_it_is_taken(tmp_path: Path) -> None:
     path = tmp_path / "key.pem"
     path.write_text("first, and long")
-    kept = CredentialCopies([str(path), ""])
-    copy = kept.path_of(str(path))
+    copies = CredentialCopies([str(path), ""])
+    copy = copies.path_of(str(path))
 
     def read() -> str:
         """As another process does."""
-        return subprocess.run(["cat", copy], pass_fds=kept.fds, capture_output=True, check=True, text=True).stdout
+        return subprocess.run(["cat", copy], pass_fds=copies.fds, capture_output=True, check=True, text=True).stdout
 
     assert Path(copy).stat().st_mode & 0o777 == 0o600
     path.write_text("second")
     assert read() == read() == "first, and long"
-    kept.take(str(path))
+    copies.refresh(str(path))
     assert read() == "second"
     path.unlink()
     with pytest.raises(OSError, match="No such file"):
-        kept.take(str(path))
+        copies.refresh(str(path))
     assert read() == "second"
-    assert kept.path_of("") == ""
-    kept.close()
+    assert copies.path_of("") == ""
+    copies.close()

@@ -5,7 +5,7 @@ supervisor is gone, and the child then kills itself. On Linux, `spawn.py` also s
 imports begin. So no child outlives the supervisor.
 
 Each child has its own process group. Ctrl-C in a terminal therefore reaches only the supervisor, which stops the others
-in the right order. SIGTERM asks a worker to finish and exit 0. GONE_FOR_GOOD does the same when the node will not come
+in the right order. SIGTERM asks a worker to finish and exit 0. REMOVED_SIGNAL does the same when the node will not come
 back.
 """
 
@@ -26,7 +26,7 @@ from raftchat.config import Config
 from raftchat.console import logs
 from raftchat.ipc import spawn
 
-GONE_FOR_GOOD = signal.SIGUSR1
+REMOVED_SIGNAL = signal.SIGUSR1
 COUNTED_BYTES = 4096
 """Size of each worker's slot in the shared counter memory."""
 

@@ -310,8 +310,8 @@ def encode_change(context: int, change: Change) -> bytes:
     return _HEAD_U64.pack(1 + _U64.size + len(body), FrameType.CHANGE, context) + body
 
 
-def encode_changed(context: int, ended: ChangeResult) -> bytes:
-    body = membership_requests.encode_result(ended)
+def encode_changed(context: int, result: ChangeResult) -> bytes:
+    body = membership_requests.encode_result(result)
     return _HEAD_U64.pack(1 + _U64.size + len(body), FrameType.CHANGED, context) + body
 
 

@@ -65,8 +65,8 @@ def decode_change(data: bytes | memoryview) -> Change:
     return Change(Action(action), node, url, learner)
 
 
-def encode_result(ended: ChangeResult) -> bytes:
-    return orjson.dumps({"Code": ended.code, "Detail": ended.detail})
+def encode_result(result: ChangeResult) -> bytes:
+    return orjson.dumps({"Code": result.code, "Detail": result.detail})
 
 
 def decode_result(data: bytes | memoryview) -> ChangeResult:

@@ -25,43 +25,43 @@ class TransferProgress:
     def __init__(
         self,
         sender: int,
-        here_bytes: int,
+        received_bytes: int,
         total_bytes: int,
         clock_s: Callable[[], float],
         on_percent: OnProgress | None = None,
     ) -> None:
-        """`here_bytes`: bytes left by earlier attempts. They do not count towards the speed."""
+        """`received_bytes`: bytes left by earlier attempts. They do not count towards the speed."""
         self._sender = sender
-        self._before_bytes = here_bytes
+        self._before_bytes = received_bytes
         self._total_bytes = total_bytes
         self._clock_s = clock_s
         self._on_percent = on_percent
-        self._began_s = self._told_s = clock_s()
+        self._began_s = self._logged_s = clock_s()
         self._percent = -1
 
-    def tell(self, here_bytes: int) -> None:
+    def report(self, received_bytes: int) -> None:
         total_bytes = max(1, self._total_bytes)
-        percent = 100 * here_bytes // total_bytes
+        percent = 100 * received_bytes // total_bytes
         if self._on_percent is not None:
             if percent != self._percent:
                 self._percent = percent
-                self._on_percent(here_bytes, total_bytes, self._left_s(here_bytes))
+                self._on_percent(received_bytes, total_bytes, self._left_s(received_bytes))
             return
-        if self._clock_s() - self._told_s >= LOG_INTERVAL_S:
-            self._told_s = self._clock_s()
+        if self._clock_s() - self._logged_s >= LOG_INTERVAL_S:
+            self._logged_s = self._clock_s()
             log.info(
                 "Receiving a snapshot",
                 extra={
                     "from": self._sender,
                     "percent": percent,
-                    "seconds_left": self._left_s(here_bytes),
-                    "received_bytes": here_bytes,
+                    "seconds_left": self._left_s(received_bytes),
+                    "received_bytes": received_bytes,
                     "total_bytes": self._total_bytes,
                 },
             )
 
-    def _left_s(self, here_bytes: int) -> int | None:
-        came_bytes = here_bytes - self._before_bytes
-        if came_bytes <= 0:
+    def _left_s(self, received_bytes: int) -> int | None:
+        new_bytes = received_bytes - self._before_bytes
+        if new_bytes <= 0:
             return None
-        return round((self._clock_s() - self._began_s) * (self._total_bytes - here_bytes) / came_bytes)
+        return round((self._clock_s() - self._began_s) * (self._total_bytes - received_bytes) / new_bytes)

@@ -82,11 +82,11 @@ def plan(
         if worth_it:
             least = min(worth_it, key=lambda at: sealed[at].live_bytes or 0)
             return Rewrite(least, least + 1)
-        return _small_ones(sealed, segment_size_bytes)
+        return _merge_small(sealed, segment_size_bytes)
     for at, one in enumerate(sealed):
         if _is_mostly_dead(one, live_max_percent):
             return _with_neighbours(sealed, at, segment_size_bytes, live_max_percent)
-    return _small_ones(sealed, segment_size_bytes)
+    return _merge_small(sealed, segment_size_bytes)
 
 
 def _is_mostly_dead(one: Sealed, live_max_percent: int) -> bool:
@@ -97,27 +97,27 @@ def _is_mostly_dead(one: Sealed, live_max_percent: int) -> bool:
 
 def _with_neighbours(sealed: Sequence[Sealed], at: int, segment_size_bytes: int, live_max_percent: int) -> Rewrite:
     start, stop = at, at + 1
-    gathered = sealed[at].live_bytes or 0
+    live_bytes = sealed[at].live_bytes or 0
     while stop < len(sealed) and (
-        _fits(sealed[stop], gathered, segment_size_bytes)
+        _fits(sealed[stop], live_bytes, segment_size_bytes)
         and _spans(sealed[start], sealed[stop])
-        and (_is_mostly_dead(sealed[stop], live_max_percent) or _is_small(sealed[stop], gathered))
+        and (_is_mostly_dead(sealed[stop], live_max_percent) or _is_small(sealed[stop], live_bytes))
     ):
-        gathered += sealed[stop].live_bytes or 0
+        live_bytes += sealed[stop].live_bytes or 0
         stop += 1
     while (
         start > 0
-        and _fits(sealed[start - 1], gathered, segment_size_bytes)
+        and _fits(sealed[start - 1], live_bytes, segment_size_bytes)
         and _spans(sealed[start - 1], sealed[stop - 1])
-        and _is_small(sealed[start - 1], gathered)
+        and _is_small(sealed[start - 1], live_bytes)
     ):
         start -= 1
-        gathered += sealed[start].live_bytes or 0
+        live_bytes += sealed[start].live_bytes or 0
     return Rewrite(start, stop)
 
 
-def _fits(one: Sealed, gathered: int, segment_size_bytes: int) -> bool:
-    return one.live_bytes is not None and gathered + one.live_bytes <= segment_size_bytes
+def _fits(one: Sealed, live_bytes: int, segment_size_bytes: int) -> bool:
+    return one.live_bytes is not None and live_bytes + one.live_bytes <= segment_size_bytes
 
 
 def _spans(first: Sealed, last: Sealed) -> bool:
@@ -125,12 +125,12 @@ def _spans(first: Sealed, last: Sealed) -> bool:
     return last.segment.last_index - first.segment.base_index < SPAN_MAX_ENTRIES
 
 
-def _is_small(one: Sealed, gathered: int) -> bool:
+def _is_small(one: Sealed, live_bytes: int) -> bool:
     """Taking it along at most doubles the work."""
-    return one.live_bytes is not None and one.used_bytes <= max(gathered, HEADER_MAX_BYTES)
+    return one.live_bytes is not None and one.used_bytes <= max(live_bytes, HEADER_MAX_BYTES)
 
 
-def _small_ones(sealed: Sequence[Sealed], segment_size_bytes: int) -> Rewrite | None:
+def _merge_small(sealed: Sequence[Sealed], segment_size_bytes: int) -> Rewrite | None:
     """Neighbours that fit into one file, none at the ends larger than all others together."""
     start = 0
     while start < len(sealed):

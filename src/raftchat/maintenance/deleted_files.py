@@ -26,7 +26,7 @@ log = logging.getLogger(__name__)
 
 INTERVAL_S = 1.0
 """Time between checks of the files being written."""
-ALL_LOOKS = 10
+FULL_CHECK_EVERY = 10
 """One in this many checks covers all files."""
 SETTLE_S = 0.5
 """Files are restored once no more have vanished for this long. If the whole directory is removed, none is restored."""
@@ -63,14 +63,14 @@ class DeletedFileWatch:
 
     async def run(self) -> None:
         """Until cancelled."""
-        looks = 0
+        checks = 0
         while True:
             await self._sleep(INTERVAL_S)
-            looks += 1
+            checks += 1
             with contextlib.suppress(OSError):  # Inconclusive. Real reads and writes will report a failing disk.
-                await self.look(everything=looks % ALL_LOOKS == 0)
+                await self.check(everything=checks % FULL_CHECK_EVERY == 0)
 
-    async def look(self, *, everything: bool) -> None:
+    async def check(self, *, everything: bool) -> None:
         """Check once. Missing files are restored, or the node ends."""
         live = self._segments()
         missing = await self._missing(live if everything else live[-1:])
@@ -116,9 +116,9 @@ class DeletedFileWatch:
         return self._owned is not None and _id(self._lock) == self._owned
 
     async def _missing(self, segments: Sequence[Segment]) -> list[str]:
-        return await asyncio.to_thread(self._look, segments)
+        return await asyncio.to_thread(self._find_missing, segments)
 
-    def _look(self, segments: Sequence[Segment]) -> list[str]:
+    def _find_missing(self, segments: Sequence[Segment]) -> list[str]:
         """The missing paths among `segments` (the active one last), the hard state and the newest snapshot."""
         found = {path: _id(path) for path in (self._hard_state, segments[-1].path)}
         self._written = {path: self._written.get(path) or found[path] for path in found}
@@ -152,7 +152,7 @@ class DeletedFileWatch:
             if path not in self._live():
                 os.unlink(saved)
                 return
-            _put(saved, path)
+            _move_into_place(saved, path)
             await asyncio.to_thread(sync_directory, os.path.dirname(path))
         except FileExistsError:
             return  # Somebody else was faster.
@@ -185,10 +185,10 @@ class DeletedFileWatch:
         """Restore all missing files for the next start. Returns the failure to report (None if nothing was missing) and
         whether all were restored. Raises OSError."""
         live = self._segments()
-        missing, before = self._look(live), list[str]()
+        missing, before = self._find_missing(live), list[str]()
         while len(missing) > len(before):
             self._pause(SETTLE_S)
-            before, missing = missing, self._look(live)
+            before, missing = missing, self._find_missing(live)
         if not missing or not self._is_ours():
             return None, True
         log.critical("Files of this node were removed or replaced while it ran: restoring those that are still open")
@@ -197,7 +197,9 @@ class DeletedFileWatch:
         for path in missing:
             try:
                 make_directory_durably(os.path.dirname(path))
-                _put(file_rescue.save(path, sizes_bytes.get(path, hard_state.FILE_SIZE_BYTES), self._known(path)), path)
+                _move_into_place(
+                    file_rescue.save(path, sizes_bytes.get(path, hard_state.FILE_SIZE_BYTES), self._known(path)), path
+                )
                 sync_directory(os.path.dirname(path))
             except OSError as error:
                 lost.append(f"{path}: {error.strerror}")
@@ -206,18 +208,18 @@ class DeletedFileWatch:
         return self._failure(missing, lost), not lost
 
     def _failure(self, missing: Sequence[str], lost: Sequence[str]) -> NodeFailed:
-        told = f"{_some(missing)} removed or replaced while this node ran"
+        summary = f"{_some(missing)} removed or replaced while this node ran"
         if not lost:
             return NodeFailed(
                 CORRUPT,
-                f"{told}. All data was restored: find out who removes files of {self._data_dir}, then start "
+                f"{summary}. All data was restored: find out who removes files of {self._data_dir}, then start "
                 "the node again",
             )
         return NodeFailed(
             CORRUPT,
-            f"{told}, and not all of it could be brought back ({'; '.join(lost[:_NAMED_MAX])}): put the files back, or "
-            "restore a backup; a member of a larger cluster can start without its directory, and gets everything from "
-            "the others",
+            f"{summary}, and not all of it could be brought back ({'; '.join(lost[:_NAMED_MAX])}): put the files back, "
+            "or restore a backup; a member of a larger cluster can start without its directory, and gets everything "
+            "from the others",
         )
 
 
@@ -230,12 +232,12 @@ def _some(paths: Sequence[str]) -> str:
 def _id(path: str) -> _Id | None:
     """None if the file does not exist. Raises other OSErrors."""
     with contextlib.suppress(FileNotFoundError, NotADirectoryError):
-        there = os.stat(path)
-        return there.st_dev, there.st_ino
+        stat = os.stat(path)
+        return stat.st_dev, stat.st_ino
     return None
 
 
-def _put(saved: str, path: str) -> None:
+def _move_into_place(saved: str, path: str) -> None:
     """Move `saved` to `path`, unless a file exists there."""
     try:
         os.link(saved, path)

@@ -8,7 +8,7 @@ from math import inf
 from raftchat.chat.feature_level import FIRST, raise_level
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
-from raftchat.maintenance.ports import Clock, LogOwner, View
+from raftchat.maintenance.ports import Clock, LogOwner, LogView
 
 log = logging.getLogger(__name__)
 
@@ -23,7 +23,7 @@ class FeatureLevel:
         self.due_ms = inf
         """When the next round is due even without a commit."""
 
-    def round(self, view: View, state: ChatState) -> None:
+    def round(self, view: LogView, state: ChatState) -> None:
         self.due_ms = inf
         # An imported directory has its level but no setup code, because each node may have imported for itself.
         lacks_code = state.level > FIRST and self._setup_code and not state.team.setup_code

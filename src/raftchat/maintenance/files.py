@@ -118,11 +118,11 @@ class StoreFiles:
 
     def _throttle(self) -> Callable[[int, int], None]:
         throttle = IoThrottle(self._flushes, *self._rates)
-        told_bytes = 0
+        counted_bytes = 0
 
         def on_progress(done_bytes: int, total_bytes: int) -> None:
-            nonlocal told_bytes
-            step_bytes, told_bytes = done_bytes - told_bytes, done_bytes
+            nonlocal counted_bytes
+            step_bytes, counted_bytes = done_bytes - counted_bytes, done_bytes
             if self._stopping.wait(throttle.pause_s(step_bytes)):
                 raise Stopping
 

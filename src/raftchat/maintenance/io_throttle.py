@@ -17,7 +17,7 @@ from raftchat.config import Config
 SLOW_TIMES = 4.0
 """A flush is slow if it takes this multiple of the usual time, and longer than `SLOW_MIN_S`."""
 SLOW_MIN_S = 0.015
-REMEMBERED = 128
+FLUSHES_REMEMBERED = 128
 RECOVERY_BYTES = 32 * 1024 * 1024
 """Bytes sent per doubling of the rate."""
 TRANSFER_PAUSE_SHARE_MAX = 0.4
@@ -39,7 +39,7 @@ class FlushTimes:
         self._on_ended = on_ended
         self._began_s = 0.0
         self._last = 0.0, 0.0
-        self._took_s: deque[float] = deque(maxlen=REMEMBERED)
+        self._took_s: deque[float] = deque(maxlen=FLUSHES_REMEMBERED)
 
     def began(self) -> None:
         self._began_s = self._clock()
@@ -76,7 +76,7 @@ class IoThrottle:
         """`pause_share_max`: the longest pause caused by slow flushes, as a multiple of the preceding work's time."""
         self._flushes = flushes
         self._clock = clock
-        self._most, self._least, self._rate = rate_max, rate_min, rate_max
+        self._rate_max, self._rate_min, self._rate = rate_max, rate_min, rate_max
         self._slow_s = max(SLOW_MIN_S, SLOW_TIMES * flushes.usual_s())
         self._due_s = self._soonest_s = 0.0
         self._halved_s = -math.inf
@@ -88,12 +88,12 @@ class IoThrottle:
         now_s = self._clock()
         last, under_way = self._flushes.latest()
         if any(took_s > self._slow_s and began_s > self._halved_s for began_s, took_s in (last, under_way)):
-            self._rate = max(self._least, self._rate / 2)
+            self._rate = max(self._rate_min, self._rate / 2)
             self._halved_s = now_s
         elif under_way[1] <= self._slow_s:
-            self._rate = min(self._most, self._rate * 2 ** (sent_bytes / RECOVERY_BYTES))
+            self._rate = min(self._rate_max, self._rate * 2 ** (sent_bytes / RECOVERY_BYTES))
         # Unused rate does not accumulate.
-        self._soonest_s = max(self._soonest_s + sent_bytes / self._most, now_s)
+        self._soonest_s = max(self._soonest_s + sent_bytes / self._rate_max, now_s)
         due_s = max(self._due_s + sent_bytes / self._rate, now_s)
         worked_s = now_s - self._resumed_s
         if worked_s >= 0 and self._pause_share_max < math.inf:
@@ -103,5 +103,5 @@ class IoThrottle:
 
 
 def transfer_throttle(config: Config, flushes: FlushTimes) -> IoThrottle:
-    most, least = config.transfer_rate_max_bytes_per_s, config.transfer_rate_min_bytes_per_s
-    return IoThrottle(flushes, most, least, pause_share_max=TRANSFER_PAUSE_SHARE_MAX)
+    rate_max, rate_min = config.transfer_rate_max_bytes_per_s, config.transfer_rate_min_bytes_per_s
+    return IoThrottle(flushes, rate_max, rate_min, pause_share_max=TRANSFER_PAUSE_SHARE_MAX)

@@ -25,10 +25,10 @@ from raftchat.maintenance.ports import (
     Files,
     InitialState,
     LogOwner,
+    LogView,
     Reader,
     Segment,
     StoredSnapshot,
-    View,
 )
 from raftchat.maintenance.reclaim import Reclaim
 from raftchat.maintenance.retention import Retention
@@ -136,7 +136,7 @@ class Maintenance:
         self._feature_level.round(view, self.state)
         self.counters.level = self.state.level
         self._retention.round(view, self.state)
-        scarce |= self._ballast.lacks_room
+        scarce |= self._ballast.lacks_space
         self._reclaim.round(
             view,
             self.state,
@@ -167,7 +167,7 @@ class Maintenance:
 
     # Segments
 
-    def _prepare(self, view: View) -> None:
+    def _prepare(self, view: LogView) -> None:
         """Preallocate the next segment, so that the event loop need not create it."""
         active = view.segments[-1]
         if (
@@ -203,7 +203,7 @@ class Maintenance:
 
     # State and snapshots
 
-    def _apply(self, view: View) -> None:
+    def _apply(self, view: LogView) -> None:
         """Apply up to the commit index. If a snapshot is due, take it at the end of the newest sealed segment."""
         seals = [segment for segment in view.segments[:-1] if segment.last_index <= view.commit_index]
         newest = self._snapshots[-1].index if self._snapshots else 0
@@ -261,12 +261,14 @@ class Maintenance:
     def _write_snapshot(self) -> None:
         if self._pending is None or not self._retries.may_try("snapshot"):
             return
-        snapshot, shown = self._pending
+        snapshot, references = self._pending
         with self._retries.attempt("snapshot"):
             path = self._files.write_snapshot(snapshot)
             self._pending = None
             self._reclaim.written()
-            taken = StoredSnapshot(snapshot.index, snapshot.term, snapshot.time_ms, snapshot.membership, path, shown)
+            taken = StoredSnapshot(
+                snapshot.index, snapshot.term, snapshot.time_ms, snapshot.membership, path, references
+            )
             self._snapshots.append(taken)
             self._owner.snapshot_taken(taken)
             self.counters.snapshots += 1
@@ -276,7 +278,7 @@ class Maintenance:
                 extra={
                     "index": snapshot.index,
                     "path": path,
-                    "rooms": len(shown.floors),
+                    "rooms": len(references.floors),
                     "messages": self.state.messages,
                 },
             )
@@ -299,7 +301,7 @@ class Maintenance:
 
     # Indexes
 
-    def _index(self, view: View) -> None:
+    def _index(self, view: LogView) -> None:
         missing, waiting = [], False
         self._distrusted.update(self._reader.bad_indexes())
         if view.segments is self._all_indexed and not self._distrusted:
@@ -350,7 +352,7 @@ class Maintenance:
 
     # Deleting obsolete files
 
-    def _end_grace(self, view: View) -> None:
+    def _end_grace(self, view: LogView) -> None:
         """End the grace that protects running backups: refusing posts is worse than having to repeat a backup."""
         now_ms = self._clock.monotonic_ms()
         if not self._was_scarce:
@@ -358,7 +360,7 @@ class Maintenance:
         self._retired = {segment.path: min(now_ms, self._retired.get(segment.path, now_ms)) for segment in view.retired}
         self._surplus = {path: min(now_ms, due_ms) for path, due_ms in self._surplus.items()}
 
-    def _remove(self, view: View) -> None:
+    def _remove(self, view: LogView) -> None:
         if not (view.retired or self._retired or self._surplus):
             return
         now_ms = self._clock.monotonic_ms()

@@ -42,22 +42,22 @@ class OldTextFinder:
         self._clean: dict[tuple[int, int], int] = {}
         """Segment (sequence, revision) → index up to which no change has left old text in it."""
         self._due: set[tuple[int, int]] = set()
-        self._looked: tuple[int, tuple[tuple[int, int], ...]] | None = None
+        self._checked: tuple[int, tuple[tuple[int, int], ...]] | None = None
 
     def is_due(self, name: tuple[int, int]) -> bool:
         """Whether the segment of that sequence and revision is to be rewritten."""
         return name in self._due
 
-    def look(self, segments: Sequence[Segment], changes: Changes, index: int) -> None:
+    def check(self, segments: Sequence[Segment], changes: Changes, index: int) -> None:
         """Check these segments (oldest first) against the changes up to `index`. Raises `Unreadable`."""
         names = tuple((segment.sequence, segment.revision) for segment in segments)
-        if self._looked == (index, names):
+        if self._checked == (index, names):
             return
         self._clean = {name: clean for name, clean in self._clean.items() if name in names}
         self._due &= set(names)
         bases = [segment.base_index for segment in segments]
 
-        def check(place: int, changed_at: int) -> None:
+        def check_entry(place: int, changed_at: int) -> None:
             """Check the entry at `place`, which the entry `changed_at` superseded."""
             at = bisect_right(bases, place) - 1
             if at < 0 or place > segments[at].last_index:
@@ -68,12 +68,12 @@ class OldTextFinder:
 
         for number, change in changes.of.items():
             if change.entry <= index:
-                check(number, change.entry)
+                check_entry(number, change.entry)
         for entry, number in changes.entries.items():
             change = changes.of[number]
             if entry != change.entry and max(entry, change.entry) <= index:
-                check(entry, max(entry, change.entry))
+                check_entry(entry, max(entry, change.entry))
         for name in names:
             if name not in self._due:
                 self._clean[name] = index
-        self._looked = index, names
+        self._checked = index, names

@@ -33,7 +33,7 @@ class Segment(Protocol):
     def size_bytes(self) -> int: ...
 
 
-class View(NamedTuple):
+class LogView(NamedTuple):
     """A consistent view of the log and the Raft state."""
 
     segments: Sequence[Segment]
@@ -110,7 +110,7 @@ class Counters:
 class LogOwner(Protocol):
     """The event loop that owns the log and the Raft state. Calls run there in order, and block until done."""
 
-    def view(self) -> View: ...
+    def view(self) -> LogView: ...
     def indexed(self, sequence: int) -> None:
         """The index of this segment can be used."""
 
@@ -130,7 +130,7 @@ class LogOwner(Protocol):
     def roll(self) -> None:
         """`_log.Log.roll`."""
 
-    def posts_wait(self, wait: bool) -> None:
+    def pause_posts(self, wait: bool) -> None:
         """Start or stop refusing posts, as on a full disk."""
 
     def hand_over(self, heard_within_ms: int) -> int:

@@ -25,7 +25,7 @@ from raftchat.datadir.segment_files import INDEX_MAX
 from raftchat.maintenance import compaction
 from raftchat.maintenance.compaction import Drop, Rewrite, Sealed
 from raftchat.maintenance.old_text import OldTextFinder
-from raftchat.maintenance.ports import Clock, Counters, Files, LogOwner, Segment, StoredSnapshot, View
+from raftchat.maintenance.ports import Clock, Counters, Files, LogOwner, LogView, Segment, StoredSnapshot
 from raftchat.maintenance.recent_segments import RecentSegments
 from raftchat.maintenance.retry_tracker import RetryTracker
 
@@ -35,12 +35,12 @@ Name = tuple[int, int]
 
 EMPTY_TRIM = Command(KIND_TRIM, b"", b"[]")
 """An entry without effect, which makes an empty segment sealable."""
-WORTH_SEALING = 4
+SEAL_GAIN_DIVISOR = 4
 """Sealing early is worthwhile once the segment size divided by this can be reclaimed."""
 
 
 @dataclass(slots=True)
-class _Since:
+class _Activity:
     posted_bytes: int = 0
     removed_bytes: int = 0
 
@@ -59,11 +59,11 @@ class Reclaim:
         """The references from which `_live` was computed."""
         self._live: dict[Name, tuple[int, int]] = {}
         """Segment → (live bytes, bytes on disk)."""
-        self._newest = _Since()
+        self._newest = _Activity()
         """Activity since the newest snapshot."""
-        self._older = _Since()
+        self._older = _Activity()
         """Activity between the two newest snapshots."""
-        self._taken = _Since()
+        self._taken = _Activity()
         """The part of `_newest` that the pending snapshot covers."""
         self._compared = False
         """Whether the first two snapshots were checked for removals between them."""
@@ -110,18 +110,18 @@ class Reclaim:
         self._sealed = False
         self._older, self._newest = (
             self._taken,
-            _Since(
+            _Activity(
                 self._newest.posted_bytes - self._taken.posted_bytes,
                 self._newest.removed_bytes - self._taken.removed_bytes,
             ),
         )
-        self._taken = _Since()
+        self._taken = _Activity()
 
     # One round
 
     def round(
         self,
-        view: View,
+        view: LogView,
         state: ChatState,
         snapshots: Sequence[StoredSnapshot],
         unreadable: set[Name],
@@ -153,7 +153,7 @@ class Reclaim:
 
     def _compact(
         self,
-        view: View,
+        view: LogView,
         changes: Changes,
         index: int,
         kept: SnapshotReferences,
@@ -175,7 +175,7 @@ class Reclaim:
         self._count(segments, kept, indexed, unreadable)
         readable = [segment for segment in segments if (segment.sequence, segment.revision) in self._live]
         with self._retries.attempt("compaction", unreadable, readable):
-            self._old_text.look(readable, changes, index)
+            self._old_text.check(readable, changes, index)
         unknown = None, 0
         sealed = [Sealed(one, *self._live.get((one.sequence, one.revision), unknown)) for one in segments]
         config = self._config
@@ -278,7 +278,7 @@ class Reclaim:
 
     # Sealing early
 
-    def _seal(self, view: View) -> None:
+    def _seal(self, view: LogView) -> None:
         if self._clock.monotonic_ms() < self._seal_due_ms() or not self._retries.may_try("roll"):
             return
         self._rolled_ms = self._clock.monotonic_ms()
@@ -295,7 +295,7 @@ class Reclaim:
     @property
     def _worth_bytes(self) -> int:
         """The gain that justifies sealing early, which costs two snapshots that stay for the grace period."""
-        return max(2 * self._snapshot_bytes, self._config.segment_size_bytes // WORTH_SEALING)
+        return max(2 * self._snapshot_bytes, self._config.segment_size_bytes // SEAL_GAIN_DIVISOR)
 
     def _seal_due_ms(self) -> float:
         """When to seal early. Soon if much was removed since the older snapshot, or if there is no older one, as

@@ -17,7 +17,7 @@ from raftchat.chat.policy import Policy
 from raftchat.chat.retention_clock import Doubt, RetentionClock
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
-from raftchat.maintenance.ports import Clock, Counters, Files, HeldBack, LogOwner, Reader, View
+from raftchat.maintenance.ports import Clock, Counters, Files, HeldBack, LogOwner, LogView, Reader
 
 log = logging.getLogger(__name__)
 
@@ -91,7 +91,7 @@ class Retention:
         """When the next plan is due; inf: no timer is needed."""
         return self._next_ms if self._leads and self._in_flight is None else inf
 
-    def round(self, view: View, state: ChatState) -> None:
+    def round(self, view: LogView, state: ChatState) -> None:
         self._leads = view.leads
         if not view.leads:
             self._time.stop_leading()

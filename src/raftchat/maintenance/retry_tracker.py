@@ -57,8 +57,8 @@ class RetryTracker:
     def _failed(self, what: str, error: OSError) -> None:
         self._counters.failures += 1
         # If only the ballast fails (little space, or a quota), everything else may still fit.
-        lacks_room = error.errno in DISK_FULL and what != "ballast"
-        (self._out_of_space.add if lacks_room else self._out_of_space.discard)(what)
+        lacks_space = error.errno in DISK_FULL and what != "ballast"
+        (self._out_of_space.add if lacks_space else self._out_of_space.discard)(what)
         first = what not in self._not_before_ms
         self._not_before_ms[what] = self._now_ms() + self._retry_ms
         if first:

@@ -11,7 +11,7 @@ SLOW_S = 0.2
 WEIGHT = 1 / 16
 LONGEST_S = 1.0
 """A flush enters the moving average with `WEIGHT`, capped at this time, so a single stall causes no warning."""
-STILL_INTERVAL_S = 600.0
+REPEAT_INTERVAL_S = 600.0
 """The warning is repeated at this interval."""
 
 
@@ -26,7 +26,7 @@ class SlowDisk:
         """`now_s`: from a monotonic clock."""
         self._usual_s += (min(took_s, LONGEST_S) - self._usual_s) * WEIGHT
         if self._usual_s > SLOW_S:
-            if self._warned_s is None or now_s - self._warned_s >= STILL_INTERVAL_S:
+            if self._warned_s is None or now_s - self._warned_s >= REPEAT_INTERVAL_S:
                 self._warned_s = now_s
                 log.warning(
                     "The disk is slow: flushes of the log take up to %.1f s. Posts wait for the disks of a majority: "

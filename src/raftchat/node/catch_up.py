@@ -155,7 +155,7 @@ class SnapshotFetcher:
             lambda manifest: self._loop.call_soon_threadsafe(on_received, manifest),
             self._security,
             self._on_percent,
-            on_no_room=lambda manifest: self._loop.call_soon_threadsafe(self._make_room, manifest),
+            on_no_space=lambda manifest: self._loop.call_soon_threadsafe(self._discard_log, manifest),
             committed=(committed, self._opened.log.term_at(committed)),
         )
         receiver.start()
@@ -168,7 +168,7 @@ class SnapshotFetcher:
         if Incoming(self._data_dir).complete(index):
             self._restart()
 
-    def _make_room(self, manifest: Manifest) -> None:
+    def _discard_log(self, manifest: Manifest) -> None:
         """Discard the log, because the snapshot fits on the disk only without it.
 
         No member needs this log: a majority without this node committed the snapshot's entry, and so holds all earlier
@@ -233,15 +233,15 @@ class FailedTransfers:
         self._send_entries = send_entries
         self._step_down = step_down
         self._attempts = Counter[int]()
-        self._looking = False
+        self._checking = False
 
     def asked(self, peer: int) -> Coroutine[None, None, None] | None:
         """Count a transfer attempt. If there were too many, return a check of the files for the caller to run."""
         self._attempts[peer] += 1
-        if self._attempts[peer] <= self._attempts_max or self._looking:
+        if self._attempts[peer] <= self._attempts_max or self._checking:
             return None
         del self._attempts[peer]
-        self._looking = True
+        self._checking = True
         return self._check_files(peer)
 
     async def _check_files(self, peer: int) -> None:
@@ -256,7 +256,7 @@ class FailedTransfers:
         except Stopping:
             return
         finally:
-            self._looking = False
+            self._checking = False
         self._found(peer, damage)
 
     def _pause(self, pause_s: float) -> None:
@@ -295,7 +295,7 @@ class MemberDiskSpace:
         """Member → when it first and last asked for a snapshot that did not fit."""
         self.lacking = False
 
-    def look(self, status: Status, now_ms: float) -> None:
+    def check(self, status: Status, now_ms: float) -> None:
         """Called periodically. Ignores members that were silent for the whole delete grace."""
         self._asked = {node: asked for node, asked in self._asked.items() if now_ms - asked[1] < PATIENCE_MS}
         full = any(

@@ -18,7 +18,7 @@ class CommitNotices:
         self._interval_ms = config.commit_notice_interval_ms
         self._active_ms = config.worker_active_ms
         self._transport = transport
-        self._said: dict[int, tuple[int, int, int]] = {}
+        self._last_sent: dict[int, tuple[int, int, int]] = {}
         """Node → term, round and last index of the AppendEntries that it was last sent."""
         self._held: dict[int, AppendEntries] = {}
         """Node → the latest notice that is held back."""
@@ -46,15 +46,15 @@ class CommitNotices:
 
     def _append_entries(self, to: int, message: AppendEntries, now_ms: float) -> None:
         batch = message.batch
-        said = (message.term, message.round, message.prev_index if batch is None else batch.last_index)
-        if batch is None and said == self._said.get(to):
+        position = (message.term, message.round, message.prev_index if batch is None else batch.last_index)
+        if batch is None and position == self._last_sent.get(to):
             if now_ms - self._asked_ms.get(to, -inf) >= self._active_ms:
                 if not self._held:
                     self.deadline_ms = now_ms + self._interval_ms
                 self._held[to] = message
                 return
         else:
-            self._said[to] = said
+            self._last_sent[to] = position
         # This message supersedes the held one.
         self._held.pop(to, None)
         if not self._held:

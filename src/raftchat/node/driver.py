@@ -23,17 +23,17 @@ from raftchat.node.full_disk import FullDisk
 from raftchat.node.idempotency_keys import KeyTable
 from raftchat.node.leader_contact import LeaderContact
 from raftchat.node.log_clock import LogClock
-from raftchat.node.membership.requests import Asker, MembershipRequests
+from raftchat.node.membership.requests import MembershipRequests, Requester
 from raftchat.node.proposals import Proposals
 from raftchat.node.reads import Reads
 from raftchat.node.request_queue import Client
 from raftchat.node.step_down import StepDownPolicy, StepDownReason
 from raftchat.peers.codec import (
-    FOR_CLIENTS,
+    CLIENT_MESSAGES,
     Buffer,
     ChangeAnswer,
     ChangeRequest,
-    ForClients,
+    ClientMessage,
     Forward,
     ForwardAccepted,
     ForwardRefused,
@@ -138,7 +138,7 @@ class Driver:
         self._emit_fast_path(done, now_ms)
         return self._raft.has_ready
 
-    def change(self, client: Asker, context: int, change: Change) -> None:
+    def change(self, client: Requester, context: int, change: Change) -> None:
         """Change the members or the leader. `client.changed` is called once with the result."""
         self._membership_requests.ask(client, context, change)
 
@@ -183,18 +183,18 @@ class Driver:
         if self._messages:
             messages, self._messages = self._messages, []
             for sender, message in messages:
-                if isinstance(message, FOR_CLIENTS):
+                if isinstance(message, CLIENT_MESSAGES):
                     self._step(sender, message)
                 else:
                     self._step_core(message)
-        self._leader_contact.look()
+        self._leader_contact.update()
         if raft.leader == self._node_id:
             self._step_down_if_unfit()
-        self._proposals.ask(self.log_time_ms)
-        self._reads.ask()
+        self._proposals.submit_pending(self.log_time_ms)
+        self._reads.submit_pending()
         self._membership_requests.stopping = self.stopping
         self._membership_requests.turn(now_ms, self.log_time_ms)
-        self._reads.ask_for_itself()
+        self._reads.request_own_index()
         if raft.recovering:
             self._recover()
         self._emit(raft.ready())
@@ -221,18 +221,18 @@ class Driver:
         self._leader_contact.stopping = stopping
 
     @property
-    def clock_leapt(self) -> bool:
+    def clock_jumped(self) -> bool:
         """Whether the wall clock jumped and is not trusted."""
-        return self._log_clock.leapt_ms != 0
+        return self._log_clock.jump_ms != 0
 
     @property
-    def disk_is(self) -> tuple[bool, bool]:
+    def disk_state(self) -> tuple[bool, bool]:
         """Whether the disk is full, and whether the last append failed because of that."""
         return self._full_disk.is_full, self._full_disk.is_stuck
 
-    def posts_wait(self, wait: bool) -> None:
+    def pause_posts(self, wait: bool) -> None:
         """Suspend or resume posts while disk space is reclaimed. A turn must follow."""
-        self._full_disk.posts_wait(wait)
+        self._full_disk.pause_posts(wait)
 
     @property
     def batches(self) -> int:
@@ -249,7 +249,7 @@ class Driver:
         """A leader is known, and this node has reached the commit index that it last asked for."""
         return self._leader.ready
 
-    def _step(self, sender: int, message: ForClients) -> None:
+    def _step(self, sender: int, message: ClientMessage) -> None:
         match message:
             case Forward():
                 self._proposals.forwarded(sender, message)
@@ -259,9 +259,9 @@ class Driver:
             case ForwardRefused(request, reason):
                 self._forwards.refused(request, reason)
             case ChangeRequest(request, change):
-                self._membership_requests.came(sender, request, change)
-            case ChangeAnswer(request, ended):
-                self._membership_requests.answered(request, ended)
+                self._membership_requests.forwarded(sender, request, change)
+            case ChangeAnswer(request, result):
+                self._membership_requests.answered(request, result)
 
     def _step_core(self, message: Message) -> None:
         try:
@@ -278,15 +278,15 @@ class Driver:
         raft, store = self._raft, self._incarnations
         assert store is not None, "a recovering member needs an IncarnationStore"
         if raft.rolled_back:
-            if incarnation := store.begin_anew():
-                raft.begin_life(incarnation)
+            if incarnation := store.begin_incarnation():
+                raft.begin_incarnation(incarnation)
         elif (raft.recovered or (raft.is_new and store.is_new_cluster())) and store.end_recovery():
             raft.end_recovery()
 
     def _step_down_if_unfit(self) -> None:
         if self._full_disk.is_full:
             self._step_down.ask(StepDownReason.DISK_FULL)
-        if self._log_clock.leapt_ms:
+        if self._log_clock.jump_ms:
             self._step_down.ask(StepDownReason.CLOCK)
 
     def step_down(self, why: StepDownReason) -> bool:
@@ -296,8 +296,8 @@ class Driver:
     # Output
 
     def _emit(self, ready: Ready) -> None:
-        self._full_disk.look()
-        self._raft.disk_is(full=self._full_disk.is_full)
+        self._full_disk.check()
+        self._raft.set_disk_full(full=self._full_disk.is_full)
         if ready.messages or self._notices.deadline_ms < inf:
             self._notices.send(ready.messages, self._now_ms, leads=ready.role is Role.LEADER)
         self._membership_requests.committed()
@@ -319,7 +319,7 @@ class Driver:
         self._publish(ready)
         if is_news and self._keys is not None:
             self._keys.follow()
-        self._forwards.leader_is(ready.leader, self._now_ms)
+        self._forwards.set_leader(ready.leader, self._now_ms)
         self._clients.flush()
 
     def _emit_fast_path(self, done: FastPathOutput, now_ms: float) -> None:
@@ -342,12 +342,12 @@ class Driver:
             self._reads.leader_changed()
         behind = self._reads.is_behind(ready.commit_index)
         follows = ready.leader not in (0, self._node_id)
-        can_go_on = not (behind or (follows and self._full_disk.is_full))
-        is_ready = can_go_on and self._reads.has_caught_up(ready.commit_index)
+        keeps_up = not (behind or (follows and self._full_disk.is_full))
+        is_ready = keeps_up and self._reads.has_caught_up(ready.commit_index)
         leader = (ready.leader, ready.term, is_ready, behind or (follows and self._full_disk.is_stuck))
         if leader != self._leader:
             self._leader = Leader(*leader)
-            self._reads.leader_is(ready.leader)
+            self._reads.set_leader(ready.leader)
             self._clients.leader(self._leader)
         if ready.commit_index != self._commit_index:
             self._commit_index = ready.commit_index

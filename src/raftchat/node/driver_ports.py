@@ -75,5 +75,5 @@ class IncarnationStore(Protocol):
     def end_recovery(self) -> bool:
         """Durably record the end of recovery. False: that is not possible now."""
 
-    def begin_anew(self) -> int:
+    def begin_incarnation(self) -> int:
         """Durably start a new, recovering incarnation after a disk rollback, and return it. 0: not possible now."""

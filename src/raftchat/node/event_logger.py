@@ -22,10 +22,10 @@ log = logging.getLogger(__name__)
 
 LEADERLESS_TIMEOUTS = 2
 SILENT_TIMEOUTS = 3
-STILL_INTERVAL_MS = 600_000
+REPEAT_INTERVAL_MS = 600_000
 """Interval at which a lasting problem is logged again."""
 NONE: Mapping[int, str] = {}
-_STANDING = (Role.PRECANDIDATE, Role.CANDIDATE)
+_CAMPAIGNING = (Role.PRECANDIDATE, Role.CANDIDATE)
 
 
 class EventLogger:
@@ -34,15 +34,15 @@ class EventLogger:
         self._node_id = node_id
         self._role = Role.FOLLOWER
         self._leader = 0
-        self._stood = False
+        self._campaigned = False
         """This node has stood for election since it last knew a leader. Further attempts are not logged."""
         self._leaderless_since_ms = now_ms
         self._leaderless_due_ms = now_ms + LEADERLESS_TIMEOUTS * self._election_timeout_ms
         """When to say that there is no leader; inf: there is one."""
-        self._leaderless_told = False
+        self._leaderless_logged = False
         self._listens_since_ms = now_ms
         """Silence counts only from this time. Before it, this node did not lead or was stalled itself."""
-        self._looked_ms = now_ms
+        self._checked_ms = now_ms
         self._members_due_ms = now_ms
         self._silent: dict[int, float] = {}
         """Silent member → when to log it again."""
@@ -53,10 +53,10 @@ class EventLogger:
 
     @property
     def deadline_ms(self) -> float:
-        """When the next `look` is due even if nothing happens; inf if not at all."""
+        """When the next `check` is due even if nothing happens; inf if not at all."""
         return self._leaderless_due_ms
 
-    def look(
+    def check(
         self,
         now_ms: float,
         role: Role,
@@ -68,7 +68,7 @@ class EventLogger:
         """`followers()` is called once per election timeout, and only on a leader. `contradictions`: from the core."""
         for node, what in contradictions.items():
             if now_ms >= self._contradicted.get(node, 0):
-                self._contradicted[node] = now_ms + STILL_INTERVAL_MS
+                self._contradicted[node] = now_ms + REPEAT_INTERVAL_MS
                 log.error(
                     "Node %d contradicts this node: %s. The files of one of the two are not those that it wrote, as "
                     "after a copy was laid over them. It is the one that lags in `raft-chat status`, asked of a node "
@@ -80,18 +80,18 @@ class EventLogger:
         if role is not self._role or leader != self._leader:
             self._changed(now_ms, role, term, leader)
         if now_ms >= self._leaderless_due_ms:
-            self._leaderless_due_ms, self._leaderless_told = now_ms + STILL_INTERVAL_MS, True
+            self._leaderless_due_ms, self._leaderless_logged = now_ms + REPEAT_INTERVAL_MS, True
             log.warning(
                 "No leader for %s: is a majority of the members running, reachable and not recovering?",
-                time_text(now_ms - self._leaderless_since_ms),
+                format_duration(now_ms - self._leaderless_since_ms),
                 extra={"term": term},
             )
-        if now_ms - self._looked_ms > self._election_timeout_ms:
+        if now_ms - self._checked_ms > self._election_timeout_ms:
             self._listens_since_ms = now_ms
-        self._looked_ms = now_ms
+        self._checked_ms = now_ms
         if role is Role.LEADER and now_ms >= self._members_due_ms:
             self._members_due_ms = now_ms + self._election_timeout_ms
-            self._look_at_members(now_ms, followers())
+            self._check_members(now_ms, followers())
 
     def _changed(self, now_ms: float, role: Role, term: int, leader: int) -> None:
         extra = {"term": term, "node": self._node_id}
@@ -102,8 +102,8 @@ class EventLogger:
         if role is Role.LEADER and self._role is not Role.LEADER:
             log.info("Became leader", extra=extra)
             self._listens_since_ms = now_ms
-        elif role in _STANDING and not self._stood:
-            self._stood = True
+        elif role in _CAMPAIGNING and not self._campaigned:
+            self._campaigned = True
             log.info("Standing for election", extra={**extra, "former_leader": self._leader})
         elif leader not in (0, self._leader, self._node_id):
             log.info("Leader is %d", leader, extra={**extra, "leader": leader})
@@ -111,21 +111,21 @@ class EventLogger:
             self._leaderless_since_ms = now_ms
             self._leaderless_due_ms = now_ms + LEADERLESS_TIMEOUTS * self._election_timeout_ms
         elif leader:
-            self._stood = False
-            if self._leaderless_told:
+            self._campaigned = False
+            if self._leaderless_logged:
                 log.info("There is a leader again", extra={"term": term, "leader": leader})
-            self._leaderless_due_ms, self._leaderless_told = inf, False
+            self._leaderless_due_ms, self._leaderless_logged = inf, False
         self._role, self._leader = role, leader
 
-    def _look_at_members(self, now_ms: float, followers: Mapping[int, FollowerStatus]) -> None:
+    def _check_members(self, now_ms: float, followers: Mapping[int, FollowerStatus]) -> None:
         self._silent = {member: due_ms for member, due_ms in self._silent.items() if member in followers}
         for member, follower in followers.items():
-            if follower.forgot_index > self._forgot.get(member, 0):
-                self._forgot[member] = follower.forgot_index
+            if follower.lost_index > self._forgot.get(member, 0):
+                self._forgot[member] = follower.lost_index
                 log.error(
                     "A member lacked entries that it had acknowledged, and has to recover: its disk was put back to an "
                     "earlier state, or loses what was flushed",
-                    extra={"member": member, "acknowledged_index": follower.forgot_index},
+                    extra={"member": member, "acknowledged_index": follower.lost_index},
                 )
             heard_ms = max(follower.last_contact_ms, self._listens_since_ms)
             if now_ms - heard_ms < SILENT_TIMEOUTS * self._election_timeout_ms:
@@ -133,15 +133,15 @@ class EventLogger:
                     del self._silent[member]
                     log.info("A member answers again", extra={"member": member})
             elif now_ms >= self._silent.get(member, 0):
-                self._silent[member] = now_ms + STILL_INTERVAL_MS
+                self._silent[member] = now_ms + REPEAT_INTERVAL_MS
                 log.warning(
                     "A member has been silent for %s: is it running and reachable?",
-                    time_text(now_ms - heard_ms),
+                    format_duration(now_ms - heard_ms),
                     extra={"member": member},
                 )
 
 
-def time_text(ms: float) -> str:
+def format_duration(ms: float) -> str:
     """Format a duration for log lines."""
     hours, minutes = divmod(int(ms / 60_000), 60)
     if not hours and minutes < 2:

@@ -16,7 +16,7 @@ from raftchat.node.driver_ports import Network
 from raftchat.peers.codec import Buffer, Forward, ForwardAccepted
 
 
-class Asker(Protocol):
+class Proposer(Protocol):
     """A worker."""
 
     def accepted(self, accepted: Accepted) -> None: ...
@@ -31,35 +31,35 @@ class Forwards:
         self._answer_timeout_ms = config.request_timeout_ms
         self._transport = transport
         self._request = request
-        self._pending: dict[int, tuple[Asker, int, int, float, int]] = {}
+        self._pending: dict[int, tuple[Proposer, int, int, float, int]] = {}
         """Request → (asker, batch number, target node, deadline, local commit index when sent); oldest first."""
-        self._given_up_ms: dict[int, float] = {}
+        self._former_leaders: dict[int, float] = {}
         """Former leader → the deadline for its answers."""
         self._leader = 0
 
     def send(
-        self, asker: Asker, batch: int, records: Buffer, leader: int, now_ms: float, commit_index: int = 0
+        self, proposer: Proposer, batch: int, records: Buffer, leader: int, now_ms: float, commit_index: int = 0
     ) -> None:
         """Forward a batch, or refuse it at once if it cannot be sent. `commit_index` is this node's."""
         self._request += 1
         if self._transport.send(leader, Forward(self._request, records)):
-            self._pending[self._request] = (asker, batch, leader, now_ms + self._answer_timeout_ms, commit_index)
+            self._pending[self._request] = (proposer, batch, leader, now_ms + self._answer_timeout_ms, commit_index)
         else:
-            asker.refused(batch, Refusal.OVERLOADED if self._transport.connected(leader) else Refusal.NO_LEADER)
+            proposer.refused(batch, Refusal.OVERLOADED if self._transport.connected(leader) else Refusal.NO_LEADER)
 
     def accepted(self, answer: ForwardAccepted) -> None:
         if pending := self._pending.pop(answer.request, None):
-            asker, batch, _, _, commit_index = pending
+            proposer, batch, _, _, commit_index = pending
             if answer.term and answer.first_index <= commit_index:
                 # This node has committed another entry at that index (`raft.Contradiction`): the outcome is unknown.
-                asker.refused(batch, Refusal.LOST)
+                proposer.refused(batch, Refusal.LOST)
             else:
-                asker.accepted(Accepted(batch, answer.first_index, answer.term, answer.time_ms))
+                proposer.accepted(Accepted(batch, answer.first_index, answer.term, answer.time_ms))
 
     def refused(self, request: int, reason: Refusal) -> None:
         if pending := self._pending.pop(request, None):
-            asker, batch, *_ = pending
-            asker.refused(batch, reason)
+            proposer, batch, *_ = pending
+            proposer.refused(batch, reason)
 
     def broken(self, peer: int) -> None:
         """The connection to or from this peer is gone: requests or their answers may have been on it."""
@@ -67,27 +67,27 @@ class Forwards:
             if to == peer:
                 self.refused(request, Refusal.LOST)
 
-    def leader_is(self, leader: int, now_ms: float) -> None:
+    def set_leader(self, leader: int, now_ms: float) -> None:
         """Called every turn. A former leader is given an election timeout to answer what it was sent."""
-        if leader == self._leader and not (self._pending or self._given_up_ms):
+        if leader == self._leader and not (self._pending or self._former_leaders):
             return
         while now_ms >= self._oldest_ms:
             self.refused(next(iter(self._pending)), Refusal.LOST)
         if leader != self._leader:
             self._leader = leader
             for peer in {to for _, _, to, *_ in self._pending.values()}:
-                self._given_up_ms.setdefault(peer, now_ms + self._election_timeout_ms)
-            self._given_up_ms.pop(leader, None)
-        if self._given_up_ms:
-            for peer, given_up_ms in list(self._given_up_ms.items()):
+                self._former_leaders.setdefault(peer, now_ms + self._election_timeout_ms)
+            self._former_leaders.pop(leader, None)
+        if self._former_leaders:
+            for peer, given_up_ms in list(self._former_leaders.items()):
                 if now_ms >= given_up_ms:
-                    del self._given_up_ms[peer]
+                    del self._former_leaders[peer]
                     self.broken(peer)
 
     @property
     def deadline_ms(self) -> float:
-        """When `leader_is` must next expire a request; inf if none is pending."""
-        return min([self._oldest_ms, *self._given_up_ms.values()]) if self._pending or self._given_up_ms else inf
+        """When `set_leader` must next expire a request; inf if none is pending."""
+        return min([self._oldest_ms, *self._former_leaders.values()]) if self._pending or self._former_leaders else inf
 
     @property
     def _oldest_ms(self) -> float:

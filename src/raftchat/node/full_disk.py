@@ -29,11 +29,11 @@ class FullDisk:
         reserve_bytes = min(RESERVE_MAX_BYTES, config.segment_size_bytes // 16)
         self._usable_bytes = config.segment_size_bytes - reserve_bytes
         self._for_commands_bytes = config.segment_size_bytes - reserve_bytes // 2
-        self._is_last = False
+        self._no_next_segment = False
         """The next segment cannot be created."""
-        self._posts_wait = False
+        self._posts_paused = False
         """The ballast was released, and posts must not use its space."""
-        self._look_again_ms = 0.0
+        self._probe_again_ms = 0.0
         self._full_at: int | None = None
         """The log's last index when the full disk was logged; None: not logged, or no longer full."""
         self._stuck_at = -1
@@ -42,29 +42,29 @@ class FullDisk:
     @property
     def is_full(self) -> bool:
         """Whether posts are refused."""
-        return self._is_last or self._posts_wait
+        return self._no_next_segment or self._posts_paused
 
     @property
     def is_stuck(self) -> bool:
         """Whether the last append failed for lack of space."""
         return self.is_full and self._stuck_at == self._log.last_index
 
-    def posts_wait(self, wait: bool) -> None:
+    def pause_posts(self, wait: bool) -> None:
         """The ballast was released (True) or restored (False)."""
-        self._posts_wait = wait
+        self._posts_paused = wait
         # If the disk is still full, the next turn detects it.
-        self._is_last = False
+        self._no_next_segment = False
 
-    def takes(self, size_bytes: int) -> bool:
+    def fits_posts(self, size_bytes: int) -> bool:
         """Whether posts of this size can be appended without touching what commands and Raft itself need."""
         if self._log.active_used_bytes + size_bytes > self._usable_bytes:
             self._probe()
             return not self.is_full
-        return not self._posts_wait
+        return not self._posts_paused
 
-    def takes_commands(self, size_bytes: int) -> bool:
-        """Whether commands of this size can be appended, after `takes` returned False."""
-        if self._posts_wait or self._log.active_used_bytes + size_bytes <= self._for_commands_bytes:
+    def fits_commands(self, size_bytes: int) -> bool:
+        """Whether commands of this size can be appended, after `fits_posts` returned False."""
+        if self._posts_paused or self._log.active_used_bytes + size_bytes <= self._for_commands_bytes:
             return True
         self._stuck_at = self._log.last_index
         return False
@@ -76,7 +76,7 @@ class FullDisk:
         self._stuck_at = self._log.last_index
         self._found_full(error)
 
-    def look(self) -> None:
+    def check(self) -> None:
         """Called once per turn: the disk may have filled up, or have space again."""
         if self.is_full or self._log.active_used_bytes > self._usable_bytes:
             self._probe()
@@ -85,7 +85,7 @@ class FullDisk:
             self._full_at = None
 
     def _probe(self) -> None:
-        if self._posts_wait or (self._is_last and self._leader_contact.now_ms < self._look_again_ms):
+        if self._posts_paused or (self._no_next_segment and self._leader_contact.now_ms < self._probe_again_ms):
             return  # A new segment file would use the space that is needed to free more.
         try:
             self._log.prepare()  # Usually the maintenance thread has already done this.
@@ -94,11 +94,11 @@ class FullDisk:
             if error.errno in DISK_FULL:
                 self._found_full(error)
         else:
-            self._is_last = False
+            self._no_next_segment = False
 
     def _found_full(self, error: OSError) -> None:
         if self._full_at is None:
             log.error("The disk is full: posts have to wait until there is room", extra={"error": str(error)})
             self._full_at = self._log.last_index
-        self._is_last = True
-        self._look_again_ms = self._leader_contact.now_ms + self._retry_ms
+        self._no_next_segment = True
+        self._probe_again_ms = self._leader_contact.now_ms + self._retry_ms

@@ -24,7 +24,7 @@ log = logging.getLogger(__name__)
 _KIND_OFFSET = 20
 _NEED_SPACE = frozenset(kind for kind, row in COMMANDS.items() if row.needs_space)
 _SLICE_MAX_BYTES = 4 << 20
-_TOLD_INTERVAL_MS = 3_600_000
+_WARNING_INTERVAL_MS = 3_600_000
 
 Keyed = Callable[[Buffer, int], tuple[int, list[tuple[int, int, bytes]]]]
 
@@ -60,7 +60,7 @@ class KeyTable:
         self._fixed_index = index
         """The commit index at the last `follow`. Later truncations cannot remove entries up to it."""
         self._forgotten_early = 0
-        self._told_ms = -_TOLD_INTERVAL_MS
+        self._warned_ms = -_WARNING_INTERVAL_MS
         """When the last warning was logged, in log time."""
 
     def __len__(self) -> int:
@@ -86,21 +86,21 @@ class KeyTable:
                 self._keys.add(index, time_ms, meta)
             self._index = batch.last_index
         if self._keys.forgotten_early != self._forgotten_early:
-            self._tell(followed.last_time_ms)
+            self._warn(followed.last_time_ms)
         commit_index = self._commit_index()
         self._fixed_index = commit_index if commit_index < self._index else self._index
 
-    def _tell(self, now_ms: int) -> None:
+    def _warn(self, now_ms: int) -> None:
         self._forgotten_early = self._keys.forgotten_early
-        if now_ms - self._told_ms >= _TOLD_INTERVAL_MS:
-            self._told_ms = now_ms
+        if now_ms - self._warned_ms >= _WARNING_INTERVAL_MS:
+            self._warned_ms = now_ms
             log.warning(
                 "So many posts have idempotency keys that the oldest are forgotten early: retrying such a "
                 "post creates a duplicate",
                 extra={"keys": len(self._keys), "forgotten_early": self._forgotten_early},
             )
 
-    def look(self, records: Buffer) -> Accepted | Refusal | None:
+    def find_repeat(self, records: Buffer) -> Accepted | Refusal | None:
         """Check a batch for known keys. None: there are none, and the leader may append it.
 
         A single record with a known key gets KEY_REUSED, or `Accepted` at the earlier entry (batch 0; term 0 if that

@@ -22,7 +22,7 @@ class LeaderContact:
         self._not_before_ms = 0.0
         """End of the back-off after the presumed leader answered that it does not lead."""
 
-    def look(self) -> None:
+    def update(self) -> None:
         """End the back-off if the leader or the term changed."""
         leads = self._raft.leader, self._raft.term
         if leads != self._tried:

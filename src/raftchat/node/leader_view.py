@@ -22,7 +22,7 @@ PROGRESS = frozenset(
     )
 )
 """The fields of a member that only the leader knows."""
-Tell = Callable[[bytes], None]
+Reply = Callable[[bytes], None]
 
 
 class LeaderView:
@@ -45,13 +45,13 @@ class LeaderView:
         self._request = 0
         self._asked = 0
         """The node whose answer is pending; 0: none."""
-        self._waiting: list[Tell] = []
+        self._waiting: list[Reply] = []
         self._timer: TimerHandle | None = None
 
-    def ask(self, tell: Tell) -> None:
-        """Call `tell` once with the status as JSON, including the members' progress if the leader reports it."""
+    def ask(self, reply: Reply) -> None:
+        """Call `reply` once with the status as JSON, including the members' progress if the leader reports it."""
         if self._asked:
-            self._waiting.append(tell)
+            self._waiting.append(reply)
             return
         leader = self._leader()
         if leader not in (0, self._node_id):
@@ -59,27 +59,27 @@ class LeaderView:
             if self._transport.send(leader, ViewRequest(self._request)):
                 self._transport.flush()
                 self._asked = leader
-                self._waiting.append(tell)
-                self._timer = self._call_later(self._timeout_s, self._late)
+                self._waiting.append(reply)
+                self._timer = self._call_later(self._timeout_s, self._time_out)
                 return
-        tell(orjson.dumps(self._own()))
+        reply(orjson.dumps(self._own()))
 
     def take(self, sender: int, message: WireMessage | ViewRequest | ViewAnswer) -> WireMessage | None:
         """Handle a view message. Return any other message to the caller."""
         match message:
             case ViewRequest(request):
-                self._came(sender, request)
+                self._answer_follower(sender, request)
             case ViewAnswer():
                 self._answered(sender, message)
             case _:
                 return message
         return None
 
-    def _came(self, sender: int, request: int) -> None:
+    def _answer_follower(self, sender: int, request: int) -> None:
         """Answer a follower. The answer is empty if this node does not lead."""
         members = self._own()["Members"] if self._leader() == self._node_id else []
-        told = {str(member["ID"]): {key: member[key] for key in PROGRESS & member.keys()} for member in members}
-        self._transport.send(sender, ViewAnswer(request, told))
+        fields = {str(member["ID"]): {key: member[key] for key in PROGRESS & member.keys()} for member in members}
+        self._transport.send(sender, ViewAnswer(request, fields))
         self._transport.flush()
 
     def _answered(self, sender: int, answer: ViewAnswer) -> None:
@@ -91,16 +91,16 @@ class LeaderView:
         if answer.members:
             own["ProgressFrom"] = sender
             for member in own["Members"]:
-                told = answer.members.get(str(member["ID"]), {})
-                member |= {key: told[key] for key in PROGRESS & told.keys()}
+                fields = answer.members.get(str(member["ID"]), {})
+                member |= {key: fields[key] for key in PROGRESS & fields.keys()}
         self._end(own)
 
-    def _late(self) -> None:
+    def _time_out(self) -> None:
         self._end(self._own())
 
-    def _end(self, told: dict[str, Any]) -> None:
+    def _end(self, fields: dict[str, Any]) -> None:
         self._asked = 0
         waiting, self._waiting = self._waiting, []
-        data = orjson.dumps(told)
-        for tell in waiting:
-            tell(data)
+        data = orjson.dumps(fields)
+        for reply in waiting:
+            reply(data)

@@ -29,42 +29,42 @@ class LogClock:
     def __init__(self, config: Config) -> None:
         self._leap_max_ms = config.clock_leap_max_ms
         self._settle_ms = config.clock_settle_ms
-        self._from: tuple[int, float] | None = None
+        self._reference: tuple[int, float] | None = None
         """The reference point: both clocks when the wall clock was trusted. None before the first reading."""
-        self.leapt_ms = 0
+        self.jump_ms = 0
         """Size of the wall clock's jump; 0: the clock is trusted."""
         self._led_from_ms: float | None = None
         """Since when this node has led with that leap; None: it does not lead."""
 
     def read(self, wall_ms: int, boot_ms: float, *, leads: bool) -> int:
         """The time to stamp with, in milliseconds since 1970."""
-        if self._from is None:
-            self._from = wall_ms, boot_ms
-        believed_ms, then_ms = self._from
-        passed_ms = boot_ms - then_ms
-        expected_ms = believed_ms + int(passed_ms)
-        apart_ms = wall_ms - expected_ms
+        if self._reference is None:
+            self._reference = wall_ms, boot_ms
+        trusted_ms, trusted_boot_ms = self._reference
+        passed_ms = boot_ms - trusted_boot_ms
+        expected_ms = trusted_ms + int(passed_ms)
+        offset_ms = wall_ms - expected_ms
         allowed_ms = self._leap_max_ms + passed_ms * _DRIFT_PER_MS
-        if -allowed_ms <= apart_ms <= allowed_ms:
-            if self.leapt_ms:
+        if -allowed_ms <= offset_ms <= allowed_ms:
+            if self.jump_ms:
                 log.info("The wall clock is right again")
-                self.leapt_ms = 0
+                self.jump_ms = 0
             if passed_ms > _COMPARED_FROM_MS:
-                self._from = wall_ms, boot_ms
+                self._reference = wall_ms, boot_ms
             return wall_ms
-        if abs(apart_ms - self.leapt_ms) > allowed_ms:
+        if abs(offset_ms - self.jump_ms) > allowed_ms:
             log.error(
                 "The wall clock leapt: posts are stamped as if it had not. Correct it, or it is trusted once this "
                 "node has led with it for a while",
-                extra={"by_ms": apart_ms, "believed_after_ms": self._settle_ms},
+                extra={"by_ms": offset_ms, "believed_after_ms": self._settle_ms},
             )
-            self.leapt_ms, self._led_from_ms = apart_ms, None
+            self.jump_ms, self._led_from_ms = offset_ms, None
         if not leads:
             self._led_from_ms = None
         elif self._led_from_ms is None:
             self._led_from_ms = boot_ms
         if self._led_from_ms is not None and boot_ms - self._led_from_ms >= self._settle_ms:
-            log.warning("The wall clock is trusted again: it has not been set back", extra={"by_ms": self.leapt_ms})
-            self.leapt_ms, self._from = 0, (wall_ms, boot_ms)
+            log.warning("The wall clock is trusted again: it has not been set back", extra={"by_ms": self.jump_ms})
+            self.jump_ms, self._reference = 0, (wall_ms, boot_ms)
             return wall_ms
         return min(wall_ms, expected_ms)

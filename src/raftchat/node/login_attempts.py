@@ -20,7 +20,7 @@ from raftchat.raft import Raft
 
 log = logging.getLogger(__name__)
 
-Tell = Callable[[int], None]
+Reply = Callable[[int], None]
 """Receives the milliseconds to wait; 0: the attempt is allowed and was counted."""
 LOG_INTERVAL_MS = 10_000
 
@@ -44,14 +44,14 @@ class LoginLimiter:
         self._now_ms = now_ms
         self._attempts = Attempts(config.login_attempts_max, config.login_window_ms / 1000)
         self._request = 0
-        self._asked: dict[int, tuple[int, Who, Tell, TimerHandle]] = {}
+        self._asked: dict[int, tuple[int, Who, Reply, TimerHandle]] = {}
         """Request → (node asked, name and address, callback, timeout)."""
         self._logged_ms = -math.inf
 
     # From this node's workers
 
-    def ask(self, who: Who, tell: Tell) -> None:
-        """Decide on an attempt, and call `tell` once with the result."""
+    def ask(self, who: Who, reply: Reply) -> None:
+        """Decide on an attempt, and call `reply` once with the result."""
         leader = self._raft.leader
         # If the local counts already refuse the attempt, the leader need not be asked.
         if not self._wait_ms(who) and leader not in (0, self._node_id):
@@ -59,15 +59,15 @@ class LoginLimiter:
             request = self._request
             if self._transport.send(leader, Attempt(request, AttemptEvent.ASKED, who)):
                 self._transport.flush()
-                timer = self._call_later(self._timeout_s, lambda: self._late(request))
-                self._asked[request] = (leader, who, tell, timer)
+                timer = self._call_later(self._timeout_s, lambda: self._time_out(request))
+                self._asked[request] = (leader, who, reply, timer)
                 return
-        tell(self._decide(who))
+        reply(self._decide(who))
 
     def right(self, who: Who) -> None:
         """An allowed attempt had the right password."""
         self._attempts.right(who)
-        self._tell_others(AttemptEvent.RIGHT, who)
+        self._broadcast(AttemptEvent.RIGHT, who)
 
     # From other nodes
 
@@ -87,15 +87,15 @@ class LoginLimiter:
     def _answered(self, sender: int, request: int, wait_ms: int) -> None:
         if request not in self._asked or self._asked[request][0] != sender:
             return  # Too late.
-        _, who, tell, timer = self._asked.pop(request)
+        _, who, reply, timer = self._asked.pop(request)
         timer.cancel()
         if not wait_ms:
             self._attempts.count(who, self._now_s())
-        tell(wait_ms)
+        reply(wait_ms)
 
-    def _late(self, request: int) -> None:
-        _, who, tell, _ = self._asked.pop(request)
-        tell(self._decide(who))
+    def _time_out(self, request: int) -> None:
+        _, who, reply, _ = self._asked.pop(request)
+        reply(self._decide(who))
 
     def _decide(self, who: Who, sender: int = 0) -> int:
         """Return the milliseconds to wait, or 0. `sender` learns the result from the answer, so it is not notified."""
@@ -104,16 +104,16 @@ class LoginLimiter:
             self._log_refused(wait_ms)
         else:
             self._attempts.count(who, self._now_s())
-            self._tell_others(AttemptEvent.COUNTED, who, sender)
+            self._broadcast(AttemptEvent.COUNTED, who, sender)
         return wait_ms
 
     def _wait_ms(self, who: Who) -> int:
         return math.ceil(self._attempts.wait_s(who, self._now_s()) * 1000)
 
-    def _tell_others(self, told: AttemptEvent, who: Who, but: int = 0) -> None:
+    def _broadcast(self, event: AttemptEvent, who: Who, but: int = 0) -> None:
         for member in self._raft.possible_members:
             if member not in (self._node_id, but):
-                self._transport.send(member, Attempt(0, told, who))
+                self._transport.send(member, Attempt(0, event, who))
         self._transport.flush()
 
     def _log_refused(self, wait_ms: int) -> None:

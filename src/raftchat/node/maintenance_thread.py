@@ -29,7 +29,7 @@ from raftchat.maintenance.deleted_files import DeletedFileWatch
 from raftchat.maintenance.files import StoreFiles, used_bytes
 from raftchat.maintenance.io_throttle import FlushTimes
 from raftchat.maintenance.maintenance import Maintenance
-from raftchat.maintenance.ports import Counters, InitialState, Segment, Stopping, StoredSnapshot, View
+from raftchat.maintenance.ports import Counters, InitialState, LogView, Segment, Stopping, StoredSnapshot
 from raftchat.node.catch_up import better_below
 from raftchat.node.driver import Driver
 from raftchat.node.idempotency_keys import KeyTable
@@ -88,7 +88,7 @@ class LogOwnerProxy:
     def _on_loop(self, function: Callable[[], T]) -> T:
         return call_on_loop(self._loop, function)
 
-    def view(self) -> View:
+    def view(self) -> LogView:
         view = self._on_loop(self._view)
         self._mappings.check(len(view.segments))
         return view
@@ -101,11 +101,11 @@ class LogOwnerProxy:
             self._layout, self._segments = layout, self._log.segments()
         return self._segments
 
-    def _view(self) -> View:
+    def _view(self) -> LogView:
         raft = self._raft
         _, membership = raft.committed_membership
         members = sorted(membership.members | {raft.node_id: ""})
-        return View(
+        return LogView(
             self.segments(),
             self._log.retired(),
             raft.commit_index,
@@ -114,7 +114,7 @@ class LogOwnerProxy:
             self._log.active_used_bytes,
             members.index(raft.node_id),
             len(members),
-            *self._driver.disk_is,
+            *self._driver.disk_state,
             raft.is_ready and self._lacking(),
             self._level(),
         )
@@ -198,11 +198,11 @@ class LogOwnerProxy:
         self._wake()  # The workers are told by the next turn.
         return (sealed.path, used_bytes) if self._log.active_sequence != sealed.sequence else None
 
-    def posts_wait(self, wait: bool) -> None:
-        self._on_loop(lambda: self._posts_wait(wait))
+    def pause_posts(self, wait: bool) -> None:
+        self._on_loop(lambda: self._posts_paused(wait))
 
-    def _posts_wait(self, wait: bool) -> None:
-        self._driver.posts_wait(wait)
+    def _posts_paused(self, wait: bool) -> None:
+        self._driver.pause_posts(wait)
         self._wake()
 
     def hand_over(self, heard_within_ms: int) -> int:
@@ -304,7 +304,7 @@ class MaintenanceThread:
         self.keep_files: Callable[[ChatState], float] = lambda state: math.inf
         """Runs after each round, and returns when it is due again."""
         self._thread = threading.Thread(target=self._run, name="keeper", daemon=True)
-        self._indexer = IndexerThread(config, owner.extent, self._search_lag_is)
+        self._indexer = IndexerThread(config, owner.extent, self._set_search_lag)
         self._deleted_files = DeletedFileWatch(os.path.dirname(log_directory), owner.segments, on_failed)
         self._watching: asyncio.Task[None] | None = None
 
@@ -324,7 +324,7 @@ class MaintenanceThread:
             self._wake.set()
         self._indexer.wake()
 
-    def _search_lag_is(self, entries: int) -> None:
+    def _set_search_lag(self, entries: int) -> None:
         self.counters.search_lag = entries
 
     @property

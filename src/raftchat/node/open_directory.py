@@ -21,8 +21,7 @@ from raftchat.chat.snapshot_references import references_of
 from raftchat.chat.state import ChatState
 from raftchat.config import MIB, Config
 from raftchat.console.exits import CANNOT_START, CORRUPT, NodeFailed
-from raftchat.datadir import ballast, identity, incoming, segment_files
-from raftchat.datadir import incarnation as life
+from raftchat.datadir import ballast, identity, incarnation, incoming, segment_files
 from raftchat.datadir import snapshot as snapshots
 from raftchat.datadir.errors import DISK_FULL, CorruptFile, ForeignFile, StorageError
 from raftchat.datadir.hard_state import HardStateFile, OsFile
@@ -103,31 +102,31 @@ def open_directory(config: Config, data_dir: str) -> OpenDirectory:
 
 def _open(config: Config, data_dir: str) -> OpenDirectory:
     with as_node_failure(data_dir), _log_explained():
-        mine = identity.load(data_dir)
-        assert mine is not None, "prepared by the supervisor"
+        own_identity = identity.load(data_dir)
+        assert own_identity is not None, "prepared by the supervisor"
         with contextlib.suppress(FileNotFoundError):
             os.unlink(os.path.join(data_dir, identity.RESTORING))  # Left by a restore killed at its very end.
-        own = life.resume(data_dir)
-        if own.recovering == life.MAKES_ROOM:
+        own = incarnation.resume(data_dir)
+        if own.recovering == incarnation.MAKES_ROOM:
             incoming.remove_replaced(data_dir)
-            own = life.begin(data_dir, life.MADE_ROOM)
+            own = incarnation.begin(data_dir, incarnation.MADE_ROOM)
         installed = incoming.install(data_dir)
         if installed is not None:
             log.info("Installed the received snapshot", extra={"index": installed})
-        start, bad = _load_snapshot(config, data_dir, mine)
+        start, bad = _load_snapshot(config, data_dir, own_identity)
         file = HardStateFile(OsFile(hard_state_path(data_dir)))
         if file.repaired:
             log.warning("One copy of term and vote was unreadable: repaired", extra={"path": hard_state_path(data_dir)})
         if own.recovering:
             drop_cut_off(log_directory(data_dir), first_message(start.state) or start.state.applied_index + 1)
         # A copy may lack committed entries. If there are other voters, they supply them.
-        catches_up = own.recovering and Membership.decode(start.membership).voters.keys() != {mine.member_id}
+        catches_up = own.recovering and Membership.decode(start.membership).voters.keys() != {own_identity.member_id}
         if catches_up and (useless := reconcile(log_directory(data_dir), snapshots_directory(data_dir))):
             log.warning(
                 "Files were copied at different times; the other members will replace those that do not match: %s",
                 ", ".join(useless),
             )
-            start, bad = _load_snapshot(config, data_dir, mine)
+            start, bad = _load_snapshot(config, data_dir, own_identity)
         taken = start.snapshots[-1] if start.snapshots else None
         opened = _log.Log(
             log_directory(data_dir),
@@ -160,30 +159,32 @@ def _open(config: Config, data_dir: str) -> OpenDirectory:
         hint = 0 if catches_up and opened.last_term < file.term else min(file.commit, opened.last_index)
         # What a snapshot holds was committed.
         hard = HardState(file.term, file.vote, max(hint, index))
-        alone = not catches_up and all(membership.voters.keys() == {mine.member_id} for _, membership in history)
+        alone = not catches_up and all(
+            membership.voters.keys() == {own_identity.member_id} for _, membership in history
+        )
         if own.recovering and alone:
-            mine, own = _go_on_alone(data_dir, mine, own)
+            own_identity, own = _continue_as_sole_voter(data_dir, own_identity, own)
         if incoming.drop_stale(data_dir, hard.commit):
             log.info("Removed a partly received snapshot that is not needed any more")
-        return OpenDirectory(mine, opened, file, hard, history, own, start)
+        return OpenDirectory(own_identity, opened, file, hard, history, own, start)
 
 
-def _go_on_alone(data_dir: str, mine: Identity, own: Incarnation) -> tuple[Identity, Incarnation]:
+def _continue_as_sole_voter(data_dir: str, own_identity: Identity, own: Incarnation) -> tuple[Identity, Incarnation]:
     """End the recovery of the only voter, which has no member to recover from.
 
     Only clients depend on what it may have lost. A new epoch tells them that earlier IDs may be invalid.
     """
-    mine = identity.of_a_copy(mine, max(mine.epoch + 1, int(time.time())))
-    identity.store(data_dir, mine)
+    own_identity = identity.of_a_copy(own_identity, max(own_identity.epoch + 1, int(time.time())))
+    identity.store(data_dir, own_identity)
     log.warning(
         "The only voter of its cluster goes on under a new epoch, as it may lack what was acknowledged: %s",
         own.recovering,
-        extra={"epoch": mine.epoch},
+        extra={"epoch": own_identity.epoch},
     )
-    return mine, life.end_recovery(data_dir, own)
+    return own_identity, incarnation.end_recovery(data_dir, own)
 
 
-def _load_snapshot(config: Config, data_dir: str, mine: Identity) -> tuple[InitialState, list[str]]:
+def _load_snapshot(config: Config, data_dir: str, own_identity: Identity) -> tuple[InitialState, list[str]]:
     """Load the newest intact snapshot. Also return the paths of newer, damaged ones."""
     bad: list[str] = []
     paths = snapshots.paths(snapshots_directory(data_dir))
@@ -199,10 +200,11 @@ def _load_snapshot(config: Config, data_dir: str, mine: Identity) -> tuple[Initi
             log.warning("A snapshot cannot be used, trying an older one: %s", error, extra={"path": path})
             bad.append(path)
             continue
-        if snapshot.cluster_id != mine.cluster_id or snapshot.epoch > mine.epoch:
+        if snapshot.cluster_id != own_identity.cluster_id or snapshot.epoch > own_identity.epoch:
             raise StorageError(
                 f"{path} is from the cluster {snapshot.cluster_id}, epoch {snapshot.epoch}, and this directory from "
-                f"{mine.cluster_id}, epoch {mine.epoch}; put back what was there, or use another --data-dir"
+                f"{own_identity.cluster_id}, epoch {own_identity.epoch}; put back what was there, or use another "
+                "--data-dir"
             )
         newest = StoredSnapshot(
             snapshot.index, snapshot.term, snapshot.time_ms, snapshot.membership, path, references_of(state)
@@ -212,7 +214,7 @@ def _load_snapshot(config: Config, data_dir: str, mine: Identity) -> tuple[Initi
         return InitialState(state, snapshot.membership, known, surplus, keys), bad
     if bad:
         log.warning("No snapshot can be used: replaying the whole log")
-    return InitialState(ChatState(), Membership(mine.members).encode()), bad
+    return InitialState(ChatState(), Membership(own_identity.members).encode()), bad
 
 
 def _index_of(path: str) -> int:

@@ -66,11 +66,11 @@ class Proposals:
         self._group.arrived(client)
 
     def forwarded(self, sender: int, forward: Forward) -> None:
-        """Queue a follower's batch for the next `ask`."""
+        """Queue a follower's batch for the next `submit_pending`."""
         self._forwarded.append((sender, forward))
         self._group.arrived(sender)
 
-    def ask(self, wall_ms: int) -> None:
+    def submit_pending(self, wall_ms: int) -> None:
         """Append or forward the waiting batches, then the new ones. Without a leader they keep waiting.
 
         A leader may hold new batches for a moment (`group_commit.py`).
@@ -86,7 +86,7 @@ class Proposals:
                 # If the answer cannot be sent, the follower times out and reports LOST.
                 self._network.send(sender, self._append_forwarded(sender, forward, wall_ms))
         if self._queue.items:
-            self._queue.drain(lambda proposal: self._try(proposal, wall_ms))
+            self._queue.drain(lambda proposal: self._submit(proposal, wall_ms))
             for late in self._queue.expired(now_ms):
                 late.client.refused(late.batch, Refusal.NO_LEADER)
         new, self._new = self._new, []
@@ -98,9 +98,9 @@ class Proposals:
                 records = self._keys.in_known_form(records, others)
             self._arrivals += 1
             deadline_ms = now_ms + self._config.leader_wait_max_ms
-            proposal = Proposal(self._arrivals, deadline_ms, client, len(records), batch, records, self._again)
+            proposal = Proposal(self._arrivals, deadline_ms, client, len(records), batch, records, self._requeue)
             # Queue behind any waiting batch, to keep the order.
-            if (self._queue.items or not self._try(proposal, wall_ms)) and not self._queue.put(proposal):
+            if (self._queue.items or not self._submit(proposal, wall_ms)) and not self._queue.put(proposal):
                 client.refused(batch, Refusal.OVERLOADED)
 
     def _append_forwarded(self, sender: int, forward: Forward, wall_ms: int) -> WireMessage:
@@ -124,7 +124,7 @@ class Proposals:
             return self._leader_contact.next_try_ms(self._queue.deadline_ms)
         return self._group.deadline_ms
 
-    def _try(self, proposal: Proposal, wall_ms: int) -> bool:
+    def _submit(self, proposal: Proposal, wall_ms: int) -> bool:
         """Return True if the proposal was answered or forwarded, False if it must wait for a leader."""
         client, batch = proposal.client, proposal.batch
         match self._append(client, proposal.records, wall_ms):
@@ -149,14 +149,14 @@ class Proposals:
         if self._leader_contact.stopping:
             return Refusal.SHUTTING_DOWN
         leads = self._raft.leader == self._node_id
-        if leads and self._keys is not None and (known := self._keys.look(records)):
+        if leads and self._keys is not None and (known := self._keys.find_repeat(records)):
             return known
-        if leads and not self._raft.hands_over:
+        if leads and not self._raft.is_transferring:
             # Commands are accepted while any space is left, because some of them free space.
-            if not self._full_disk.takes(len(records)):
-                if self._holds_posts(records) or not self._full_disk.takes_commands(len(records)):
-                    return self._no_room()
-            elif not self._raft.has_room and self._holds_posts(records):
+            if not self._full_disk.fits_posts(len(records)):
+                if self._holds_posts(records) or not self._full_disk.fits_commands(len(records)):
+                    return self._on_disk_full()
+            elif not self._raft.majority_has_space and self._holds_posts(records):
                 return Refusal.DISK_FULL  # It would be in this log, and never be committed.
         try:
             first_index, last_index = self._raft.propose(records, wall_ms)
@@ -166,7 +166,7 @@ class Proposals:
             return Refusal.OVERLOADED
         except OSError as error:
             self._full_disk.raise_unless_disk_full(error)
-            return self._no_room()
+            return self._on_disk_full()
         self.batches += 1
         self._group.appended(sender, first_index, last_index)
         return Accepted(0, first_index, self._raft.term, self._log.last_time_ms)
@@ -174,7 +174,7 @@ class Proposals:
     def _holds_posts(self, records: Buffer) -> bool:
         return self._keys is None or self._keys.holds_posts(records)
 
-    def _no_room(self) -> Refusal | NotLeader:
+    def _on_disk_full(self) -> Refusal | NotLeader:
         """This leader's disk is full. The batch waits if a node with free space is taking over."""
         return NotLeader(0) if self._step_down.ask(StepDownReason.DISK_FULL) else Refusal.DISK_FULL
 
@@ -185,5 +185,5 @@ class Proposals:
             log.error("Refused a batch that is not made of records: %s", error)
             return False
 
-    def _again(self, proposal: Proposal) -> bool:
+    def _requeue(self, proposal: Proposal) -> bool:
         return self._leader_contact.may_wait(proposal.deadline_ms) and self._queue.put(proposal)

@@ -76,12 +76,12 @@ class RaftProcess:
         self._channel = channel
         self._loop = asyncio.get_running_loop()
         self._turns = TurnScheduler(self._loop, now_ms, self._turn, self._deadline_ms)
-        self._ready_told = False
+        self._ready_sent = False
         self._stopped = asyncio.Event()
         self._tasks: set[asyncio.Task[None]] = set()
         opened = open_directory(self._config, child.data_dir)
-        self._given = ClusterList(child.settings.get("cluster", ()), child.node_id, child.data_dir)
-        opened.identity = self._given.settle(opened.identity, opened.history[-1][1])
+        self._cluster_list = ClusterList(child.settings.get("cluster", ()), child.node_id, child.data_dir)
+        opened.identity = self._cluster_list.settle(opened.identity, opened.history[-1][1])
         self._opened: OpenDirectory = opened
         # Two logs implement the protocols of core and driver, each with its own batch type. mypy cannot express that.
         node_log = cast("NodeLog", opened.log)
@@ -106,9 +106,9 @@ class RaftProcess:
             opened.log.segments,
             lambda sequence: sequence in self._log_owner.indexed_segments,
             lambda: orjson.dumps(self._status()),
-            lambda tell: self._leader_view.ask(tell),
+            lambda reply: self._leader_view.ask(reply),
             self._turns.wake,
-            lambda number: self.tell({"Type": "serving", "Number": number}),
+            lambda number: self._send_control({"Type": "serving", "Number": number}),
             lambda sequence: self._maintenance.distrust(sequence),
             now_ms,
         )
@@ -121,7 +121,7 @@ class RaftProcess:
         self._wire_maintenance(snapshot_files, keys)
         self._wire_files()
         self._shutdown_transfer = ShutdownTransfer(
-            self._config, self._raft, self._loop.call_later, lambda: self.tell({"Type": "handed-over"})
+            self._config, self._raft, self._loop.call_later, lambda: self._send_control({"Type": "handed-over"})
         )
         self._event_logger = EventLogger(self._config, child.node_id, now_ms())
 
@@ -156,7 +156,7 @@ class RaftProcess:
             child.data_dir,
             str(child.settings.get("url", "")),
             lambda: self._raft.committed_membership,
-            lambda index: self.tell({"Type": "removed", "Index": index}),
+            lambda index: self._send_control({"Type": "removed", "Index": index}),
             lambda: self._raft.is_new,
         )
         self._peers = Peers(
@@ -172,7 +172,7 @@ class RaftProcess:
             self._snapshot_asked,
             removal.members_at,
             removal.describe,
-            removal.told,
+            removal.on_not_member,
             opened.identity.own_url,
             lambda: transfer_throttle(self._config, self._flushes),
             opened.identity.epoch,
@@ -199,7 +199,7 @@ class RaftProcess:
             self._security,
             self._peers.url,
             self._restart,
-            self._tell_arrived if child.settings.get("draws") else None,
+            self._send_progress if child.settings.get("progress_bar") else None,
         )
         self._catch_up = CatchUp(fetcher.start, self._raft.needs_snapshot, fetcher.install)
         self._driver = Driver(
@@ -256,7 +256,7 @@ class RaftProcess:
             lambda: self._driver.step_down(StepDownReason.FILES),
         )
         self._notified_index = 0
-        self._notified_disk = self._driver.disk_is
+        self._notified_disk = self._driver.disk_state
 
     def _wire_files(self) -> None:
         members = Members(self._config, self._opened.identity, self._raft, self._peers, self._security)
@@ -270,11 +270,11 @@ class RaftProcess:
     async def run(self) -> None:
         """Run until the supervisor sends `stop`."""
         self._loop.set_exception_handler(self._on_exception)
-        told = {"version": __version__, "data_dir": self._child.data_dir, "term": self._raft.term}
-        log.info("Started", extra={**told, **self._opened.summary()})
+        fields = {"version": __version__, "data_dir": self._child.data_dir, "term": self._raft.term}
+        log.info("Started", extra={**fields, **self._opened.summary()})
         self._channel.setblocking(False)
         self._loop.add_reader(self._channel.fileno(), self._on_control)
-        self.tell({"Type": "opened"})
+        self._send_control({"Type": "opened"})
         await self._peers.start([socket.socket(fileno=fd) for fd in self._child.fds["peer"]])
         # Exclude long-lived objects from future garbage collections.
         gc.collect()
@@ -292,21 +292,21 @@ class RaftProcess:
     def _turn(self, now: float) -> None:
         self._driver.turn(now, time.time_ns() // 1_000_000, boot_ms())
         raft = self._raft
-        self._event_logger.look(now, raft.role, raft.term, raft.leader, self._followers, raft.contradictions)
-        self._recovery.look(raft.status, self._peers.connected)
+        self._event_logger.check(now, raft.role, raft.term, raft.leader, self._followers, raft.contradictions)
+        self._recovery.log_progress(raft.status, self._peers.connected)
         # On a full disk there may be something to do although nothing is committed.
-        if raft.commit_index != self._notified_index or self._driver.disk_is != self._notified_disk:
-            self._notified_index, self._notified_disk = raft.commit_index, self._driver.disk_is
+        if raft.commit_index != self._notified_index or self._driver.disk_state != self._notified_disk:
+            self._notified_index, self._notified_disk = raft.commit_index, self._driver.disk_state
             self._maintenance.committed()
-        if not self._ready_told and self._driver.caught_up:
-            self._ready_told = True
-            self.tell({"Type": "ready"})
-            self._given.compare(raft.membership)
-        self._shutdown_transfer.look()
+        if not self._ready_sent and self._driver.caught_up:
+            self._ready_sent = True
+            self._send_control({"Type": "ready"})
+            self._cluster_list.compare(raft.membership)
+        self._shutdown_transfer.check()
 
     def _followers(self) -> Mapping[int, FollowerStatus]:
         status = self._raft.status()
-        self._member_disk_space.look(status, now_ms())
+        self._member_disk_space.check(status, now_ms())
         return status.followers
 
     # Input
@@ -318,8 +318,8 @@ class RaftProcess:
         if isinstance(message, Signal):
             self._signals.from_peer(message)
             return
-        driven = self._leader_view.take(sender, message)
-        if driven is not None and self._driver.receive(sender, driven, now_ms()):
+        for_driver = self._leader_view.take(sender, message)
+        if for_driver is not None and self._driver.receive(sender, for_driver, now_ms()):
             self._turns.wake()
 
     def _heard(self, peer: int, is_new: bool) -> None:
@@ -363,7 +363,7 @@ class RaftProcess:
 
     # The supervisor
 
-    def tell(self, message: dict[str, Any]) -> None:
+    def _send_control(self, message: dict[str, Any]) -> None:
         try:
             control.send(self._channel, message)
         except OSError as error:
@@ -401,8 +401,8 @@ class RaftProcess:
         if not task.cancelled() and (error := task.exception()) is not None:
             self._on_exception(self._loop, {"message": "a task failed", "exception": error})
 
-    def _tell_arrived(self, here_bytes: int, total_bytes: int, left_s: int | None) -> None:
-        self.tell({"Type": "receiving", "Here": here_bytes, "Total": total_bytes, "Left": left_s})
+    def _send_progress(self, here_bytes: int, total_bytes: int, left_s: int | None) -> None:
+        self._send_control({"Type": "receiving", "Here": here_bytes, "Total": total_bytes, "Left": left_s})
 
     def _snapshot_asked(self, peer: int, fits: bool) -> bool:
         """A peer asks for the snapshot. Return whether a majority holds its entry without that peer."""
@@ -422,7 +422,7 @@ class RaftProcess:
         self._disk.close()
         if joins is not None:
             join_instead(self._child.data_dir, joins)
-        self.tell({"Type": "restart"})
+        self._send_control({"Type": "restart"})
         exit_cleanly()
 
     async def _stop(self) -> None:

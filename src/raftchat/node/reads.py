@@ -32,7 +32,7 @@ class Reads:
         """Commit index from which this node counts as caught up; 0: not known yet."""
         self._own_due_ms = 0.0
         self._leader = 0
-        self._lacked: tuple[int, float] | None = None
+        self._unreached: tuple[int, float] | None = None
         """A read index that is not yet committed here, and the deadline for reaching it."""
 
     def read(self, client: Client, context: int) -> None:
@@ -49,7 +49,7 @@ class Reads:
             self._rounds[self._round] = [self._pending_read(client, context, now_ms)]
         return done
 
-    def ask(self) -> None:
+    def submit_pending(self) -> None:
         """Start one round for all waiting and new reads. Without a leader they keep waiting."""
         if not self._new and not self._queue.items:
             return
@@ -61,10 +61,10 @@ class Reads:
             late.client.read_at(late.context, 0)
         new, self._new = self._new, []
         for client, context in new:
-            question = self._pending_read(client, context, contact.now_ms)
+            read = self._pending_read(client, context, contact.now_ms)
             if contact.has_leader():
-                round.append(question)
-            elif not self._queue.put(question):
+                round.append(read)
+            elif not self._queue.put(read):
                 client.read_at(context, 0)
         if round:
             self._round += 1
@@ -73,30 +73,30 @@ class Reads:
 
     def answer(self, context: int, index: int) -> None:
         """Take the core's read index for round `context`; 0: no leader confirmed it."""
-        if self._lacked is None and index > self._raft.commit_index:
-            self._lacked = index, self._leader_contact.now_ms + self._config.leader_wait_max_ms
+        if self._unreached is None and index > self._raft.commit_index:
+            self._unreached = index, self._leader_contact.now_ms + self._config.leader_wait_max_ms
         if context == self._own_round:
             self._own_round, self._caught_up_at = 0, index
             self._own_due_ms = self._leader_contact.now_ms + self._config.heartbeat_interval_ms
             return
-        for question in self._rounds.pop(context):
+        for read in self._rounds.pop(context):
             # Asking again is always safe: the answer is about a later moment.
-            if index or not (self._leader_contact.may_wait(question.deadline_ms) and self._queue.put(question)):
-                question.client.read_at(question.context, index)
+            if index or not (self._leader_contact.may_wait(read.deadline_ms) and self._queue.put(read)):
+                read.client.read_at(read.context, index)
 
     @property
     def deadline_ms(self) -> float:
         """When the next turn is due; inf if only input requires one."""
         own_due_ms = self._own_due()
-        if self._lacked is not None and self._lacked[1] > self._leader_contact.now_ms:
-            own_due_ms = min(own_due_ms, self._lacked[1])
+        if self._unreached is not None and self._unreached[1] > self._leader_contact.now_ms:
+            own_due_ms = min(own_due_ms, self._unreached[1])
         if not self._queue.items:
             return own_due_ms
         return min(own_due_ms, self._leader_contact.next_try_ms(self._queue.deadline_ms))
 
     # Whether this node has caught up
 
-    def ask_for_itself(self) -> None:
+    def request_own_index(self) -> None:
         if self._leader_contact.now_ms >= self._own_due():
             self._round += 1
             self._own_round = self._round
@@ -110,10 +110,10 @@ class Reads:
     def leader_changed(self) -> None:
         """The leader or the term changed. Forget the old leader's read indexes, and ask the new one."""
         self._caught_up_at = 0
-        self._lacked = None
+        self._unreached = None
         self._own_due_ms = self._leader_contact.now_ms
 
-    def leader_is(self, leader: int) -> None:
+    def set_leader(self, leader: int) -> None:
         """Record the leader last announced to the workers; 0: none."""
         self._leader = leader
 
@@ -123,12 +123,12 @@ class Reads:
 
     def is_behind(self, commit_index: int) -> bool:
         """Whether this node has failed to reach a read index in time."""
-        if self._lacked is None:
+        if self._unreached is None:
             return False
-        if commit_index >= self._lacked[0]:
-            self._lacked = None
+        if commit_index >= self._unreached[0]:
+            self._unreached = None
             return False
-        return self._leader_contact.now_ms >= self._lacked[1]
+        return self._leader_contact.now_ms >= self._unreached[1]
 
     def _own_due(self) -> float:
         if self._leader == 0 or self._own_round or self._caught_up_at:

@@ -10,7 +10,7 @@ import time
 from collections.abc import Callable, Collection
 from typing import Any
 
-from raftchat.datadir import incarnation as life
+from raftchat.datadir import incarnation
 from raftchat.datadir.incarnation import Incarnation
 from raftchat.raft import Status
 from raftchat.raft.quorum import majority
@@ -42,12 +42,12 @@ class Recovery:
         self._clock_s = clock_s
         self._leader_s = clock_s()
         """When a leader was last known, or else when this process started."""
-        self._said = ""
+        self._logged = ""
         self._failed = ""
 
     @property
     def recovering(self) -> bool:
-        return self._incarnation.recovering != life.WHOLE
+        return self._incarnation.recovering != incarnation.WHOLE
 
     @property
     def incarnation(self) -> int:
@@ -62,25 +62,25 @@ class Recovery:
     @property
     def may_be_new(self) -> bool:
         """Whether this node and all peers heard so far have no history."""
-        return self._incarnation.recovering == life.NEW and all(self._new.values())
+        return self._incarnation.recovering == incarnation.NEW and all(self._new.values())
 
     def is_new_cluster(self) -> bool:
-        return self._incarnation.recovering == life.NEW and all(self._new.get(other) for other in self._others)
+        return self._incarnation.recovering == incarnation.NEW and all(self._new.get(other) for other in self._others)
 
     def end_recovery(self) -> bool:
         try:
-            self._incarnation = life.end_recovery(self._data_dir, self._incarnation)
+            self._incarnation = incarnation.end_recovery(self._data_dir, self._incarnation)
         except OSError as error:
-            self._say_failed("Recovered, but cannot record that on disk", error)
+            self._log_failure("Recovered, but cannot record that on disk", error)
             return False
         log.info("This node votes and counts", extra={"incarnation": f"{self._incarnation.incarnation:016x}"})
         return True
 
-    def begin_anew(self) -> int:
+    def begin_incarnation(self) -> int:
         try:
-            self._incarnation = life.begin(self._data_dir, life.ROLLED_BACK)
+            self._incarnation = incarnation.begin(self._data_dir, incarnation.ROLLED_BACK)
         except OSError as error:
-            self._say_failed("This node has to recover, but cannot record that on disk", error)
+            self._log_failure("This node has to recover, but cannot record that on disk", error)
             return 0
         log.error(
             "This node lacks entries that it had stored and acknowledged: its disk was put back to an earlier state, "
@@ -88,12 +88,12 @@ class Recovery:
         )
         return self._incarnation.incarnation
 
-    def _say_failed(self, what: str, error: OSError) -> None:
+    def _log_failure(self, what: str, error: OSError) -> None:
         if str(error) != self._failed:
             self._failed = str(error)
             log.error(what, extra={"error": str(error)})
 
-    def look(self, status: Callable[[], Status], connected: Callable[[int], bool]) -> None:
+    def log_progress(self, status: Callable[[], Status], connected: Callable[[int], bool]) -> None:
         """Log what this member waits for, whenever that changes."""
         if not self.recovering:
             return
@@ -101,22 +101,22 @@ class Recovery:
         if now.leader:
             self._leader_s = self._clock_s()
         lasts = self._clock_s() - self._leader_s > ELECTION_S
-        if (waiting := self.waiting(now, connected, lasts=lasts)) != self._said:
-            self._said = waiting
+        if (waiting := self.waits_for(now, connected, lasts=lasts)) != self._logged:
+            self._logged = waiting
             if self.may_be_new:
                 log.info("This node is new: %s", waiting)
-            elif self._incarnation.recovering == life.JOINED:
+            elif self._incarnation.recovering == incarnation.JOINED:
                 log.info("This node joins its cluster: %s", waiting)
             else:
                 log.warning("This node is recovering (%s): %s", self._incarnation.recovering, waiting)
 
-    def told(self, status: Status, connected: Callable[[int], bool]) -> dict[str, Any] | None:
+    def status(self, status: Status, connected: Callable[[int], bool]) -> dict[str, Any] | None:
         """For `GET /raft`; None: not recovering."""
         if not self.recovering:
             return None
-        return {"Reason": self._incarnation.recovering, "Waiting": self.waiting(status, connected)}
+        return {"Reason": self._incarnation.recovering, "Waiting": self.waits_for(status, connected)}
 
-    def waiting(self, status: Status, connected: Callable[[int], bool], *, lasts: bool = True) -> str:
+    def waits_for(self, status: Status, connected: Callable[[int], bool], *, lasts: bool = True) -> str:
         """Describe what this member waits for. `lasts`: there has been no leader for longer than an election takes."""
         if status.barrier_index:
             return f"it gets the entries up to {status.barrier_index} from node {status.leader}"
@@ -150,7 +150,7 @@ class Recovery:
         )
         return (
             f"{need}, and they choose a leader now. Only if there is none for minutes, too many directories were "
-            f"emptied or are copies. {trust if self._incarnation.recovering in life.LOOKS_COPIED else 'Then '}"
+            f"emptied or are copies. {trust if self._incarnation.recovering in incarnation.LOOKS_COPIED else 'Then '}"
             "restore the cluster from the best copy with `raft-chat restore`"
         )
 

@@ -42,14 +42,14 @@ class Proposal(QueuedRequest):
 
     batch: int = field(compare=False)
     records: Buffer = field(compare=False)
-    again: Callable[[Proposal], bool] = field(compare=False)
+    requeue: Callable[[Proposal], bool] = field(compare=False)
     """Queues the proposal again; False: it may not wait any more."""
 
     def accepted(self, accepted: Accepted) -> None:
         self.client.accepted(accepted)
 
     def refused(self, batch: int, reason: Refusal) -> None:
-        if reason is not Refusal.NO_LEADER or not self.again(self):
+        if reason is not Refusal.NO_LEADER or not self.requeue(self):
             self.client.refused(batch, reason)
 
 
@@ -80,12 +80,12 @@ class RequestQueue(Generic[T]):
         insort(self.items, item)
         return True
 
-    def drain(self, go: Callable[[T], bool]) -> None:
-        """Pass items to `go` in order until it returns False. That item stays queued."""
+    def drain(self, submit: Callable[[T], bool]) -> None:
+        """Pass items to `submit` in order until it returns False. That item stays queued."""
         while self.items:
             item = self.items[0]
             self._drop(1)
-            if not go(item):
+            if not submit(item):
                 # The item was just removed, so it still fits.
                 self._size_bytes += item.size_bytes
                 insort(self.items, item)

@@ -46,7 +46,7 @@ def status_of(
 ) -> dict[str, Any]:
     """The status as a JSON object. `timeout_ms`: the election timeout, by which learners are judged."""
     status = raft.status()
-    disk_full = driver.disk_is[0]
+    disk_full = driver.disk_state[0]
     return {
         "ID": status.node_id,
         "Leader": status.leader,
@@ -80,7 +80,7 @@ def status_of(
         },
         "CatchUp": catch_up,
         "Incarnation": f"{status.incarnation:016x}",
-        "Recovery": recovery.told(status, peers.connected),
+        "Recovery": recovery.status(status, peers.connected),
         "Counters": {
             "turns": driver.turns,
             "batches": driver.batches,
@@ -136,7 +136,7 @@ def _ago_ms(when_ms: float, now_ms: float) -> int | None:
 
 
 def _follower(status: Status, follower: FollowerStatus, now_ms: float, timeout_ms: float) -> dict[str, Any]:
-    told: dict[str, Any] = {
+    fields: dict[str, Any] = {
         "MatchIndex": follower.match_index,
         "State": follower.state,
         "Lag": status.last_index - follower.match_index,
@@ -146,9 +146,9 @@ def _follower(status: Status, follower: FollowerStatus, now_ms: float, timeout_m
         "DiskFull": follower.full,
     }
     if follower.recovering:
-        told["Waiting"] = rules.why_recovering(status, follower)
+        fields["Waiting"] = rules.why_recovering(status, follower)
     if follower.learner:
-        told |= {"CaughtUp": follower.caught_up, "Rounds": follower.rounds}
+        fields |= {"CaughtUp": follower.caught_up, "Rounds": follower.rounds}
         if not follower.caught_up and not follower.recovering:
-            told["Waiting"] = rules.why_not_caught_up(follower, timeout_ms)
-    return told
+            fields["Waiting"] = rules.why_not_caught_up(follower, timeout_ms)
+    return fields

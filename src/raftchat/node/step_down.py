@@ -49,29 +49,29 @@ class StepDownPolicy:
         self._stays_in = 0
         """The term in which this node keeps leading despite its clock."""
 
-    def ask(self, why: StepDownReason) -> bool:
+    def ask(self, reason: StepDownReason) -> bool:
         """Try to transfer leadership, and return whether a transfer is in progress. A leader may call this often."""
-        if self._raft.hands_over:
+        if self._raft.is_transferring:
             return True
         now_ms = self._leader_contact.now_ms
-        if why is StepDownReason.CLOCK and self._was_given_back(now_ms):
+        if reason is StepDownReason.CLOCK and self._leadership_returned(now_ms):
             return False
-        if now_ms < self._not_before_ms.get(why, 0.0) or self._leader_contact.stopping:
+        if now_ms < self._not_before_ms.get(reason, 0.0) or self._leader_contact.stopping:
             return False
         status = self._raft.status()
         successor = rules.successor(status, now_ms, self._timeout_ms)
-        if not successor or (why is StepDownReason.DISK_FULL and not self._others_have_room(status)):
+        if not successor or (reason is StepDownReason.DISK_FULL and not self._others_have_space(status)):
             # Check again soon, but not for every post.
-            self._not_before_ms[why] = now_ms + self._timeout_ms
+            self._not_before_ms[reason] = now_ms + self._timeout_ms
             return False
-        self._not_before_ms[why] = now_ms + self._interval_ms[why]
-        if why is StepDownReason.CLOCK:
+        self._not_before_ms[reason] = now_ms + self._interval_ms[reason]
+        if reason is StepDownReason.CLOCK:
             self._handed = self._raft.term, now_ms
-        log.error("This node hands leadership over: %s", why.value, extra={"to": successor})
+        log.error("This node hands leadership over: %s", reason.value, extra={"to": successor})
         self._raft.transfer_leadership(successor)
         return True
 
-    def _was_given_back(self, now_ms: float) -> bool:
+    def _leadership_returned(self, now_ms: float) -> bool:
         """Whether leadership came back soon after a transfer, which means that the other clocks are no better.
 
         This node then stays. Otherwise leadership would rotate for ever, and no node would lead long enough to trust
@@ -82,16 +82,16 @@ class StepDownPolicy:
             self._stays_in = self._raft.term
         return self._raft.term == self._stays_in
 
-    def _others_have_room(self, status: Status) -> bool:
+    def _others_have_space(self, status: Status) -> bool:
         """Whether a majority without this node can store posts. Otherwise leadership would only rotate."""
         voters = status.membership.voters
-        able = [
+        with_space = [
             voter
             for voter in voters
             if rules.answers(status, voter, self._leader_contact.now_ms, self._timeout_ms)
             and not status.followers[voter].full
         ]
-        return len(able) >= majority(len(voters))
+        return len(with_space) >= majority(len(voters))
 
 
 class ShutdownTransfer:
@@ -120,7 +120,7 @@ class ShutdownTransfer:
         self._later(self._timeout_ms / 1000, self._end)
         return True
 
-    def look(self) -> None:
+    def check(self) -> None:
         """Called after each turn."""
         if self._under_way and self._raft.role is not Role.LEADER:
             self._end()

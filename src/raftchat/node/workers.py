@@ -50,7 +50,7 @@ class Workers:
     ) -> None:
         """`hello()`: the greeting for a new worker. `segments()`: all segments, in order.
         `indexed(sequence)`: whether that segment's index is usable. `on_bad_index(sequence)` rebuilds it.
-        `status()`: this node's status. `view(tell)`: see `LeaderView.ask`.
+        `status()`: this node's status. `view(reply)`: see `LeaderView.ask`.
         `on_serving(worker number)`. `now_ms()`: the clock of the driver's turns."""
         self.config = config
         self.hello = hello
@@ -64,8 +64,8 @@ class Workers:
         self.attempts: LoginLimiter | None = None
         """Both are set once, before the first worker connects."""
         self.on_signal: Callable[[bool, bytes], None] = lambda ordered, payload: None
-        self.on_files: Callable[[dict[str, Any], Callable[[Holding, bytes], None]], None] = lambda request, tell: tell(
-            Holding.FAILED, b""
+        self.on_files: Callable[[dict[str, Any], Callable[[Holding, bytes], None]], None] = lambda request, reply: (
+            reply(Holding.FAILED, b"")
         )
         self.read_marks = ReadMarks(
             config, self.propose, lambda s, then: asyncio.get_running_loop().call_later(s, then)
@@ -176,11 +176,11 @@ class Worker(asyncio.Protocol):
         self._active_s = workers.config.worker_active_ms / 1000
         self._asked_s = -inf
         """When the worker last sent a proposal or a read."""
-        self._told_s = -inf
+        self._commit_sent_s = -inf
         """When it was last sent a commit index."""
         self._urgent = False
         """`_out` holds a frame that must not be delayed."""
-        self._later: asyncio.TimerHandle | None = None
+        self._flush_timer: asyncio.TimerHandle | None = None
 
     # asyncio.Protocol
 
@@ -212,19 +212,19 @@ class Worker(asyncio.Protocol):
                 elif kind == FrameType.COUNTERS:
                     self.counters = frames.decode_counters(body)
                 elif kind == FrameType.STATUS:
-                    self._told(frames.decode_u64(body), self._workers.status())
+                    self._send_status(frames.decode_u64(body), self._workers.status())
                 elif kind == FrameType.VIEW:
-                    self._workers.view(partial(self._told, frames.decode_u64(body)))
+                    self._workers.view(partial(self._send_status, frames.decode_u64(body)))
                 elif kind == FrameType.ATTEMPT:
                     context, account, address, near = frames.decode_attempt(body)
-                    attempts.ask(Who(account, address, near), partial(self._attempted, context))
+                    attempts.ask(Who(account, address, near), partial(self._send_attempt_answer, context))
                 elif kind == FrameType.RIGHT:
                     attempts.right(Who(*frames.decode_attempt(body)[1:]))
                 elif kind == FrameType.SIGNAL:
                     self._workers.on_signal(*frames.decode_signal(body))
                 elif kind == FrameType.FILES:
                     context, request = file_requests.decode_request(body)
-                    self._workers.on_files(request, partial(self._files_are, context))
+                    self._workers.on_files(request, partial(self._send_files_answer, context))
                 elif kind == FrameType.BAD_INDEX:
                     self._workers.on_bad_index(frames.decode_u64(body))
                 elif kind == FrameType.BEGIN:
@@ -238,15 +238,15 @@ class Worker(asyncio.Protocol):
             assert self._transport is not None
             self._transport.abort()
 
-    def _told(self, context: int, status: bytes) -> None:
+    def _send_status(self, context: int, status: bytes) -> None:
         self.put(frames.encode_status_is(context, status))
         self.flush()
 
-    def _files_are(self, context: int, holding: Holding, data: bytes) -> None:
+    def _send_files_answer(self, context: int, holding: Holding, data: bytes) -> None:
         self.put(file_requests.encode_answer(context, holding, data))
         self.flush()
 
-    def _attempted(self, context: int, wait_ms: int) -> None:
+    def _send_attempt_answer(self, context: int, wait_ms: int) -> None:
         self.put(frames.encode_attempted(context, wait_ms))
         self.flush()
 
@@ -259,8 +259,8 @@ class Worker(asyncio.Protocol):
 
     def connection_lost(self, error: Exception | None) -> None:
         self._transport = None
-        if self._later is not None:
-            self._later.cancel()
+        if self._flush_timer is not None:
+            self._flush_timer.cancel()
         self._workers.closed(self)
 
     # Answers and notices
@@ -276,8 +276,8 @@ class Worker(asyncio.Protocol):
     def read_at(self, context: int, index: int) -> None:
         self.put(frames.encode_read_at(context, index))
 
-    def changed(self, context: int, ended: ChangeResult) -> None:
-        self.put(frames.encode_changed(context, ended))
+    def changed(self, context: int, result: ChangeResult) -> None:
+        self.put(frames.encode_changed(context, result))
 
     def commit(self, index: int) -> None:
         self._commit_index = index
@@ -312,16 +312,16 @@ class Worker(asyncio.Protocol):
         """Write all pending frames if any is due. A stalled worker gets only the latest commit index."""
         now_s = self._loop.time()
         if not self._is_due(now_s):
-            if self._later is None and (self._out or self._commit_index is not None):
-                self._later = self._loop.call_later(self._interval_s, self._flush_all)
+            if self._flush_timer is None and (self._out or self._commit_index is not None):
+                self._flush_timer = self._loop.call_later(self._interval_s, self._flush_all)
             return
-        if self._later is not None:
-            self._later.cancel()
-            self._later = None
+        if self._flush_timer is not None:
+            self._flush_timer.cancel()
+            self._flush_timer = None
         self._urgent = False
         if not self._paused:
             if self._commit_index is not None:
-                self._told_s = now_s
+                self._commit_sent_s = now_s
                 self._out.append(frames.encode_commit(self._commit_index))
                 self._commit_index = None
             if self._leader is not None:
@@ -342,9 +342,9 @@ class Worker(asyncio.Protocol):
             return True
         if self._commit_index is None:
             return False
-        return now_s - self._asked_s < self._active_s or now_s - self._told_s >= self._interval_s
+        return now_s - self._asked_s < self._active_s or now_s - self._commit_sent_s >= self._interval_s
 
     def _flush_all(self) -> None:
-        self._later = None
+        self._flush_timer = None
         self._urgent = True
         self.flush()

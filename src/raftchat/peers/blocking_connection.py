@@ -56,7 +56,7 @@ class PeerStream:
 
 def dial(url: str, timeout_s: float, security: PeerSecurity, dialled: Callable[[str], Dialled]) -> PeerStream:
     """Connect and run the handshake that `dialled(host)` creates. Raises OSError, HandshakeFailed."""
-    sock, outcome = _shake_hands(url, timeout_s, security, dialled)
+    sock, outcome = _handshake(url, timeout_s, security, dialled)
     if not isinstance(outcome, Welcome):
         sock.close()
         raise handshake.HandshakeFailed("the answer is not a node's: no upgrade")
@@ -70,14 +70,14 @@ def ask(url: str, timeout_s: float, security: PeerSecurity, node_id: int) -> byt
         keys, nonce = security.keys, security.nonce()
         return Dialled("", node_id, 0, host, handshake.CLUSTER, keys=keys, nonce=nonce)
 
-    sock, outcome = _shake_hands(url, timeout_s, security, dialled)
+    sock, outcome = _handshake(url, timeout_s, security, dialled)
     with closing(sock):
         if not isinstance(outcome, ClusterInfo):
             raise handshake.HandshakeFailed("the answer is not a node's: an upgrade that nobody asked for")
         return outcome.body
 
 
-def _shake_hands(
+def _handshake(
     url: str, timeout_s: float, security: PeerSecurity, make: Callable[[str], Dialled]
 ) -> tuple[socket.socket, Welcome | ClusterInfo]:
     parts = urlsplit(url)

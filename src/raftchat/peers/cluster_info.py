@@ -77,16 +77,16 @@ def wait_until_member(
 
     `urls`: peer URLs in order of id, this node's own among them; "" for an id that is gone.
     """
-    mine = urls[node_id - 1]
+    own_url = urls[node_id - 1]
     others = [url for number, url in enumerate(urls, start=1) if url and number != node_id]
     if not others:
         raise NodeFailed(
             CANNOT_START,
-            f"--join needs at least one other node in --cluster, which names {mine} alone; "
+            f"--join needs at least one other node in --cluster, which names {own_url} alone; "
             "without --join this node begins a cluster of its own",
         )
     began_s = clock_s()
-    said, said_s = "", began_s
+    logged, logged_s = "", began_s
     while True:
         views, silent = ask_all(others, ask)
         # A new node only repeats its own --cluster list, so prefer the others.
@@ -94,17 +94,17 @@ def wait_until_member(
         view = max(views, key=lambda view: view.members_at, default=None)
         if view is not None:
             _require_one_cluster(views)
-            require_possible(view, node_id, mine)
+            require_no_conflict(view, node_id, own_url)
             if node_id in view.members:
                 log.info("This node is a member", extra={"cluster": view.cluster_id, "as_of": view.members_at})
                 return view
-            say = f"Waiting to be added to the cluster {view.cluster_id}: {how_to_add(view, node_id, mine)}"
+            message = f"Waiting to be added to the cluster {view.cluster_id}: {how_to_add(view, node_id, own_url)}"
         else:
-            say = f"Waiting for a node of the cluster to answer: {'; '.join(silent)}"
+            message = f"Waiting for a node of the cluster to answer: {'; '.join(silent)}"
         now_s = clock_s()
-        if say != said or now_s - said_s >= LOG_INTERVAL_S:
-            log.info("%s", say, extra={"waited_s": round(now_s - began_s)})
-            said, said_s = say, now_s
+        if message != logged or now_s - logged_s >= LOG_INTERVAL_S:
+            log.info("%s", message, extra={"waited_s": round(now_s - began_s)})
+            logged, logged_s = message, now_s
         sleep(ASK_INTERVAL_S)
 
 
@@ -129,27 +129,31 @@ def _require_one_cluster(views: Sequence[ClusterView]) -> None:
         )
 
 
-def how_to_add(view: ClusterView, node_id: int, mine: str) -> str:
+def how_to_add(view: ClusterView, node_id: int, own_url: str) -> str:
     """The command that makes this node a member, and where to run it."""
-    command, api, here = f"raft-chat member add {node_id} {mine}", urlsplit(view.api).hostname, urlsplit(mine).hostname
+    command, api, here = (
+        f"raft-chat member add {node_id} {own_url}",
+        urlsplit(view.api).hostname,
+        urlsplit(own_url).hostname,
+    )
     if is_loopback(str(api)) and not is_loopback(str(here)):
         return f"{command}, on a machine where one of its nodes runs"
     return f"{command} --url {view.api}"
 
 
-def require_possible(view: ClusterView, node_id: int, mine: str) -> None:
+def require_no_conflict(view: ClusterView, node_id: int, own_url: str) -> None:
     registered = view.members.get(node_id)
-    if registered is not None and registered != mine:
+    if registered is not None and registered != own_url:
         raise NodeFailed(
             CANNOT_START,
-            f"node {node_id} is a member at {registered}, and --cluster has it at {mine}: the id is taken. Correct "
+            f"node {node_id} is a member at {registered}, and --cluster has it at {own_url}: the id is taken. Correct "
             f"--cluster, choose another id, or remove that member first: raft-chat member remove {node_id} --url "
             f"{view.api}",
         )
     for other, url in view.members.items():
-        if url == mine and other != node_id:
+        if url == own_url and other != node_id:
             raise NodeFailed(
                 CANNOT_START,
-                f"{mine} is registered as node {other}, and this is node {node_id}: start it with --id {other}, or "
+                f"{own_url} is registered as node {other}, and this is node {node_id}: start it with --id {other}, or "
                 "give it another URL",
             )

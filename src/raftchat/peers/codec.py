@@ -100,7 +100,7 @@ class ChangeAnswer:
     """The result of a `ChangeRequest`."""
 
     request: int
-    ended: ChangeResult
+    result: ChangeResult
 
 
 @dataclass(frozen=True, slots=True)
@@ -136,7 +136,7 @@ class Attempt:
 
     request: int
     """Repeated in the answer to ASKED."""
-    told: AttemptEvent
+    event: AttemptEvent
     who: Who
 
 
@@ -156,10 +156,10 @@ class Signal:
     payload: bytes
 
 
-ForClients = Forward | ForwardAccepted | ForwardRefused | ChangeRequest | ChangeAnswer
-FOR_CLIENTS = (Forward, ForwardAccepted, ForwardRefused, ChangeRequest, ChangeAnswer)
+ClientMessage = Forward | ForwardAccepted | ForwardRefused | ChangeRequest | ChangeAnswer
+CLIENT_MESSAGES = (Forward, ForwardAccepted, ForwardRefused, ChangeRequest, ChangeAnswer)
 """Forwarded client requests and their answers. Every other WireMessage goes to the core."""
-WireMessage = PeerMessage | ForClients
+WireMessage = PeerMessage | ClientMessage
 AnyMessage = WireMessage | ViewRequest | ViewAnswer | Attempt | AttemptAnswer | Signal
 """The driver handles only WireMessage."""
 
@@ -230,7 +230,9 @@ def encode(message: AnyMessage) -> list[Buffer]:
                 ),
                 batch.data,
             )
-        case AppendReply(_, term, success, match, round, conflict, hint_index, hint_term, life, recovering, full):
+        case AppendReply(
+            _, term, success, match, round, conflict, hint_index, hint_term, incarnation, recovering, full
+        ):
             return _frame(
                 _APPEND_REPLY.pack(
                     WireType.APPEND_REPLY,
@@ -241,7 +243,7 @@ def encode(message: AnyMessage) -> list[Buffer]:
                     conflict,
                     hint_index,
                     hint_term,
-                    life,
+                    incarnation,
                     recovering,
                     full,
                 )
@@ -258,14 +260,14 @@ def encode(message: AnyMessage) -> list[Buffer]:
             return _frame(_FORWARD_REFUSED.pack(WireType.FORWARD_REFUSED, request, reason))
         case ChangeRequest(request, change):
             return _frame(_CHANGE.pack(WireType.CHANGE_REQUEST, request), encode_change(change))
-        case ChangeAnswer(request, ended):
-            return _frame(_CHANGE.pack(WireType.CHANGE_ANSWER, request), encode_result(ended))
+        case ChangeAnswer(request, result):
+            return _frame(_CHANGE.pack(WireType.CHANGE_ANSWER, request), encode_result(result))
         case ViewRequest(request):
             return _frame(_VIEW.pack(WireType.VIEW_REQUEST, request))
         case ViewAnswer(request, members):
             return _frame(_VIEW.pack(WireType.VIEW_ANSWER, request), orjson.dumps(members))
-        case Attempt(request, told, who):
-            return _frame(_ATTEMPT.pack(WireType.ATTEMPT, request, told, who.near, who.account, who.address))
+        case Attempt(request, event, who):
+            return _frame(_ATTEMPT.pack(WireType.ATTEMPT, request, event, who.near, who.account, who.address))
         case AttemptAnswer(request, wait_ms):
             return _frame(_ATTEMPT_ANSWER.pack(WireType.ATTEMPT_ANSWER, request, wait_ms))
         case Signal(ordered, payload):
@@ -464,9 +466,9 @@ def _view_answer(_: int, f: Fields, tail: memoryview) -> AnyMessage:
 
 
 def _attempt(_: int, f: Fields, __: memoryview) -> AnyMessage:
-    _, request, told, near, account, address = f
+    _, request, event, near, account, address = f
     _require(near <= 1, f)
-    return Attempt(request, AttemptEvent(told), Who(account, address, bool(near)))
+    return Attempt(request, AttemptEvent(event), Who(account, address, bool(near)))
 
 
 def _signal(_: int, f: Fields, tail: memoryview) -> AnyMessage:

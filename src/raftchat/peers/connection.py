@@ -123,8 +123,8 @@ class Outgoing(asyncio.Protocol):
             try:
                 self._dialled.feed(b"")
                 failure = hung_up()
-            except handshake.HandshakeFailed as told:
-                failure = told
+            except handshake.HandshakeFailed as refusal:
+                failure = refusal
             self.welcomed.set_exception(failure)
         if not self.lost.done():
             self.lost.set_result(None)
@@ -213,7 +213,7 @@ class Incoming(asyncio.Protocol):
                 assert self._transport is not None
                 data = _decrypted(self._tls, self._transport, data)
             if not self.peer and data:
-                data = self._shake_hands(data)
+                data = self._handshake(data)
             # Read once: replaced by a newer connection of the same peer, this one must not go on delivering.
             for chunk in self._opened(data):
                 for frame in self._splitter.feed(chunk):
@@ -235,7 +235,7 @@ class Incoming(asyncio.Protocol):
             return ()
         return (data,) if self._opener is None else self._opener.feed(data)
 
-    def _shake_hands(self, data: bytes) -> bytes:
+    def _handshake(self, data: bytes) -> bytes:
         """Feed the handshake. Return the bytes that followed it, if any."""
         assert self._transport is not None
         match self._accepted.feed(data):

@@ -25,7 +25,7 @@ ADVICE_AFTER_S = 15.0
 """A peer that is unreachable for this long is not just starting."""
 
 
-class Dials(Protocol):
+class Connector(Protocol):
     """What a dialler needs of `Peers`."""
 
     async def dial(self, peer: int, url: str, found: Callable[[Sequence[str]], None]) -> Outgoing:
@@ -40,7 +40,7 @@ class Dials(Protocol):
 
 
 class Dialler:
-    def __init__(self, peers: Dials, peer: int, url: str) -> None:
+    def __init__(self, peers: Connector, peer: int, url: str) -> None:
         self.url = url
         self.connection: Outgoing | None = None
         self.queue: list[Buffer] = []

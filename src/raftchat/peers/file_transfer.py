@@ -92,60 +92,60 @@ class FileServer:
     def __init__(self, holder: Holder, timeout_s: float) -> None:
         self._holder = holder
         self._timeout_s = timeout_s
-        self._places = threading.Semaphore(CONNECTIONS_MAX)
+        self._slots = threading.Semaphore(CONNECTIONS_MAX)
 
     def take(self, welcome: Welcome, transport: asyncio.Transport, tls: Tls | None) -> None:
         """Take over an accepted connection, in the event loop. The reply of `welcome` is still to be sent."""
-        if self._places.acquire(blocking=False):
+        if self._slots.acquire(blocking=False):
             try:
                 # The duplicated descriptor keeps the connection open.
                 sock = socket.socket(fileno=os.dup(transport.get_extra_info("socket").fileno()))
                 threading.Thread(target=self._run, args=(welcome, sock, tls), name="file server", daemon=True).start()
             except (OSError, RuntimeError) as error:
-                self._places.release()
+                self._slots.release()
                 log.warning("Cannot answer a peer's request for files: %s", error, extra={"peer": welcome.peer})
         transport.set_protocol(asyncio.Protocol())
         transport.abort()
 
     def _run(self, welcome: Welcome, sock: socket.socket, tls: Tls | None) -> None:
-        line = sock if tls is None else TlsSocket(sock, tls)
+        stream = sock if tls is None else TlsSocket(sock, tls)
         frames = Frames(welcome.session.dialled if welcome.session is not None else None)
         frames.feed(welcome.trailing)
         try:
             with sock, contextlib.suppress(ConnectionError, TimeoutError):  # The peer will ask again.
                 sock.settimeout(self._timeout_s)
-                line.sendall(welcome.reply)
+                stream.sendall(welcome.reply)
                 while (request := frames.next()) is None:
-                    if not (data := line.recv(READ_SIZE_BYTES)):
+                    if not (data := stream.recv(READ_SIZE_BYTES)):
                         return
                     frames.feed(data)
-                self._answer(welcome, line, request)
+                self._answer(welcome, stream, request)
         except (BadTransfer, OSError) as error:
             log.warning("Cannot answer a peer's request for files: %s", error, extra={"peer": welcome.peer})
         finally:
-            self._places.release()
+            self._slots.release()
 
-    def _answer(self, welcome: Welcome, line: socket.socket | TlsSocket, request: dict[str, Any]) -> None:
+    def _answer(self, welcome: Welcome, stream: socket.socket | TlsSocket, request: dict[str, Any]) -> None:
         mac = welcome.session.accepted if welcome.session is not None else None
         match request:
             case {"Want": "keep", "Hashes": [*each]} if len(each) <= 2 * ATTACHMENTS_MAX and all(map(is_digest, each)):
-                line.sendall(frame({"Holding": self._holder.keep(each, welcome.peer)}, mac))
+                stream.sendall(frame({"Holding": self._holder.keep(each, welcome.peer)}, mac))
             case {"Want": "check", "Hash": digest} if is_digest(digest):
-                line.sendall(frame({}, mac))
+                stream.sendall(frame({}, mac))
                 self._holder.check(digest)
             case {"Want": "status"}:
-                line.sendall(frame(self._holder.status(), mac))
+                stream.sendall(frame(self._holder.status(), mac))
             case {"Want": "file" | "piece" as want, "Hash": digest} if is_digest(digest):
                 if (file := self._holder.open(digest)) is None:
-                    line.sendall(frame({}, mac))
+                    stream.sendall(frame({}, mac))
                     return
                 with file:
                     if want == "file":
-                        line.sendall(frame({"Size": os.fstat(file.fileno()).st_size}, mac))
-                        _send(line, file)
+                        stream.sendall(frame({"Size": os.fstat(file.fileno()).st_size}, mac))
+                        _send(stream, file)
                     else:
                         data = _piece(file, request.get("Offset"), request.get("Size"))
-                        line.sendall(frame({"Size": len(data), "Hash": hashlib.sha256(data).hexdigest()}, mac) + data)
+                        stream.sendall(frame({"Size": len(data), "Hash": hashlib.sha256(data).hexdigest()}, mac) + data)
             case _:
                 raise BadTransfer("an unknown or malformed request")
 
@@ -156,9 +156,9 @@ def _piece(file: IO[bytes], offset: Any, size_bytes: Any) -> bytes:
     return os.pread(file.fileno(), size_bytes, offset)
 
 
-def _send(line: socket.socket | TlsSocket, file: IO[bytes]) -> None:
-    if isinstance(line, socket.socket):
-        line.sendfile(file)
+def _send(stream: socket.socket | TlsSocket, file: IO[bytes]) -> None:
+    if isinstance(stream, socket.socket):
+        stream.sendfile(file)
     else:
         while data := file.read(READ_SIZE_BYTES):
-            line.sendall(data)
+            stream.sendall(data)

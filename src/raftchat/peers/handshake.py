@@ -308,15 +308,15 @@ class Accepted:
             return self._refuse(401, text, "no key there", [("WWW-Authenticate", "Raft-Chat-Key")])
         if not self._challenged and PROOF not in headers:
             return self._challenge()
-        said = proof_transcript(target.encode(), list(request.headers))
-        key = self._keys.proved(headers.get(PROOF, b""), DIALLED, said)
+        transcript = proof_transcript(target.encode(), list(request.headers))
+        key = self._keys.proved(headers.get(PROOF, b""), DIALLED, transcript)
         if key is None or headers.get(CHALLENGE) != self._nonce:
             # A valid proof for another challenge is a replay.
-            told = ("This proves another key than this cluster's.", "another key")
+            refusal = ("This proves another key than this cluster's.", "another key")
             if key is not None:
-                told = ("This proof was made for another connection.", "replayed")
-            return self._refuse(401, *told, [("WWW-Authenticate", "Raft-Chat-Key")])
-        self._key, self._request_transcript = key, said
+                refusal = ("This proof was made for another connection.", "replayed")
+            return self._refuse(401, *refusal, [("WWW-Authenticate", "Raft-Chat-Key")])
+        self._key, self._request_transcript = key, transcript
         return None
 
     def _challenge(self) -> Continue | Refused:
@@ -338,8 +338,8 @@ class Accepted:
         """Return our proof header and its transcript. Both are empty unless the peer has proved the key."""
         if self._key is None:
             return [], b""
-        said = proof_transcript(b"%d" % status, headers, body, self._request_transcript)
-        return [(PROOF, self._key.prove(ACCEPTED, said))], said
+        transcript = proof_transcript(b"%d" % status, headers, body, self._request_transcript)
+        return [(PROOF, self._key.prove(ACCEPTED, transcript))], transcript
 
     # Identity and membership
 
@@ -358,8 +358,8 @@ class Accepted:
         if sender == self._node_id:
             text = f"This is node {self._node_id} too: two nodes were started with the same --id."
             return self._refuse(409, text, "same id")
-        process, there = number(headers.get(b"raft-chat-process")) or 0, self._process_at(sender)
-        if target == RAFT and process and there and process != there:
+        process, known_process = number(headers.get(b"raft-chat-process")) or 0, self._process_at(sender)
+        if target == RAFT and process and known_process and process != known_process:
             text = f"Node {sender} runs already, at its URL. Two were started with --id {sender}: stop the one refused."
             return self._refuse(409, text, "two processes")
         guest_url = ""
@@ -378,7 +378,7 @@ class Accepted:
                 *node_headers(self._epoch, self._is_new(), self._process),
             ]
         )
-        proof, said = self._proof(101, ours)
+        proof, transcript = self._proof(101, ours)
         reply = self._http.send(
             h11.InformationalResponse(status_code=101, headers=[*ours, *proof], reason="Switching Protocols")
         )
@@ -391,7 +391,7 @@ class Accepted:
             headers.get(b"raft-chat-new") == b"1",
             level_of(headers),
             process,
-            self._key.session(said) if self._key is not None else None,
+            self._key.session(transcript) if self._key is not None else None,
         )
 
     def _other_cluster(self, theirs: str, is_new: bool) -> tuple[int, str, str]:

@@ -99,8 +99,8 @@ class ClusterInfo:
 def proof_transcript(start: bytes, headers: Headers, body: bytes = b"", before: bytes = b"") -> bytes:
     """What a proof covers: the transcript `before`, target or status, the `Raft-Chat-*` headers, and the body."""
     ours = sorted((name.lower(), value) for name, value in headers if name.lower().startswith(b"raft-chat-"))
-    said = [part for header in ours if header[0] != PROOF for part in header]
-    return transcript([before, start, transcript(said), body])
+    parts = [part for header in ours if header[0] != PROOF for part in header]
+    return transcript([before, start, transcript(parts), body])
 
 
 def level_of(headers: dict[bytes, bytes]) -> int:

@@ -46,9 +46,9 @@ class Mac:
         self._number += 1
         return mac.digest()[:MAC_SIZE_BYTES]
 
-    def is_of(self, mark: Buffer, *parts: Buffer) -> bool:
+    def verify(self, tag: Buffer, *parts: Buffer) -> bool:
         """Verify the MAC of the next message. After a failure the session is unusable."""
-        return hmac.compare_digest(self.of(*parts), mark)
+        return hmac.compare_digest(self.of(*parts), tag)
 
 
 @dataclass(slots=True, eq=False)
@@ -71,16 +71,16 @@ class ClusterKey:
         self._secret = secret
         self._proves = _derive(secret, b"", b"raft-chat/1 proof")
 
-    def prove(self, role: bytes, said: bytes) -> bytes:
-        """64 hexadecimal digits. `said`: a `transcript` with both sides' nonces in it."""
-        return hmac.digest(self._proves, transcript([role, said]), "sha256").hex().encode()
+    def prove(self, role: bytes, covered: bytes) -> bytes:
+        """64 hexadecimal digits. `covered`: a `transcript` with both sides' nonces in it."""
+        return hmac.digest(self._proves, transcript([role, covered]), "sha256").hex().encode()
 
-    def is_proved(self, proof: bytes, role: bytes, said: bytes) -> bool:
-        return hmac.compare_digest(self.prove(role, said), proof)
+    def is_proved(self, proof: bytes, role: bytes, covered: bytes) -> bool:
+        return hmac.compare_digest(self.prove(role, covered), proof)
 
-    def session(self, said: bytes) -> Session:
+    def session(self, covered: bytes) -> Session:
         """Derive the session keys from the transcript that both sides have proved."""
-        salt = sha256(said).digest()
+        salt = sha256(covered).digest()
         return Session(*(Mac(_derive(self._secret, salt, b"raft-chat/1 " + role)) for role in (DIALLED, ACCEPTED)))
 
 
@@ -99,9 +99,9 @@ class ClusterKeys:
     def first(self) -> ClusterKey:
         return self._keys[0]
 
-    def proved(self, proof: bytes, role: bytes, said: bytes) -> ClusterKey | None:
+    def proved(self, proof: bytes, role: bytes, covered: bytes) -> ClusterKey | None:
         """The key that made this proof, or None."""
-        return next((key for key in self._keys if key.is_proved(proof, role, said)), None)
+        return next((key for key in self._keys if key.is_proved(proof, role, covered)), None)
 
 
 def transcript(parts: Iterable[bytes]) -> bytes:

@@ -23,7 +23,7 @@ RETRY_INTERVAL_S = 0.5
 
 Address = tuple[int, tuple[object, ...]]
 """Family, and what `bind` takes."""
-_NOT_HERE = (errno.EADDRNOTAVAIL, errno.EAFNOSUPPORT)
+_NOT_LOCAL = (errno.EADDRNOTAVAIL, errno.EAFNOSUPPORT)
 
 
 class AddressNotLocal(NodeFailed):
@@ -38,7 +38,7 @@ def bind(host: str, port: int, *, what: str, remedy: str) -> list[socket.socket]
 def addresses_of(host: str, port: int, *, what: str) -> list[Address]:
     """Resolve `host`, retrying a name for some time. Raises NodeFailed."""
     give_up_s = time.monotonic() + (RESOLVE_TIMEOUT_S if is_name(host) else 0)
-    told = False
+    warned = False
     while True:
         try:
             found = socket.getaddrinfo(host, port, type=socket.SOCK_STREAM, flags=socket.AI_PASSIVE)
@@ -47,9 +47,9 @@ def addresses_of(host: str, port: int, *, what: str) -> list[Address]:
             problem = f"{what}: {host} has no address on this machine ({error.strerror})"
         if time.monotonic() >= give_up_s:
             raise NodeFailed(CANNOT_START, f"{problem}; correct the name, or add it to /etc/hosts or DNS")
-        if not told:
+        if not warned:
             log.warning("%s yet, trying for %d s", problem, RESOLVE_TIMEOUT_S)
-            told = True
+            warned = True
         time.sleep(RETRY_INTERVAL_S)
 
 
@@ -63,7 +63,7 @@ def bind_all(addresses: Sequence[Address], host: str, port: int, *, what: str, r
         try:
             sockets.append(_bind(family, (address[0], port, *address[2:])))
         except OSError as error:
-            if error.errno in _NOT_HERE:
+            if error.errno in _NOT_LOCAL:
                 continue
             for sock in sockets:
                 sock.close()
@@ -75,10 +75,11 @@ def bind_all(addresses: Sequence[Address], host: str, port: int, *, what: str, r
         port = sockets[0].getsockname()[1]  # 0: the system's choice, the same for all addresses
     if not sockets:
         known = ", ".join(dict.fromkeys(str(address[0]) for _, address in addresses))
-        stands = f"{host} is {known}, and " if is_name(host) else ""
-        advice = "; is this the machine that it names? If so, correct the name in /etc/hosts or DNS" if stands else ""
+        resolves = f"{host} is {known}, and " if is_name(host) else ""
+        advice = "; is this the machine that it names? If so, correct the name in /etc/hosts or DNS" if resolves else ""
         raise AddressNotLocal(
-            CANNOT_START, f"{what}: {stands}this machine has no address {known} (`ip addr` shows those it has){advice}"
+            CANNOT_START,
+            f"{what}: {resolves}this machine has no address {known} (`ip addr` shows those it has){advice}",
         )
     return sockets
 

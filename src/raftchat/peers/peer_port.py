@@ -31,8 +31,8 @@ def listen(url: str, others: Iterable[str], *, authenticates: bool, shares_port:
     """
     host, port = _host_and_port(url)
     addresses = addresses_of(host, port, what=_WHAT)
-    hidden = all(is_loopback(str(address[0])) for _, address in addresses)
-    if hidden and authenticates and not shares_port and is_name(host) and _some_elsewhere(others):
+    loopback_only = all(is_loopback(str(address[0])) for _, address in addresses)
+    if loopback_only and authenticates and not shares_port and is_name(host) and _some_elsewhere(others):
         sockets = _listen_everywhere(host, port, str(addresses[0][1][0]))
         if sockets:
             return sockets
@@ -67,10 +67,10 @@ def _listen_everywhere(host: str, port: int, own: str) -> list[socket.socket]:
 def _some_elsewhere(urls: Iterable[str]) -> bool:
     """Whether a member may be on another machine. True without any URLs, since members may join later."""
     hosts = {_host_and_port(url)[0] for url in urls}
-    return not hosts or not all(map(_is_here, hosts))
+    return not hosts or not all(map(_is_local, hosts))
 
 
-def _is_here(host: str) -> bool:
+def _is_local(host: str) -> bool:
     try:
         found = socket.getaddrinfo(host, None, type=socket.SOCK_STREAM)
     except socket.gaierror:

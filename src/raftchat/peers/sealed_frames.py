@@ -46,6 +46,6 @@ class Opener:
     def feed(self, data: bytes) -> Iterable[memoryview]:
         """Yield the content of each complete record. Raises BadFrame for a forged or out-of-order one."""
         for record in self._splitter.feed(data):
-            if not self._mac.is_of(record[:MAC_SIZE_BYTES], record[MAC_SIZE_BYTES:]):
+            if not self._mac.verify(record[:MAC_SIZE_BYTES], record[MAC_SIZE_BYTES:]):
                 raise BadFrame("a record that was not made with the key of this session")
             yield record[MAC_SIZE_BYTES:]

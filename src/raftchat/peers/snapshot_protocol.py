@@ -189,8 +189,8 @@ class Frames:
         body = bytes(self._buffer[_SIZE.size : _SIZE.size + size])
         del self._buffer[: _SIZE.size + size]
         if self._mac is not None:
-            mark, body = body[:MAC_SIZE_BYTES], body[MAC_SIZE_BYTES:]
-            if not self._mac.is_of(mark, body):
+            tag, body = body[:MAC_SIZE_BYTES], body[MAC_SIZE_BYTES:]
+            if not self._mac.verify(tag, body):
                 raise BadTransfer("a frame that was not made with the key of this session")
         try:
             fields = orjson.loads(body)

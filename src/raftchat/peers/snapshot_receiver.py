@@ -54,7 +54,7 @@ class Cancelled(Exception):
 
 
 class SnapshotReceiver:
-    """One fetch. `on_gathered(manifest)` is called in the thread, once, when everything is there."""
+    """One fetch. `on_received(manifest)` is called in the thread, once, when everything is there."""
 
     checker: ClassVar[type[SnapshotChecker]] = SnapshotChecker
 
@@ -67,18 +67,18 @@ class SnapshotReceiver:
         sender: int,
         url: str,
         index: int,
-        on_gathered: Callable[[Manifest], object],
+        on_received: Callable[[Manifest], object],
         security: PeerSecurity | None = None,
         on_percent: OnProgress | None = None,
         free_bytes: Callable[[str], int] = free_bytes,
-        on_no_room: Callable[[Manifest], object] = lambda manifest: None,
+        on_no_space: Callable[[Manifest], object] = lambda manifest: None,
         committed: tuple[int, int] = (0, 0),
     ) -> None:
         """`index`: the snapshot must reach at least this entry. `committed`: index and term of the last entry known to
         be committed here. `free_bytes(path)`: free space on the path's disk.
 
         Callbacks run in the thread. `on_percent` reports progress; without it, progress is logged.
-        `on_no_room(manifest)` may be called repeatedly: the snapshot would fit without the log, and the cluster can do
+        `on_no_space(manifest)` may be called repeatedly: the snapshot would fit without the log, and the cluster can do
         without this node until it has arrived.
         """
         self._committed = committed
@@ -92,14 +92,14 @@ class SnapshotReceiver:
         self._cluster_id = cluster_id
         self._node_id = node_id
         self._incoming = Incoming(data_dir)
-        self._room = SnapshotSpace(
+        self._space = SnapshotSpace(
             config, self._incoming, lambda: free_bytes(data_dir), lambda: replaced_bytes(data_dir)
         )
-        self._on_no_room = on_no_room
+        self._on_no_space = on_no_space
         self._spared: Manifest | None = None
         """The last manifest offered, if the cluster can do without this node meanwhile."""
         self._url = url
-        self._on_gathered = on_gathered
+        self._on_received = on_received
         self._on_percent = on_percent
         self._cancelled = threading.Event()
         chunk_bytes = max(config.transfer_chunk_bytes, SEALED_CHUNK_BYTES + MAC_SIZE_BYTES)
@@ -125,11 +125,11 @@ class SnapshotReceiver:
             manifest = self._try(held)
         # Only after releasing `incoming/`: the caller must lock it next.
         if manifest is not None and not self._cancelled.is_set():
-            self._on_gathered(manifest)
+            self._on_received(manifest)
 
     def _try(self, held: ExitStack) -> Manifest | None:
         """Retry until the snapshot is complete. None: the fetch was cancelled."""
-        told: object = None
+        logged: object = None
         is_held = False
         while not self._cancelled.is_set():
             try:
@@ -143,30 +143,30 @@ class SnapshotReceiver:
                 # Catch everything: if this thread ended silently, the node would never catch up. NoRoom is compared by
                 # type, because its figures change with each post.
                 what = NoSpace if isinstance(error, NoSpace) else str(error)
-                if what != told:
-                    told = what
+                if what != logged:
+                    logged = what
                     log.warning(
                         "Cannot fetch the snapshot, will try again: %s",
                         error,
                         exc_info=None if isinstance(error, _EXPECTED) else error,
                         extra={"from": self.sender},
                     )
-                if isinstance(error, NoSpace) and self._spared is not None and self._room.fits_instead():
-                    self._on_no_room(self._spared)
-                self._room.pause(error, self._cancelled.wait)
+                if isinstance(error, NoSpace) and self._spared is not None and self._space.should_discard_log():
+                    self._on_no_space(self._spared)
+                self._space.pause(error, self._cancelled.wait)
         return None
 
     def _fetch(self) -> Manifest:
         timeout_s = self._config.transfer_timeout_ms / 1000
         with closing(blocking_connection.dial(self._url, timeout_s, self._security, self._dialled)) as stream:
             frames = Frames(stream.receiving)
-            stream.send(encode_want(WantManifest(self.index, self._room.for_files()), stream.sending))
+            stream.send(encode_want(WantManifest(self.index, self._space.available_bytes()), stream.sending))
             answer = self._answer(stream, frames)
             manifest = Manifest.decode(answer)
             if manifest.index < self.index:
                 raise BadTransfer(f"a snapshot of {manifest.index}, which is below {self.index}")
             self._spared = manifest if answer.get("Spared") is True else None
-            self._gather(stream, frames, manifest)
+            self._receive_files(stream, frames, manifest)
         self._finish(manifest)
         return manifest
 
@@ -196,8 +196,8 @@ class SnapshotReceiver:
 
     # Files
 
-    def _gather(self, stream: PeerStream, frames: Frames, manifest: Manifest) -> None:
-        self._room.require(manifest.size_bytes)
+    def _receive_files(self, stream: PeerStream, frames: Frames, manifest: Manifest) -> None:
+        self._space.require(manifest.size_bytes)
         incoming = self._incoming
         snapshot_name = f"snapshots/{manifest.snapshot_name}"
         files: dict[str, tuple[int, ...]] = {snapshot_name: (manifest.snapshot_size_bytes, manifest.index)}
@@ -224,7 +224,7 @@ class SnapshotReceiver:
                 "here_already_bytes": self.received_bytes,
             },
         )
-        arriving = TransferProgress(
+        progress = TransferProgress(
             self.sender, self.received_bytes, self.total_bytes, time.monotonic, self._on_percent
         )
 
@@ -241,7 +241,7 @@ class SnapshotReceiver:
             for name, after in zip(missing, [*missing[1:], None], strict=True):
                 # Request the next file early, so that the sender never waits.
                 next_offset = self._want(stream, after, files[after][0]) if after is not None else 0
-                self._receive(stream, frames, checker, name, offset, files[name][0], arriving)
+                self._receive(stream, frames, checker, name, offset, files[name][0], progress)
                 offset = next_offset
 
     def _want(self, stream: PeerStream, name: str, size_bytes: int) -> int:
@@ -262,7 +262,7 @@ class SnapshotReceiver:
         name: str,
         offset: int,
         size_bytes: int,
-        arriving: TransferProgress,
+        progress: TransferProgress,
     ) -> None:
         """Receive the file that `_want` requested. Raises Refused."""
         left = size_bytes - offset
@@ -272,7 +272,7 @@ class SnapshotReceiver:
         fd = self._incoming.open_part(name)
         try:
             while left:
-                left -= self._receive_step(stream, frames, fd, left, arriving)
+                left -= self._receive_step(stream, frames, fd, left, progress)
                 if left:
                     checker.flush(name, fd)
         except BaseException:
@@ -281,14 +281,14 @@ class SnapshotReceiver:
             raise
         checker.arrived(name, fd)
 
-    def _receive_step(self, stream: PeerStream, frames: Frames, fd: int, left: int, arriving: TransferProgress) -> int:
+    def _receive_step(self, stream: PeerStream, frames: Frames, fd: int, left: int, progress: TransferProgress) -> int:
         """Receive one flush step, or the rest of the file. Return the number of bytes."""
         receive = self._receive_piece if stream.receiving is None else self._receive_sealed
         got = 0
         while got < min(left, FLUSH_STEP_BYTES):
             self._check_cancelled()
             got += receive(stream, frames, fd, left - got)
-            arriving.tell(self.received_bytes)
+            progress.report(self.received_bytes)
         return got
 
     def _receive_piece(self, stream: PeerStream, frames: Frames, fd: int, left: int) -> int:
@@ -310,7 +310,7 @@ class SnapshotReceiver:
         count = 0
         while count < len(sealed):
             count += self._read_into(stream, frames, sealed[count:])
-        if not stream.receiving.is_of(sealed[size:], sealed[:size]):
+        if not stream.receiving.verify(sealed[size:], sealed[:size]):
             raise BadTransfer("a piece of a file that was not made with the key of this session")
         _write_all(fd, sealed[:size])
         self.received_bytes += size
@@ -329,10 +329,10 @@ class SnapshotReceiver:
         if (found.index, found.term, found.cluster_id) != (manifest.index, manifest.term, self._cluster_id):
             raise BadTransfer(f"{manifest.snapshot_name} is not what its name says")
 
-    def _require_committed(self, gathered: _log.Log) -> None:
+    def _require_committed(self, received: _log.Log) -> None:
         """State machine safety (3.6.3): the received log must agree with our last committed entry, if it covers it."""
         index, term = self._committed
-        if gathered.first_index - 1 <= index <= gathered.last_index and (theirs := gathered.term_at(index)) != term:
+        if received.first_index - 1 <= index <= received.last_index and (theirs := received.term_at(index)) != term:
             raise BadTransfer(
                 f"node {self.sender} contradicts this node: its entry {index} is of term {theirs}, and here one of "
                 f"term {term} is committed. The files of one of them are not those that it wrote"
@@ -344,20 +344,20 @@ class SnapshotReceiver:
         The log continues in a new segment, so that no two files on any nodes share an id but differ in records.
         """
         self._incoming.sync()
-        gathered = _log.Log(
+        received = _log.Log(
             self._incoming.log_directory,
             new_segment_id=lambda: secrets.randbits(64) | 1,
             segment_size_bytes=self._config.segment_size_bytes,
         )
         try:
-            if gathered.last_index > manifest.index:
-                gathered.truncate_suffix(manifest.index)
-            gathered.roll()
-            if (gathered.last_index, gathered.last_term) != (manifest.index, manifest.term):
-                raise BadTransfer(f"the segments end at {gathered.last_index}, not at {manifest.index}")
-            self._require_committed(gathered)
+            if received.last_index > manifest.index:
+                received.truncate_suffix(manifest.index)
+            received.roll()
+            if (received.last_index, received.last_term) != (manifest.index, manifest.term):
+                raise BadTransfer(f"the segments end at {received.last_index}, not at {manifest.index}")
+            self._require_committed(received)
         finally:
-            gathered.close()
+            received.close()
 
 
 def _segment(path: str, segment: SegmentFile) -> _log.Segment:

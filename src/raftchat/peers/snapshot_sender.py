@@ -35,7 +35,7 @@ from raftchat.peers.tls import Tls, TlsSocket
 
 log = logging.getLogger(__name__)
 
-Line = socket.socket | TlsSocket
+Stream = socket.socket | TlsSocket
 
 LOG_INTERVAL_S = 10.0
 """How often progress is logged."""
@@ -98,8 +98,8 @@ class SnapshotSender:
         sock.setblocking(True)
         self._sock = sock
         self._frames.feed(self._welcome.trailing)
-        line = sock if tls is None else TlsSocket(sock, tls)
-        threading.Thread(target=self._run, args=(sock, line), name=f"snapshot for {self.peer}", daemon=True).start()
+        stream = sock if tls is None else TlsSocket(sock, tls)
+        threading.Thread(target=self._run, args=(sock, stream), name=f"snapshot for {self.peer}", daemon=True).start()
 
     def abort(self) -> None:
         """Hang up. In the loop; the thread ends soon."""
@@ -108,14 +108,14 @@ class SnapshotSender:
             with contextlib.suppress(OSError):
                 self._sock.shutdown(socket.SHUT_RDWR)
 
-    def _run(self, sock: socket.socket, line: Line) -> None:
+    def _run(self, sock: socket.socket, stream: Stream) -> None:
         try:
-            line.sendall(self._welcome.reply)
-            while (fields := self._next(line)) is not None:
+            stream.sendall(self._welcome.reply)
+            while (fields := self._next(stream)) is not None:
                 try:
-                    self._answer(line, decode_want(fields))
+                    self._answer(stream, decode_want(fields))
                 except Refused as refused:
-                    line.sendall(frame({"Error": str(refused)}, self._mac))
+                    stream.sendall(frame({"Error": str(refused)}, self._mac))
         except BadTransfer as error:
             log.warning("A peer sent an invalid snapshot request: %s", error, extra={"peer": self.peer})
         except ConnectionError:
@@ -136,10 +136,10 @@ class SnapshotSender:
         sock.close()
         self._on_closed(self)
 
-    def _next(self, line: Line) -> dict[str, object] | None:
+    def _next(self, stream: Stream) -> dict[str, object] | None:
         """The next request. None: the peer closed the connection."""
         while (fields := self._frames.next()) is None:
-            data = line.recv(65536)
+            data = stream.recv(65536)
             if not data:
                 return None
             self._frames.feed(data)
@@ -147,7 +147,7 @@ class SnapshotSender:
 
     # Answers
 
-    def _answer(self, line: Line, want: WantManifest | WantFile) -> None:
+    def _answer(self, stream: Stream, want: WantManifest | WantFile) -> None:
         if isinstance(want, WantManifest):
             manifest, spared = self._manifest(want)
             what = {"peer": self.peer, "index": manifest.index, "size_bytes": manifest.size_bytes}
@@ -156,7 +156,7 @@ class SnapshotSender:
             else:
                 log.info("A peer has no room for a snapshot", extra={**what, "room_bytes": want.room_bytes})
             self._begin(manifest)
-            line.sendall(frame({**manifest.encode(), "Spared": spared}, self._mac))
+            stream.sendall(frame({**manifest.encode(), "Spared": spared}, self._mac))
             return
         try:
             fd = os.open(self._source.path(want.name), os.O_RDONLY | os.O_CLOEXEC)
@@ -166,9 +166,9 @@ class SnapshotSender:
             left = os.fstat(fd).st_size - want.offset
             if left < 0:
                 raise Refused(f"{want.name} ends before byte {want.offset}")
-            line.sendall(frame({"Size": left}, self._mac))
+            stream.sendall(frame({"Size": left}, self._mac))
             self.sent_bytes = self._offsets.get(want.name, 0) + want.offset
-            self._send(line, fd, want.offset, left)
+            self._send(stream, fd, want.offset, left)
         finally:
             os.close(fd)
 
@@ -208,9 +208,9 @@ class SnapshotSender:
                 },
             )
 
-    def _send(self, line: Line, fd: int, offset: int, left: int) -> None:
+    def _send(self, stream: Stream, fd: int, offset: int, left: int) -> None:
         while left:
-            sent = self._send_piece(line, fd, offset, left)
+            sent = self._send_piece(stream, fd, offset, left)
             if not sent:
                 raise OSError("the file became shorter")
             self.sent_bytes += sent
@@ -220,13 +220,13 @@ class SnapshotSender:
             if (pause_s := self._throttle.pause_s(sent)) > 0:
                 self._ending.wait(pause_s)
 
-    def _send_piece(self, line: Line, fd: int, offset: int, left: int) -> int:
+    def _send_piece(self, stream: Stream, fd: int, offset: int, left: int) -> int:
         """Send one chunk, and return how many bytes of the file were sent."""
-        if self._mac is None and isinstance(line, socket.socket):
-            return os.sendfile(line.fileno(), fd, offset, min(self._chunk_bytes, left))
+        if self._mac is None and isinstance(stream, socket.socket):
+            return os.sendfile(stream.fileno(), fd, offset, min(self._chunk_bytes, left))
         size = min(SEALED_CHUNK_BYTES, left)
         piece = os.pread(fd, size, offset)
         if len(piece) < size:
             return 0
-        line.sendall(piece if self._mac is None else piece + self._mac.of(piece))
+        stream.sendall(piece if self._mac is None else piece + self._mac.of(piece))
         return size

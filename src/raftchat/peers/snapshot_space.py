@@ -42,12 +42,12 @@ class SnapshotSpace:
         self._free_bytes = free_bytes
         self._reserve_bytes = RESERVE_SEGMENTS * config.segment_size_bytes
         self._retry_s = config.transfer_retry_ms / 1000
-        self._look_s = config.store_retry_ms / 1000
+        self._check_s = config.store_retry_ms / 1000
         self._quick_tries = config.transfer_attempts_max
         self._tries = 0
         self._needed_bytes = 0
 
-    def for_files(self) -> int | None:
+    def available_bytes(self) -> int | None:
         """Bytes available for a snapshot's files, including those received. None: the disk cannot be queried."""
         try:
             return self._usable_bytes() * INDEX_SHARE // (INDEX_SHARE + 1)
@@ -59,7 +59,7 @@ class SnapshotSpace:
         self._needed_bytes = snapshot_bytes + snapshot_bytes // INDEX_SHARE
         if not self._fits():
             remedy = "make room there, or give this node a larger disk (docs/deploy.md)"
-            if self._fits_alone():
+            if self._fits_without_log():
                 remedy = "the local log will be deleted to make room"
             raise NoSpace(
                 f"there is no room for it: it takes {format_size(self._needed_bytes)} beside the log, and the "
@@ -75,13 +75,13 @@ class SnapshotSpace:
     def _fits(self) -> bool:
         return self._usable_bytes() >= self._needed_bytes
 
-    def _fits_alone(self) -> bool:
+    def _fits_without_log(self) -> bool:
         return self._usable_bytes(self._own_bytes()) >= self._needed_bytes
 
-    def fits_instead(self) -> bool:
+    def should_discard_log(self) -> bool:
         """Whether to delete the log to make space. Only after some attempts, since the shortage may pass."""
         with contextlib.suppress(OSError):
-            return self._tries >= self._quick_tries and self._fits_alone()
+            return self._tries >= self._quick_tries and self._fits_without_log()
         return False
 
     def pause(self, error: Exception, wait: Callable[[float], bool]) -> None:
@@ -96,7 +96,7 @@ class SnapshotSpace:
             wait(self._retry_s)
             return
         for _ in range(DISK_CHECKS_MAX):
-            if wait(self._look_s) or self._may_fit():
+            if wait(self._check_s) or self._may_fit():
                 return
             self._free_space_for_log()
 

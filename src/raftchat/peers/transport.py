@@ -90,7 +90,7 @@ class Peers:
         self._servers: list[asyncio.Server] = []
         self._diallers: dict[int, Dialler] = {}
         self._incoming: dict[int, Incoming] = {}
-        self._shaking: dict[Incoming, None] = {}
+        self._handshaking: dict[Incoming, None] = {}
         """Connections whose handshake is pending, the oldest first."""
         self._all_incoming: set[Incoming] = set()
         self._encoded: dict[int, tuple[AppendEntries, list[Buffer]]] = {}
@@ -242,8 +242,8 @@ class Peers:
             Tls(self._security.tls.accepts) if self._security.tls is not None else None,
         )
         self._all_incoming.add(connection)
-        self._shaking[connection] = None
-        if len(self._shaking) > self._config.peer_handshakes_max:
+        self._handshaking[connection] = None
+        if len(self._handshaking) > self._config.peer_handshakes_max:
             self._loop.call_soon(self._limit_handshakes)
         return connection
 
@@ -254,15 +254,15 @@ class Peers:
 
     def _limit_handshakes(self) -> None:
         """Abort the oldest pending handshake of the host that has most, so that no host can keep the others out."""
-        hosts = Counter(connection.host for connection in self._shaking)
+        hosts = Counter(connection.host for connection in self._handshaking)
         if hosts.total() > self._config.peer_handshakes_max:
-            crowd, _ = hosts.most_common(1)[0]
-            oldest = next(connection for connection in self._shaking if connection.host == crowd)
-            del self._shaking[oldest]
+            busiest, _ = hosts.most_common(1)[0]
+            oldest = next(connection for connection in self._handshaking if connection.host == busiest)
+            del self._handshaking[oldest]
             oldest.abort()
 
     def _welcome(self, connection: Incoming) -> None:
-        self._shaking.pop(connection, None)
+        self._handshaking.pop(connection, None)
         self._levels[connection.peer] = connection.peer_level
         self._on_heard(connection.peer, connection.peer_is_new)
         before = self._incoming.get(connection.peer)
@@ -282,7 +282,7 @@ class Peers:
             dialler.hurry()
 
     def _lost(self, connection: Incoming) -> None:
-        self._shaking.pop(connection, None)
+        self._handshaking.pop(connection, None)
         self._all_incoming.discard(connection)
         if self._incoming.get(connection.peer) is connection:
             del self._incoming[connection.peer]
@@ -322,7 +322,7 @@ class Peers:
     # Outgoing
 
     async def dial(self, peer: int, url: str, found: Callable[[Sequence[str]], None]) -> Outgoing:
-        """See `dialler.Dials.dial`."""
+        """See `dialler.Connector.dial`."""
         parts = urlsplit(url)
         assert parts.hostname is not None, url
         tls = None

@@ -19,7 +19,7 @@ def receive_append_entries(s: State, m: AppendEntries) -> None:
     f = s.following
     if m.round > f.round:
         f.round = m.round
-    if not _joins(s, m):
+    if not _matches_prev(s, m):
         _refuse(s, m)
         return
     last_index = m.prev_index
@@ -50,7 +50,7 @@ def commit(s: State, index: int) -> None:
         s.forget_old_memberships()
 
 
-def _joins(s: State, m: AppendEntries) -> bool:
+def _matches_prev(s: State, m: AppendEntries) -> bool:
     """Figure 3.1: our log contains an entry at prevLogIndex whose term matches prevLogTerm."""
     if m.prev_index <= s.commit_index:
         # Every leader's log holds what is committed (3.6.3). It may not be in ours any more.

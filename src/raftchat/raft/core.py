@@ -256,12 +256,12 @@ class Raft:
         recovery.end(self._s)
         self._dirty = True
 
-    def begin_life(self, incarnation: int) -> None:
+    def begin_incarnation(self, incarnation: int) -> None:
         """After `rolled_back`, start to recover with a new incarnation. The caller has persisted that."""
         recovery.begin(self._s, incarnation)
         self._dirty = True
 
-    def disk_is(self, *, full: bool) -> None:
+    def set_disk_full(self, *, full: bool) -> None:
         """Set whether the disk is nearly full. A full node lets others campaign first, and tells its leader."""
         self._s.full = full
 
@@ -331,20 +331,20 @@ class Raft:
         return recovery.may_end(self._s)
 
     @property
-    def has_room(self) -> bool:
+    def majority_has_space(self) -> bool:
         """Whether this node leads and a majority of the voters has disk space, counting this node as having it."""
         s = self._s
-        return s.lead is not None and replication.has_room(s, s.lead)
+        return s.lead is not None and replication.majority_has_space(s, s.lead)
 
     @property
-    def hands_over(self) -> bool:
+    def is_transferring(self) -> bool:
         """Whether a leadership transfer is in progress. Proposals are refused meanwhile."""
         lead = self._s.lead
         return lead is not None and lead.transfer_to != 0
 
     @property
     def rolled_back(self) -> bool:
-        """Whether this member's disk was found to be rolled back. The caller must then call `begin_life`."""
+        """Whether this member's disk was found to be rolled back. The caller must then call `begin_incarnation`."""
         return self._s.rolled_back
 
     @property
@@ -359,7 +359,7 @@ class Raft:
         if not s.contradictions:
             return {}  # Fast path: called in every turn.
         since_ms = s.now_ms - CONTRADICTED_TIMEOUTS * s.config.election_timeout_ms
-        return {node: what for node, (what, said_ms) in s.contradictions.items() if said_ms >= since_ms}
+        return {node: what for node, (what, claimed_ms) in s.contradictions.items() if claimed_ms >= since_ms}
 
     @property
     def role(self) -> Role:

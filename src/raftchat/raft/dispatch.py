@@ -30,7 +30,7 @@ TERM_LEAP_MAX = 1 << 32
 def receive(s: State, m: PeerMessage) -> None:
     before = roles.timers(s)
     try:
-        if _meet_terms(s, m):
+        if _check_term(s, m):
             _dispatch(s, m)
     except Contradiction as contradiction:
         s.contradictions[m.sender] = str(contradiction), s.now_ms
@@ -41,7 +41,7 @@ def receive(s: State, m: PeerMessage) -> None:
             s.contradictions.pop(m.sender, None)
 
 
-def _meet_terms(s: State, m: PeerMessage) -> bool:
+def _check_term(s: State, m: PeerMessage) -> bool:
     """Adopt a later term, refuse an earlier one. False if the message needs no further handling."""
     if m.term == s.term:
         return True

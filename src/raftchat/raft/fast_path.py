@@ -31,7 +31,7 @@ def step(s: State, m: PeerMessage | Persisted) -> bool:
         return False
     lead = s.lead
     if isinstance(m, AppendReply):
-        if lead is None or not replication.tells_nothing_new(s, lead, m):
+        if lead is None or not replication.is_redundant(s, lead, m):
             return False
         replication.receive_append_reply(s, lead, m)
         return True
@@ -59,13 +59,13 @@ def ask(s: State, context: int) -> bool:
         return False
     if lead.transfer_to or lead.leaving:
         return False
-    asked = _read_quorum(s, lead)
-    if asked is None:
+    quorum = _read_quorum(s, lead)
+    if quorum is None:
         return False
     lead.new_reads.append((s.id, context))
     read_index.begin_round(s, lead)
     lead.beat = False
-    replication.beat(s, lead, asked)
+    replication.beat(s, lead, quorum)
     return True
 
 
@@ -77,12 +77,12 @@ def _read_quorum(s: State, lead: Leadership) -> list[int] | None:
     """
     voters, progress = s.membership.voters, lead.progress
     needed = majority(len(voters)) - (s.id in voters)
-    able = [
+    idle = [
         node for node in voters if node != s.id and progress[node].counts and replication.is_idle(s, progress[node])
     ]
-    if len(able) > needed:
-        able.sort(key=lambda node: (-progress[node].round, progress[node].contact_ms))
-    return able[:needed] if len(able) >= needed else None
+    if len(idle) > needed:
+        idle.sort(key=lambda node: (-progress[node].round, progress[node].contact_ms))
+    return idle[:needed] if len(idle) >= needed else None
 
 
 def _heartbeat(s: State, m: AppendEntries) -> bool:

@@ -71,15 +71,15 @@ class Progress:
     """Its replies count in no majority until the same incarnation reports that it has recovered."""
     barrier_index: int = 0
     """The entry that must be committed before that (`recovery.py`)."""
-    forgetful: bool = False
+    lost_entries: bool = False
     """It has lost acknowledged entries and has no new incarnation yet. It counts in no majority meanwhile."""
-    forgot_index: int = 0
+    lost_index: int = 0
     """The last entry that it acknowledged and then lost; 0: none."""
 
     @property
     def counts(self) -> bool:
         """Whether what this member holds and answers may be part of a majority. Nothing else decides that."""
-        return not (self.recovering or self.forgetful)
+        return not (self.recovering or self.lost_entries)
 
     def reset(self, next_index: int) -> None:
         """Forget what was known of the member's log, because it has a new incarnation."""
@@ -89,7 +89,7 @@ class Progress:
         self.commit_sent = 0
         self.takes_snapshot = True
         self.catching_up = None
-        self.forgetful = False
+        self.lost_entries = False
         self.probe(next_index)
 
     def probe(self, next_index: int) -> None:

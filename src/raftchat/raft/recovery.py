@@ -95,9 +95,9 @@ def detect_rollback(s: State, p: Progress, m: AppendReply) -> None:
     answers a later round. Only a restart of the member together with reordered messages can cause a false alarm. The
     member then ignores `RolledBack`, and its next reply corrects the leader.
     """
-    if m.match_index < p.match_index and (p.forgetful or m.round > p.round):
-        p.forgetful = True
-        p.forgot_index = p.match_index
+    if m.match_index < p.match_index and (p.lost_entries or m.round > p.round):
+        p.lost_entries = True
+        p.lost_index = p.match_index
         s.send(m.sender, RolledBack(s.id, s.term, m.incarnation, p.match_index))
 
 

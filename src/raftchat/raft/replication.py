@@ -27,16 +27,16 @@ MessageCache = dict[tuple[int, int], AppendEntries]
 
 def replicate(s: State, lead: Leadership) -> None:
     """Send everybody what is due: entries, else the commit index if it moved, else a heartbeat if it is time."""
-    made: MessageCache = {}
+    cache: MessageCache = {}
     beat, lead.beat = lead.beat, False
     for node, p in lead.progress.items():
         if s.snapshot is not None and p.flow is not Flow.SNAPSHOT and _needs_snapshot(s, p):
             p.snapshot(s.snapshot.last_index)
         if p.flow is Flow.REPLICATE:
-            if not _send_entries(s, lead, node, p, made) and (beat or p.commit_sent < s.commit_index):
-                _send(s, lead, node, p, p.next_index, 0, made)
+            if not _send_entries(s, lead, node, p, cache) and (beat or p.commit_sent < s.commit_index):
+                _send(s, lead, node, p, p.next_index, 0, cache)
         elif p.flow is Flow.PROBE:
-            _probe(s, lead, node, p, beat, made)
+            _probe(s, lead, node, p, beat, cache)
         elif beat or not p.probe_sent:
             _send_snapshot(s, lead, node, p)
         if beat and p.recovering:
@@ -56,44 +56,44 @@ def _needs_snapshot(s: State, p: Progress) -> bool:
     return p.match_index + 1 < s.snapshot_better_below and p.match_index < p.target_index and p.takes_snapshot
 
 
-def _send_entries(s: State, lead: Leadership, node: int, p: Progress, made: MessageCache) -> bool:
+def _send_entries(s: State, lead: Leadership, node: int, p: Progress, cache: MessageCache) -> bool:
     """Pipelining (10.2.1): send batches without waiting for replies, as far as the window allows."""
     config, last_index = s.config, s.log.last_index
     sent = False
     while p.next_index <= last_index and len(p.inflight) < config.inflight_max_messages:
-        room = config.inflight_max_bytes - p.inflight_bytes
-        if p.inflight and room < config.append_size_max_bytes:
+        window_bytes = config.inflight_max_bytes - p.inflight_bytes
+        if p.inflight and window_bytes < config.append_size_max_bytes:
             break  # A record is never larger than one AppendEntries, so what is sent always fits into the window.
-        message = _send(s, lead, node, p, p.next_index, config.append_size_max_bytes, made)
+        message = _send(s, lead, node, p, p.next_index, config.append_size_max_bytes, cache)
         assert message.batch is not None
         p.sent(message.batch.last_index, len(message.batch.data))
         sent = True
     return sent
 
 
-def _probe(s: State, lead: Leadership, node: int, p: Progress, beat: bool, made: MessageCache) -> None:
+def _probe(s: State, lead: Leadership, node: int, p: Progress, beat: bool, cache: MessageCache) -> None:
     """The first probe carries entries, as it usually matches. Repeats do not, as the member is usually down."""
     if p.next_index < s.log.first_index:
         # Neither the entries nor a snapshot are available: send heartbeats only.
         if beat:
-            _send(s, lead, node, p, s.log.first_index, 0, made)
+            _send(s, lead, node, p, s.log.first_index, 0, cache)
     elif not p.probe_sent:
         p.probe_sent = True
-        _send(s, lead, node, p, p.next_index, s.config.append_size_max_bytes, made)
+        _send(s, lead, node, p, p.next_index, s.config.append_size_max_bytes, cache)
     elif beat:
-        _send(s, lead, node, p, p.next_index, 0, made)
+        _send(s, lead, node, p, p.next_index, 0, cache)
 
 
 def _send(
-    s: State, lead: Leadership, node: int, p: Progress, next_index: int, max_bytes: int, made: MessageCache
+    s: State, lead: Leadership, node: int, p: Progress, next_index: int, max_bytes: int, cache: MessageCache
 ) -> AppendEntries:
-    message = made.get((next_index, max_bytes))
+    message = cache.get((next_index, max_bytes))
     if message is None:
         prev_index = next_index - 1
         prev_term = s.log.term_at(prev_index)
         batch = s.log.slice(next_index, max_bytes) if max_bytes else None
         message = AppendEntries(s.id, s.term, prev_index, prev_term, s.commit_index, lead.round, batch)
-        made[next_index, max_bytes] = message
+        cache[next_index, max_bytes] = message
     s.messages.append((node, message))
     p.commit_sent = s.commit_index
     return message
@@ -137,10 +137,10 @@ def receive_append_reply(s: State, lead: Leadership, m: AppendReply) -> None:
 
 def may_wait(s: State, lead: Leadership, m: AppendReply) -> bool:
     """Whether the reply is no news and no read waits for it."""
-    return not lead.rounds and tells_nothing_new(s, lead, m)
+    return not lead.rounds and is_redundant(s, lead, m)
 
 
-def tells_nothing_new(s: State, lead: Leadership, m: AppendReply) -> bool:
+def is_redundant(s: State, lead: Leadership, m: AppendReply) -> bool:
     """Whether the reply's only news is its round, and nothing is left to send to the member."""
     p = lead.progress.get(m.sender)
     return (
@@ -164,15 +164,15 @@ def is_idle(s: State, p: Progress) -> bool:
 
 def beat(s: State, lead: Leadership, nodes: Iterable[int]) -> None:
     """Send a heartbeat to each of these idle members."""
-    made: MessageCache = {}
+    cache: MessageCache = {}
     for node in nodes:
         p = lead.progress[node]
-        _send(s, lead, node, p, p.next_index, 0, made)
+        _send(s, lead, node, p, p.next_index, 0, cache)
 
 
 def _accepted(s: State, lead: Leadership, p: Progress, match_index: int) -> None:
-    if p.forgetful and match_index >= p.match_index:
-        p.forgetful = False  # An old refusal was taken for a new one.
+    if p.lost_entries and match_index >= p.match_index:
+        p.lost_entries = False  # An old refusal was taken for a new one.
     moved = p.acknowledged(match_index)
     if p.flow is Flow.PROBE or (
         p.flow is Flow.SNAPSHOT and p.match_index >= max(s.log.first_index - 1, p.snapshot_index)
@@ -188,10 +188,10 @@ def _refused(s: State, p: Progress, m: AppendReply) -> None:
     if stale or p.flow is Flow.SNAPSHOT:
         return
     lowest = max(p.match_index, s.log.first_index - 1)
-    meet = highest_up_to_term(s.log, lowest, min(m.hint_index, s.log.last_index), m.hint_term)
+    common_index = highest_up_to_term(s.log, lowest, min(m.hint_index, s.log.last_index), m.hint_term)
     if m.hint_index < s.log.first_index - 1:
-        meet = max(m.hint_index, p.match_index)
-    p.probe(min(meet, m.conflict_index - 1) + 1)
+        common_index = max(m.hint_index, p.match_index)
+    p.probe(min(common_index, m.conflict_index - 1) + 1)
 
 
 def advance_commit(s: State, lead: Leadership) -> None:
@@ -215,7 +215,7 @@ def durable_on_majority(s: State, lead: Leadership, own_index: int) -> int:
     )
 
 
-def has_room(s: State, lead: Leadership) -> bool:
+def majority_has_space(s: State, lead: Leadership) -> bool:
     """Whether a majority of the voters has disk space, by their last replies. The leader counts as having it."""
     voters, progress = s.membership.voters, lead.progress
     full = sum([v != s.id and progress[v].full for v in voters])

@@ -41,7 +41,7 @@ class FollowerStatus:
     """While recovering: the entry that must be committed, and reach it, before it counts; 0: there is none yet."""
     full: bool = False
     """Its disk has no room for more than a few entries."""
-    forgot_index: int = 0
+    lost_index: int = 0
     """The last entry that it acknowledged to this leader and then lost; 0: none."""
 
 
@@ -113,7 +113,7 @@ def of(s: State, role: Role) -> Status:
                 recovering=not p.counts,
                 barrier_index=p.barrier_index if p.recovering else 0,
                 full=p.full,
-                forgot_index=p.forgot_index,
+                lost_index=p.lost_index,
             )
             for node, p in progress.items()
         },

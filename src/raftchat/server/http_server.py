@@ -13,7 +13,7 @@ from functools import partial
 
 import uvicorn
 
-from raftchat.ipc.child import GONE_FOR_GOOD
+from raftchat.ipc.child import REMOVED_SIGNAL
 from raftchat.server.app import App
 from raftchat.server.fast_path.http_protocol import HttpProtocol
 from raftchat.server.fast_path.posts import fast_posts
@@ -63,11 +63,11 @@ class HttpServer(uvicorn.Server):
         loop = asyncio.get_running_loop()
         for number in (signal.SIGTERM, signal.SIGINT):
             loop.add_signal_handler(number, self.stop)
-        loop.add_signal_handler(GONE_FOR_GOOD, self.stop_for_good)
+        loop.add_signal_handler(REMOVED_SIGNAL, self.stop_for_good)
         try:
             yield
         finally:
-            for number in (signal.SIGTERM, signal.SIGINT, GONE_FOR_GOOD):
+            for number in (signal.SIGTERM, signal.SIGINT, REMOVED_SIGNAL):
                 loop.remove_signal_handler(number)
 
     def stop(self) -> None:

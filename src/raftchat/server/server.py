@@ -150,7 +150,7 @@ class WorkerServer:
         self._server.stop()
 
     def stop_for_good(self) -> None:
-        """Stop as on GONE_FOR_GOOD: WebSockets are told that this node will not come back."""
+        """Stop as on REMOVED_SIGNAL: WebSockets are told that this node will not come back."""
         self._server.stop_for_good()
 
     def reload(self) -> None:

@@ -28,54 +28,54 @@ class WatchedCertificate:
     path: str
     check: Callable[[datetime], object]
     """Raises BadCertificate if the current files are not usable."""
-    take_up: Callable[[], None]
+    activate: Callable[[], None]
     """Makes the child processes use the current files. Raises OSError."""
     in_use: str = ""
     """Path of the copy in use; "": the same as `path`."""
-    whose: str = "The certificate"
-    ends_of: Callable[[str], datetime] = certificates.expiry
+    label: str = "The certificate"
+    expiry_of: Callable[[str], datetime] = certificates.expiry
     """Returns a file's expiry time. Raises BadCertificate."""
-    ends: datetime | None = None
+    expiry: datetime | None = None
     """None: not known."""
 
 
 class CertificateWatch:
     def __init__(
-        self, shown: Sequence[WatchedCertificate], now: Callable[[], datetime] = lambda: datetime.now(UTC)
+        self, watched: Sequence[WatchedCertificate], now: Callable[[], datetime] = lambda: datetime.now(UTC)
     ) -> None:
-        self.shown = shown
+        self.watched = watched
         self._now = now
-        for one in shown:
+        for certificate in watched:
             try:
-                one.ends = one.ends_of(one.in_use or one.path)
+                certificate.expiry = certificate.expiry_of(certificate.in_use or certificate.path)
             except BadCertificate as error:
                 log.error("Cannot read a certificate's expiry date: %s", error)
 
     def reload(self) -> None:
         """Handle SIGHUP."""
-        log.info("Reading certificates again", extra={"paths": [one.path for one in self.shown]})
-        for one in self.shown:
+        log.info("Reading certificates again", extra={"paths": [certificate.path for certificate in self.watched]})
+        for certificate in self.watched:
             try:
-                one.check(self._now())
-                one.take_up()
-                one.ends = one.ends_of(one.path)
+                certificate.check(self._now())
+                certificate.activate()
+                certificate.expiry = certificate.expiry_of(certificate.path)
             except (BadCertificate, OSError) as error:
-                log.error("%s stays as it was: %s. Fix the files, then send SIGHUP again", one.whose, error)
-        self.tell()
+                log.error("%s stays as it was: %s. Fix the files, then send SIGHUP again", certificate.label, error)
+        self.warn_of_expiry()
 
-    def tell(self) -> None:
+    def warn_of_expiry(self) -> None:
         """Log each certificate that has expired or expires soon."""
-        for one in self.shown:
-            if one.ends is None:
+        for certificate in self.watched:
+            if certificate.expiry is None:
                 continue
-            days = (one.ends - self._now()).total_seconds() / 86_400
+            days = (certificate.expiry - self._now()).total_seconds() / 86_400
             if days > WARN_DAYS:
                 continue
             remedy = "replace the file, then send SIGHUP"
             with contextlib.suppress(BadCertificate):
-                if one.ends_of(one.path) > one.ends:
+                if certificate.expiry_of(certificate.path) > certificate.expiry:
                     remedy = "its file was replaced; send SIGHUP to have the new one used"
-            extra = {"path": one.path, "ends": one.ends.isoformat()}
+            extra = {"path": certificate.path, "ends": certificate.expiry.isoformat()}
             if days <= 0:
                 log.error("A certificate has expired: %s", remedy, extra=extra)
             else:
@@ -83,6 +83,6 @@ class CertificateWatch:
 
     async def run(self) -> None:
         """Until cancelled."""
-        while self.shown:
-            self.tell()
+        while self.watched:
+            self.warn_of_expiry()
             await asyncio.sleep(INTERVAL_S)

@@ -17,9 +17,9 @@ class CredentialCopies:
         self._fds = {path: memory_file(os.path.basename(path)) for path in paths if path}
         for fd in self._fds.values():
             os.fchmod(fd, 0o600)  # Required for key files.
-        self.take(*self._fds)
+        self.refresh(*self._fds)
 
-    def take(self, *paths: str) -> None:
+    def refresh(self, *paths: str) -> None:
         """Refresh the copies of these files. Raises OSError."""
         for path in paths:
             with open(path, "rb") as file:

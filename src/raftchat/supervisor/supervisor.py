@@ -28,7 +28,7 @@ from raftchat.console.exits import CANNOT_START, CORRUPT, DONE, RUNTIME, NodeFai
 from raftchat.datadir.files import memory_file
 from raftchat.datadir.lock import still_locks
 from raftchat.ipc import control
-from raftchat.ipc.child import COUNTED_BYTES, GONE_FOR_GOOD, ChildConfig, start_child
+from raftchat.ipc.child import COUNTED_BYTES, REMOVED_SIGNAL, ChildConfig, start_child
 from raftchat.ipc.transfer_progress import OnProgress
 from raftchat.peers.security import PeerFiles
 from raftchat.supervisor.certificate_watch import CertificateWatch, WatchedCertificate
@@ -72,10 +72,10 @@ class NodeSettings:
 
 
 class Supervisor:
-    def __init__(self, settings: NodeSettings, kept: CredentialCopies | None = None) -> None:
-        """`kept`: every file that `settings` names for children; None: there are none."""
+    def __init__(self, settings: NodeSettings, copies: CredentialCopies | None = None) -> None:
+        """`copies`: every file that `settings` names for children; None: there are none."""
         self._settings = settings
-        self._kept = kept or CredentialCopies([])
+        self._copies = copies or CredentialCopies([])
         self._loop = asyncio.get_running_loop()
         self._channel, self._raft_channel = control.pair()
         self._sender = control.Sender(self._channel)
@@ -83,17 +83,17 @@ class Supervisor:
         os.ftruncate(self._counted, settings.workers * COUNTED_BYTES)
         self._raft: asyncio.subprocess.Process | None = None
         self._raft_opened = self._raft_ready = False
-        self._ready_told = False
+        self._ready_sent = False
         self._stopping = asyncio.Event()
         self._workers = [self._runner(number) for number in range(1, settings.workers + 1)]
         self._tasks: list[asyncio.Task[None]] = []
         self._watches: list[asyncio.Task[None]] = []
         self._reloading: asyncio.Task[None] | None = None
-        self._certificates = CertificateWatch(list(self._shown()))
+        self._certificates = CertificateWatch(list(self._watched_certificates()))
         self._forced = asyncio.Event()
         self._handed_over = asyncio.Event()
         self._failure: NodeFailed | None = None
-        self._told_to_stop_s: float | None = None
+        self._stop_requested_s: float | None = None
         """When shutdown was requested, on the loop's clock."""
         self._stop_signal = signal.SIGTERM
         self._restart_requested = False
@@ -103,7 +103,7 @@ class Supervisor:
         for number in (signal.SIGTERM, signal.SIGINT, signal.SIGHUP):
             # With certificates, SIGHUP reloads them, as in other servers. Otherwise it means that the terminal closed,
             # and the node shuts down gracefully unless it runs under nohup. A service has no terminal.
-            if number is signal.SIGHUP and (self._certificates.shown or "NOTIFY_SOCKET" in self._settings.environ):
+            if number is signal.SIGHUP and (self._certificates.watched or "NOTIFY_SOCKET" in self._settings.environ):
                 self._loop.add_signal_handler(number, self._certificates.reload)
             elif number is not signal.SIGHUP or signal.getsignal(number) is not signal.SIG_IGN:
                 self._loop.add_signal_handler(number, self._on_signal, number)
@@ -127,20 +127,20 @@ class Supervisor:
             stopping = asyncio.create_task(self._stopping.wait())
             await asyncio.wait({raft_ended, stopping}, return_when=asyncio.FIRST_COMPLETED)
             if not raft_ended.done():
-                if self._told_to_stop_s is not None and not self._raft_opened:
+                if self._stop_requested_s is not None and not self._raft_opened:
                     return DONE  # The Raft process reads no messages yet, and has acknowledged nothing.
                 await self._stop_gracefully(raft_ended)
             self._read_exit_messages()
             return self._exit_code()
         finally:
             await self._kill_all()
-            if self._told_to_stop_s is not None:
-                log.info("Stopped", extra={"took_ms": round((self._loop.time() - self._told_to_stop_s) * 1000)})
+            if self._stop_requested_s is not None:
+                log.info("Stopped", extra={"took_ms": round((self._loop.time() - self._stop_requested_s) * 1000)})
 
     @property
     def restarts(self) -> bool:
         """After `run`: whether the Raft process asked to restart all processes, for example to install a snapshot."""
-        return self._restart_requested and self._told_to_stop_s is None
+        return self._restart_requested and self._stop_requested_s is None
 
     def _exit_code(self) -> int:
         if self._failure is not None:
@@ -166,7 +166,7 @@ class Supervisor:
                 node_id=settings.node_id,
                 data_dir=settings.data_dir,
                 parent_pid=os.getpid(),
-                fds={**fds, "lock": settings.lock_fd, "files": self._kept.fds},
+                fds={**fds, "lock": settings.lock_fd, "files": self._copies.fds},
                 log_format=settings.log_format,
                 log_level=settings.log_level,
                 config=settings.config,
@@ -177,7 +177,7 @@ class Supervisor:
                     **(
                         self._raft_settings()
                         if role == "raft"
-                        else {"tls": settings.tls and [*map(self._kept.path_of, settings.tls)]}
+                        else {"tls": settings.tls and [*map(self._copies.path_of, settings.tls)]}
                     ),
                 },
             ),
@@ -186,12 +186,16 @@ class Supervisor:
     def _certificates_in_use(self) -> dict[str, str]:
         peers, tls = self._settings.peer_files, self._settings.tls
         paths = {"tls-cert": tls[0] if tls else "", "peer-cert": peers.cert, "peer-ca": peers.ca}
-        return {option: self._kept.path_of(path) for option, path in paths.items() if path}
+        return {option: self._copies.path_of(path) for option, path in paths.items() if path}
 
     def _raft_settings(self) -> dict[str, Any]:
         files = dataclasses.asdict(self._settings.peer_files)
-        peers = {name: self._kept.path_of(path) for name, path in files.items()}
-        return {"peers": peers, "draws": self._settings.on_progress is not None, "cluster": self._settings.cluster}
+        peers = {name: self._copies.path_of(path) for name, path in files.items()}
+        return {
+            "peers": peers,
+            "progress_bar": self._settings.on_progress is not None,
+            "cluster": self._settings.cluster,
+        }
 
     def _runner(self, number: int) -> WorkerRunner:
         return WorkerRunner(
@@ -201,7 +205,7 @@ class Supervisor:
             self._start_worker,
             self._connect_worker,
             self._fail,
-            lambda: self._ready_told,
+            lambda: self._ready_sent,
         )
 
     async def _start_worker(self, number: int, ipc: int) -> asyncio.subprocess.Process:
@@ -242,8 +246,8 @@ class Supervisor:
                 self._removed(message["Index"])
             case "restart" | "failed":
                 self._on_exit_message(message)
-        if not self._ready_told and self._raft_ready and all(worker.serving for worker in self._workers):
-            self._ready_told = True
+        if not self._ready_sent and self._raft_ready and all(worker.serving for worker in self._workers):
+            self._ready_sent = True
             # One write: print() may write the newline separately, after another process's output.
             sys.stdout.write(f"raft-chat: node {self._settings.node_id} is ready on {self._settings.url}\n")
             sys.stdout.flush()
@@ -266,25 +270,25 @@ class Supervisor:
         elif message["Type"] == "failed":
             self._failure = NodeFailed(message["Code"], message["Message"])
 
-    def _shown(self) -> Iterator[WatchedCertificate]:
+    def _watched_certificates(self) -> Iterator[WatchedCertificate]:
         files, tls = self._settings.peer_files, self._settings.tls
         if files.cert:
-            in_use = self._kept.path_of(files.cert)
+            in_use = self._copies.path_of(files.cert)
             yield WatchedCertificate(files.cert, files.renewed, self._reload_raft, in_use, "The peers' certificate")
             # The CA file is reloaded together with the certificate.
-            ca, in_use = files.ca, self._kept.path_of(files.ca)
+            ca, in_use = files.ca, self._copies.path_of(files.ca)
             yield WatchedCertificate(ca, lambda now: None, lambda: None, in_use, "The peers' authority", latest_expiry)
         if tls is not None:
             check = partial(renewed_server_context, *tls)
-            yield WatchedCertificate(tls[0], check, self._reload_workers, self._kept.path_of(tls[0]))
+            yield WatchedCertificate(tls[0], check, self._reload_workers, self._copies.path_of(tls[0]))
 
     def _reload_raft(self) -> None:
         files = self._settings.peer_files
-        self._kept.take(files.cert, files.key, files.ca)
-        self._reloading = asyncio.create_task(self._tell_raft("reload"))
+        self._copies.refresh(files.cert, files.key, files.ca)
+        self._reloading = asyncio.create_task(self._send_to_raft("reload"))
 
     def _reload_workers(self) -> None:
-        self._kept.take(*self._settings.tls or ())
+        self._copies.refresh(*self._settings.tls or ())
         for worker in self._workers:
             # A worker that is still starting has just read the files, and may not handle the signal yet.
             if worker.serving and worker.process is not None and worker.process.returncode is None:
@@ -293,11 +297,11 @@ class Supervisor:
     # Shutdown
 
     def _on_signal(self, number: signal.Signals) -> None:
-        if self._told_to_stop_s is not None and number == signal.SIGINT:
+        if self._stop_requested_s is not None and number == signal.SIGINT:
             self._forced.set()
-        elif self._told_to_stop_s is None:
+        elif self._stop_requested_s is None:
             log.info("Stopping", extra={"signal": signal.Signals(number).name})
-            self._told_to_stop_s = self._loop.time()
+            self._stop_requested_s = self._loop.time()
             self._stopping.set()
 
     def _removed(self, index: int) -> None:
@@ -309,8 +313,8 @@ class Supervisor:
                 node,
                 extra={"as_of": index},
             )
-            self._told_to_stop_s = self._loop.time()
-            self._stop_signal = GONE_FOR_GOOD
+            self._stop_requested_s = self._loop.time()
+            self._stop_signal = REMOVED_SIGNAL
             self._stopping.set()
 
     def _fail(self, failure: NodeFailed) -> None:
@@ -349,7 +353,7 @@ class Supervisor:
         forced.cancel()
 
     async def _stop_children(self, raft_ended: asyncio.Task[int]) -> None:
-        await self._tell_raft("hand-over")
+        await self._send_to_raft("hand-over")
         handed_over = asyncio.create_task(self._handed_over.wait())
         # Workers keep accepting requests during the transfer: serving them is its purpose.
         timeout_s = self._settings.config.election_timeout_ms / 1000
@@ -359,10 +363,10 @@ class Supervisor:
             if worker.process is not None and worker.process.returncode is None:
                 worker.process.send_signal(self._stop_signal)
         await asyncio.gather(*self._tasks)
-        await self._tell_raft("stop")
+        await self._send_to_raft("stop")
         await raft_ended
 
-    async def _tell_raft(self, what: str) -> None:
+    async def _send_to_raft(self, what: str) -> None:
         try:
             await self._sender.send({"Type": what})
         except OSError as error:
@@ -411,14 +415,14 @@ def run_node(settings: NodeSettings) -> int:
     """Run a node in this process until it ends: its exit code. Raises NodeFailed."""
 
     try:
-        kept = CredentialCopies({*dataclasses.asdict(settings.peer_files).values(), *(settings.tls or ())})
+        copies = CredentialCopies({*dataclasses.asdict(settings.peer_files).values(), *(settings.tls or ())})
     except OSError as error:
         raise NodeFailed(CANNOT_START, str(error)) from error
 
     async def run() -> int:
         while True:
             with settings.announced():
-                node = Supervisor(settings, kept)
+                node = Supervisor(settings, copies)
                 code = await node.run()
             if not node.restarts:
                 return code
@@ -431,5 +435,5 @@ def run_node(settings: NodeSettings) -> int:
     try:
         return asyncio.run(run())
     finally:
-        kept.close()
+        copies.close()
         sys.stdout.flush()

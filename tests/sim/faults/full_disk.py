@@ -32,10 +32,10 @@ class FullDisk(Fault):
             simulation.say(f"the disk of node {node.id} is full")
             node.storage.disk.full = True
             after_us = int(random.expovariate(1.0) * self.for_us)
-            simulation.scheduler.after(after_us, self._make_room, node.id, node.life)
+            simulation.scheduler.after(after_us, self._discard_log, node.id, node.life)
         self.again(self.every_us)
 
-    def _make_room(self, node: int, life: int) -> None:
+    def _discard_log(self, node: int, life: int) -> None:
         if self.simulation.nodes[node].life == life:
             self.simulation.nodes[node].storage.disk.full = False
 

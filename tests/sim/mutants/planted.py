@@ -44,7 +44,7 @@ _ALL = (
         (
             Edit(_RAFT + "election:receive_vote_reply", "or m.term != s.term or", "or"),
             Edit(
-                _RAFT + "dispatch:_meet_terms",
+                _RAFT + "dispatch:_check_term",
                 "return isinstance(m, VoteReply) and m.pre",
                 "return isinstance(m, VoteReply)",
             ),
@@ -74,7 +74,7 @@ _ALL = (
         "prev-term-unchecked",  # 3.5
         (
             Edit(
-                _RAFT + "append:_joins",
+                _RAFT + "append:_matches_prev",
                 "return m.prev_index <= s.log.last_index and s.log.term_at(m.prev_index) == m.prev_term",
                 "return m.prev_index <= s.log.last_index",
             ),
@@ -165,7 +165,7 @@ _ALL = (
         "pre-vote-refusal-keeps-the-term",  # 9.6, liveness
         (
             Edit(
-                _RAFT + "dispatch:_meet_terms",
+                _RAFT + "dispatch:_check_term",
                 "(isinstance(m, VoteReply) and m.pre and m.granted)",
                 "(isinstance(m, VoteReply) and m.pre)",
             ),
@@ -222,7 +222,7 @@ _ALL = (
     ),
     Mutant(
         "recovering-member-counted",  # raft/recovery.py
-        (Edit(_RAFT + "progress:Progress.counts", "return not (self.recovering or self.forgetful)", "return True"),),
+        (Edit(_RAFT + "progress:Progress.counts", "return not (self.recovering or self.lost_entries)", "return True"),),
     ),
     Mutant(
         "recovering-member-votes",  # raft/recovery.py
@@ -289,7 +289,7 @@ _CHANGES = (
     ),
     Mutant(
         "nobody-looks-for-old-text",
-        (Edit("raftchat.maintenance.old_text:OldTextFinder.look", "self._due.add(name)", "pass"),),
+        (Edit("raftchat.maintenance.old_text:OldTextFinder.check", "self._due.add(name)", "pass"),),
     ),
 )
 """Of messages that are changed and rooms that are private."""

@@ -46,7 +46,7 @@ class LocalFiles:
         self.wake: Callable[[], None] = lambda: None
         """Asks for a maintenance round."""
         self._count = self._size_bytes = 0
-        self._scan_ms = self._look_ms = self._confirm_ms = self._retry_ms = -inf
+        self._scan_ms = self._check_ms = self._confirm_ms = self._retry_ms = -inf
         self._is_scarce = self._has_temporary = False
         self._scrubbed: set[str] = set()
         self._scrubbing = threading.Lock()
@@ -128,8 +128,8 @@ class LocalFiles:
         inventory.follow(state, now_ms, time.time_ns() // 1_000_000, scarce=self._is_scarce, everything=scans)
         self._count, self._size_bytes = state.files.references.files, state.files.references.size_bytes
         self.puller.catch_up()
-        if now_ms >= self._look_ms:
-            self._look_ms = now_ms + config.store_retry_ms
+        if now_ms >= self._check_ms:
+            self._check_ms = now_ms + config.store_retry_ms
             self._has_temporary = self._store.remove_abandoned()
             self._is_scarce = bool(inventory.surplus) and not self._store.has_space(config.upload_max_bytes)
         for digest in inventory.deletable():
@@ -140,7 +140,7 @@ class LocalFiles:
         if now_ms >= max(inventory.due_ms, self._confirm_ms):
             self._confirm_ms = now_ms + _CONFIRM_INTERVAL_MS
             self._confirm()
-        look_ms = self._look_ms if inventory.surplus or self._has_temporary else inf
+        look_ms = self._check_ms if inventory.surplus or self._has_temporary else inf
         return min(self._scan_ms, look_ms, max(inventory.due_ms, self._confirm_ms))
 
     def _pause(self) -> bool:

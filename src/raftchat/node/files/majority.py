@@ -16,7 +16,7 @@ class Majority:
         self._fresh_ms = config.file_answer_age_ms
         self._patience_ms = float(config.leader_wait_max_ms)
         """Runs down only while no majority is storing or fetching: a large file may take any time."""
-        self._looked_ms = now_ms
+        self._checked_ms = now_ms
         self._is_stuck = False
         self._answers: dict[int, tuple[Holding, float]] = {}
 
@@ -34,6 +34,6 @@ class Majority:
             if counts[final] and len(voters) - counts[final] < needed:
                 return final
         if self._is_stuck:
-            self._patience_ms -= now_ms - self._looked_ms
-        self._looked_ms, self._is_stuck = now_ms, counts[Holding.STORED] + counts[Holding.FETCHING] < needed
+            self._patience_ms -= now_ms - self._checked_ms
+        self._checked_ms, self._is_stuck = now_ms, counts[Holding.STORED] + counts[Holding.FETCHING] < needed
         return Holding.FAILED if self._is_stuck and self._patience_ms <= 0 else Holding.FETCHING

@@ -52,5 +52,7 @@ class Members:
             raise
 
     def _dialled(self, peer: int, host: str) -> Dialled:
-        mine, keys, nonce = self._identity, self._security.keys, self._security.nonce()
-        return Dialled(mine.cluster_id, mine.member_id, peer, host, FILES, epoch=mine.epoch, keys=keys, nonce=nonce)
+        identity, keys, nonce = self._identity, self._security.keys, self._security.nonce()
+        return Dialled(
+            identity.cluster_id, identity.member_id, peer, host, FILES, epoch=identity.epoch, keys=keys, nonce=nonce
+        )

@@ -95,11 +95,11 @@ class Puller:
     def _fetch(self, digest: str, source: int) -> Holding:
         holding = Holding.FAILED
         try:
-            if self._inventory.has(digest) or self._is_mended(digest):  # An operator may have copied it here.
+            if self._inventory.has(digest) or self._is_repaired(digest):  # An operator may have copied it here.
                 self._inventory.arrived(digest)
                 holding = Holding.STORED
             else:
-                holding = self._from_any(digest, source)
+                holding = self._fetch_from_any(digest, source)
             return holding
         finally:
             with self._lock:
@@ -107,22 +107,22 @@ class Puller:
                 if holding is not Holding.STORED:
                     self._failed[digest] = future, time.monotonic() + _FAILURE_KNOWN_S
 
-    def _is_mended(self, digest: str) -> bool:
+    def _is_repaired(self, digest: str) -> bool:
         """Whether a file that counts as damaged is intact: it was replaced, or its read error has passed."""
         if digest in self._inventory.damaged:
             with suppress(OSError):
-                there = os.stat(self._store.path(digest))
-                stamp = there.st_ino, there.st_ctime_ns
+                stat = os.stat(self._store.path(digest))
+                stamp = stat.st_ino, stat.st_ctime_ns
                 if self._damaged_as.pop(digest, None) != stamp and self._store.is_intact(digest):
                     return True
                 self._damaged_as[digest] = stamp
         return False
 
-    def _from_any(self, digest: str, source: int) -> Holding:
+    def _fetch_from_any(self, digest: str, source: int) -> Holding:
         holding, reason = Holding.NOWHERE, "no member has it"
         for peer in sorted(self._sources.others(), key=lambda peer: peer != source):
             try:
-                if self._from(peer, digest):
+                if self._fetch_from(peer, digest):
                     return Holding.STORED
             except FAILURES as error:
                 holding, reason = Holding.FAILED, f"node {peer}: {error}"
@@ -133,7 +133,7 @@ class Puller:
             log.warning("Cannot fetch a file: %s", reason, extra={"file": digest})
         return holding
 
-    def _from(self, peer: int, digest: str) -> bool:
+    def _fetch_from(self, peer: int, digest: str) -> bool:
         """False if the peer lacks the file."""
         self._store.require_space(0)
         with self._sources.ask(peer, {"Want": "file", "Hash": digest}) as answer:

@@ -50,15 +50,15 @@ class FileService:
         """By member, so that a hung one blocks only the requests to itself."""
         self._tasks: set[asyncio.Task[None]] = set()
 
-    def ask(self, request: dict[str, Any], tell: Callable[[Holding, bytes], None]) -> None:
-        """`tell` is called once."""
+    def ask(self, request: dict[str, Any], reply: Callable[[Holding, bytes], None]) -> None:
+        """`reply` is called once."""
 
         async def run() -> None:
             try:
-                tell(*await self._answer(request))
+                reply(*await self._answer(request))
             except (OSError, ValueError) as error:
                 log.error("A request about files failed: %s", error)
-                tell(Holding.DISK_FULL if getattr(error, "errno", None) in DISK_FULL else Holding.FAILED, b"")
+                reply(Holding.DISK_FULL if getattr(error, "errno", None) in DISK_FULL else Holding.FAILED, b"")
 
         task = self._loop.create_task(run())
         self._tasks.add(task)
@@ -82,7 +82,7 @@ class FileService:
                 self._threads[_ANY_PEER].submit(self.local.scrub, digest)
                 return Holding.STORED, b""
             case {"Want": "spare", "Node": node}:
-                return await self._without(node), b""
+                return await self._can_remove(node), b""
         raise ValueError("an unknown request")
 
     def _in_thread(self, member: int, function: Callable[..., T], *arguments: Any) -> asyncio.Future[T]:
@@ -118,7 +118,7 @@ class FileService:
         except FAILURES:
             return Holding.FAILED
 
-    async def _without(self, leaving: int) -> Holding:
+    async def _can_remove(self, leaving: int) -> Holding:
         """FETCHING if too many of the other voters lack more files than `leaving`.
 
         Files that are lost everywhere, and members that do not answer, must not block a removal for ever.

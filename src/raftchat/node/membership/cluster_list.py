@@ -25,21 +25,21 @@ class ClusterList:
         self._node_id = node_id
         self._data_dir = data_dir
 
-    def settle(self, mine: Identity, membership: Membership) -> Identity:
+    def settle(self, identity: Identity, membership: Membership) -> Identity:
         """Return the identity with which this node continues, stored durably. Raises NodeFailed."""
         node, given = self._node_id, self._given
         if not given:
-            return mine
+            return identity
         url = given[node]
-        if membership.members.keys() == {node} and len(given) > 1 and given != mine.members:
-            raise NodeFailed(CANNOT_START, _from_one_to_more(mine, url, given, self._data_dir))
-        if url == mine.own_url:
-            return mine
+        if membership.members.keys() == {node} and len(given) > 1 and given != identity.members:
+            raise NodeFailed(CANNOT_START, _growth_advice(identity, url, given, self._data_dir))
+        if url == identity.own_url:
+            return identity
         if membership.voters.keys() != {node}:
-            raise NodeFailed(CANNOT_START, _to_another_address(mine, membership, url, self._data_dir))
+            raise NodeFailed(CANNOT_START, _move_advice(identity, membership, url, self._data_dir))
         # The only voter may move. It announces the new URL to its learners.
-        log.warning("%s belonged to a node at %s: from now on it is at %s", self._data_dir, mine.own_url, url)
-        settled = moved(mine, url)
+        log.warning("%s belonged to a node at %s: from now on it is at %s", self._data_dir, identity.own_url, url)
+        settled = moved(identity, url)
         with as_node_failure(self._data_dir):
             store(self._data_dir, settled)
         return settled
@@ -50,20 +50,20 @@ class ClusterList:
             log.warning(
                 "--cluster does not name the members, so the stored ones apply. Start this node with --cluster %s "
                 "next time: with an empty directory, the node needs that list to find its cluster",
-                written(membership.members),
+                format_cluster(membership.members),
             )
 
 
-def written(members: Mapping[int, str]) -> str:
+def format_cluster(members: Mapping[int, str]) -> str:
     """Format the members as a value for --cluster."""
     return ",".join(members.get(node, "") for node in range(1, max(members, default=0) + 1))
 
 
-def _from_one_to_more(mine: Identity, url: str, given: Mapping[int, str], data_dir: str) -> str:
-    others = {node: other for node, other in given.items() if node != mine.member_id}
+def _growth_advice(identity: Identity, url: str, given: Mapping[int, str], data_dir: str) -> str:
+    others = {node: other for node, other in given.items() if node != identity.member_id}
     adds = "".join(f"\n  raft-chat member add {node} {other}" for node, other in others.items())
-    starts = "".join(f"\n  raft-chat --id {node} --cluster {written(given)} …" for node in others)
-    alone = written({mine.member_id: url})
+    starts = "".join(f"\n  raft-chat --id {node} --cluster {format_cluster(given)} …" for node in others)
+    alone = format_cluster({identity.member_id: url})
     return (
         f"{data_dir} holds a cluster of one node, and --cluster names {len(given)}. For a cluster of {len(given)} that "
         f"has its messages, start this node with\n  --cluster {alone}\nand all else as it is, add the others to it on "
@@ -72,13 +72,14 @@ def _from_one_to_more(mine: Identity, url: str, given: Mapping[int, str], data_d
     )
 
 
-def _to_another_address(mine: Identity, membership: Membership, url: str, data_dir: str) -> str:
-    node = mine.member_id
+def _move_advice(identity: Identity, membership: Membership, url: str, data_dir: str) -> str:
+    node = identity.member_id
     needed = membership.voters.keys() if node in membership.voters and len(membership.voters) == 2 else ()
     return (
-        f"{data_dir} belongs to node {node} at {mine.own_url}, and --cluster has it at {url}. If that is wrong, fix "
-        f"--cluster. To move the node there, {f'start it at {mine.own_url} again, and ' * bool(needed)}give these "
-        f"commands where another node runs:\n  raft-chat member remove {node}\n  raft-chat member add {node} {url}\n"
+        f"{data_dir} belongs to node {node} at {identity.own_url}, and --cluster has it at {url}. If that is wrong, "
+        f"fix --cluster. To move the node there, {f'start it at {identity.own_url} again, and ' * bool(needed)}give "
+        f"these commands where another node runs:\n  raft-chat member remove {node}\n"
+        f"  raft-chat member add {node} {url}\n"
         + (
             "The first command needs both voters, and stops this node. Start it there with an empty --data-dir"
             if needed

@@ -14,56 +14,58 @@ from raftchat.console.exits import NodeFailed
 from raftchat.console.logs import LogThrottle
 from raftchat.datadir.cluster_view import ClusterView
 from raftchat.datadir.identity import Identity, joined
-from raftchat.node.membership.cluster_list import written
-from raftchat.peers.cluster_info import how_to_add, require_possible
+from raftchat.node.membership.cluster_list import format_cluster
+from raftchat.peers.cluster_info import how_to_add, require_no_conflict
 
 log = logging.getLogger(__name__)
 
 ASK_INTERVAL_S = 1.0
-STILL_INTERVAL_S = 600.0
+REPEAT_INTERVAL_S = 600.0
 
 
 class ExistingCluster:
-    def __init__(self, mine: Identity, ask: Callable[[str], ClusterView]) -> None:
-        """`mine`: the identity for a new cluster. `ask(url)` fetches a node's view, and may block for seconds."""
-        self._mine = mine
+    def __init__(self, identity: Identity, ask: Callable[[str], ClusterView]) -> None:
+        """`identity`: the identity for a new cluster. `ask(url)` fetches a node's view, and may block for seconds."""
+        self._identity = identity
         self._ask = ask
-        self._others = [url for node, url in mine.members.items() if node != mine.member_id]
-        self._told = LogThrottle(STILL_INTERVAL_S, 8)
+        self._others = [url for node, url in identity.members.items() if node != identity.member_id]
+        self._log_throttle = LogThrottle(REPEAT_INTERVAL_S, 8)
 
-    async def find(self, goes_on: Callable[[], bool], join: Callable[[Identity], None]) -> None:
-        """Poll the other nodes while `goes_on()`. If a cluster is found, call `join` with this node's identity in
+    async def find(self, keep_looking: Callable[[], bool], join: Callable[[Identity], None]) -> None:
+        """Poll the other nodes while `keep_looking()`. If a cluster is found, call `join` with this node's identity in
         it."""
-        loop, mine = asyncio.get_running_loop(), self._mine
-        while self._others and goes_on():
-            view = await loop.run_in_executor(None, self.look, loop.time())
-            if view is not None and goes_on():
+        loop, identity = asyncio.get_running_loop(), self._identity
+        while self._others and keep_looking():
+            view = await loop.run_in_executor(None, self.check, loop.time())
+            if view is not None and keep_looking():
                 log.info("This node belongs to an existing cluster", extra={"cluster": view.cluster_id})
-                join(joined(mine.member_id, mine.own_url, view.cluster_id, view.epoch, view.members_at))
+                join(joined(identity.member_id, identity.own_url, view.cluster_id, view.epoch, view.members_at))
                 return
             await asyncio.sleep(ASK_INTERVAL_S)
 
-    def look(self, now_s: float) -> ClusterView | None:
+    def check(self, now_s: float) -> ClusterView | None:
         """Return a view of the cluster that lists this node; None if no reachable node reports one."""
-        told: dict[str, ClusterView] = {}
+        views: dict[str, ClusterView] = {}
         for url in self._others:
             try:
-                told[url] = self._ask(url)
+                views[url] = self._ask(url)
             except (OSError, ValueError):
                 continue  # The peer transport logs why the node is unreachable.
-        found, problem = judge(self._mine, told)
-        if problem and self._told.seen(problem, now_s) is not None:
+        found, problem = choose_cluster(self._identity, views)
+        if problem and self._log_throttle.seen(problem, now_s) is not None:
             log.warning("%s", problem)
         return found
 
 
-def judge(mine: Identity, told: Mapping[str, ClusterView]) -> tuple[ClusterView | None, str]:
+def choose_cluster(identity: Identity, views: Mapping[str, ClusterView]) -> tuple[ClusterView | None, str]:
     """Return the cluster that this node belongs to, or None and the problem to report, if there is one."""
-    node, url = mine.member_id, mine.own_url
-    strangers = {
-        other: view for other, view in told.items() if (view.cluster_id, view.epoch) != (mine.cluster_id, mine.epoch)
+    node, url = identity.member_id, identity.own_url
+    foreign = {
+        other: view
+        for other, view in views.items()
+        if (view.cluster_id, view.epoch) != (identity.cluster_id, identity.epoch)
     }
-    begun = {other: view for other, view in strangers.items() if view.has_begun}
+    begun = {other: view for other, view in foreign.items() if view.has_begun}
     found = [view for view in begun.values() if view.members.get(node) == url]
     if len({(view.cluster_id, view.epoch) for view in found}) == 1:
         return max(found, key=lambda view: view.members_at), ""
@@ -74,17 +76,17 @@ def judge(mine: Identity, told: Mapping[str, ClusterView]) -> tuple[ClusterView 
         )
     for other, view in begun.items():
         try:
-            require_possible(view, node, url)
+            require_no_conflict(view, node, url)
         except NodeFailed as impossible:
             return None, f"The node at {other} is in an existing cluster, and {impossible}"
         return None, (
             f"The node at {other} is in an existing cluster, which does not have this node. To add it: "
             f"{how_to_add(view, node, url)}. To begin a new cluster instead, start that node with an empty --data-dir"
         )
-    for other, view in strangers.items():
-        if view.is_new and dict(view.members) != mine.members:
+    for other, view in foreign.items():
+        if view.is_new and dict(view.members) != identity.members:
             return None, (
-                f"The node at {other} was started with --cluster {written(view.members)}, and this one with --cluster "
-                f"{written(mine.members)}: a new cluster begins once all have the same"
+                f"The node at {other} was started with --cluster {format_cluster(view.members)}, and this one with "
+                f"--cluster {format_cluster(identity.members)}: a new cluster begins once all have the same"
             )
     return None, ""

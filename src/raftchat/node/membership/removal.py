@@ -46,7 +46,7 @@ class RemovalDetector:
             ClusterView(identity.cluster_id, identity.epoch, index, membership.members, self._api, self._is_new())
         )
 
-    def told(self, peer: int, index: int) -> None:
+    def on_not_member(self, peer: int, index: int) -> None:
         """A peer says that this node is not a member as of entry `index`. A peer that lags behind is ignored.
 
         A removal in this node's own log is not enough. A node that was removed and added again, with or without its

@@ -39,17 +39,17 @@ OVERWRITTEN = ChangeResult(
 Reply = Callable[[ChangeResult], None]
 
 
-class Asker(Protocol):
+class Requester(Protocol):
     """A worker."""
 
-    def changed(self, context: int, ended: ChangeResult) -> None: ...
+    def changed(self, context: int, result: ChangeResult) -> None: ...
 
 
 @dataclass(slots=True)
-class _Asked:
+class _Request:
     """An unanswered request from a worker of this node."""
 
-    asker: Asker
+    requester: Requester
     context: int
     change: Change
     wait_until_ms: float = 0.0
@@ -102,11 +102,11 @@ class MembershipRequests:
         self._log = log
         self._transport = transport
         self._request = request
-        self._arrived: list[_Asked] = []
+        self._arrived: list[_Request] = []
         """Since the last turn."""
-        self._asked: dict[int, _Asked] = {}
+        self._pending: dict[int, _Request] = {}
         """By request number, oldest first."""
-        self._came: list[tuple[int, int, Change]] = []
+        self._forwarded: list[tuple[int, int, Change]] = []
         self._answers: list[tuple[int, ChangeResult]] = []
         self._broken: list[int] = []
         self._appended: list[_Appended] = []
@@ -116,17 +116,17 @@ class MembershipRequests:
 
     # Input
 
-    def ask(self, asker: Asker, context: int, change: Change) -> None:
+    def ask(self, requester: Requester, context: int, change: Change) -> None:
         """A worker's request: answered by `changed`, once."""
-        self._arrived.append(_Asked(asker, context, change))
+        self._arrived.append(_Request(requester, context, change))
 
-    def came(self, follower: int, request: int, change: Change) -> None:
+    def forwarded(self, follower: int, request: int, change: Change) -> None:
         """A follower forwards a request, because it takes this node for the leader."""
-        self._came.append((follower, request, change))
+        self._forwarded.append((follower, request, change))
 
-    def answered(self, request: int, ended: ChangeResult) -> None:
+    def answered(self, request: int, result: ChangeResult) -> None:
         """The leader answered a request of this node."""
-        self._answers.append((request, ended))
+        self._answers.append((request, result))
 
     def broken(self, peer: int) -> None:
         """The connection to or from this peer is gone: requests or their answers may have been on it."""
@@ -139,21 +139,21 @@ class MembershipRequests:
         self._now_ms = now_ms
         if self._own_url and self._raft.is_ready:
             self._announce_own_url(wall_ms)
-        if not (self._arrived or self._asked or self._came or self._answers or self._broken):
+        if not (self._arrived or self._pending or self._forwarded or self._answers or self._broken):
             return
-        self._take_up()
+        self._accept_new()
         answers, self._answers = self._answers, []
-        for request, ended in answers:
-            self._end(request, ended)
+        for request, result in answers:
+            self._finish(request, result)
         broken, self._broken = self._broken, []
-        for request, asked in list(self._asked.items()):
-            if asked.sent_to in broken and asked.sent_to:
-                self._end(request, NOT_DECIDED)
-        came, self._came = self._came, []
-        for follower, request, change in came:
+        for request, pending in list(self._pending.items()):
+            if pending.sent_to in broken and pending.sent_to:
+                self._finish(request, NOT_DECIDED)
+        forwarded, self._forwarded = self._forwarded, []
+        for follower, request, change in forwarded:
             self._lead(change, wall_ms, self._answer_to(follower, request))
-        for request, asked in list(self._asked.items()):
-            self._advance(request, asked, wall_ms)
+        for request, pending in list(self._pending.items()):
+            self._advance(request, pending, wall_ms)
 
     def committed(self) -> None:
         """Answer the requests that are decided. Called after `Raft.ready`."""
@@ -173,8 +173,8 @@ class MembershipRequests:
         if self._transfers:
             transfers, self._transfers = self._transfers, []
             for transfer in transfers:
-                if (ended := self._transferred(transfer)) is not None:
-                    transfer.reply(ended)
+                if (result := self._transferred(transfer)) is not None:
+                    transfer.reply(result)
                 else:
                     self._transfers.append(transfer)
 
@@ -182,79 +182,79 @@ class MembershipRequests:
     def deadline_ms(self) -> float:
         """When the next turn is due, on the clock of `turn`; inf if only input requires one."""
         deadline_ms = inf
-        if not (self._asked or self._appended or self._transfers):
+        if not (self._pending or self._appended or self._transfers):
             return deadline_ms
-        for asked in self._asked.values():
-            if asked.sent_to:
-                deadline_ms = min(deadline_ms, asked.decide_until_ms)
+        for pending in self._pending.values():
+            if pending.sent_to:
+                deadline_ms = min(deadline_ms, pending.decide_until_ms)
             else:
-                later_ms = asked.not_before_ms if asked.not_before_ms > self._now_ms else asked.wait_until_ms
-                deadline_ms = min(deadline_ms, later_ms, asked.wait_until_ms)
+                later_ms = pending.not_before_ms if pending.not_before_ms > self._now_ms else pending.wait_until_ms
+                deadline_ms = min(deadline_ms, later_ms, pending.wait_until_ms)
         due = [appended.decide_until_ms for appended in self._appended]
         due += [transfer.decide_until_ms for transfer in self._transfers]
         return min([deadline_ms, *due])
 
     # Requests from this node's workers
 
-    def _take_up(self) -> None:
+    def _accept_new(self) -> None:
         config = self._config
         patience_ms = config.leader_wait_max_ms + 2 * config.election_timeout_ms
         arrived, self._arrived = self._arrived, []
-        for asked in arrived:
+        for pending in arrived:
             self._request += 1
-            asked.wait_until_ms = self._now_ms + patience_ms
-            asked.decide_until_ms = asked.wait_until_ms + config.request_timeout_ms
-            self._asked[self._request] = asked
+            pending.wait_until_ms = self._now_ms + patience_ms
+            pending.decide_until_ms = pending.wait_until_ms + config.request_timeout_ms
+            self._pending[self._request] = pending
 
-    def _advance(self, request: int, asked: _Asked, wall_ms: int) -> None:
+    def _advance(self, request: int, pending: _Request, wall_ms: int) -> None:
         now_ms, leader = self._now_ms, self._raft.leader
-        if asked.sent_to:
-            if now_ms >= asked.decide_until_ms:
-                self._end(request, NOT_DECIDED)
-        elif now_ms >= asked.wait_until_ms:
-            self._end(request, NO_LEADER)
-        elif now_ms < asked.not_before_ms or leader == 0:
+        if pending.sent_to:
+            if now_ms >= pending.decide_until_ms:
+                self._finish(request, NOT_DECIDED)
+        elif now_ms >= pending.wait_until_ms:
+            self._finish(request, NO_LEADER)
+        elif now_ms < pending.not_before_ms or leader == 0:
             pass
         elif leader == self._node_id:
-            asked.sent_to = leader
-            self._lead(asked.change, wall_ms, lambda ended: self._end(request, ended))
-        elif self._transport.connected(leader) and self._transport.send(leader, ChangeRequest(request, asked.change)):
-            asked.sent_to = leader
+            pending.sent_to = leader
+            self._lead(pending.change, wall_ms, lambda result: self._finish(request, result))
+        elif self._transport.connected(leader) and self._transport.send(leader, ChangeRequest(request, pending.change)):
+            pending.sent_to = leader
 
-    def _end(self, request: int, ended: ChangeResult) -> None:
-        asked = self._asked.get(request)
-        if asked is None:
+    def _finish(self, request: int, result: ChangeResult) -> None:
+        pending = self._pending.get(request)
+        if pending is None:
             return
-        if self._may_ask_again(asked, ended):
-            asked.sent_to = 0
-            asked.not_before_ms = self._now_ms + self._config.heartbeat_interval_ms
+        if self._may_ask_again(pending, result):
+            pending.sent_to = 0
+            pending.not_before_ms = self._now_ms + self._config.heartbeat_interval_ms
             return
-        if ended.code == RETRY:
-            ended = ChangeResult("transfer_failed", ended.detail) if ended.detail else NO_LEADER
-        del self._asked[request]
-        asked.asker.changed(asked.context, ended)
+        if result.code == RETRY:
+            result = ChangeResult("transfer_failed", result.detail) if result.detail else NO_LEADER
+        del self._pending[request]
+        pending.requester.changed(pending.context, result)
 
-    def _may_ask_again(self, asked: _Asked, ended: ChangeResult) -> bool:
+    def _may_ask_again(self, pending: _Request, result: ChangeResult) -> bool:
         """Whether to retry. Only an answer that guarantees that nothing was done allows it."""
         now_ms = self._now_ms
-        if ended.code == IN_PROGRESS:
+        if result.code == IN_PROGRESS:
             # Give up before a leader without a majority steps down, or the client would get that error instead.
-            asked.conflict_until_ms = min(asked.conflict_until_ms, now_ms + self._config.election_timeout_ms / 2)
-            return now_ms < asked.conflict_until_ms and not self.stopping
-        asked.handovers += bool(ended.detail)
+            pending.conflict_until_ms = min(pending.conflict_until_ms, now_ms + self._config.election_timeout_ms / 2)
+            return now_ms < pending.conflict_until_ms and not self.stopping
+        pending.handovers += bool(result.detail)
         return (
-            ended.code == RETRY
-            and asked.handovers < HANDOVERS_MAX
-            and now_ms < asked.wait_until_ms
+            result.code == RETRY
+            and pending.handovers < HANDOVERS_MAX
+            and now_ms < pending.wait_until_ms
             and not self.stopping
         )
 
     # As the leader
 
     def _answer_to(self, follower: int, request: int) -> Reply:
-        def reply(ended: ChangeResult) -> None:
+        def reply(result: ChangeResult) -> None:
             # If this cannot be sent, the follower times out and reports an unknown outcome.
-            self._transport.send(follower, ChangeAnswer(request, ended))
+            self._transport.send(follower, ChangeAnswer(request, result))
 
         return reply
 

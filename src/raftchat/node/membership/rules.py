@@ -32,9 +32,11 @@ def step(status: Status, change: Change, now_ms: float, timeout_ms: float) -> Me
             after = membership.demote(node)
         case _:
             raise AssertionError(f"{change.action} changes no membership")
-    there = {voter for voter in after.voters if voter == status.node_id or answers(status, voter, now_ms, timeout_ms)}
-    if after.voters.keys() != membership.voters.keys() and len(there) < majority(len(after.voters)):
-        silent = ", ".join(str(voter) for voter in sorted(after.voters.keys() - there))
+    reachable = {
+        voter for voter in after.voters if voter == status.node_id or answers(status, voter, now_ms, timeout_ms)
+    }
+    if after.voters.keys() != membership.voters.keys() and len(reachable) < majority(len(after.voters)):
+        silent = ", ".join(str(voter) for voter in sorted(after.voters.keys() - reachable))
         return ChangeResult(
             "would_lose_quorum",
             f"Of the {len(after.voters)} voters there would be, a majority must answer, and {silent} "
