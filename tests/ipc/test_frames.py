@@ -12,8 +12,17 @@ from hypothesis import strategies as st
 
 from raftchat.ipc import frames
 from raftchat.ipc.file_requests import Holding, decode_answer, decode_request, encode_answer, encode_request
-from raftchat.ipc.frames import Accepted, BadFrame, FrameReader, FrameType, Hello, Leader, Refusal
-from raftchat.ipc.keyed_proposals import decode_propose_keyed, encode_propose_keyed
+from raftchat.ipc.frames import (
+    Accepted,
+    BadFrame,
+    FrameReader,
+    FrameType,
+    Hello,
+    Leader,
+    Refusal,
+    decode_propose_keyed,
+    encode_propose_keyed,
+)
 from raftchat.ipc.membership_requests import Action, Change, ChangeResult
 
 CHANGE = Change(Action.ADD, 4, "http://127.0.0.1:42379", learner=True)
@@ -52,7 +61,7 @@ CASES: list[tuple[FrameType, bytes, Callable[[memoryview], object], object]] = [
     (FrameType.ACCEPTED, frames.encode_accepted(Accepted(1, 2, 3, 4)), frames.decode_accepted, Accepted(1, 2, 3, 4)),
     (FrameType.REFUSED, frames.encode_refused(4, Refusal.LOST), frames.decode_refused, (4, Refusal.LOST)),
     (FrameType.READ_AT, frames.encode_read_at(5, 6), frames.decode_read_at, (5, 6)),
-    (FrameType.STATUS_IS, frames.encode_status_is(6, b"{}"), frames.decode_status_is, (6, b"{}")),
+    (FrameType.STATUS_IS, frames.encode_status_is(6, b"{}"), frames.decode_numbered, (6, b"{}")),
     (FrameType.CHANGE, frames.encode_change(7, CHANGE), frames.decode_change, (7, CHANGE)),
     (
         FrameType.ATTEMPT,

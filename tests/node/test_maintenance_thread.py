@@ -78,7 +78,7 @@ def test_what_was_compacted_gets_its_name_while_the_loop_is_at_something_else(tm
 def test_mappings_are_looked_at_in_the_keepers_thread(monkeypatch: pytest.MonkeyPatch) -> None:
     """To count them takes as long as thousands of posts."""
     looked: list[tuple[int, threading.Thread]] = []
-    mappings: Any = SimpleNamespace(look=lambda segments: looked.append((segments, threading.current_thread())))
+    mappings: Any = SimpleNamespace(check=lambda segments: looked.append((segments, threading.current_thread())))
     none: Any = None
 
     async def scenario() -> None:

@@ -30,7 +30,7 @@ class Node:
     def wake(self) -> None:
         self.turns += 1
 
-    def waiting(self, status: Status = STATUS, connected: tuple[int, ...] = (2, 3)) -> str:
+    def waits_for(self, status: Status = STATUS, connected: tuple[int, ...] = (2, 3)) -> str:
         told = self.recovery.status(status, lambda peer: peer in connected)
         return told["Waiting"] if told else "nothing"
 

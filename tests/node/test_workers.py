@@ -202,13 +202,13 @@ def test_requests_reach_the_driver_and_answers_come_before_the_commit_that_cover
         assert kinds == [FrameType.ACCEPTED, FrameType.REFUSED, FrameType.READ_AT, FrameType.COMMIT]
         await worker.send(frames.encode_status(3))
         ((_, body),) = await worker.receive(1)
-        assert frames.decode_status_is(memoryview(body)) == (3, b'{"ID":1}')
+        assert frames.decode_numbered(memoryview(body)) == (3, b'{"ID":1}')
         # With what the leader knows, it comes later.
         await worker.send(frames.encode_status(4, view=True))
         tell = await node.views.get()
         tell(b'{"ID":2}')
         ((_, body),) = await worker.receive(1)
-        assert frames.decode_status_is(memoryview(body)) == (4, b'{"ID":2}')
+        assert frames.decode_numbered(memoryview(body)) == (4, b'{"ID":2}')
 
     run(scenario())
 

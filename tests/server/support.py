@@ -24,8 +24,7 @@ from raftchat import _log
 from raftchat.chat.keys import Keys
 from raftchat.config import Config
 from raftchat.ipc import frames
-from raftchat.ipc.frames import Accepted, FrameType, Hello, Leader, Refusal
-from raftchat.ipc.keyed_proposals import decode_propose_keyed
+from raftchat.ipc.frames import Accepted, FrameType, Hello, Leader, Refusal, decode_propose_keyed
 from raftchat.ipc.membership_requests import DONE, Change, ChangeResult
 from raftchat.node.idempotency_keys import KeyTable
 from raftchat.server.__main__ import load_state

@@ -26,7 +26,7 @@ import logging
 import os
 import socket
 import sys
-from typing import Any
+from typing import Any, NoReturn
 
 import orjson
 
@@ -87,7 +87,7 @@ class Sender:
             self._loop.remove_writer(fd)
 
 
-def fail(channel: socket.socket, code: int, message: str) -> None:
+def fail(channel: socket.socket, code: int, message: str) -> NoReturn:
     """Exit at once, without flushing data or answering requests. The supervisor reports the message."""
     try:
         send(channel, {"Type": "failed", "Code": code, "Message": message})

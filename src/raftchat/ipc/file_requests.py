@@ -14,15 +14,13 @@ A request is a JSON object. An answer is one byte of `Holding`, which bytes of a
 from __future__ import annotations
 
 from enum import IntEnum
-from struct import Struct
 from typing import Any
 
 import orjson
 
-from raftchat.ipc.frames import SIZE, BadFrame, FrameType, decode_status_is
+from raftchat.ipc.frames import BadFrame, FrameType, decode_numbered, encode_numbered
 
 PIECE_MAX_BYTES = 512 * 1024
-_HEAD = Struct("<BQ")
 
 
 class Holding(IntEnum):
@@ -38,11 +36,11 @@ class Holding(IntEnum):
 
 
 def encode_request(context: int, request: dict[str, Any]) -> bytes:
-    return _frame(FrameType.FILES, context, orjson.dumps(request))
+    return encode_numbered(FrameType.FILES, context, orjson.dumps(request))
 
 
 def decode_request(body: memoryview) -> tuple[int, dict[str, Any]]:
-    context, tail = decode_status_is(body)
+    context, tail = decode_numbered(body)
     try:
         return context, dict(orjson.loads(tail))
     except (ValueError, TypeError) as error:
@@ -50,16 +48,12 @@ def decode_request(body: memoryview) -> tuple[int, dict[str, Any]]:
 
 
 def encode_answer(context: int, holding: Holding, data: bytes = b"") -> bytes:
-    return _frame(FrameType.FILES_ARE, context, bytes([holding]) + data)
+    return encode_numbered(FrameType.FILES_ARE, context, bytes([holding]) + data)
 
 
 def decode_answer(body: memoryview) -> tuple[int, tuple[Holding, bytes]]:
-    context, tail = decode_status_is(body)
+    context, tail = decode_numbered(body)
     try:
         return context, (Holding(tail[0]), bytes(tail[1:]))
     except (ValueError, IndexError) as error:
         raise BadFrame(f"FILES_ARE: {error}") from None
-
-
-def _frame(kind: FrameType, context: int, body: bytes) -> bytes:
-    return SIZE.pack(_HEAD.size + len(body)) + _HEAD.pack(kind, context) + body

@@ -8,7 +8,7 @@ stream, and the functions encode and decode bodies.
 | type | from | body |
 |---|---|---|
 | PROPOSE   | worker | u64 batch, then unstamped records (docs/log-format.md) |
-| PROPOSE_KEYED | worker | as PROPOSE, of records with idempotency keys (keyed_proposals.py) |
+| PROPOSE_KEYED | worker | u64 batch, u64 count, a digest of each idempotency key's alternative form, the records |
 | READ      | worker | u64 context: one linearizable read, for all requests that wait |
 | STATUS    | worker | u64 context |
 | VIEW      | worker | u64 context: as STATUS, and a follower asks the leader how far the members are |
@@ -45,7 +45,7 @@ own. Its INDEXED follows.
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from enum import IntEnum
 from struct import Struct
 from typing import Any, NamedTuple, cast
@@ -60,6 +60,8 @@ Buffer = bytes | bytearray | memoryview
 WHO_SIZE_BYTES = 16
 """Size of the digest of a name or an address in ATTEMPT, RIGHT and the matching peer messages."""
 
+KEY_SIZE_BYTES = 16
+"""Size of one digest in PROPOSE_KEYED."""
 SIGNAL_LEVEL = 2
 """The feature level that signals need."""
 
@@ -153,9 +155,6 @@ SIZE = Struct("<I")
 _HEAD = Struct("<IB")
 _HEAD_U64 = Struct("<IBQ")
 _HEAD_2_U64 = Struct("<IBQQ")
-_HEAD_3_U64 = Struct("<IBQQQ")
-_HEAD_U64_U8 = Struct("<IBQB")
-_HEAD_LEADER = Struct("<IBQQBB")
 _HEAD_ACCEPTED = Struct("<IBQQQQ")
 _U64 = Struct("<Q")
 _2_U64 = Struct("<QQ")
@@ -224,10 +223,25 @@ class FrameReader:
         return [(frame[0], frame[1:]) for frame in self._splitter.feed(chunk)]
 
 
+def _frame(kind: FrameType, body: bytes = b"") -> bytes:
+    return _HEAD.pack(1 + len(body), kind) + body
+
+
+def encode_numbered(kind: FrameType, number: int, tail: bytes = b"") -> bytes:
+    """A frame whose body begins with a u64. The frames of posts and reads pack their own, which saves a call."""
+    return _HEAD_U64.pack(1 + _U64.size + len(tail), kind, number) + tail
+
+
 def encode_propose(batch: int, records: Iterable[Buffer]) -> bytes:
     """`records`: unstamped records, one or more in each buffer, in the order in which they shall be appended."""
     data = b"".join(records)
     return _HEAD_U64.pack(1 + _U64.size + len(data), FrameType.PROPOSE, batch) + data
+
+
+def encode_propose_keyed(batch: int, records: Iterable[Buffer], others: Sequence[bytes]) -> bytes:
+    """`others`: for each record, the digest of its key's alternative form (`chat/keys.py`)."""
+    data = b"".join((*others, *records))
+    return _HEAD_2_U64.pack(1 + _2_U64.size + len(data), FrameType.PROPOSE_KEYED, batch, len(others)) + data
 
 
 def encode_read(context: int) -> bytes:
@@ -235,49 +249,46 @@ def encode_read(context: int) -> bytes:
 
 
 def encode_status(context: int, *, view: bool = False) -> bytes:
-    return _HEAD_U64.pack(1 + _U64.size, FrameType.VIEW if view else FrameType.STATUS, context)
+    return encode_numbered(FrameType.VIEW if view else FrameType.STATUS, context)
 
 
 def encode_counters(counters: dict[str, int | float]) -> bytes:
-    body = orjson.dumps(counters)
-    return _HEAD.pack(1 + len(body), FrameType.COUNTERS) + body
+    return _frame(FrameType.COUNTERS, orjson.dumps(counters))
 
 
 def encode_begin() -> bytes:
-    return _HEAD.pack(1, FrameType.BEGIN)
+    return _frame(FrameType.BEGIN)
 
 
 def encode_serving() -> bytes:
-    return _HEAD.pack(1, FrameType.SERVING)
+    return _frame(FrameType.SERVING)
 
 
 def encode_hello(hello: Hello) -> bytes:
-    body = orjson.dumps(
-        {
-            "LogDirectory": hello.log_directory,
-            "ID": hello.node_id,
-            "Epoch": hello.epoch,
-            "Snapshot": hello.snapshot,
-            "ClusterID": hello.cluster_id,
-        }
-    )
-    return _HEAD.pack(1 + len(body), FrameType.HELLO) + body
+    fields = {
+        "LogDirectory": hello.log_directory,
+        "ID": hello.node_id,
+        "Epoch": hello.epoch,
+        "Snapshot": hello.snapshot,
+        "ClusterID": hello.cluster_id,
+    }
+    return _frame(FrameType.HELLO, orjson.dumps(fields))
 
 
 def encode_segment(sequence: int, base_index: int, revision: int = 0) -> bytes:
-    return _HEAD_3_U64.pack(1 + _3_U64.size, FrameType.SEGMENT, sequence, base_index, revision)
+    return _frame(FrameType.SEGMENT, _3_U64.pack(sequence, base_index, revision))
 
 
 def encode_indexed(sequence: int) -> bytes:
-    return _HEAD_U64.pack(1 + _U64.size, FrameType.INDEXED, sequence)
+    return encode_numbered(FrameType.INDEXED, sequence)
 
 
 def encode_bad_index(sequence: int) -> bytes:
-    return _HEAD_U64.pack(1 + _U64.size, FrameType.BAD_INDEX, sequence)
+    return encode_numbered(FrameType.BAD_INDEX, sequence)
 
 
 def encode_dropped(first_index: int) -> bytes:
-    return _HEAD_U64.pack(1 + _U64.size, FrameType.DROPPED, first_index)
+    return encode_numbered(FrameType.DROPPED, first_index)
 
 
 def encode_commit(index: int) -> bytes:
@@ -285,7 +296,7 @@ def encode_commit(index: int) -> bytes:
 
 
 def encode_leader(leader: Leader) -> bytes:
-    return _HEAD_LEADER.pack(1 + _LEADER.size, FrameType.LEADER, *leader)
+    return _frame(FrameType.LEADER, _LEADER.pack(*leader))
 
 
 def encode_accepted(accepted: Accepted) -> bytes:
@@ -293,7 +304,7 @@ def encode_accepted(accepted: Accepted) -> bytes:
 
 
 def encode_refused(batch: int, reason: Refusal) -> bytes:
-    return _HEAD_U64_U8.pack(1 + _U64_U8.size, FrameType.REFUSED, batch, reason)
+    return _frame(FrameType.REFUSED, _U64_U8.pack(batch, reason))
 
 
 def encode_read_at(context: int, index: int) -> bytes:
@@ -302,28 +313,24 @@ def encode_read_at(context: int, index: int) -> bytes:
 
 def encode_status_is(context: int, status: bytes) -> bytes:
     """`status`: a JSON object, already encoded."""
-    return _HEAD_U64.pack(1 + _U64.size + len(status), FrameType.STATUS_IS, context) + status
+    return encode_numbered(FrameType.STATUS_IS, context, status)
 
 
 def encode_change(context: int, change: Change) -> bytes:
-    body = membership_requests.encode_change(change)
-    return _HEAD_U64.pack(1 + _U64.size + len(body), FrameType.CHANGE, context) + body
+    return encode_numbered(FrameType.CHANGE, context, membership_requests.encode_change(change))
 
 
 def encode_changed(context: int, result: ChangeResult) -> bytes:
-    body = membership_requests.encode_result(result)
-    return _HEAD_U64.pack(1 + _U64.size + len(body), FrameType.CHANGED, context) + body
+    return encode_numbered(FrameType.CHANGED, context, membership_requests.encode_result(result))
 
 
 def encode_attempt(context: int, account: bytes, address: bytes, *, near: bool, right: bool = False) -> bytes:
     """`account`, `address`: WHO_SIZE_BYTES each. `near`: the address belongs to the node's own machine."""
-    body = _ATTEMPT.pack(context, near, account, address)
-    return _HEAD.pack(1 + len(body), FrameType.RIGHT if right else FrameType.ATTEMPT) + body
+    return _frame(FrameType.RIGHT if right else FrameType.ATTEMPT, _ATTEMPT.pack(context, near, account, address))
 
 
 def encode_attempted(context: int, wait_ms: int) -> bytes:
-    body = _ATTEMPTED.pack(context, wait_ms)
-    return _HEAD.pack(1 + len(body), FrameType.ATTEMPTED) + body
+    return _frame(FrameType.ATTEMPTED, _ATTEMPTED.pack(context, wait_ms))
 
 
 def encode_signal(payload: bytes, *, ordered: bool = False) -> bytes:
@@ -354,6 +361,17 @@ def decode_propose(body: memoryview) -> tuple[int, memoryview]:
     if len(body) < _U64.size:
         raise BadFrame("PROPOSE without a batch number")
     return _U64.unpack_from(body)[0], body[_U64.size :]
+
+
+def decode_propose_keyed(body: memoryview) -> tuple[int, memoryview, bytes]:
+    """Batch, records, and the concatenated digests (`others` of `encode_propose_keyed`)."""
+    if len(body) < _2_U64.size:
+        raise BadFrame("PROPOSE_KEYED without a batch number")
+    batch, count = _2_U64.unpack_from(body)
+    start = _2_U64.size + count * KEY_SIZE_BYTES
+    if len(body) < start:
+        raise BadFrame(f"PROPOSE_KEYED of {len(body)} bytes for {count} keys")
+    return batch, body[start:], bytes(body[_2_U64.size : start])
 
 
 def decode_signal(body: memoryview) -> tuple[bool, bytes]:
@@ -421,8 +439,8 @@ def decode_read_at(body: memoryview) -> tuple[int, int]:
     return cast("tuple[int, int]", _unpack(_2_U64, body))
 
 
-def decode_status_is(body: memoryview) -> tuple[int, memoryview]:
-    """Context, JSON."""
+def decode_numbered(body: memoryview) -> tuple[int, memoryview]:
+    """The leading u64 and the rest of the body: of STATUS_IS, the context and the JSON."""
     if len(body) < _U64.size:
         raise BadFrame("an answer without a context")
     return _U64.unpack_from(body)[0], body[_U64.size :]
@@ -430,7 +448,7 @@ def decode_status_is(body: memoryview) -> tuple[int, memoryview]:
 
 def decode_change(body: memoryview) -> tuple[int, Change]:
     """Context, requested change."""
-    context, tail = decode_status_is(body)
+    context, tail = decode_numbered(body)
     try:
         return context, membership_requests.decode_change(tail)
     except ValueError as error:
@@ -439,7 +457,7 @@ def decode_change(body: memoryview) -> tuple[int, Change]:
 
 def decode_changed(body: memoryview) -> tuple[int, ChangeResult]:
     """Context, result."""
-    context, tail = decode_status_is(body)
+    context, tail = decode_numbered(body)
     try:
         return context, membership_requests.decode_result(tail)
     except ValueError as error:

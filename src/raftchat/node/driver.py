@@ -14,7 +14,7 @@ from collections.abc import Callable
 from math import inf
 
 from raftchat.config import Config
-from raftchat.ipc.frames import Leader
+from raftchat.ipc.frames import Buffer, Leader
 from raftchat.ipc.membership_requests import Change
 from raftchat.node.commit_notices import CommitNotices
 from raftchat.node.driver_ports import Clients, Disk, IncarnationStore, Network, NodeLog, Snapshots
@@ -30,7 +30,6 @@ from raftchat.node.request_queue import Client
 from raftchat.node.step_down import StepDownPolicy, StepDownReason
 from raftchat.peers.codec import (
     CLIENT_MESSAGES,
-    Buffer,
     ChangeAnswer,
     ChangeRequest,
     ClientMessage,

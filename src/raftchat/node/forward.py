@@ -11,9 +11,9 @@ from math import inf
 from typing import Protocol
 
 from raftchat.config import Config
-from raftchat.ipc.frames import Accepted, Refusal
+from raftchat.ipc.frames import Accepted, Buffer, Refusal
 from raftchat.node.driver_ports import Network
-from raftchat.peers.codec import Buffer, Forward, ForwardAccepted
+from raftchat.peers.codec import Forward, ForwardAccepted
 
 
 class Proposer(Protocol):

@@ -14,9 +14,8 @@ from raftchat import _log
 from raftchat.chat.keys import KEY_SIZE_BYTES, META_SIZE_BYTES, Keys
 from raftchat.chat.state import COMMANDS
 from raftchat.config import Config
-from raftchat.ipc.frames import Accepted, Refusal
+from raftchat.ipc.frames import Accepted, Buffer, Refusal
 from raftchat.maintenance.ports import InitialState
-from raftchat.peers.codec import Buffer
 from raftchat.raft.messages import Batch
 
 log = logging.getLogger(__name__)

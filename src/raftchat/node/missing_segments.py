@@ -14,7 +14,7 @@ from raftchat.datadir import missing_segments, snapshot
 
 
 def first_message(state: ChatState) -> int:
-    """ID of the oldest message there is, 0 if there is none."""
+    """The ID of the oldest live message; 0 if there is none."""
     return min((room.first_id for room in state.rooms.values() if room.count), default=0)
 
 

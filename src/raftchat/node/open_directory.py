@@ -9,7 +9,6 @@ from __future__ import annotations
 import contextlib
 import logging
 import os
-import secrets
 import time
 from collections.abc import Iterator
 from dataclasses import dataclass
@@ -30,6 +29,7 @@ from raftchat.datadir.incarnation import Incarnation
 from raftchat.datadir.ownership import as_node_failure, hard_state_path, log_directory, snapshots_directory
 from raftchat.datadir.reconcile import drop_cut_off, reconcile
 from raftchat.datadir.segment_files import INDEX_MAX
+from raftchat.maintenance.files import new_segment_id
 from raftchat.maintenance.ports import InitialState, StoredSnapshot
 from raftchat.node.missing_segments import first_message, require_oldest
 from raftchat.raft import HardState, Membership
@@ -128,21 +128,7 @@ def _open(config: Config, data_dir: str) -> OpenDirectory:
             )
             start, bad = _load_snapshot(config, data_dir, own_identity)
         taken = start.snapshots[-1] if start.snapshots else None
-        opened = _log.Log(
-            log_directory(data_dir),
-            new_segment_id=lambda: secrets.randbits(64) | 1,
-            segment_size_bytes=config.segment_size_bytes,
-            durable_hint=max(0 if catches_up else file.commit, taken.index if taken else 0),
-        )
-        if opened.recovery is not None and opened.recovery.torn:
-            log.warning(
-                "Cut a tail that was never durable",
-                extra={
-                    "path": opened.recovery.path,
-                    "offset": opened.recovery.offset,
-                    "dropped_bytes": opened.recovery.dropped_bytes,
-                },
-            )
+        opened = _open_log(config, data_dir, max(0 if catches_up else file.commit, taken.index if taken else 0))
         start.log_time_ms = opened.last_time_ms
         _require_contiguous(data_dir, opened, taken)
         # A received snapshot may be older than the one by which the sender dropped segments. The log follows.
@@ -167,6 +153,21 @@ def _open(config: Config, data_dir: str) -> OpenDirectory:
         if incoming.drop_stale(data_dir, hard.commit):
             log.info("Removed a partly received snapshot that is not needed any more")
         return OpenDirectory(own_identity, opened, file, hard, history, own, start)
+
+
+def _open_log(config: Config, data_dir: str, durable_hint: int) -> _log.Log:
+    opened = _log.Log(
+        log_directory(data_dir),
+        new_segment_id=new_segment_id,
+        segment_size_bytes=config.segment_size_bytes,
+        durable_hint=durable_hint,
+    )
+    if (tail := opened.recovery) is not None and tail.torn:
+        log.warning(
+            "Cut a tail that was never durable",
+            extra={"path": tail.path, "offset": tail.offset, "dropped_bytes": tail.dropped_bytes},
+        )
+    return opened
 
 
 def _continue_as_sole_voter(data_dir: str, own_identity: Identity, own: Incarnation) -> tuple[Identity, Incarnation]:

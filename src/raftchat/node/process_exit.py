@@ -41,7 +41,6 @@ def exit_with_error(channel: socket.socket, error: BaseException, what: str) -> 
     if failure.code == RUNTIME and failure is not error:
         log.critical("Unexpected failure", exc_info=error)
     control.fail(channel, failure.code, str(failure))
-    raise AssertionError("control.fail ends the process")
 
 
 def exit_cleanly() -> NoReturn:

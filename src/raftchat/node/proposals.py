@@ -10,7 +10,7 @@ import logging
 from collections.abc import Callable
 
 from raftchat.config import Config
-from raftchat.ipc.frames import Accepted, Refusal
+from raftchat.ipc.frames import Accepted, Buffer, Refusal
 from raftchat.node.driver_ports import Network, NodeLog
 from raftchat.node.forward import Forwards
 from raftchat.node.full_disk import FullDisk
@@ -19,7 +19,7 @@ from raftchat.node.idempotency_keys import KeyTable
 from raftchat.node.leader_contact import LeaderContact
 from raftchat.node.request_queue import Client, Proposal, RequestQueue
 from raftchat.node.step_down import StepDownPolicy, StepDownReason
-from raftchat.peers.codec import Buffer, Forward, ForwardAccepted, ForwardRefused, WireMessage
+from raftchat.peers.codec import Forward, ForwardAccepted, ForwardRefused, WireMessage
 from raftchat.raft import NotLeader, Overloaded, Raft
 
 log = logging.getLogger(__name__)

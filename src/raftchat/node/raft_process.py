@@ -14,7 +14,7 @@ import signal
 import socket
 import sys
 import time
-from collections.abc import Mapping
+from collections.abc import Coroutine, Mapping
 from random import Random
 from typing import Any, cast
 
@@ -60,7 +60,7 @@ from raftchat.peers.security import PeerFiles
 from raftchat.peers.signal_relay import SignalRelay
 from raftchat.peers.snapshot_files import SnapshotFiles
 from raftchat.peers.transport import Peers
-from raftchat.raft import FollowerStatus, Raft
+from raftchat.raft import FollowerStatus, Persisted, Raft
 
 log = logging.getLogger("raftchat.node.raft_process")  # __name__ is "__main__"
 
@@ -336,7 +336,7 @@ class RaftProcess:
         self._driver.broken(peer)
         self._turns.wake()
 
-    def _persisted(self, persisted: Any) -> None:
+    def _persisted(self, persisted: Persisted) -> None:
         if self._driver.persisted(persisted, now_ms()):
             self._turns.wake()
 
@@ -391,7 +391,7 @@ class RaftProcess:
             case "stop":
                 self._spawn(self._stop())
 
-    def _spawn(self, coroutine: Any) -> None:
+    def _spawn(self, coroutine: Coroutine[Any, Any, None]) -> None:
         task = self._loop.create_task(coroutine)
         self._tasks.add(task)
         task.add_done_callback(self._task_done)

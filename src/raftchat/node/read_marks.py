@@ -12,9 +12,8 @@ from struct import Struct
 from raftchat._log import RECORD_HEADER_BYTES, pack
 from raftchat.chat.rooms.my_rooms import KIND_MARKS, parse_marks
 from raftchat.config import Config
-from raftchat.ipc.frames import Accepted, Refusal
+from raftchat.ipc.frames import Accepted, Buffer, Refusal
 from raftchat.node.request_queue import Client
-from raftchat.peers.codec import Buffer
 
 _HEADER = Struct("<16xIB")
 """A record's body size and kind (docs/log-format.md)."""

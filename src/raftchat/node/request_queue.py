@@ -12,8 +12,7 @@ from dataclasses import dataclass, field
 from math import inf
 from typing import Generic, Protocol, TypeVar
 
-from raftchat.ipc.frames import Accepted, Refusal
-from raftchat.peers.codec import Buffer
+from raftchat.ipc.frames import Accepted, Buffer, Refusal
 
 READ_SIZE_BYTES = 64
 """The size charged for a waiting read."""

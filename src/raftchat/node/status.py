@@ -81,22 +81,26 @@ def status_of(
         "CatchUp": catch_up,
         "Incarnation": f"{status.incarnation:016x}",
         "Recovery": recovery.status(status, peers.connected),
-        "Counters": {
-            "turns": driver.turns,
-            "batches": driver.batches,
-            "syncs": driver.syncs,
-            "peer_bytes_sent": peers.sent_bytes,
-            "peer_frames_dropped": peers.dropped_frames,
-            "workers_open": len(workers),
-            "snapshots": store.snapshots,
-            "segment_indexes": store.indexes,
-            "compactions": store.compactions,
-            "reclaimed_bytes": store.reclaimed_bytes,
-            "retention_plans": store.retention_plans,
-            "store_failures": store.failures,
-            "keys_forgotten_early": driver.keys_forgotten_early,
-            **workers.counters(),
-        },
+        "Counters": _counters(driver, workers, peers, store),
+    }
+
+
+def _counters(driver: Driver, workers: Workers, peers: Peers, store: Counters) -> dict[str, int | float]:
+    return {
+        "turns": driver.turns,
+        "batches": driver.batches,
+        "syncs": driver.syncs,
+        "peer_bytes_sent": peers.sent_bytes,
+        "peer_frames_dropped": peers.dropped_frames,
+        "workers_open": len(workers),
+        "snapshots": store.snapshots,
+        "segment_indexes": store.indexes,
+        "compactions": store.compactions,
+        "reclaimed_bytes": store.reclaimed_bytes,
+        "retention_plans": store.retention_plans,
+        "store_failures": store.failures,
+        "keys_forgotten_early": driver.keys_forgotten_early,
+        **workers.counters(),
     }
 
 

@@ -17,14 +17,22 @@ from raftchat.config import Config
 from raftchat.ipc import file_requests, frames
 from raftchat.ipc.event_loop import serve_socket
 from raftchat.ipc.file_requests import Holding
-from raftchat.ipc.frames import Accepted, BadFrame, FrameReader, FrameType, Hello, Leader, Refusal
-from raftchat.ipc.keyed_proposals import decode_propose_keyed
+from raftchat.ipc.frames import (
+    Accepted,
+    BadFrame,
+    Buffer,
+    FrameReader,
+    FrameType,
+    Hello,
+    Leader,
+    Refusal,
+    decode_propose_keyed,
+)
 from raftchat.ipc.membership_requests import ChangeResult
 from raftchat.node.driver import Driver
 from raftchat.node.login_attempts import LoginLimiter
 from raftchat.node.read_marks import ReadMarks
 from raftchat.node.request_queue import Client
-from raftchat.peers.codec import Buffer
 
 log = logging.getLogger(__name__)
 

@@ -27,7 +27,7 @@ import orjson
 import xxhash
 
 from raftchat.chat.attempts import Who
-from raftchat.ipc.frames import TIME_LIMIT_MS, WHO_SIZE_BYTES, BadFrame, Refusal
+from raftchat.ipc.frames import TIME_LIMIT_MS, WHO_SIZE_BYTES, BadFrame, Buffer, Refusal
 from raftchat.ipc.membership_requests import (
     Change,
     ChangeResult,
@@ -56,7 +56,6 @@ LIMIT = 1 << 62
 """Exclusive upper bound of indexes, terms, rounds and incarnations."""
 
 Fields = tuple[Any, ...]
-Buffer = bytes | bytearray | memoryview
 ParseBatch = Callable[[memoryview, int, int], Batch]
 """(data, segment id, first index) → checked batch; raises ValueError. `_log.parse_batch`."""
 
@@ -258,6 +257,12 @@ def encode(message: AnyMessage) -> list[Buffer]:
             return _frame(_FORWARD_ACCEPTED.pack(WireType.FORWARD_ACCEPTED, request, first_index, term, time_ms))
         case ForwardRefused(request, reason):
             return _frame(_FORWARD_REFUSED.pack(WireType.FORWARD_REFUSED, request, reason))
+    return _encode_infrequent(message)
+
+
+def _encode_infrequent(message: AnyMessage) -> list[Buffer]:
+    """The messages that no post and no read needs."""
+    match message:
         case ChangeRequest(request, change):
             return _frame(_CHANGE.pack(WireType.CHANGE_REQUEST, request), encode_change(change))
         case ChangeAnswer(request, result):

@@ -14,9 +14,9 @@ from collections.abc import Callable, Iterable, Sequence
 from typing import cast
 
 from raftchat.config import FEATURE_LEVEL_FIRST, Config
-from raftchat.ipc.frames import BadFrame, FrameSplitter
+from raftchat.ipc.frames import BadFrame, Buffer, FrameSplitter
 from raftchat.peers import handshake
-from raftchat.peers.codec import HEADER_SIZE_BYTES, AnyMessage, Buffer, ParseBatch, decode
+from raftchat.peers.codec import HEADER_SIZE_BYTES, AnyMessage, ParseBatch, decode
 from raftchat.peers.handshake_messages import hung_up
 from raftchat.peers.key_proof import Mac
 from raftchat.peers.listen import address_text
@@ -113,9 +113,6 @@ class Outgoing(asyncio.Protocol):
             self.peer_level = welcome.level
             self._mac = welcome.session.dialled if welcome.session is not None else None
             self.welcomed.set_result(None)
-
-    def eof_received(self) -> bool:
-        return False
 
     def connection_lost(self, error: Exception | None) -> None:
         self._transport = None

@@ -12,8 +12,8 @@ from typing import Protocol
 from urllib.parse import urlsplit
 
 from raftchat.console.logs import LogThrottle
+from raftchat.ipc.frames import Buffer
 from raftchat.peers import handshake
-from raftchat.peers.codec import Buffer
 from raftchat.peers.connection import Outgoing
 from raftchat.peers.listen import address_text, is_loopback
 

@@ -17,7 +17,7 @@ from dataclasses import dataclass
 from hashlib import sha256
 from struct import Struct
 
-Buffer = bytes | bytearray | memoryview
+from raftchat.ipc.frames import Buffer
 
 KEY_SIZE_BYTES = 32
 NONCE_SIZE_BYTES = 32

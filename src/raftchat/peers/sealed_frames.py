@@ -8,8 +8,8 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from raftchat.ipc.frames import SIZE, BadFrame, FrameSplitter
-from raftchat.peers.key_proof import MAC_SIZE_BYTES, Buffer, Mac
+from raftchat.ipc.frames import SIZE, BadFrame, Buffer, FrameSplitter
+from raftchat.peers.key_proof import MAC_SIZE_BYTES, Mac
 
 RECORD_FULL_BYTES = 256 * 1024
 """A record is closed at this size, so that the receiver need not wait for a whole backlog."""

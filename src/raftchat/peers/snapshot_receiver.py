@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import logging
 import os
-import secrets
 import threading
 import time
 from collections.abc import Callable
@@ -24,6 +23,7 @@ from raftchat.datadir.errors import StorageError
 from raftchat.datadir.files import free_bytes
 from raftchat.datadir.incoming import Incoming, replaced_bytes
 from raftchat.ipc.transfer_progress import OnProgress, TransferProgress
+from raftchat.maintenance.files import new_segment_id
 from raftchat.peers import blocking_connection, handshake
 from raftchat.peers.blocking_connection import PeerStream
 from raftchat.peers.key_proof import MAC_SIZE_BYTES
@@ -346,7 +346,7 @@ class SnapshotReceiver:
         self._incoming.sync()
         received = _log.Log(
             self._incoming.log_directory,
-            new_segment_id=lambda: secrets.randbits(64) | 1,
+            new_segment_id=new_segment_id,
             segment_size_bytes=self._config.segment_size_bytes,
         )
         try:

@@ -12,7 +12,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 
 from raftchat.certificates import BadCertificate, load_chain, pem_file
-from raftchat.peers.key_proof import Buffer
+from raftchat.ipc.frames import Buffer
 
 READ_SIZE_BYTES = 256 * 1024
 

@@ -16,9 +16,10 @@ from urllib.parse import urlsplit
 
 from raftchat.config import Config
 from raftchat.console.logs import LogThrottle
+from raftchat.ipc.frames import Buffer
 from raftchat.maintenance.io_throttle import FlushTimes, IoThrottle, transfer_throttle
 from raftchat.peers import handshake
-from raftchat.peers.codec import AnyMessage, Buffer, Forward, ParseBatch, Signal, encode
+from raftchat.peers.codec import AnyMessage, Forward, ParseBatch, Signal, encode
 from raftchat.peers.connection import BAD_FRAME, Incoming, Outgoing, addresses_of, connect, tune
 from raftchat.peers.dialler import Dialler
 from raftchat.peers.file_transfer import FileServer

@@ -23,17 +23,13 @@ def _begin_pre_vote(s: State) -> None:
     roles.become_precandidate(s)
     s.votes[s.id] = True
     if tally(s.membership.voters, s.votes) is Tally.WON:
-        campaign(s, transfer=False)
+        roles.become_candidate(s, transfer=False)
     else:
         _request_votes(s, RequestVote(s.id, s.term + 1, s.log.last_index, s.log.last_term, pre=True))
 
 
-def campaign(s: State, *, transfer: bool) -> None:
-    """The requests go out once the own vote is durable: `own_vote_is_durable`."""
-    roles.become_candidate(s, transfer=transfer)
-
-
 def own_vote_is_durable(s: State) -> None:
+    """A candidate sends its requests only now, once its own vote is durable."""
     assert s.role is Role.CANDIDATE
     assert s.hard_is_durable
     if s.id in s.votes:
@@ -105,7 +101,7 @@ def receive_vote_reply(s: State, m: VoteReply) -> None:
     result = tally(s.membership.voters, s.votes)
     if result is Tally.WON:
         if m.pre:
-            campaign(s, transfer=False)
+            roles.become_candidate(s, transfer=False)
         else:
             roles.become_leader(s)
     elif result is Tally.LOST:

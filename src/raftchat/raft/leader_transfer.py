@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from raftchat.raft import election
+from raftchat.raft import roles
 from raftchat.raft.messages import Role, TimeoutNow
 from raftchat.raft.progress import Progress
 from raftchat.raft.state import Leadership, State
@@ -52,4 +52,4 @@ def receive_timeout_now(s: State, m: TimeoutNow) -> None:
     """No PreVote: it would be refused, as everybody hears from the leader."""
     assert m.term == s.term
     if s.role is Role.FOLLOWER and s.leader == m.sender and s.is_voter and not s.recovering:
-        election.campaign(s, transfer=True)
+        roles.become_candidate(s, transfer=True)

@@ -89,6 +89,7 @@ class Supervisor:
         self._tasks: list[asyncio.Task[None]] = []
         self._watches: list[asyncio.Task[None]] = []
         self._reloading: asyncio.Task[None] | None = None
+        """Never read: the reference keeps the task from being garbage-collected."""
         self._certificates = CertificateWatch(list(self._watched_certificates()))
         self._forced = asyncio.Event()
         self._handed_over = asyncio.Event()

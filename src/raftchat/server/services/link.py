@@ -16,8 +16,7 @@ import orjson
 from raftchat.config import Config
 from raftchat.ipc import file_requests, frames
 from raftchat.ipc.file_requests import Holding
-from raftchat.ipc.frames import FrameType, Hello, Leader, Refusal
-from raftchat.ipc.keyed_proposals import encode_propose_keyed
+from raftchat.ipc.frames import FrameType, Hello, Leader, Refusal, encode_propose_keyed
 from raftchat.ipc.membership_requests import Change, ChangeResult
 from raftchat.ipc.outcome import Failure, Outcome
 from raftchat.server.services._fast_posts import Outbox
@@ -317,7 +316,7 @@ class RaftLink(asyncio.Protocol):
         self.on_leader(self.leader)
 
     def _on_status(self, body: memoryview) -> None:
-        context, status = frames.decode_status_is(body)
+        context, status = frames.decode_numbered(body)
         self._resolve(context, bytes(status))
 
     def _send(self, frame: bytes) -> None:
