@@ -11,35 +11,43 @@ const SCROLLER = { tabindex: "0", role: "group" };
 const MENTIONS_MAX = 100; // highlighted in one message
 const ONLY_EMOJI = /^(?:\p{Emoji_Presentation}|\p{Extended_Pictographic}[\ufe0f\p{EMod}]|[\u200d\ufe0f ]){1,16}$/u;
 
-function withRooms(text, { rooms }) {
-  if (!rooms) return text;
-  const nodes = [];
+function appendWithRooms(parent, text, { rooms }) {
   let end = 0;
-  for (const { 0: tag, 1: name, index } of roomTags(text, rooms)) {
-    nodes.push(text.slice(end, index), element("a", { className: "room-link", href: permalink(name) }, tag));
+  for (const { 0: tag, 1: name, index } of rooms ? roomTags(text, rooms) : []) {
+    parent.append(text.slice(end, index), element("a", { className: "room-link", href: permalink(name) }, tag));
     end = index + tag.length;
   }
-  return [...nodes, text.slice(end)];
+  parent.append(text.slice(end));
 }
 
-function withMentions(text, context) {
-  if (!context.names || !text.includes("@")) return [text];
-  const nodes = [];
+function appendText(parent, text, context) {
+  const mentions = context.names && text.includes("@") ? text.matchAll(mentionPattern(...context.names)) : [];
   let end = 0;
-  for (const { 0: mention, index } of text.matchAll(mentionPattern(...context.names))) {
+  for (const { 0: mention, index } of mentions) {
     if (context.mentions++ >= MENTIONS_MAX) break;
-    const [tag, className] = addresses(mention.slice(1), context.me) ? ["mark", "mention me"] : ["span", "mention"];
-    nodes.push(text.slice(end, index), element(tag, { className }, mention));
+    const isMe = addresses(mention.slice(1), context.me);
+    context.mentionsMe ||= isMe;
+    appendWithRooms(parent, text.slice(end, index), context);
+    parent.append(element(isMe ? "mark" : "span", { className: isMe ? "mention me" : "mention" }, mention));
     end = index + mention.length;
   }
-  return [...nodes, text.slice(end)];
+  appendWithRooms(parent, text.slice(end), context);
+}
+
+function inlineElement(tag, attributes, parts, context) {
+  const made = element(tag, attributes);
+  for (const part of parts) {
+    if (typeof part === "string") appendText(made, part, context);
+    else made.appendChild(INLINE[part.kind](part, context));
+  }
+  return made;
 }
 
 // The size is as typed. The level continues the page's outline below its <h1>, without gaps.
 function heading({ level, inline }, context) {
   context.outline = [...context.outline.filter((outer) => outer < level), level];
   const tag = `h${Math.min(6, 1 + context.outline.length)}`;
-  return element(tag, { className: `heading size-${level}`, dir: "auto" }, ...drawInline(inline, context));
+  return inlineElement(tag, { className: `heading size-${level}`, dir: "auto" }, inline, context);
 }
 
 function item({ number = null, checked, blocks }, context) {
@@ -66,22 +74,22 @@ function list({ items }, context) {
 
 function table({ align, rows: [head, ...body] }, context) {
   const cell = (tag, inline, n) =>
-    element(inline.length ? tag : "td", { className: `align-${align[n] ?? "start"}` }, ...drawInline(inline, context));
+    inlineElement(inline.length ? tag : "td", { className: `align-${align[n] ?? "start"}` }, inline, context);
   const row = (tag, { cells }) => element("tr", {}, ...cells.map(({ inline }, n) => cell(tag, inline, n)));
   const parts = [element("thead", {}, row("th", head)), element("tbody", {}, ...body.map((each) => row("td", each)))];
   return element("div", { className: "table", ...SCROLLER, "aria-label": "Table" }, element("table", {}, ...parts));
 }
 
 const INLINE = {
-  strong: ({ inline }, context) => element("strong", {}, ...drawInline(inline, context)),
-  emphasis: ({ inline }, context) => element("em", {}, ...drawInline(inline, context)),
-  struck: ({ inline }, context) => element("s", {}, ...drawInline(inline, context)),
-  link: ({ href, inline }) => element("a", { href, title: href, ...LINK }, ...drawInline(inline, {})),
+  strong: ({ inline }, context) => inlineElement("strong", {}, inline, context),
+  emphasis: ({ inline }, context) => inlineElement("em", {}, inline, context),
+  struck: ({ inline }, context) => inlineElement("s", {}, inline, context),
+  link: ({ href, inline }) => inlineElement("a", { href, title: href, ...LINK }, inline, {}),
   code: ({ text }) => element("code", { text }),
 };
 
 const BLOCKS = {
-  text: ({ inline }, context) => element("p", { dir: "auto" }, ...drawInline(inline, context)),
+  text: ({ inline }, context) => inlineElement("p", { dir: "auto" }, inline, context),
   code: ({ text }) => element("pre", { dir: "ltr", ...SCROLLER, "aria-label": "Code" }, element("code", { text })),
   quote: ({ blocks }, context) => container("blockquote", drawBlocks(blocks, context)),
   rule: () => element("hr"),
@@ -90,10 +98,6 @@ const BLOCKS = {
   table,
 };
 
-const drawText = (text, context) =>
-  withMentions(text, context).flatMap((part) => (typeof part === "string" ? withRooms(part, context) : part));
-const drawInline = (parts, context) =>
-  parts.flatMap((part) => (typeof part === "string" ? drawText : INLINE[part.kind])(part, context));
 const drawBlocks = (tree, context) => tree.map((block) => BLOCKS[block.kind](block, context));
 
 function foldButton(body) {
@@ -111,8 +115,10 @@ function foldButton(body) {
 // New nodes on each call, so use it inside `memo`. The `mentioned` names are highlighted, `me` most of all.
 // "#name" is a link if `rooms` has that name.
 export function rich(text, { me = "", mentioned = [me], rooms = null } = {}) {
-  const content = drawBlocks(blocks(text), { me, names: mentioned, mentions: 0, outline: [], rooms });
+  const context = { me, names: mentioned, mentions: 0, mentionsMe: false, outline: [], rooms };
+  const content = drawBlocks(blocks(text), context);
   const className = ONLY_EMOJI.test(text) ? "text only-emoji" : "text";
   const body = element("div", { className, dir: "auto" }, ...content);
-  return isLong(text) ? [body, foldButton(body)] : [body];
+  if (context.mentionsMe) body.classList.add("mentions-me");
+  return isLong(text) ? [body, foldButton(body)] : body;
 }

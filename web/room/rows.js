@@ -51,14 +51,20 @@ function messageRow({ key, message, grouped, quotes }, context) {
     const quote = quotes > 0 && quoteView(quotes, parent, actions, tabIndex);
     // A short cut for pointers. Keyboards and screen readers have the message's menu.
     const onClick = ({ target }) => target.matches(AUTHOR) && actions.author(message, target);
+    // Formatting dates is slow, and only a row in use can show a tooltip.
     const time = html`
       <a class="when" href=${permalink(room, ID)} tabindex=${tabIndex}>
-        <time datetime=${PostedAt} title=${fullText(posted)}>${clockText(posted)}</time>
+        <time datetime=${PostedAt} title=${inUse ? fullText(posted) : null}>${clockText(posted)}</time>
       </a>`;
     const button = (name, label) => html`
       <button class=${inUse ? "icon-button act" : null} type="button" data-act=${name} tabindex=${tabIndex}
-        aria-label=${label} title=${label} aria-haspopup=${OPENS[name]}
+        aria-label=${label} title=${inUse ? label : null} aria-haspopup=${OPENS[name]}
         @click=${({ currentTarget }) => actions[name](message, currentTarget)}>${inUse && icon(name)}</button>`;
+    const shortcuts = inUse && html`
+      ${hasAccount && button("react", "Add a reaction")}
+      ${actions.canWrite && button("reply", "Reply to this message")}
+      ${!thread && button("thread", "Open the thread")}
+      ${mayEdit && button("edit", "Edit this message")}`;
     return html`
       <li class=${classes({ message, grouped, marked, "in-edit": editing, "in-use": inUse })}
         data-key=${key} data-id=${ID} data-quotes=${quotes || null} tabindex="-1" @click=${onClick}>
@@ -67,13 +73,7 @@ function messageRow({ key, message, grouped, quotes }, context) {
         ${EditedAt && html`<small class="edited" title=${fullText(new Date(EditedAt))}>edited</small>`}
         ${Reactions?.length > 0 && reactionsView(message, me, actions, tabIndex)}
         ${Replies > 0 && !thread && repliesView(message, actions, tabIndex)}
-        <div class=${inUse ? "acts" : "acts-idle"}>
-          ${inUse && hasAccount && button("react", "Add a reaction")}
-          ${inUse && actions.canWrite && button("reply", "Reply to this message")}
-          ${inUse && !thread && button("thread", "Open the thread")}
-          ${mayEdit && button("edit", "Edit this message")}
-          ${button("more", "More actions")}
-        </div>
+        <div class=${inUse ? "acts" : "acts-idle"}>${shortcuts}${button("more", "More actions")}</div>
       </li>`;
   });
 }

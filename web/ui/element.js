@@ -1,14 +1,15 @@
 // Small helpers for views: elements, deferred drawing, dates and addresses.
 
-export function element(name, { className = "", text, ...attributes } = {}, ...children) {
+// `attributes` may also have `className` and `text`. An attribute that is false or null is left out.
+export function element(name, attributes = {}, ...children) {
   const made = document.createElement(name);
-  if (className) made.className = className;
-  if (text !== undefined) made.textContent = text;
-  for (const [key, value] of Object.entries(attributes)) {
-    if (value === true) made.setAttribute(key, "");
-    else if (value !== false && value !== null) made.setAttribute(key, value);
+  for (const key in attributes) {
+    const value = attributes[key];
+    if (key === "text") made.textContent = value;
+    else if (key === "className") made.className = value;
+    else if (value !== false && value !== null) made.setAttribute(key, value === true ? "" : value);
   }
-  made.append(...children);
+  if (children.length) made.append(...children);
   return made;
 }
 

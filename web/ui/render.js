@@ -39,7 +39,7 @@ const roots = new WeakMap();
 
 // Shows `value` at the end of `parent`, in place of what the last call showed there. Other children stay.
 export function render(value, parent) {
-  if (!roots.has(parent)) roots.set(parent, Slot.before(parent.appendChild(new Comment())));
+  if (!roots.has(parent)) roots.set(parent, Slot.after(parent.appendChild(new Comment())));
   roots.get(parent).set(value);
 }
 
@@ -70,9 +70,12 @@ function parse(strings) {
   template.innerHTML = policy?.createHTML(source) ?? source;
   const { content } = template;
   for (const node of descendants(content)) if (node instanceof Text && /^ *\n[ \n]*$/.test(node.data)) node.remove();
+  const isChildHole = (node) => node instanceof Comment && HOLE.test(node.data);
+  // A slot starts at the node before its marker, so that most need no second comment.
+  for (const node of descendants(content)) if (isChildHole(node) && !node.previousSibling) node.before(new Comment());
   const holes = [];
   descendants(content).forEach((node, place) => {
-    if (node instanceof Comment && HOLE.test(node.data)) {
+    if (isChildHole(node)) {
       holes.push({ place, bind: childBinder(Number(HOLE.exec(node.data)[1])) });
       node.data = "";
     }
@@ -90,7 +93,7 @@ function parse(strings) {
 }
 
 const childBinder = (n) => (marker) => {
-  const slot = Slot.before(marker);
+  const slot = new Slot(marker.previousSibling, marker);
   return (values) => slot.set(values[n]);
 };
 
@@ -119,14 +122,21 @@ const textOf = (value) => (typeof value === "boolean" ? "" : String(value ?? "")
 
 // ---- updating
 
-// The nodes between two comments.
+const insertComment = (previous) => previous.parentNode.insertBefore(new Comment(), previous.nextSibling);
+
+// The nodes between `start` and `end`, which are not part of it.
 class Slot {
   #kind = null; // a template's strings, a Node, List or Text
   #content = null; // for each kind: the update functions, nothing, key → Slot, the text node
   #inputs = null;
 
-  static before(end) {
-    return Object.assign(new Slot(), { start: end.parentNode.insertBefore(new Comment(), end), end });
+  constructor(start, end) {
+    this.start = start;
+    this.end = end;
+  }
+
+  static after(start) {
+    return new Slot(start, insertComment(start));
   }
 
   set(value) {
@@ -184,7 +194,7 @@ class Slot {
     }
     let previous = this.start;
     for (const [key, item] of wanted) {
-      if (!slots.has(key)) slots.set(key, Slot.before(previous.parentNode.insertBefore(new Comment(), previous.nextSibling)));
+      if (!slots.has(key)) slots.set(key, Slot.after(insertComment(previous)));
       const slot = slots.get(key);
       if (previous.nextSibling !== slot.start) slot.#moveAfter(previous);
       slot.set(view(item));
