@@ -19,7 +19,6 @@ pytestmark = [pytest.mark.browser, pytest.mark.process, pytest.mark.alone]
 ROOMS = 12
 MESSAGES = 60  # a page of the web client's
 AIM_MS = 100
-TRIES = 8
 TASK_MAX_MS = 50
 FLOOD = 200  # messages, 50 a second: enough to fill the window of 400
 MEASURE_MS = 33  # what the measure below takes a processor of 2 GHz, for which the aim is meant
@@ -108,9 +107,15 @@ class Trace:
         return float(self._first(f"measured {room}")["tts"] - self._first(f"measure {room}")["tts"]) / 1000
 
 
-def open_all(page: Page, node: Node, last: dict[str, int]) -> tuple[float, float, float]:
-    """Medians over the rooms: the page's work, the time until it is painted, and that of its elements alone."""
-    rooms = list(last)
+def test_a_room_is_painted_soon_after_its_page_arrived(page: Page, node: Node, figure: Callable[[str], None]) -> None:
+    """How much the page works for it is told by the clock of its thread, which stands still while others run, and by a
+    measure, as processors that are shared are slower at times; that it does not wait besides, by what the same elements
+    take to be painted."""
+    page.goto("about:blank")
+    text = "some **rich** text with `code` and https://example.org/ in it, " * 4
+    rooms = [f"room-{n}" for n in range(ROOMS)]
+    post_all(node, [(room, f"user {n % 5}", f"{n} {text}") for room in rooms for n in range(MESSAGES)])
+    last = {room: max(message["ID"] for message in node.history(room)) for room in rooms}
     visit(page, node)
     expect(page.locator("#rooms a")).to_have_count(ROOMS + 1)
     # A guest's page counts unread messages by reading the rooms. Those requests are not the ones measured.
@@ -124,29 +129,6 @@ def open_all(page: Page, node: Node, last: dict[str, int]) -> tuple[float, float
     # Each room beside its own measure, as the machine is not the same a second later: the least of either varies more.
     work_ms = median(trace.painting_ms(room) / trace.measure_ms(room) for room in rooms) * MEASURE_MS
     ms, plain_ms = (median(each[name] for each in found) for name in ("ms", "plain_ms"))
-    return work_ms, ms, plain_ms
-
-
-def test_a_room_is_painted_soon_after_its_page_arrived(
-    new_context: NewContext, node: Node, figure: Callable[[str], None]
-) -> None:
-    """How much the page works for it is told by the clock of its thread, which stands still while others run, and by a
-    measure, as processors that are shared are slower at times; that it does not wait besides, by what the same elements
-    take to be painted."""
-    # For a guest, only what is posted after the first visit is unread.
-    pages = [visit(new_context().pages[0], node) for _ in range(TRIES)]
-    for page in pages:
-        page.goto("about:blank")
-    text = "some **rich** text with `code` and https://example.org/ in it, " * 4
-    rooms = [f"room-{n}" for n in range(ROOMS)]
-    post_all(node, [(room, f"user {n % 5}", f"{n} {text}") for room in rooms for n in range(MESSAGES)])
-    last = {room: max(message["ID"] for message in node.history(room)) for room in rooms}
-    # The same page measures 84 to 110 ms from one run to the next. One that is too slow is so every time.
-    for page in pages:
-        work_ms, ms, plain_ms = open_all(page, node, last)
-        page.goto("about:blank")
-        if work_ms < AIM_MS:
-            break
     figure(
         f"a page is painted with {work_ms:.0f} ms of work at 2 GHz (aim < {AIM_MS}); "
         f"here {ms:.0f} ms after it arrived, its elements alone in {plain_ms:.0f} ms"

@@ -11,7 +11,7 @@ import httpx2
 import pytest
 from playwright.sync_api import Page, WebSocketRoute, expect
 
-from tests.browser.conftest import NewContext, enter, open_main_menu, post_all, room_link, visit
+from tests.browser.conftest import NewContext, enter, open_main_menu, open_room, post_all, room_link, visit
 from tests.faults.cluster import Node, wait_for
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
@@ -157,6 +157,46 @@ def test_a_link_to_a_message_leads_there(page: Page, node: Node) -> None:
     page.keyboard.press("Tab")
     page.keyboard.press("Enter")
     expect(page).to_have_url(f"{node.url}/#/long/{ids[-2]}")
+
+
+# Opens an address. Returns ID and position of the rows in view: in the first frame that has any, and some frames later.
+ROWS_IN_VIEW = """async (address) => {
+  const scroll = document.getElementById("scroll");
+  const inView = () => {
+    const view = scroll.getBoundingClientRect();
+    return [...scroll.querySelectorAll(".message")].flatMap((row) => {
+      const { top, bottom } = row.getBoundingClientRect();
+      return bottom > view.top && top < view.bottom ? [[row.dataset.id, top]] : [];
+    });
+  };
+  const first = await new Promise((resolve) => {
+    const observer = new MutationObserver(() => {
+      if (!scroll.querySelector(".message")) return;
+      observer.disconnect();
+      resolve(inView());
+    });
+    observer.observe(scroll, { childList: true, subtree: true });
+    location.hash = address;
+  });
+  for (let n = 0; n < 5; n++) await new Promise(requestAnimationFrame);
+  return [first, inView()].map(Object.fromEntries);
+}"""
+
+
+def test_the_first_frame_of_a_room_has_the_rows_in_view_at_their_final_place(page: Page, node: Node) -> None:
+    post_all(node, [("short", "ada", f"line {n}") for n in range(60)])  # rows as low as they can be
+    ids = [message["ID"] for message in node.history("short")]
+    expect(room_link(page, "short")).to_have_attribute("data-unread", "60")
+    # The first unread message, links, and the end once all is read.
+    for path, target in (("", ids[0]), (f"/{ids[30]}", ids[30]), (f"/{ids[-3]}", ids[-3]), ("", ids[-1])):
+        first, later = page.evaluate(ROWS_IN_VIEW, f"#/short{path}")
+        assert str(target) in first
+        assert first == pytest.approx(later, abs=1)
+        expect(page.locator(".message[hidden]")).to_have_count(0)
+        if target == ids[0]:
+            expect(room_link(page, "short")).not_to_have_attribute("data-unread", "0")
+        open_room(page, "general")
+        expect(page.locator(".message")).to_have_count(0)
 
 
 def test_text_is_rich_and_long_text_is_folded(page: Page, node: Node) -> None:

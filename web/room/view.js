@@ -12,6 +12,8 @@ import { keepingFocus, step } from "./walk.js";
 const END_PX = 40; // this close to the end counts as the end
 const FAR_PX = 300; // from here on, a button leads back to the end
 const PRELOAD_PX = 900;
+const ROW_MIN_PX = 24; // no row is lower
+const TARGET_AT = 1 / 4; // of the view's height, from the top
 const MARKED_MS = 4000;
 const TOAST_MS = 2500;
 
@@ -38,6 +40,8 @@ export class RoomView {
   #isCovered = false;
   #isFar = false;
   #roomCount = 0;
+  #openedRoom = null;
+  #isPartial = false; // only the rows in view are laid out
   #drawSoon = soon(() => this.#lifetime.signal.aborted || this.#draw());
 
   // Becomes the first child of `parent`. Options: `prefix` for element IDs, `label` for screen readers, `composer` for
@@ -136,14 +140,20 @@ export class RoomView {
   }
 
   #draw() {
+    if (this.#isPartial) return;
     const timeline = this.#timeline;
     // A hidden view cannot scroll, so the target waits.
     const show = this.#store.shown === "room" && timeline.show;
     const anchors = timeline.following || show ? [] : this.#anchors();
     const fromEnd = this.#fromEnd;
-    if (show) timeline.show = null;
+    const { clientHeight } = this.#scroll;
     if (show?.mark) this.#mark(show.id);
     keepingFocus(this.#scroll, () => render(this.#view(), this.#root));
+    if (show && timeline.room !== this.#openedRoom) {
+      this.#openedRoom = timeline.room;
+      if (this.#paintRowsInViewFirst(show, clientHeight)) return;
+    }
+    if (show) timeline.show = null;
     if (show && show !== "end") this.#scrollTo(show.id);
     else if (!timeline.following) this.#restore(anchors);
     // A redraw that adds nothing must not move a row from under the pointer.
@@ -151,6 +161,28 @@ export class RoomView {
     this.#reportRead();
     this.#loadMore();
     this.#redrawAfter("midnight", midnight(new Date(), 1) - Date.now());
+  }
+
+  // Most of a room's first page is out of view, and laying it out would delay the first frame. So those rows are hidden
+  // until that frame is painted. `timeline.show` stays set meanwhile: nothing is loaded or counted as read, and the
+  // next draw scrolls again. Returns false if all rows may be in view.
+  #paintRowsInViewFirst(show, height) {
+    const rows = [...this.#rows];
+    const count = Math.ceil(height / ROW_MIN_PX);
+    if (rows.length <= count) return false;
+    const target = show === "end" ? rows.at(-1) : this.#rowFrom(show.id);
+    const first = Math.max(0, Math.min(rows.indexOf(target) - Math.ceil(count * TARGET_AT), rows.length - count));
+    const outOfView = [...rows.slice(0, first), ...rows.slice(first + count)];
+    for (const row of outOfView) row.hidden = true;
+    if (show === "end") this.#scrollToEnd();
+    else this.#scrollToRow(target);
+    this.#isPartial = true;
+    this.#timers.partial = setTimeout(() => {
+      this.#isPartial = false;
+      for (const row of outOfView) row.hidden = false;
+      this.#draw();
+    });
+    return true;
   }
 
   #redrawAfter(name, ms, change) {
@@ -209,10 +241,19 @@ export class RoomView {
     this.#scroll.scrollTop = this.#scroll.scrollHeight;
   }
 
-  #scrollTo(id) {
+  // The row of that message, or else of the next one, or else the last row.
+  #rowFrom(id) {
     const rows = [...this.#rows];
-    const row = rows.find(({ dataset }) => Number(dataset.id) >= id) ?? rows.at(-1);
-    if (row) this.#scroll.scrollTop += topOf(row) - topOf(this.#scroll) - this.#scroll.clientHeight / 4;
+    return rows.find(({ dataset }) => Number(dataset.id) >= id) ?? rows.at(-1);
+  }
+
+  #scrollToRow(row) {
+    this.#scroll.scrollTop += topOf(row) - topOf(this.#scroll) - this.#scroll.clientHeight * TARGET_AT;
+  }
+
+  #scrollTo(id) {
+    const row = this.#rowFrom(id);
+    if (row) this.#scrollToRow(row);
     // The keyboard follows a quote to its message.
     if (id === this.#markedID && this.#scroll.matches(":focus-within")) row?.focus({ preventScroll: true });
     this.#updateFollowing();
