@@ -4,9 +4,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 
 import { connectionReporter } from "../../web/frame/connection.js";
-import { byName, describe, sections, sorter, titleOf } from "../../web/frame/rooms.js";
+import { describe, sections, sorter, titleOf } from "../../web/frame/rooms.js";
 import { Store } from "../../web/state/store.js";
-import { initials } from "../../web/text/names.js";
+import { byName, initials } from "../../web/text/names.js";
 
 test("each joined room, and the open one, is in exactly one section", () => {
   const rooms = new Map(

@@ -1,5 +1,6 @@
 // Requests about accounts, logins and tokens. Logging in itself is in raftchat.js.
 
+import { byUser } from "../text/names.js";
 import { matching } from "../text/search.js";
 import { ask, request } from "./request.js";
 
@@ -33,16 +34,17 @@ export class AccountsApi {
     return ask(this.#chat, "POST", "me/tokens", { body: { Label: label, Rooms: rooms, ExpiresIn: expiresIn } });
   }
 
-  // { users, more }, in order of name.
+  // { users, more }, in the node's order.
   async users(after = null, limit = 100, contains = "") {
     const query = { limit, ...(after !== null && { after }), ...(contains && { contains }) };
     const response = await request(this.#chat, "GET", "users", { query });
     return { users: await response.json(), more: response.headers.has("Link") };
   }
 
-  // { users, more }: the first `limit` accounts whose name contains `text`.
+  // { users, more }: the first `limit` accounts whose name contains `text`, alphabetically. It asks for whole pages,
+  // because the node's order is another. Beyond PAGE_MAX matches, a higher limit may add names in between.
   async search(text, limit, signal) {
-    let page = await this.users(null, Math.min(limit, PAGE_MAX), text);
+    let page = await this.users(null, PAGE_MAX, text);
     // Older nodes ignore `contains`, so the pages are filtered here too.
     const users = matching(page.users, text);
     while (page.more && users.length < limit && !signal?.aborted) {
@@ -51,12 +53,12 @@ export class AccountsApi {
     }
     // Only the server knows which account a name in look-alike letters collides with.
     if (text && !users.length && !signal?.aborted) await this.user(text).then((user) => users.push(user), () => {});
-    return { users: users.slice(0, limit), more: page.more || users.length > limit };
+    return { users: users.sort(byUser).slice(0, limit), more: page.more || users.length > limit };
   }
 
   // [{ User }] by part of a name, for any account. Older nodes answer 404.
-  people(contains, limit = 50) {
-    return ask(this.#chat, "GET", "me/people", { query: { contains, limit } });
+  async people(contains, limit = 50) {
+    return (await ask(this.#chat, "GET", "me/people", { query: { contains, limit } })).sort(byUser);
   }
 
   user(user) {

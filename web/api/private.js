@@ -1,5 +1,6 @@
 // Requests about private rooms and their members.
 
+import { byUser } from "../text/names.js";
 import { ask } from "./request.js";
 
 const path = (room, user) =>
@@ -22,9 +23,9 @@ export class PrivateApi {
     return ask(this.#chat, "PUT", path(room), { body: { Private: false } });
   }
 
-  // [{ User, Role, Since }], in order of name.
-  members(room) {
-    return ask(this.#chat, "GET", `${path(room)}/members`);
+  // [{ User, Role, Since }], alphabetically.
+  async members(room) {
+    return (await ask(this.#chat, "GET", `${path(room)}/members`)).sort(byUser);
   }
 
   // role: owner or member.

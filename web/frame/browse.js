@@ -1,12 +1,12 @@
 // The dialog that lists all rooms, to open, join or leave them.
 
-import { looks, written } from "../text/names.js";
+import { byName, looks, written } from "../text/names.js";
 import { words } from "../text/words.js";
 import { briefText, permalink, soon } from "../ui/element.js";
 import { icon } from "../ui/icons.js";
 import { html, keyed, render } from "../ui/render.js";
 import { addDialog, roomSearch } from "./parts.js";
-import { byName, roomOf, signOf, sorter } from "./rooms.js";
+import { roomOf, signOf, sorter } from "./rooms.js";
 
 const STEP = 50;
 

@@ -3,10 +3,11 @@
 import { logOut } from "../pages/account.js";
 import { PAGES } from "../pages/index.js";
 import { read, write } from "../state/storage.js";
+import { byName } from "../text/names.js";
 import { words } from "../text/words.js";
 import { showMenu } from "../ui/menu.js";
 import { goTo } from "./parts.js";
-import { byName, hasUnread, roomOf, titleOf } from "./rooms.js";
+import { hasUnread, roomOf, titleOf } from "./rooms.js";
 
 const LEVELS = [
   ["all", "All messages", "bell"],

@@ -1,12 +1,11 @@
 // How rooms are grouped, sorted, ranked and described. Does not know the document.
 
-import { looks } from "../text/names.js";
+import { looks, sortedNames } from "../text/names.js";
 
 const COUNT_MAX = 99;
 // A room that is open by its address, but is not in the list.
 const UNLISTED = { unread: 0, mentions: 0, lastID: 0, role: "", joined: false, starred: false, notify: "mentions" };
 
-export const byName = new Intl.Collator(undefined, { numeric: true, sensitivity: "base" }).compare;
 export const roomOf = (store, name) => store.rooms.get(name) ?? UNLISTED;
 export const isMuted = (room) => room.notify === "nothing";
 export const hasUnread = (room) => Boolean(room.unread || room.some);
@@ -16,7 +15,8 @@ export const countText = (count, more = false) => Math.min(count, COUNT_MAX) + (
 // A direct room is called after the other people in it.
 export function titleOf(store, name) {
   const { direct } = roomOf(store, name);
-  return direct ? direct.filter((user) => user !== store.name).join(", ") || "Deleted account" : name;
+  if (!direct) return name;
+  return sortedNames(direct.filter((user) => user !== store.name)).join(", ") || "Deleted account";
 }
 
 // The other person of a direct room of two, else "".

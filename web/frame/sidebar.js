@@ -2,15 +2,14 @@
 // and End move among them, and Right opens a room's menu. Alt+Up and Alt+Down change rooms, with Shift to unread ones.
 
 import { read } from "../state/storage.js";
+import { byName } from "../text/names.js";
 import { avatar } from "../ui/avatar.js";
 import { permalink, soon } from "../ui/element.js";
 import { icon } from "../ui/icons.js";
 import { html, keyed, memo, render } from "../ui/render.js";
 import { showMainMenu, showRoomMenu } from "./menus.js";
 import { goTo, iconButton, roomSign } from "./parts.js";
-import {
-  byName, countText, describe, hasUnread, isMuted, partnerOf, roomOf, sections, signOf, sorter, titleOf,
-} from "./rooms.js";
+import { countText, describe, hasUnread, isMuted, partnerOf, roomOf, sections, signOf, sorter, titleOf } from "./rooms.js";
 
 const STEP = 200; // rows drawn at first, and added whenever the end of the list comes near
 

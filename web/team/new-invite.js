@@ -2,6 +2,7 @@
 
 import { Dialog } from "../dialogs/dialog.js";
 import { FormDialog } from "../dialogs/form-dialog.js";
+import { sortedNames } from "../text/names.js";
 import { checkbox } from "../ui/controls.js";
 import { copy } from "../ui/copy.js";
 import { momentText } from "../ui/element.js";
@@ -108,6 +109,6 @@ function fieldsView(form, store) {
         aria-describedby=${noteID} />`)}
     ${rooms.length > 0 && html`<fieldset class="invite-rooms">
       <legend>Also add them to private rooms</legend>
-      ${keyed(rooms, String, (name) => checkbox(ROOM + name, name))}
+      ${keyed(sortedNames(rooms), String, (name) => checkbox(ROOM + name, name))}
     </fieldset>`}`;
 }

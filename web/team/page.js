@@ -2,6 +2,7 @@
 
 import { pictureButtons } from "../files/picture-buttons.js";
 import { isRefusal } from "../state/rights.js";
+import { sortedNames } from "../text/names.js";
 import { refusalView } from "../ui/controls.js";
 import { momentText } from "../ui/element.js";
 import { Form } from "../ui/form.js";
@@ -101,7 +102,7 @@ export class TeamPage {
     const facts = [
       ENDED[State] ?? `Valid until ${momentText(new Date(ExpiresAt))}`,
       `${Used}${Uses ? ` of ${Uses}` : ""} joined`,
-      ...Rooms.map((room) => `#${room}`),
+      ...sortedNames(Rooms).map((room) => `#${room}`),
     ];
     const revoke = async () => {
       await this.#list.run(() => this.#app.chat.team.revoke(ID), "The link no longer works.");

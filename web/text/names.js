@@ -35,6 +35,11 @@ export function meant(names, text) {
   return exact ?? alike.find((each) => plain(each) === plain(name)) ?? alike[0];
 }
 
+// The order of every list of names. Nodes sort by code points, which puts "Tom" before "carla".
+export const byName = new Intl.Collator(undefined, { numeric: true, sensitivity: "base" }).compare;
+export const byUser = (a, b) => byName(a.User, b.User);
+export const sortedNames = (names) => [...names].sort(byName);
+
 const segmenter = Intl.Segmenter && new Intl.Segmenter();
 const characters = (text) =>
   segmenter && /[^ -~]/.test(text) ? Array.from(segmenter.segment(text), ({ segment }) => segment) : [...text];

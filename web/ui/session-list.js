@@ -1,5 +1,6 @@
 // The logins and API tokens of one account. Each can be revoked.
 
+import { sortedNames } from "../text/names.js";
 import { countText } from "../text/units.js";
 import { deviceText } from "../text/words.js";
 import { momentText } from "./element.js";
@@ -62,7 +63,7 @@ export class SessionList {
     return html`<li>
       <div>
         <bdi class="label" title=${Label}>${name}</bdi>
-        <small>${isLogin ? "Logged in" : "API token"}${Rooms && ` for ${Rooms.join(", ")}`} ${times}</small>
+        <small>${isLogin ? "Logged in" : "API token"}${Rooms && ` for ${sortedNames(Rooms).join(", ")}`} ${times}</small>
       </div>
       ${Current
         ? html`<span class="tag">This browser</span>`
