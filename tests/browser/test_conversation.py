@@ -177,6 +177,10 @@ def test_on_a_phone_a_thread_covers_the_room_and_the_date_covers_nothing(new_con
     page.get_by_role("button", name="1 reply").tap()
     expect(page.locator("#message")).to_be_hidden()
     expect(page.get_by_role("region", name="Thread")).to_be_focused()
+    # Its header takes the place of the room's, and names the room.
+    expect(page.locator("#to-pins")).to_be_hidden()
+    assert page.locator(".beside-head").evaluate("head => head.getBoundingClientRect().top") == 0
+    expect(page.locator(".beside-head").get_by_text("general")).to_be_visible()
     page.tap("#thread-message")
     page.keyboard.type("@b")
     page.get_by_role("option", name="Ben").tap()

@@ -1,6 +1,7 @@
 // The view beside the open room: one thread, or the pinned messages. On narrow screens it covers the room.
 // The browser's history entry remembers it, so it survives a reload, and a phone's Back closes it.
 
+import { titleOf } from "../frame/rooms.js";
 import { element } from "../ui/element.js";
 import { icon } from "../ui/icons.js";
 import { isComposed } from "../ui/keys.js";
@@ -49,6 +50,7 @@ export class SideView {
     this.#root.addEventListener("keydown", (event) => this.#onKey(event));
     addEventListener("popstate", () => this.#followHistory());
     store.on("room", () => this.#followHistory());
+    store.on("page", () => this.#cover());
     store.on("chosen", () => this.#covers && this.#forget());
     store.on("rooms", () => (store.barred || store.timeline.refused) && this.#forget());
   }
@@ -86,6 +88,7 @@ export class SideView {
 
   #cover() {
     this.#page.classList.toggle("covered", this.#covers);
+    this.#app.find("head").classList.toggle("replaced", this.#covers && this.#app.store.shown === "room");
     this.#roomView.setCovered(this.#covers);
   }
 
@@ -120,6 +123,7 @@ export class SideView {
     return html`
       <div class="beside-head">
         <h2 id="beside-title">${title}</h2>
+        <bdi class="beside-room">${titleOf(this.#app.store, this.#room)}</bdi>
         <button class="icon-button" id="beside-close" type="button" aria-label="Close ${title.toLowerCase()}"
           title="Close" aria-keyshortcuts="Escape" @click=${() => this.close()}>${icon("close")}</button>
       </div>
