@@ -4,7 +4,7 @@ import { backoffMs } from "./raftchat-request.js";
 
 const AGAIN_MIN_MS = 1_000;
 const AGAIN_MAX_MS = 30_000;
-const IN_VAIN_MAX_MS = 600_000;
+const RETURN_MAX_MS = 600_000;
 
 export class WayHome {
   #io;
@@ -12,7 +12,7 @@ export class WayHome {
   #seeking = false;
   #asking = false;
   #failures = 0;
-  #inVain = 0; // returns since a stream last opened there
+  #failedReturns = 0; // returns since a stream last opened there
   #timer = 0;
 
   // ask(): a promise; rejected with a Problem that is `passing` if the node has not answered yet.
@@ -27,13 +27,13 @@ export class WayHome {
     if (this.#seeking) return;
     this.#seeking = true;
     this.#failures = 0;
-    if (this.#inVain) this.#wait(this.#inVain, IN_VAIN_MAX_MS);
+    if (this.#failedReturns) this.#wait(this.#failedReturns, RETURN_MAX_MS);
     else this.wake();
   }
 
   // The stream is open there.
   arrived() {
-    this.#inVain = 0;
+    this.#failedReturns = 0;
   }
 
   stop() {
@@ -53,7 +53,7 @@ export class WayHome {
     this.#asking = false;
     if (!this.#seeking) return;
     if (problem?.passing) return this.#wait(this.#failures++, AGAIN_MAX_MS);
-    this.#inVain += 1;
+    this.#failedReturns += 1;
     this.stop();
   }
 

@@ -43,9 +43,9 @@ export function requestURL(path, node) {
 // Seconds to wait by Retry-After (RFC 9110, section 10.2.3); 0 if it is missing or unreadable. Clocks may differ, so a
 // date counts from the response's Date header, if that is visible.
 export function retryAfter(headers) {
-  const said = (headers.get("Retry-After") ?? "").trim();
-  if (/^\d+$/.test(said)) return Math.min(Number(said), RETRY_AFTER_MAX_S);
-  const seconds = (httpDate(said) - (httpDate(headers.get("Date") ?? "") || Date.now())) / 1000;
+  const header = (headers.get("Retry-After") ?? "").trim();
+  if (/^\d+$/.test(header)) return Math.min(Number(header), RETRY_AFTER_MAX_S);
+  const seconds = (httpDate(header) - (httpDate(headers.get("Date") ?? "") || Date.now())) / 1000;
   return Math.min(Math.max(seconds, 0) || 0, RETRY_AFTER_MAX_S);
 }
 

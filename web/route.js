@@ -15,7 +15,7 @@ const decode = (text) => {
 };
 
 // { page: "room" or one of those, room, id: 0 if no message is named }
-export function where(hash, otherwise) {
+export function parseRoute(hash, otherwise) {
   const given = hash.replace(/^#/, "");
   if (PAGES.has(given.slice(2)) && given.startsWith("//")) return { page: given.slice(2), room: "", id: 0 };
   const link = LINK_PAGES.find((page) => given.startsWith(`//${page}/`));
@@ -47,7 +47,7 @@ function leavePrivateRoomAtLogout({ store, session }) {
 // Shows what the address names, now and whenever it changes.
 export function followAddress({ store, session }) {
   const open = () => {
-    const { page, room, id } = where(location.hash, read("room", "general"));
+    const { page, room, id } = parseRoute(location.hash, read("room", "general"));
     store.setPage(page);
     if (page !== "room") return;
     // Going back to this entry must lead to this room, not to the one visited last.
@@ -57,8 +57,8 @@ export function followAddress({ store, session }) {
   };
   addEventListener("hashchange", open);
   leavePrivateRoomAtLogout({ store, session });
-  store.on("meant", (room) => {
-    history.replaceState(null, "", permalink(room, where(location.hash, room).id));
+  store.on("resolved", (room) => {
+    history.replaceState(null, "", permalink(room, parseRoute(location.hash, room).id));
     open();
   });
   open();

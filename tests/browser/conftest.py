@@ -129,7 +129,7 @@ def open_room(page: Page, room: str) -> None:
 
 
 def create_room(page: Page, room: str, *, private: bool = False, wait: bool = True) -> None:
-    """Use the dialog. A refusal shows in `#create-said`: pass `wait=False` to look at it."""
+    """Use the dialog. A refusal shows in `#create-status`: pass `wait=False` to look at it."""
     show_sidebar(page)
     page.click("#to-create")
     page.fill("#create-name", room)

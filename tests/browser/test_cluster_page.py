@@ -31,7 +31,7 @@ def test_members_are_shown_live_and_changed_after_a_question(new_context: NewCon
     act(page, f"node {other.id}", "Make leader")
     expect(page.get_by_role("dialog").get_by_role("button", name="Make leader")).to_be_focused()
     page.keyboard.press("Enter")
-    expect(page.locator("#cluster-said")).to_have_text(f"Node {other.id} is now the leader.", timeout=15_000)
+    expect(page.locator("#cluster-status")).to_have_text(f"Node {other.id} is now the leader.", timeout=15_000)
     assert three_nodes.leader() is other
     expect(rows.nth(other.id - 1)).to_contain_text("Leader")
 
@@ -44,7 +44,7 @@ def test_members_are_shown_live_and_changed_after_a_question(new_context: NewCon
     expect(rows.nth(3)).to_contain_text("Non-voting")
     act(page, "node 4", "Make voting")
     answer(page, "Make voting")
-    expect(page.locator("#cluster-said")).to_have_class("said bad", timeout=15_000)
+    expect(page.locator("#cluster-status")).to_have_class("status-line bad", timeout=15_000)
     act(page, "node 4", "Remove node")
     expect(page.get_by_role("dialog").get_by_role("button", name="Cancel")).to_be_focused()
     answer(page, "Remove node")
@@ -66,7 +66,7 @@ def test_retention_is_tried_before_it_is_set(page: Page, node: Node) -> None:
     page.get_by_role("button", name="Save").click()
     expect(page.get_by_role("dialog")).to_contain_text("3 messages")
     answer(page, "Save")
-    expect(page.locator("#retention-said")).to_have_text("Saved.")
+    expect(page.locator("#retention-status")).to_have_text("Saved.")
     assert node.get("/retention").json()["MaxMessages"] == 2
     wait_for("retention", lambda: node.texts("ops") == ["x 3", "x 4"], 60)
     page.fill("#retention [name=MaxAge]", "a while")
@@ -74,7 +74,7 @@ def test_retention_is_tried_before_it_is_set(page: Page, node: Node) -> None:
     expect(page.locator("#retention-MaxAge:focus")).to_have_accessible_description("Enter a number, such as 30 or 1.5.")
     page.get_by_role("button", name="Use default").click()
     answer(page, "Use default")
-    expect(page.locator("#retention-said")).to_have_text("The default now applies.")
+    expect(page.locator("#retention-status")).to_have_text("The default now applies.")
     expect(page.locator("#retention [name=MaxMessages]")).to_have_value("")
 
     # Saving changes nothing that was not edited, however odd its value.
@@ -84,5 +84,5 @@ def test_retention_is_tried_before_it_is_set(page: Page, node: Node) -> None:
     page.get_by_label("Room limit").fill("8")
     page.keyboard.press("Enter")
     answer(page, "Save")
-    expect(page.locator("#retention-said")).to_have_text("Saved.")
+    expect(page.locator("#retention-status")).to_have_text("Saved.")
     assert node.get("/retention").json().items() >= (odd | {"MaxRooms": 8}).items()

@@ -56,9 +56,9 @@ def test_from_elsewhere_the_page_says_what_to_type(
 ) -> None:
     page = from_elsewhere
     page.goto(new_node.url.replace("127.0.0.1", "chat.test"))
-    expect(page.locator("#account-said")).to_contain_text("raft-chat user add NAME --admin")
+    expect(page.locator("#account-status")).to_contain_text("raft-chat user add NAME --admin")
     expect(page.locator("#account-switch")).to_be_hidden()
-    said = page.locator("#account-said").inner_text()
+    said = page.locator("#account-status").inner_text()
     secret = new_node.directory / "password"
     secret.write_text(PASSWORD)
     typed = said.partition("raft-chat ")[2].replace("NAME", "Ada").split()
@@ -81,4 +81,4 @@ def test_where_there_is_one_nobody_is_told_to_make_the_first(
         page.goto(url)
         expect(page.locator("#register-note")).to_have_text("Need an account? Ask an administrator.")
         expect(page.locator("#account-switch")).to_be_hidden()
-        expect(page.locator("#account-said")).to_have_text("Log in to read and write messages.")
+        expect(page.locator("#account-status")).to_have_text("Log in to read and write messages.")

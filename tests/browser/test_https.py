@@ -98,7 +98,7 @@ def test_it_works_behind_a_proxy_that_speaks_https_and_puts_a_prefix_before_it(
         expect(page.locator("#members tr")).to_have_count(1)
         page.click("#retention-remove")
         page.click("#confirm-yes")
-        expect(page.locator("#retention-said")).to_have_text("The default now applies.")
+        expect(page.locator("#retention-status")).to_have_text("The default now applies.")
         page.reload()
         expect(page.locator("#to-account")).to_have_text("root")
         wait_for("posted", lambda: node.texts("general") == ["from behind", "live"], 60)

@@ -74,7 +74,7 @@ def test_a_private_room_is_not_made_beside_a_public_one_that_looks_like_it(page:
     page.goto(f"{node.url}/#/general")
     for name in ("Board", "board"):
         create_room(page, name, private=True, wait=False)
-        expect(page.locator("#create-said")).to_contain_text("There is a public room of this name: board.")
+        expect(page.locator("#create-status")).to_contain_text("There is a public room of this name: board.")
         expect(page.locator("#create-anyway")).to_be_hidden()
         page.keyboard.press("Escape")
     assert rooms(node) == ["board"]

@@ -51,7 +51,7 @@ def test_a_private_room_is_made_shared_and_left(new_context: NewContext, page: P
         expect(other.locator("#log")).not_to_contain_text("between us")
         expect(other.locator("#to-members")).to_be_hidden()
     create_room(bob, "board", private=True, wait=False)
-    expect(bob.locator("#create-said")).to_contain_text("private room, and you are not in it")
+    expect(bob.locator("#create-status")).to_contain_text("private room, and you are not in it")
     bob.keyboard.press("Escape")
 
     press(ada.locator("#to-members"))
@@ -59,7 +59,7 @@ def test_a_private_room_is_made_shared_and_left(new_context: NewContext, page: P
     expect(dialog.locator("li .name")).to_have_text(["Ada"])
     act(ada, "Ada", "Leave")
     press(ada.locator("#confirm-yes"))
-    expect(dialog.locator("#room-members-said")).to_contain_text("has to have an owner")
+    expect(dialog.locator("#room-members-status")).to_contain_text("has to have an owner")
     person = dialog.get_by_label("Add a person")
     for name, error in (("nobody", "There is no account with this name."), ("ada", "Ada is already in this room.")):
         person.fill(name)

@@ -79,7 +79,7 @@ def test_an_owner_makes_a_room_private_and_open_again_and_others_see_it(
     press(dialog.get_by_role("button", name="Make private"))
     expect(ada.locator("#confirm-question")).to_have_text("Make board private?")
     agree(ada)
-    expect(dialog.locator("#settings-said")).to_have_text("board is now private.")
+    expect(dialog.locator("#settings-status")).to_have_text("board is now private.")
     expect(dialog.locator("#settings-about")).to_contain_text("you are an owner")
     expect(lock(ada, "board")).to_be_visible()
 
@@ -114,7 +114,7 @@ def test_an_owner_makes_a_room_private_and_open_again_and_others_see_it(
     dialog.get_by_label("Keep messages for", exact=True).fill("1")
     dialog.get_by_label("Keep messages for", exact=True).press("Enter")
     agree(ada)
-    expect(dialog.locator("#room-retention-said")).to_have_text("Saved.")
+    expect(dialog.locator("#room-retention-status")).to_have_text("Saved.")
     expect(opens).to_be_enabled(timeout=60_000)
 
     # Bob has the dialog open too, and is told that it is for owners; then the room is everybody's while he looks.
@@ -128,7 +128,7 @@ def test_an_owner_makes_a_room_private_and_open_again_and_others_see_it(
     press(opens)
     expect(ada.locator("#confirm-no")).to_be_focused()
     agree(ada)
-    expect(dialog.locator("#settings-said")).to_have_text("board is now public.")
+    expect(dialog.locator("#settings-status")).to_have_text("board is now public.")
     expect(lock(ada, "board")).to_have_count(0)
     expect(lock(bob, "board")).to_have_count(0)
     expect(bob.locator("#to-members")).to_be_hidden()
@@ -204,7 +204,7 @@ def test_a_rooms_own_policy_is_tried_set_and_taken_away_and_the_room_removed(pag
     expect(page.locator("#confirm-question")).to_have_text(f"Save these limits for {name}?")
     expect(page.locator("#confirm-explain")).to_contain_text("3 messages")
     agree(page)
-    expect(dialog.locator("#room-retention-said")).to_have_text("Saved.")
+    expect(dialog.locator("#room-retention-status")).to_have_text("Saved.")
     expect(dialog.get_by_role("button", name="Save")).to_be_focused()
     assert node.get(f"{path}/retention").json()["MaxMessages"] == 2
     wait_for("retention", lambda: node.texts(segment) == ["x 3", "x 4"], 60)
@@ -215,7 +215,7 @@ def test_a_rooms_own_policy_is_tried_set_and_taken_away_and_the_room_removed(pag
     assert httpx2.put(f"{node.url}/retention", json={"MaxAge": "30d"}).status_code == 200
     press(dialog.get_by_role("button", name="Use default"))
     agree(page)
-    expect(dialog.locator("#room-retention-said")).to_have_text("The default now applies.")
+    expect(dialog.locator("#room-retention-status")).to_have_text("The default now applies.")
     expect(dialog.locator("#room-retention-cluster")).to_have_text(
         "The default applies here: messages are kept for 30 days."
     )
@@ -230,7 +230,7 @@ def test_a_rooms_own_policy_is_tried_set_and_taken_away_and_the_room_removed(pag
     page.route(f"**{path}", lambda route: route.abort(), times=1)
     press(dialog.locator("#settings-remove"))
     agree(page)
-    expect(dialog.locator("#settings-said")).to_have_class("said bad")
+    expect(dialog.locator("#settings-status")).to_have_class("status-line bad")
     expect(dialog.locator("#settings-remove")).to_be_focused()
     assert node.texts(segment) == ["x 3", "x 4"]
     press(dialog.get_by_role("button", name="Delete room"))

@@ -119,7 +119,7 @@ def test_an_empty_room_stays_and_can_be_left_and_joined(page: Page, node: Node) 
     log_in(page, node, "Ada")
     for name, reason in (("a/b", "slash"), ("..", "dots"), ("  ", "Enter a name"), ("ü" * 200, "255")):
         create_room(page, name, wait=False)
-        expect(page.locator("#create-said")).to_contain_text(reason)
+        expect(page.locator("#create-status")).to_contain_text(reason)
         press(page, "Escape")
     press(page, "Control+k", *"plans", "Enter")
     expect(page.locator("#create-name")).to_have_value("plans")

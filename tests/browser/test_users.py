@@ -76,7 +76,7 @@ def test_the_first_administrator_is_made_here_and_then_it_is_for_administrators(
     expect(page.locator("#retention-goes")).to_contain_text("Nothing would be deleted now.")
     press(page.get_by_role("button", name="Save"))
     answer(page, "Save")
-    expect(page.locator("#retention-said")).to_have_text("Saved.")
+    expect(page.locator("#retention-status")).to_have_text("Saved.")
     add_learner(page, 2)
     expect(page.locator("#members tr")).to_have_count(2, timeout=15_000)
     act(page, "node 2", "Remove")
@@ -128,7 +128,7 @@ def test_accounts_are_listed_changed_disabled_and_their_logins_ended(page: Page,
         page.get_by_label("New password").dispatch_event("keydown", {"key": "Enter", **composing})
     expect(page.locator("#confirm")).to_be_visible()
     page.keyboard.press("Enter")
-    expect(page.locator("#users-said")).to_have_text("Ada has a new password.")
+    expect(page.locator("#users-status")).to_have_text("Ada has a new password.")
     assert me(node, token) == 401
     with_it = httpx2.post(f"{node.url}/login", json={"User": "Ada", "Password": "too few, no more"}, verify=NO_TLS)
     assert with_it.status_code == 200
@@ -139,17 +139,17 @@ def test_accounts_are_listed_changed_disabled_and_their_logins_ended(page: Page,
     act(page, "Ada", "Disable")
     expect(page.get_by_role("dialog").get_by_role("button", name="Cancel")).to_be_focused()
     answer(page, "Disable")
-    expect(page.locator("#users-said")).to_have_text("Ada is disabled.")
+    expect(page.locator("#users-status")).to_have_text("Ada is disabled.")
     expect(ada).to_contain_text("Disabled")
     expect(ada.get_by_role("button")).to_be_focused()
     assert me(node, with_it.json()["Token"]) == 401
     act(page, "Ada", "Enable")
     answer(page, "Enable")
-    expect(page.locator("#users-said")).to_have_text("Ada is enabled.")
+    expect(page.locator("#users-status")).to_have_text("Ada is enabled.")
 
     act(page, "root", "Make member")
     answer(page, "Make member")
-    expect(page.locator("#users-said")).to_contain_text("There has to be an administrator")
+    expect(page.locator("#users-status")).to_contain_text("There has to be an administrator")
     act(page, "Ada", "Make admin")
     answer(page, "Make administrator")
     expect(ada).to_contain_text("Administrator")
@@ -175,7 +175,7 @@ def test_an_account_is_deleted_once_that_is_confirmed_and_its_name_is_free(page:
     assert me(node, token) == 200
     act(page, "Ada", "Delete")
     answer(page, "Delete account")
-    expect(page.locator("#users-said")).to_have_text("The account of Ada was deleted.")
+    expect(page.locator("#users-status")).to_have_text("The account of Ada was deleted.")
     expect(page.locator("#users-page")).to_be_focused()
     expect(page.locator("#users th")).to_have_text(["root"])
     expect(page.locator("#user-sessions")).to_be_hidden()

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { mountAloud } from "../../web/room/aloud.js";
+import { mountAnnouncer } from "../../web/room/aloud.js";
 import { plainText } from "../../web/text/markdown.js";
 import { Store } from "../../web/state/store.js";
 import { Page } from "./page.mjs";
@@ -19,7 +19,7 @@ function shown(t) {
   const store = new Store({ user: "Grace" });
   store.setPage("room");
   store.setRoom("ops");
-  mountAloud(store, page.find);
+  mountAnnouncer(store, page.find);
   const region = page.find("aloud");
   const arrive = (...messages) => {
     for (const each of messages) {

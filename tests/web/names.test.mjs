@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { looks, meant, written } from "../../web/text/names.js";
+import { lookalikeKey, resolveName, cleanName } from "../../web/text/names.js";
 import { ReadMarks } from "../../web/state/read-marks.js";
 import { Session } from "../../web/state/session.js";
 import { Store } from "../../web/state/store.js";
@@ -28,37 +28,37 @@ const ALIKE = [
 
 test("what looks the same is one name, what does not is another", () => {
   for (const name of ALIKE) {
-    assert.equal(looks(name), looks(COMPOSED), JSON.stringify(name));
-    assert.equal(meant(["general", COMPOSED], name), COMPOSED);
-    assert.equal(meant(["general", DECOMPOSED], name), DECOMPOSED);
+    assert.equal(lookalikeKey(name), lookalikeKey(COMPOSED), JSON.stringify(name));
+    assert.equal(resolveName(["general", COMPOSED], name), COMPOSED);
+    assert.equal(resolveName(["general", DECOMPOSED], name), DECOMPOSED);
   }
   for (const [one, other] of [["cafe", "café"], ["x2", "x²"], ["a b", "ab"], ["a-b", "a_b"], ["ops", "ορs"], ["❤️", "💙"]]) {
-    assert.notEqual(looks(one), looks(other));
-    assert.equal(meant([one], other), undefined);
+    assert.notEqual(lookalikeKey(one), lookalikeKey(other));
+    assert.equal(resolveName([one], other), undefined);
   }
-  assert.equal(looks("STRASSE"), looks("Straße"));
-  assert.equal(looks("❤️"), looks("❤"));
-  assert.equal(looks("ΟΔΟΣ"), looks("οδος"));
+  assert.equal(lookalikeKey("STRASSE"), lookalikeKey("Straße"));
+  assert.equal(lookalikeKey("❤️"), lookalikeKey("❤"));
+  assert.equal(lookalikeKey("ΟΔΟΣ"), lookalikeKey("οδος"));
 });
 
 test("of several, the one that is written so counts, then one that differs in what nobody sees", () => {
   const there = ["Ops", "OPS", "ops"];
-  for (const name of there) assert.equal(meant(there, name), name);
-  assert.equal(meant(there, " ops "), "ops");
-  assert.equal(meant([COMPOSED.toUpperCase(), DECOMPOSED], COMPOSED), DECOMPOSED);
-  assert.equal(meant(new Map([["Ops", 1]]).keys(), "ops"), "Ops");
+  for (const name of there) assert.equal(resolveName(there, name), name);
+  assert.equal(resolveName(there, " ops "), "ops");
+  assert.equal(resolveName([COMPOSED.toUpperCase(), DECOMPOSED], COMPOSED), DECOMPOSED);
+  assert.equal(resolveName(new Map([["Ops", 1]]).keys(), "ops"), "Ops");
 });
 
 test("quotes and hyphens are those of any keyboard, and case counts before the order", () => {
   for (const [there, typed] of [["x-y", "x\u2011y"], ["Bob's room", "Bob\u2019s room"], ["\u201ca\u201d", '"a"'], ["x\u2013y", "x-y"], ["a'b", "a`b"]]) {
-    assert.equal(meant(["general", there.toUpperCase(), there], typed), there);
+    assert.equal(resolveName(["general", there.toUpperCase(), there], typed), there);
   }
 });
 
 test("a new name is written as most would write it, and keeps what shapes its letters", () => {
-  for (const name of ALIKE.slice(0, 6)) assert.equal(written(name), COMPOSED);
-  for (const name of ["می‌خواهم", "👩‍💻", "🏴󠁧󠁢󠁥󠁮󠁧󠁿", "Ada Lovelace", "❤️"]) assert.equal(written(name), name);
-  assert.equal(written(" \u00a0\u200b"), "");
+  for (const name of ALIKE.slice(0, 6)) assert.equal(cleanName(name), COMPOSED);
+  for (const name of ["می‌خواهم", "👩‍💻", "🏴󠁧󠁢󠁥󠁮󠁧󠁿", "Ada Lovelace", "❤️"]) assert.equal(cleanName(name), name);
+  assert.equal(cleanName(" \u00a0\u200b"), "");
 });
 
 async function opened(room, rooms) {
@@ -66,7 +66,7 @@ async function opened(room, rooms) {
   for (const name of rooms) chat.post(name);
   const store = new Store();
   const heard = [];
-  store.on("meant", (there) => heard.push(there));
+  store.on("resolved", (there) => heard.push(there));
   const session = new Session(store, chat, new ReadMarks(), () => {});
   store.ready = true;
   return { chat, store, heard, session, open: () => session.open(room) };

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { beforeEach, test } from "node:test";
 
-import { keepDraft, readDraft } from "../../web/state/drafts.js";
+import { writeDraft, readDraft } from "../../web/state/drafts.js";
 import { StoredOutbox } from "../../web/state/outbox.js";
 import { Owner, storedOwner } from "../../web/state/owner.js";
 import { RaftChat } from "../../web/raftchat.js";
@@ -47,7 +47,7 @@ function open(name) {
     await answer("/me", 401, { code: "token_invalid", detail: "x" });
   };
   const write = (text) => {
-    keepDraft(store.owner, "r", `draft of ${text}`);
+    writeDraft(store.owner, "r", `draft of ${text}`);
     return chat.send({ room: "r", user: store.name, text });
   };
   const shown = () => [readDraft(store.owner, "r"), chat.entries.map(({ text }) => text)];
@@ -92,11 +92,11 @@ test("what a guest has written goes with whoever logs in, and stays his", async 
   tab.write("guest");
   await tab.logIn(ADA);
   assert.deepEqual(tab.shown(), ["draft of guest", ["guest"]]);
-  keepDraft(tab.store.owner, "r", readDraft(tab.store.owner, "r"));
+  writeDraft(tab.store.owner, "r", readDraft(tab.store.owner, "r"));
   await tab.logOut();
   assert.deepEqual(tab.shown(), NOTHING);
   // Neither of two drafts is lost.
-  keepDraft(0, "r", "later");
+  writeDraft(0, "r", "later");
   await tab.logIn(ADA);
   assert.deepEqual(tab.shown(), ["draft of guest\nlater", ["guest"]]);
 });

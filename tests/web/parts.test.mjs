@@ -3,12 +3,12 @@
 import assert from "node:assert/strict";
 import { beforeEach, test } from "node:test";
 
-import { fit } from "../../web/frame/rooms.js";
+import { matchRank } from "../../web/frame/rooms.js";
 import { firstStop } from "../../web/room/walk.js";
-import { heir, StoredOutbox } from "../../web/state/outbox.js";
+import { orphanAdopter, StoredOutbox } from "../../web/state/outbox.js";
 import { ReadMarks } from "../../web/state/read-marks.js";
 import { byCodePoints } from "../../web/state/room-list.js";
-import { where } from "../../web/route.js";
+import { parseRoute } from "../../web/route.js";
 import { Session } from "../../web/state/session.js";
 import { Store } from "../../web/state/store.js";
 import { tabName, Tabs } from "../../web/state/tab.js";
@@ -64,13 +64,13 @@ test("what arrived while a page was on its way stays, in its place", () => {
 });
 
 test("addresses name rooms and messages", () => {
-  assert.deepEqual(where("", "home"), { page: "room", room: "home", id: 0 });
-  assert.deepEqual(where("#/a%2Fb%20c/17", "home"), { page: "room", room: "a/b c", id: 17 });
-  assert.deepEqual(where("#/ops", "home"), { page: "room", room: "ops", id: 0 });
-  assert.deepEqual(where("#ops", "home"), { page: "room", room: "ops", id: 0 });
-  assert.deepEqual(where("#/ops/x", "home"), { page: "room", room: "ops", id: 0 });
-  assert.deepEqual(where("#/%E0%A4%A", "home"), { page: "room", room: "%E0%A4%A", id: 0 });
-  assert.deepEqual(where("#//cluster", "home"), { page: "cluster", room: "", id: 0 });
+  assert.deepEqual(parseRoute("", "home"), { page: "room", room: "home", id: 0 });
+  assert.deepEqual(parseRoute("#/a%2Fb%20c/17", "home"), { page: "room", room: "a/b c", id: 17 });
+  assert.deepEqual(parseRoute("#/ops", "home"), { page: "room", room: "ops", id: 0 });
+  assert.deepEqual(parseRoute("#ops", "home"), { page: "room", room: "ops", id: 0 });
+  assert.deepEqual(parseRoute("#/ops/x", "home"), { page: "room", room: "ops", id: 0 });
+  assert.deepEqual(parseRoute("#/%E0%A4%A", "home"), { page: "room", room: "%E0%A4%A", id: 0 });
+  assert.deepEqual(parseRoute("#//cluster", "home"), { page: "cluster", room: "", id: 0 });
 });
 
 test("an outbox survives its tab, keeps its order, and is left alone while its tab is open", async () => {
@@ -94,7 +94,8 @@ test("what a closed tab has left is taken over whenever it is looked for, and on
   const [closed, open] = [new StoredOutbox("one"), new StoredOutbox("two")];
   const adopted = [];
   const there = new Set(["one"]);
-  const takeOver = heir(open, { adopt: (entries) => adopted.push(...entries.map(({ key }) => key)) }, async (tab) => there.has(tab));
+  const adopter = { adopt: (entries) => adopted.push(...entries.map(({ key }) => key)) };
+  const takeOver = orphanAdopter(open, adopter, async (tab) => there.has(tab));
   closed.save(left);
   await takeOver();
   assert.deepEqual(adopted, []);
@@ -197,5 +198,5 @@ test("the way through the messages begins at what is in view", () => {
 
 test("small things", () => {
   assert.ok(byCodePoints("a", "b") < 0 && byCodePoints("\u{1F600}", "\uFF5E") > 0 && byCodePoints("ab", "a") > 0);
-  assert.deepEqual(["general", "gen", "a-gen", "agen", "g.e.n", "x"].map((name) => fit(name, "gen")), [1, 0, 2, 3, 4, Infinity]);
+  assert.deepEqual(["general", "gen", "a-gen", "agen", "g.e.n", "x"].map((name) => matchRank(name, "gen")), [1, 0, 2, 3, 4, Infinity]);
 });

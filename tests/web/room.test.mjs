@@ -5,7 +5,7 @@ import { test } from "node:test";
 
 import { findEmoji } from "../../web/room/emoji.js";
 import { dayLabel, layOut } from "../../web/room/layout.js";
-import { keepEdit, readEdit } from "../../web/state/drafts.js";
+import { writeEdit, readEdit } from "../../web/state/drafts.js";
 import { fakeStorage } from "./fakes.mjs";
 
 const at = (day, hour, minute) => new Date(2027, 0, day, hour, minute);
@@ -43,7 +43,7 @@ test("a message that is being sent can be discarded once any message waits for a
 test("a stored edit belongs to one account and one room", () => {
   fakeStorage();
   const edit = { id: 9, text: "" };
-  keepEdit(1, "r", edit);
+  writeEdit(1, "r", edit);
   assert.deepEqual([readEdit(1, "r"), readEdit(2, "r"), readEdit(0, "r"), readEdit(1, "s")], [edit, null, null, null]);
 });
 

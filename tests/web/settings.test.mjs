@@ -10,7 +10,7 @@ import { defaultAgeText, previewText, roomPreviewText } from "../../web/text/pol
 import { PrivateApi } from "../../web/api/private.js";
 import { Problem, RaftChat } from "../../web/raftchat.js";
 import { ReadMarks } from "../../web/state/read-marks.js";
-import { aboutText, messageRights, rights, standing } from "../../web/state/rights.js";
+import { aboutText, messageRights, rights, loadRoomAccess } from "../../web/state/rights.js";
 import { RoomApi } from "../../web/api/room.js";
 import { Session } from "../../web/state/session.js";
 import { Store } from "../../web/state/store.js";
@@ -86,23 +86,23 @@ test("where somebody stands is what the server answers", async () => {
       return facts(all);
     },
   });
-  assert.deepEqual(await standing(api(OWNER_ONLY, () => VAULT), "r"), { facts: VAULT, keep: null, refusal: OWNER_ONLY });
+  assert.deepEqual(await loadRoomAccess(api(OWNER_ONLY, () => VAULT), "r"), { facts: VAULT, keep: null, refusal: OWNER_ONLY });
   assert.deepEqual(asked.splice(0), [["policy", "r"], ["facts", false]]);
   // An administrator finds what is not his own.
-  assert.deepEqual(await standing(api(POLICY, (all) => (all ? VAULT : null)), "r"), { facts: VAULT, keep: POLICY, refusal: null });
+  assert.deepEqual(await loadRoomAccess(api(POLICY, (all) => (all ? VAULT : null)), "r"), { facts: VAULT, keep: POLICY, refusal: null });
   assert.deepEqual(asked.splice(0), [["policy", "r"], ["facts", false], ["facts", true]]);
   // Somebody else does not even try; and where nothing can be told, nothing is.
-  await standing(api(ADMIN_ONLY, () => null), "r");
+  await loadRoomAccess(api(ADMIN_ONLY, () => null), "r");
   assert.equal(asked.splice(0).length, 2);
-  await assert.rejects(standing(api(refusedWith(503, "no_leader"), () => null), "r"), { code: "no_leader" });
+  await assert.rejects(loadRoomAccess(api(refusedWith(503, "no_leader"), () => null), "r"), { code: "no_leader" });
   // Of the last question too: what could not be told is not the same as that there is nothing.
   const failing = (problem) => (all) => {
     if (all) throw problem;
     return null;
   };
-  await assert.rejects(standing(api(POLICY, failing(refusedWith(503, "no_leader"))), "r"), { code: "no_leader" });
-  await assert.rejects(standing(api(POLICY, failing(refusedWith(0, ""))), "r"), { status: 0 });
-  const refused = await standing(api(POLICY, failing(ADMIN_ONLY)), "r");
+  await assert.rejects(loadRoomAccess(api(POLICY, failing(refusedWith(503, "no_leader"))), "r"), { code: "no_leader" });
+  await assert.rejects(loadRoomAccess(api(POLICY, failing(refusedWith(0, ""))), "r"), { status: 0 });
+  const refused = await loadRoomAccess(api(POLICY, failing(ADMIN_ONLY)), "r");
   assert.deepEqual(refused, { facts: null, keep: POLICY, refusal: null });
 });
 
@@ -278,7 +278,7 @@ test("a list of rooms that cannot be had is tried again once at a time", async (
 });
 
 test("of a message only that is offered which the server does", () => {
-  const guest = { account: null, auth: "optional", keeper: "", name: "Ada", room: "r", rooms: new Map() };
+  const guest = { account: null, auth: "optional", guestAdmin: "", name: "Ada", room: "r", rooms: new Map() };
   const known = { ...guest, account: { ID: 5, User: "Ada", Role: "member" } };
   const owner = { ...known, rooms: new Map([["r", { role: "owner" }]]) };
   const administrator = { ...known, account: { ...known.account, Role: "admin" } };
@@ -293,8 +293,8 @@ test("of a message only that is offered which the server does", () => {
   assert.deepEqual(offers(guest, own, others, { ID: 1, User: "" }), ["", "", ""]);
   assert.deepEqual(offers({ ...guest, name: "" }, { ID: 1, User: "" }), [""]);
   // Whoever is on the node's own machine while there is no administrator deletes; nobody can tell whose it is, so none edits.
-  assert.deepEqual(offers({ ...guest, keeper: "here" }, own, others), ["d", ""]);
-  assert.deepEqual(offers({ ...guest, keeper: "elsewhere" }, own), [""]);
+  assert.deepEqual(offers({ ...guest, guestAdmin: "here" }, own, others), ["d", ""]);
+  assert.deepEqual(offers({ ...guest, guestAdmin: "elsewhere" }, own), [""]);
   assert.deepEqual(offers(known, own, others, fromBefore), ["ed", "", ""]);
   assert.deepEqual(offers(owner, own, others, fromBefore), ["ed", "d", "d"]);
   assert.deepEqual(offers(administrator, own, others), ["ed", "d"]);

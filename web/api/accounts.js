@@ -2,7 +2,7 @@
 
 import { byUser } from "../text/names.js";
 import { matching } from "../text/search.js";
-import { ask, request } from "./request.js";
+import { requestJSON, request } from "./request.js";
 
 const PAGE_MAX = 1000;
 const own = (id) => `me/sessions${id === undefined ? "" : `/${id}`}`;
@@ -17,21 +17,21 @@ export class AccountsApi {
 
   // Logins and tokens: one's own without `user`. Only administrators may name a user.
   sessions(user) {
-    return ask(this.#chat, "GET", user === undefined ? own() : path(user, "/sessions"));
+    return requestJSON(this.#chat, "GET", user === undefined ? own() : path(user, "/sessions"));
   }
 
   // Without `user`, the current login stays.
   endSessions(user) {
-    return ask(this.#chat, "DELETE", user === undefined ? own() : path(user, "/sessions"));
+    return requestJSON(this.#chat, "DELETE", user === undefined ? own() : path(user, "/sessions"));
   }
 
   endSession(id, user) {
-    return ask(this.#chat, "DELETE", user === undefined ? own(id) : path(user, `/sessions/${id}`));
+    return requestJSON(this.#chat, "DELETE", user === undefined ? own(id) : path(user, `/sessions/${id}`));
   }
 
   // `rooms` limits the token to these names; null allows all. The answer has the secret, `Token`.
   makeToken({ label, rooms, expiresIn }) {
-    return ask(this.#chat, "POST", "me/tokens", { body: { Label: label, Rooms: rooms, ExpiresIn: expiresIn } });
+    return requestJSON(this.#chat, "POST", "me/tokens", { body: { Label: label, Rooms: rooms, ExpiresIn: expiresIn } });
   }
 
   // { users, more }, in the node's order.
@@ -58,34 +58,34 @@ export class AccountsApi {
 
   // [{ User }] by part of a name, for any account. Older nodes answer 404.
   async people(contains, limit = 50) {
-    return (await ask(this.#chat, "GET", "me/people", { query: { contains, limit } })).sort(byUser);
+    return (await requestJSON(this.#chat, "GET", "me/people", { query: { contains, limit } })).sort(byUser);
   }
 
   user(user) {
-    return ask(this.#chat, "GET", path(user));
+    return requestJSON(this.#chat, "GET", path(user));
   }
 
   create(user, password, role) {
-    return ask(this.#chat, "POST", "users", { body: { User: user, Password: password, Role: role } });
+    return requestJSON(this.#chat, "POST", "users", { body: { User: user, Password: password, Role: role } });
   }
 
   disable(user) {
-    return ask(this.#chat, "POST", path(user, "/disable"));
+    return requestJSON(this.#chat, "POST", path(user, "/disable"));
   }
 
   enable(user) {
-    return ask(this.#chat, "POST", path(user, "/enable"));
+    return requestJSON(this.#chat, "POST", path(user, "/enable"));
   }
 
   delete(user) {
-    return ask(this.#chat, "DELETE", path(user));
+    return requestJSON(this.#chat, "DELETE", path(user));
   }
 
   setRole(user, role) {
-    return ask(this.#chat, "PUT", path(user, "/role"), { body: { Role: role } });
+    return requestJSON(this.#chat, "PUT", path(user, "/role"), { body: { Role: role } });
   }
 
   setPassword(user, password) {
-    return ask(this.#chat, "PUT", path(user, "/password"), { body: { Password: password } });
+    return requestJSON(this.#chat, "PUT", path(user, "/password"), { body: { Password: password } });
   }
 }

@@ -1,6 +1,6 @@
 // Requests about the cluster: its nodes and its retention policy.
 
-import { ask } from "./request.js";
+import { requestJSON } from "./request.js";
 
 export class ClusterApi {
   #chat;
@@ -10,42 +10,42 @@ export class ClusterApi {
   }
 
   status() {
-    return ask(this.#chat, "GET", "raft");
+    return requestJSON(this.#chat, "GET", "raft");
   }
 
   add(id, url, learner) {
-    return ask(this.#chat, "POST", `raft/${id}`, { query: learner ? { role: "learner" } : {}, body: url });
+    return requestJSON(this.#chat, "POST", `raft/${id}`, { query: learner ? { role: "learner" } : {}, body: url });
   }
 
   remove(id) {
-    return ask(this.#chat, "DELETE", `raft/${id}`);
+    return requestJSON(this.#chat, "DELETE", `raft/${id}`);
   }
 
   promote(id) {
-    return ask(this.#chat, "POST", `raft/${id}/promote`);
+    return requestJSON(this.#chat, "POST", `raft/${id}/promote`);
   }
 
   demote(id) {
-    return ask(this.#chat, "POST", `raft/${id}/demote`);
+    return requestJSON(this.#chat, "POST", `raft/${id}/demote`);
   }
 
   transfer(id) {
-    return ask(this.#chat, "POST", "raft/transfer", { body: { To: id } });
+    return requestJSON(this.#chat, "POST", "raft/transfer", { body: { To: id } });
   }
 
   policy() {
-    return ask(this.#chat, "GET", "retention");
+    return requestJSON(this.#chat, "GET", "retention");
   }
 
   tryPolicy(policy) {
-    return ask(this.#chat, "PUT", "retention", { query: { dry_run: true }, body: policy });
+    return requestJSON(this.#chat, "PUT", "retention", { query: { dry_run: true }, body: policy });
   }
 
   setPolicy(policy) {
-    return ask(this.#chat, "PUT", "retention", { body: policy });
+    return requestJSON(this.#chat, "PUT", "retention", { body: policy });
   }
 
   removePolicy() {
-    return ask(this.#chat, "DELETE", "retention");
+    return requestJSON(this.#chat, "DELETE", "retention");
   }
 }

@@ -1,7 +1,7 @@
 // Requests about private rooms and their members.
 
 import { byUser } from "../text/names.js";
-import { ask } from "./request.js";
+import { requestJSON } from "./request.js";
 
 const path = (room, user) =>
   `rooms/${encodeURIComponent(room)}${user === undefined ? "" : `/members/${encodeURIComponent(user)}`}`;
@@ -15,25 +15,25 @@ export class PrivateApi {
 
   // { Name, Private, Role }: whoever makes a room private owns it.
   make(room) {
-    return ask(this.#chat, "PUT", path(room), { body: { Private: true } });
+    return requestJSON(this.#chat, "PUT", path(room), { body: { Private: true } });
   }
 
   // Makes an empty private room public. Resolves to { Name, Private }.
   open(room) {
-    return ask(this.#chat, "PUT", path(room), { body: { Private: false } });
+    return requestJSON(this.#chat, "PUT", path(room), { body: { Private: false } });
   }
 
   // [{ User, Role, Since }], alphabetically.
   async members(room) {
-    return (await ask(this.#chat, "GET", `${path(room)}/members`)).sort(byUser);
+    return (await requestJSON(this.#chat, "GET", `${path(room)}/members`)).sort(byUser);
   }
 
   // role: owner or member.
   setMember(room, user, role) {
-    return ask(this.#chat, "PUT", path(room, user), { body: { Role: role } });
+    return requestJSON(this.#chat, "PUT", path(room, user), { body: { Role: role } });
   }
 
   removeMember(room, user) {
-    return ask(this.#chat, "DELETE", path(room, user));
+    return requestJSON(this.#chat, "DELETE", path(room, user));
   }
 }

@@ -9,7 +9,7 @@ export function request(chat, method, path, { query = {}, body } = {}) {
 }
 
 // Resolves to the parsed answer, or null if it has no body.
-export async function ask(...given) {
+export async function requestJSON(...given) {
   const response = await request(...given);
   return response.status === 204 ? null : response.json();
 }

@@ -1,6 +1,6 @@
 // Requests about one room: its details, its retention policy, and deleting it.
 
-import { ask } from "./request.js";
+import { requestJSON } from "./request.js";
 
 const path = (room) => `rooms/${encodeURIComponent(room)}`;
 const retention = (room) => `${path(room)}/retention`;
@@ -21,23 +21,23 @@ export class RoomApi {
   }
 
   policy(room) {
-    return ask(this.#chat, "GET", retention(room));
+    return requestJSON(this.#chat, "GET", retention(room));
   }
 
   tryPolicy(room, policy) {
-    return ask(this.#chat, "PUT", retention(room), { query: { dry_run: true }, body: policy });
+    return requestJSON(this.#chat, "PUT", retention(room), { query: { dry_run: true }, body: policy });
   }
 
   setPolicy(room, policy) {
-    return ask(this.#chat, "PUT", retention(room), { body: policy });
+    return requestJSON(this.#chat, "PUT", retention(room), { body: policy });
   }
 
   removePolicy(room) {
-    return ask(this.#chat, "DELETE", retention(room));
+    return requestJSON(this.#chat, "DELETE", retention(room));
   }
 
   // Deletes the room and its messages.
   remove(room) {
-    return ask(this.#chat, "DELETE", path(room));
+    return requestJSON(this.#chat, "DELETE", path(room));
   }
 }

@@ -1,6 +1,6 @@
 // A room's webhooks: the list with the last deliveries, adding and removing. Administrators also get the allow list.
 
-import { words } from "../text/words.js";
+import { errorText } from "../text/words.js";
 import { copy } from "../ui/copy.js";
 import { momentText } from "../ui/element.js";
 import { Form } from "../ui/form.js";
@@ -135,7 +135,7 @@ export class RoomHooks {
     const those = (isOutgoing) => (this.#hooks ?? []).filter((hook) => "Target" in hook === isOutgoing);
     return html`
       ${this.#dialog.heading(html`Webhooks of <bdi>${this.#room}</bdi>`)}
-      <p class="said bad" role="status">${this.#problem && words(this.#problem)}</p>
+      <p class="status-line bad" role="status">${this.#problem && errorText(this.#problem)}</p>
       ${this.#form.status()}
       ${section("incoming", "Incoming", "Programs that can post to Slack can post here.", this.#incoming, those(false))}
       ${section("outgoing", "Outgoing", "Send this room's new messages to a program.", this.#outgoing, those(true))}

@@ -1,6 +1,6 @@
 // The members of a private room. Owners and administrators add and remove people, and change their roles.
 
-import { meant, written } from "../text/names.js";
+import { resolveName, cleanName } from "../text/names.js";
 import { matching } from "../text/search.js";
 import { countText } from "../text/units.js";
 import { avatar } from "../ui/avatar.js";
@@ -114,18 +114,18 @@ export class Members {
   }
 
   async #add({ user, owner }) {
-    const name = written(user);
+    const name = cleanName(user);
     this.#person.collapse();
-    this.#list.say("");
+    this.#list.setStatus("");
     if (!name) return this.#adding.reject({ user: "Enter a name." });
     // Adding an owner again would demote them without a question.
-    const present = meant(this.#members.map(({ User }) => User), name);
+    const present = resolveName(this.#members.map(({ User }) => User), name);
     if (present) return this.#adding.reject({ user: `${present} is already in this room.` });
     const add = () => this.#app.privateRooms.setMember(this.#room, name, owner ? "owner" : "member");
     if (!(await this.#adding.run(add))) return false;
     this.#query = "";
     this.#person.set("");
-    this.#list.say(`${name} was added.`);
+    this.#list.setStatus(`${name} was added.`);
     this.#load();
     return true;
   }

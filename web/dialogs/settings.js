@@ -1,9 +1,9 @@
 // A room's settings: its topic, who can see it, how long it keeps messages, and deleting it.
 // What a person may not do is disabled, with the reason from `rights.js`.
 
-import { aboutText, rights, standing } from "../state/rights.js";
+import { aboutText, rights, loadRoomAccess } from "../state/rights.js";
 import { defaultAgeText, lossText, ROOM_LIMITS } from "../text/policy.js";
-import { words } from "../text/words.js";
+import { errorText } from "../text/words.js";
 import { Form } from "../ui/form.js";
 import { PolicyForm } from "../ui/policy-form.js";
 import { html } from "../ui/render.js";
@@ -13,7 +13,7 @@ const REFRESH_MS = 3000; // no frame announces that retention has emptied a room
 
 export class RoomSettings {
   room = "";
-  known = null; // the answer of `standing`
+  known = null; // the answer of `loadRoomAccess`
   problem = null; // why the last refresh failed
   #app;
   #forms = new Map(); // room → Form: a request goes on when the dialog closes
@@ -72,7 +72,7 @@ export class RoomSettings {
     if (!this.dialog.open) return;
     clearTimeout(this.#timer);
     const turn = ++this.#turn;
-    const found = await standing(this.#app.rooms, this.room).then(
+    const found = await loadRoomAccess(this.#app.rooms, this.room).then(
       (known) => ({ known, problem: null }),
       (problem) => ({ problem }),
     );
@@ -137,7 +137,7 @@ export class RoomSettings {
     return html`
       ${this.dialog.heading(html`Settings for <bdi>${this.room}</bdi>`)}
       <p class="help" id="settings-about">${this.about}</p>
-      <p class="said bad" role="status">${this.problem && words(this.problem)}</p>
+      <p class="status-line bad" role="status">${this.problem && errorText(this.problem)}</p>
       ${this.form.status()}
       ${this.known && this.#sections(rights(this.#app.store, this.known))}
     `;

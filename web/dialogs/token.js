@@ -1,6 +1,6 @@
 // Creates an API token for one's own account, and shows it once.
 
-import { meant, written } from "../text/names.js";
+import { resolveName, cleanName } from "../text/names.js";
 import { copy } from "../ui/copy.js";
 import { momentText } from "../ui/element.js";
 import { html } from "../ui/render.js";
@@ -26,7 +26,8 @@ export class NewToken {
       yes: "Create token",
       fields: (form) => fieldsView(form, store.account?.Role === "admin"),
       send: ({ label, rooms, expires }) => {
-        const names = rooms.split(/\r?\n/).filter(written).map((n) => meant(store.rooms.keys(), n) ?? written(n));
+        const lines = rooms.split(/\r?\n/).filter(cleanName);
+        const names = lines.map((line) => resolveName(store.rooms.keys(), line) ?? cleanName(line));
         return accounts.makeToken({ label: label.trim(), rooms: names.length ? names : null, expiresIn: expires });
       },
       done: (_, token) => {

@@ -1,7 +1,7 @@
 // A file as a named row: in the composer, in an unsent message, and in a message.
 
 import { sizeText } from "../text/units.js";
-import { words } from "../text/words.js";
+import { errorText } from "../text/words.js";
 import { icon } from "../ui/icons.js";
 import { html } from "../ui/render.js";
 import { shownName } from "./kinds.js";
@@ -15,9 +15,9 @@ export const fileButton = (sign, label, run) =>
   html`<button class="icon-button" type="button" aria-label=${label} title=${label} @click=${run}>${icon(sign)}</button>`;
 
 function statusOf({ Size }, { state, problem, progress }) {
-  if (state === "failed") return html`<span class="bad" role="alert">${words(problem)}</span>`;
+  if (state === "failed") return html`<span class="bad" role="alert">${errorText(problem)}</span>`;
   if (state !== "sending") return sizeText(Size);
-  if (problem) return `${words(problem)} Trying again…`;
+  if (problem) return `${errorText(problem)} Trying again…`;
   return progress < 1 ? `${Math.floor(progress * 100)}% of ${sizeText(Size)}` : "Saving…";
 }
 

@@ -1,7 +1,7 @@
 // Where the page gets a posted file. Elements load it from the page's own node, as only that node gets the cookie. If
 // that fails, the client fetches it from the node that it is connected to.
 
-import { words } from "../text/words.js";
+import { errorText } from "../text/words.js";
 import { element } from "../ui/element.js";
 
 export class Source {
@@ -28,7 +28,7 @@ export class Source {
   // An element does not tell why it failed. Call this to find out, and to try the other way.
   async recover() {
     const status = await this.#status();
-    if (status === 404) this.#fail(words({ code: "file_not_found" }));
+    if (status === 404) this.#fail(errorText({ code: "file_not_found" }));
     // A picture is small enough for a second try.
     else if (status !== 200 || (!this.#isFetched && this.#file.Type.startsWith("image/"))) await this.#fetch();
     else this.#fail("This browser cannot show it. Download it instead.");
@@ -37,7 +37,7 @@ export class Source {
   // Handles a click on a download link. isAway: the page has left its own node.
   async download(event, isAway) {
     if (!isAway) {
-      if ((await this.#status()) === 404) this.#fail(words({ code: "file_not_found" }));
+      if ((await this.#status()) === 404) this.#fail(errorText({ code: "file_not_found" }));
       return;
     }
     event.preventDefault();
@@ -65,7 +65,7 @@ export class Source {
       this.failure = "";
       this.#changed();
     } catch (problem) {
-      this.#fail(words(problem));
+      this.#fail(errorText(problem));
     } finally {
       this.#fetching = false;
     }

@@ -1,12 +1,12 @@
 // The dialog that lists all rooms, to open, join or leave them.
 
-import { byName, looks, written } from "../text/names.js";
-import { words } from "../text/words.js";
+import { byName, lookalikeKey, cleanName } from "../text/names.js";
+import { errorText } from "../text/words.js";
 import { briefText, permalink, soon } from "../ui/element.js";
 import { icon } from "../ui/icons.js";
 import { html, keyed, render } from "../ui/render.js";
 import { addDialog, roomSearch } from "./parts.js";
-import { roomOf, signOf, sorter } from "./rooms.js";
+import { roomOf, roomIconName, sorter } from "./rooms.js";
 
 const STEP = 50;
 
@@ -26,7 +26,7 @@ export function mountBrowse(app) {
   };
   const toggle = async (name) => {
     const change = roomOf(store, name).joined ? { Joined: false, Starred: false } : { Joined: true };
-    problem = await session.setRoom(name, change).then(() => "", words);
+    problem = await session.setRoom(name, change).then(() => "", errorText);
     drawSoon();
   };
   const showMore = () => {
@@ -37,7 +37,7 @@ export function mountBrowse(app) {
   };
   const create = () => {
     close();
-    app.createRoom(written(text));
+    app.createRoom(cleanName(text));
   };
   const row = (name) => {
     const room = roomOf(store, name);
@@ -45,7 +45,7 @@ export function mountBrowse(app) {
     const activity = room.lastAt ? `Active ${briefText(new Date(room.lastAt))}` : !room.lastID && "No messages yet";
     const facts = [room.role && "Private", room.joined && "Joined", activity].filter(Boolean).join(" · ");
     return html`<li>
-      ${icon(signOf(room))}
+      ${icon(roomIconName(room))}
       <a href=${permalink(name)} @click=${close}><span class="name" dir="auto">${name}</span><small>${facts}</small></a>
       <button class=${room.joined ? "" : "yes"} type="button" aria-label="${action} ${name}" ?hidden=${room.role}
         @click=${() => toggle(name)}>${action}</button>
@@ -53,8 +53,8 @@ export function mountBrowse(app) {
   };
 
   function draw() {
-    const wanted = looks(text);
-    const isFound = (name) => !roomOf(store, name).direct && (!wanted || looks(name).includes(wanted));
+    const wanted = lookalikeKey(text);
+    const isFound = (name) => !roomOf(store, name).direct && (!wanted || lookalikeKey(name).includes(wanted));
     const found = sorted(new Set(store.rooms.keys())).filter(isFound);
     const isPartial = store.roomsAfter !== null;
     const count = `${found.length.toLocaleString()}${isPartial ? "+" : ""} room${found.length === 1 ? "" : "s"}`;
@@ -62,7 +62,7 @@ export function mountBrowse(app) {
       <h2 tabindex="-1">Browse rooms</h2>
       <input id="browse-name" type="text" aria-label="Find a room" placeholder="Find a room" autocomplete="off"
         maxlength="255" ?autofocus=${matchMedia("(pointer: fine)").matches} @input=${onInput} />
-      <p class="note ${problem && "bad"}" id="browse-said" role="status">${problem || count}</p>
+      <p class="note ${problem && "bad"}" id="browse-status" role="status">${problem || count}</p>
       <div class="found">
         <ul id="browse-rooms">${keyed(found.slice(0, limit), (name) => name, row)}</ul>
         <button type="button" ?hidden=${found.length <= limit && !isPartial} @click=${showMore}>Show more</button>

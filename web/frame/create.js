@@ -1,7 +1,7 @@
 // The dialog that creates a room, public or private.
 
-import { plain, written } from "../text/names.js";
-import { words } from "../text/words.js";
+import { asciiPunctuated, cleanName } from "../text/names.js";
+import { errorText } from "../text/words.js";
 import { icon } from "../ui/icons.js";
 import { html, render } from "../ui/render.js";
 import { addDialog, goTo } from "./parts.js";
@@ -26,7 +26,7 @@ export function mountCreate({ store, session, privateRooms, find }) {
       const wouldHide = isPrivate && !room.role;
       const advice = wouldHide ? " It can be made private in its settings." : "";
       const problem = `There is a ${room.role ? "private" : "public"} room of this name: ${similar}.${advice}`;
-      return { problem, similar, anyway: !wouldHide && plain(similar) !== plain(name) && name };
+      return { problem, similar, anyway: !wouldHide && asciiPunctuated(similar) !== asciiPunctuated(name) && name };
     }
     if (isPrivate) session.roleChanged(name, (await privateRooms.make(name)).Role);
     else await session.createRoom(name);
@@ -37,8 +37,8 @@ export function mountCreate({ store, session, privateRooms, find }) {
     if (busy) return;
     busy = true;
     draw();
-    const work = create(written(find("create-name").value), find("create-private").checked, despiteSimilar);
-    const outcome = await work.catch((problem) => ({ problem: words(problem) }));
+    const work = create(cleanName(find("create-name").value), find("create-private").checked, despiteSimilar);
+    const outcome = await work.catch((problem) => ({ problem: errorText(problem) }));
     busy = false;
     if (!dialog.open) return;
     draw(outcome);
@@ -52,7 +52,7 @@ export function mountCreate({ store, session, privateRooms, find }) {
       <h2>Create a room</h2>
       <label class="caption" for="create-name">Name</label>
       <input id="create-name" type="text" dir="auto" maxlength="255" required autocapitalize="none"
-        placeholder="For example: design" aria-describedby="create-said" />
+        placeholder="For example: design" aria-describedby="create-status" />
       <fieldset ?hidden=${!mayOwn}>
         <legend class="caption">Who can see it</legend>
         <label class="option">
@@ -67,7 +67,7 @@ export function mountCreate({ store, session, privateRooms, find }) {
       <p class="note" ?hidden=${mayOwn}>
         Everyone here can read it. ${store.auth !== "open" && "Log in to create a private room."}
       </p>
-      <p class="bad" id="create-said" role="alert" ?hidden=${!problem}>${problem}</p>
+      <p class="bad" id="create-status" role="alert" ?hidden=${!problem}>${problem}</p>
       <div class="acts">
         <button type="button" @click=${() => dialog.close()}>Cancel</button>
         ${anyway && html`<button id="create-anyway" type="button" @click=${(event) => submit(event, true)}>

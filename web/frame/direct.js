@@ -1,14 +1,14 @@
 // Opens direct messages, and has the dialog that chooses their people.
 
 import { coalesced } from "../state/coalesce.js";
-import { written } from "../text/names.js";
+import { cleanName } from "../text/names.js";
 import { matching } from "../text/search.js";
-import { words } from "../text/words.js";
+import { errorText } from "../text/words.js";
 import { soon } from "../ui/element.js";
 import { icon } from "../ui/icons.js";
 import { isComposed } from "../ui/keys.js";
 import { html, keyed, render } from "../ui/render.js";
-import { addDialog, face, goTo } from "./parts.js";
+import { addDialog, presenceAvatar, goTo } from "./parts.js";
 
 const OTHERS_MAX = 8;
 
@@ -53,9 +53,9 @@ export class DirectDialog {
 
   async #ask() {
     try {
-      this.#found = await this.#app.accounts.people(written(this.#text));
+      this.#found = await this.#app.accounts.people(cleanName(this.#text));
     } catch (problem) {
-      this.#problem = words(problem);
+      this.#problem = errorText(problem);
     }
     if (this.#dialog.open) this.#draw();
   }
@@ -77,7 +77,7 @@ export class DirectDialog {
     if (event.key !== "Enter" || !this.#text || isComposed(event)) return;
     event.preventDefault();
     const names = this.#names.filter((name) => !this.#chosen.has(name));
-    const best = names.find((name) => name.toLowerCase().startsWith(written(this.#text).toLowerCase())) ?? names[0];
+    const best = names.find((name) => name.toLowerCase().startsWith(cleanName(this.#text).toLowerCase())) ?? names[0];
     if (best) this.#toggle(best);
   }
 
@@ -89,7 +89,7 @@ export class DirectDialog {
       return open;
     };
     if (!this.#chosen.size) this.#problem = "Choose at least one person.";
-    else this.#problem = await openDirect(this.#app, [...this.#chosen], close).then(() => "", words);
+    else this.#problem = await openDirect(this.#app, [...this.#chosen], close).then(() => "", errorText);
     if (this.#dialog.open) this.#draw();
   }
 
@@ -97,7 +97,7 @@ export class DirectDialog {
     const { store, find } = this.#app;
     const [names, chosen] = [this.#names, this.#chosen];
     const row = (name) => html`<li><label>
-      ${face(store, name)}<span class="name" dir="auto">${name}</span>
+      ${presenceAvatar(store, name)}<span class="name" dir="auto">${name}</span>
       <small>${store.online.has(name) && " online"}</small>
       <input type="checkbox" .checked=${chosen.has(name)} ?disabled=${chosen.size >= OTHERS_MAX && !chosen.has(name)}
         @change=${() => this.#toggle(name)} />
@@ -114,7 +114,7 @@ export class DirectDialog {
       <input id="direct-name" type="text" dir="auto" aria-label="Find people" placeholder="Find people" maxlength="255"
         autocapitalize="none" .value=${this.#text} @input=${({ target }) => this.#type(target.value)}
         @keydown=${(event) => this.#onKey(event)} />
-      <p class="note ${this.#problem && "bad"}" id="direct-said" role="status">
+      <p class="note ${this.#problem && "bad"}" id="direct-status" role="status">
         ${this.#problem || (this.#found && !names.length ? "Nobody found." : count)}
       </p>
       <ul aria-label="People">${keyed(names, (name) => name, row)}</ul>

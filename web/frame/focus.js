@@ -14,7 +14,9 @@ export function mountFocus({ store, find }) {
     return !at || at === document.body || at.matches(":disabled, input:read-only") || !at.checkVisibility();
   };
   const field = () => {
-    if (store.shown === "account" && !store.account) return find(store.makesFirst ? "register" : "login").elements.user;
+    if (store.shown === "account" && !store.account) {
+      return find(store.mayCreateFirstAdmin ? "register" : "login").elements.user;
+    }
     if (store.shown !== "room") return null;
     // The stored owner tells of a login before the node confirms it.
     return store.name || store.owner ? find("message") : find("user");
@@ -36,7 +38,7 @@ export function mountFocus({ store, find }) {
   store.on("account", () => {
     // Before the first account exists, the login form is of no use.
     const { user } = find("login").elements;
-    if (store.makesFirst && document.activeElement === user && !user.value) moveFocus();
+    if (store.mayCreateFirstAdmin && document.activeElement === user && !user.value) moveFocus();
     else recover();
   });
   // The browser first returns the focus to what opened the dialog.

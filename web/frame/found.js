@@ -1,32 +1,32 @@
 // The options of the search dialog: rooms, people and messages. Each is { key, view, run }, perhaps with a label.
 
-import { looks, written } from "../text/names.js";
+import { lookalikeKey, cleanName } from "../text/names.js";
 import { snippet } from "../text/snippet.js";
 import { avatar } from "../ui/avatar.js";
 import { briefText, fullText } from "../ui/element.js";
 import { html } from "../ui/render.js";
-import { face, goTo, roomSign } from "./parts.js";
-import { describe, fit, isMuted, isUnused, partnerOf, roomOf, titleOf } from "./rooms.js";
+import { presenceAvatar, goTo, roomIcon } from "./parts.js";
+import { describe, matchRank, isMuted, isUnused, partnerOf, roomOf, titleOf } from "./rooms.js";
 
 const ROOMS_MAX = 12;
 
-const news = (room) => (room.joined && !isMuted(room) ? room.unread : 0);
+const unreadCount = (room) => (room.joined && !isMuted(room) ? room.unread : 0);
 
 export function roomOptions({ store }, text) {
-  const wanted = looks(text.replace(/^[#@](?=.)/, ""));
-  const exact = written(text);
+  const wanted = lookalikeKey(text.replace(/^[#@](?=.)/, ""));
+  const exact = cleanName(text);
   return [...store.rooms]
     .filter(([name, room]) => (name !== store.room || wanted) && !isUnused(name, room))
-    .map(([name, room]) => ({ name, room, rank: name === exact ? -1 : fit(titleOf(store, name), wanted) }))
+    .map(([name, room]) => ({ name, room, rank: name === exact ? -1 : matchRank(titleOf(store, name), wanted) }))
     .filter(({ rank }) => rank < Infinity)
-    .sort((a, b) => a.rank - b.rank || news(b.room) - news(a.room) || b.room.lastID - a.room.lastID)
+    .sort((a, b) => a.rank - b.rank || unreadCount(b.room) - unreadCount(a.room) || b.room.lastID - a.room.lastID)
     .slice(0, ROOMS_MAX)
     .map(({ name, room }) => ({
       key: `room ${name}`,
-      kind: news(room) ? "has-unread" : "",
+      kind: unreadCount(room) ? "has-unread" : "",
       partner: partnerOf(store, room),
       label: describe(titleOf(store, name), room, store.online.has(partnerOf(store, room))),
-      view: html`${roomSign(store, room)}<span class="name" dir="auto">${titleOf(store, name)}</span>`,
+      view: html`${roomIcon(store, room)}<span class="name" dir="auto">${titleOf(store, name)}</span>`,
       run: () => goTo(store, name),
     }));
 }
@@ -34,7 +34,7 @@ export function roomOptions({ store }, text) {
 export const personOption = ({ store, openDirect }, name) => ({
   key: `person ${name}`,
   label: `Message ${name}${store.online.has(name) ? ", online" : ""}`,
-  view: html`${face(store, name)}<span class="name" dir="auto">${name}</span>`,
+  view: html`${presenceAvatar(store, name)}<span class="name" dir="auto">${name}</span>`,
   run: () => openDirect([name]),
 });
 

@@ -9,7 +9,7 @@ import { icon } from "../ui/icons.js";
 import { html, render } from "../ui/render.js";
 import { connectionReporter } from "./connection.js";
 import { showRoomMenu } from "./menus.js";
-import { iconButton, roomSign } from "./parts.js";
+import { iconButton, roomIcon } from "./parts.js";
 import { roomOf, titleOf } from "./rooms.js";
 import { tabDrawer } from "./tab.js";
 
@@ -46,7 +46,7 @@ export function mountHeader(app) {
     const members = memberCount();
     const view = html`
       <div class="place">
-        ${!hidden && roomSign(store, room)}
+        ${!hidden && roomIcon(store, room)}
         <h1 class="title" id="title" dir="auto">${title}</h1>
         ${iconButton({ id: "room-menu", sign: "down", label: "Room options", opens: "menu", run: openMenu, hidden })}
         <button id="to-members" type="button" aria-haspopup="dialog" aria-label="Members ${members}" title="Members"

@@ -1,7 +1,7 @@
 // Everything around the room or page that is shown: sidebar, header, their dialogs, notifications and focus.
 
 import { MENTIONS } from "../state/finder.js";
-import { words } from "../text/words.js";
+import { errorText } from "../text/words.js";
 import { mountBrowse } from "./browse.js";
 import { mountCreate } from "./create.js";
 import { DirectDialog, openDirect } from "./direct.js";
@@ -27,7 +27,7 @@ export function mountFrame(app) {
   app.showSwitcher = (query) => switcher.show(query);
   app.showMentions = () => switcher.show(`${MENTIONS} `);
   app.newDirect = () => direct.show();
-  app.openDirect = (users) => openDirect(app, users).catch((problem) => app.notice(words(problem)));
+  app.openDirect = (users) => openDirect(app, users).catch((problem) => app.notice(errorText(problem)));
   mountTyping(app);
   mountShell(app);
   mountHeader(app);

@@ -4,7 +4,7 @@ import { logOut } from "../pages/account.js";
 import { PAGES } from "../pages/index.js";
 import { read, write } from "../state/storage.js";
 import { byName } from "../text/names.js";
-import { words } from "../text/words.js";
+import { errorText } from "../text/words.js";
 import { showMenu } from "../ui/menu.js";
 import { goTo } from "./parts.js";
 import { hasUnread, roomOf, titleOf } from "./rooms.js";
@@ -22,7 +22,7 @@ const NOTIFIER_LABELS = {
   unavailable: "No notifications in this browser",
 };
 
-export const mayAdminister = ({ account, keeper }) => (account ? account.Role === "admin" : keeper === "here");
+export const mayAdminister = ({ account, guestAdmin }) => (account ? account.Role === "admin" : guestAdmin === "here");
 
 // Resolves to whether the work succeeded, and shows the reason if not.
 async function attempt(app, work) {
@@ -31,7 +31,7 @@ async function attempt(app, work) {
     await work;
     return true;
   } catch (problem) {
-    app.notice(words(problem));
+    app.notice(errorText(problem));
     return false;
   }
 }

@@ -1,11 +1,11 @@
 // What the parts of the frame share.
 
-import { written } from "../text/names.js";
+import { cleanName } from "../text/names.js";
 import { avatar } from "../ui/avatar.js";
 import { element, permalink } from "../ui/element.js";
 import { icon } from "../ui/icons.js";
 import { html, render } from "../ui/render.js";
-import { partnerOf, signOf } from "./rooms.js";
+import { partnerOf, roomIconName } from "./rooms.js";
 
 const SEARCH_AFTER_MS = 150;
 
@@ -14,11 +14,11 @@ export const iconButton = ({ id, sign, label, run, opens = null, hidden = false 
     ?hidden=${hidden} @click=${run}>${icon(sign)}</button>`;
 
 // An avatar with a dot while the person is online.
-export const face = (store, name) =>
+export const presenceAvatar = (store, name) =>
   html`<span class="face ${store.online.has(name) ? "online" : ""}">${avatar(name)}</span>`;
 
-export const roomSign = (store, room) =>
-  partnerOf(store, room) ? face(store, partnerOf(store, room)) : icon(signOf(room));
+export const roomIcon = (store, room) =>
+  partnerOf(store, room) ? presenceAvatar(store, partnerOf(store, room)) : icon(roomIconName(room));
 
 // Adds an empty dialog to the document. A click beside it closes it, and so does losing the right to read.
 export function addDialog(store, id, label) {
@@ -51,6 +51,6 @@ export function roomSearch(session) {
   let timer = 0;
   return (text) => {
     clearTimeout(timer);
-    timer = setTimeout(() => session.findRooms(written(text)), SEARCH_AFTER_MS);
+    timer = setTimeout(() => session.findRooms(cleanName(text)), SEARCH_AFTER_MS);
   };
 }

@@ -1,7 +1,7 @@
 // Two small dialogs about a room: its topic, and the date to jump to. Each `mount…` returns `open(room)`.
 
 import { FormDialog } from "../dialogs/form-dialog.js";
-import { words } from "../text/words.js";
+import { errorText } from "../text/words.js";
 import { goTo } from "./parts.js";
 import { roomOf } from "./rooms.js";
 
@@ -22,7 +22,7 @@ export function mountTopic({ store, chat, notice, find }) {
     fields: (form) => form.field(TOPIC),
     send: ({ text }) => chat.setTopic(room, text.trim()),
     done: () => notice(""),
-    failed: (problem) => notice(words(problem)),
+    failed: (problem) => notice(errorText(problem)),
   });
   store.on("account", () => store.account || dialog.discard());
   return (name) => {
@@ -41,7 +41,7 @@ export function mountJump({ store, chat, notice, find }) {
     fields: (form) => form.field({ name: "day", label: "Date", type: "date", min: "1970-01-02", max: "9999-12-30" }),
     send: ({ day }) => chat.messageAt(room, new Date(`${day}T00:00`)), // with a time, it is local
     done: (_, id) => goTo(store, room, id ?? 0),
-    failed: (problem) => notice(words(problem)),
+    failed: (problem) => notice(errorText(problem)),
   });
   return (name = store.room) => {
     room = name;

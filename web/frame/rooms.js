@@ -1,6 +1,6 @@
 // How rooms are grouped, sorted, ranked and described. Does not know the document.
 
-import { looks, sortedNames } from "../text/names.js";
+import { lookalikeKey, sortedNames } from "../text/names.js";
 
 const COUNT_MAX = 99;
 // A room that is open by its address, but is not in the list.
@@ -9,8 +9,8 @@ const UNLISTED = { unread: 0, mentions: 0, lastID: 0, role: "", joined: false, s
 export const roomOf = (store, name) => store.rooms.get(name) ?? UNLISTED;
 export const isMuted = (room) => room.notify === "nothing";
 export const hasUnread = (room) => Boolean(room.unread || room.some);
-export const signOf = (room) => (room.direct ? "users" : room.role ? "lock" : "hash");
-export const countText = (count, more = false) => Math.min(count, COUNT_MAX) + (more || count > COUNT_MAX ? "+" : "");
+export const roomIconName = (room) => (room.direct ? "users" : room.role ? "lock" : "hash");
+export const badgeText = (count, more = false) => Math.min(count, COUNT_MAX) + (more || count > COUNT_MAX ? "+" : "");
 
 // A direct room is called after the other people in it.
 export function titleOf(store, name) {
@@ -34,8 +34,8 @@ export function describe(title, room, isOnline = false) {
     isOnline && "online",
     role && !direct && "private",
     isMuted(room) && "muted",
-    unread ? `${countText(unread, some)} unread` : some && "unread",
-    mentions && `${countText(mentions)} mention${mentions === 1 ? "" : "s"}`,
+    unread ? `${badgeText(unread, some)} unread` : some && "unread",
+    mentions && `${badgeText(mentions)} mention${mentions === 1 ? "" : "s"}`,
   ];
   return parts.filter(Boolean).join(", ");
 }
@@ -47,8 +47,8 @@ export function sorter(compare) {
   return (names) => {
     const kept = known.filter((name) => names.has(name));
     if (kept.length === known.length && known.length === names.size) return known;
-    const there = new Set(kept);
-    known = [...kept, ...[...names].filter((name) => !there.has(name))].sort(compare);
+    const keptSet = new Set(kept);
+    known = [...kept, ...[...names].filter((name) => !keptSet.has(name))].sort(compare);
     return known;
   };
 }
@@ -71,8 +71,8 @@ export function sections(store, sorted, byActivity) {
 }
 
 // How well a name fits what was typed. Lower is better; Infinity is no match.
-export function fit(name, wanted) {
-  const text = looks(name);
+export function matchRank(name, wanted) {
+  const text = lookalikeKey(name);
   const at = text.indexOf(wanted);
   if (at === 0) return text.length === wanted.length ? 0 : 1;
   if (at > 0) return /[\s._-]/.test(text[at - 1]) ? 2 : 3;

@@ -8,8 +8,10 @@ import { permalink, soon } from "../ui/element.js";
 import { icon } from "../ui/icons.js";
 import { html, keyed, memo, render } from "../ui/render.js";
 import { showMainMenu, showRoomMenu } from "./menus.js";
-import { goTo, iconButton, roomSign } from "./parts.js";
-import { countText, describe, hasUnread, isMuted, partnerOf, roomOf, sections, signOf, sorter, titleOf } from "./rooms.js";
+import { goTo, iconButton, roomIcon } from "./parts.js";
+import {
+  badgeText, describe, hasUnread, isMuted, partnerOf, roomIconName, roomOf, sections, sorter, titleOf,
+} from "./rooms.js";
 
 const STEP = 200; // rows drawn at first, and added whenever the end of the list comes near
 
@@ -139,10 +141,10 @@ function row(store, name, isTabStop, openMenu) {
       <a href=${permalink(name)} class=${isBold(room) ? "has-unread" : isMuted(room) ? "muted" : ""} title=${title}
         tabindex=${isTabStop ? 0 : -1} aria-current=${isCurrent ? "page" : null}
         aria-label=${describe(title, room, isOnline)} data-unread=${unread}>
-        ${signOf(room) === "lock" ? LOCK : roomSign(store, room)}
+        ${roomIconName(room) === "lock" ? LOCK : roomIcon(store, room)}
         <span class="name" dir="auto">${title}</span>
         ${isMuted(room) && icon("bell-off")}
-        <span class="unread">${count > 0 && countText(count)}</span>
+        <span class="unread">${count > 0 && badgeText(count)}</span>
       </a>
       <button class="icon-button" type="button" tabindex="-1" aria-haspopup="menu" aria-label="Options for ${title}"
         @click=${openMenu}>${icon("more")}</button>

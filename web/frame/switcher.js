@@ -185,7 +185,7 @@ export class Switcher {
       ${this.#filters()}
       <div id="switcher-found" role="listbox" aria-label="Results" ?hidden=${!any}
         @mousedown=${(event) => event.preventDefault()}>${groups.map(group)}</div>
-      <p class="note" id="switcher-said" role="status">${this.#status}</p>
+      <p class="note" id="switcher-status" role="status">${this.#status}</p>
       <p class="note keys">
         ${this.#text ? HELP : "Anywhere: Alt+↑ and Alt+↓ change rooms. Add Shift for unread ones."}
       </p>

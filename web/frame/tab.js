@@ -1,6 +1,6 @@
 // The tab's title and icon: the number of unread messages that notify, or a dot for other unread ones.
 
-import { countText, isMuted } from "./rooms.js";
+import { badgeText, isMuted } from "./rooms.js";
 
 // Mentions, direct messages, and all messages of the rooms that are set to notify of them.
 export function urgentCount(store) {
@@ -31,7 +31,7 @@ export function tabDrawer(store) {
   let shown = "";
   return (title) => {
     const count = urgentCount(store);
-    const sign = count ? `(${countText(count)}) ` : store.unread ? "• " : "";
+    const sign = count ? `(${badgeText(count)}) ` : store.unread ? "• " : "";
     if (document.title !== sign + title) document.title = sign + title;
     if (sign === shown) return;
     shown = sign;

@@ -2,7 +2,7 @@
 
 import { element } from "../ui/element.js";
 
-export function typingText(names) {
+function typingText(names) {
   const [first, second] = names.map((name) => `\u2068${name}\u2069`); // isolates right-to-left names
   if (names.length > 2) return "Several people are typing…";
   if (second) return `${first} and ${second} are typing…`;

@@ -3,8 +3,8 @@
 import { FormDialog } from "../dialogs/form-dialog.js";
 import { NewToken } from "../dialogs/token.js";
 import { pictureButtons } from "../files/picture-buttons.js";
-import { written } from "../text/names.js";
-import { endedText, FIRST_ADMIN, roleText, words } from "../text/words.js";
+import { cleanName } from "../text/names.js";
+import { endedText, FIRST_ADMIN, roleText, errorText } from "../text/words.js";
 import { avatar } from "../ui/avatar.js";
 import { dateText, permalink } from "../ui/element.js";
 import { Form, NAME, NEW_PASSWORD } from "../ui/form.js";
@@ -14,7 +14,7 @@ import { SessionList } from "../ui/session-list.js";
 const ABOUT_ACCOUNTS = {
   open: "Anyone can post under any name here. Accounts are only needed for administration.",
   optional: "You can read and post as a guest. With an account, nobody else can use your name.",
-  required: words({ code: "registration_closed" }),
+  required: errorText({ code: "registration_closed" }),
 };
 const FIRST = "You are on the server's own machine, so you can create the administrator, who then adds everyone else.";
 const BARRED = "Log in to read and write messages.";
@@ -75,7 +75,7 @@ export class AccountPage {
         throw problem.code === "login_failed" ? { code: "login_failed_own" } : problem;
       }),
       done: () => {
-        this.#profile.say("Your password was changed. All your other logins have ended.");
+        this.#profile.setStatus("Your password was changed. All your other logins have ended.");
         this.#sessions.load();
       },
       failed,
@@ -100,14 +100,14 @@ export class AccountPage {
 
   async #logIn(form, values) {
     const { store, chat, accounts } = this.#app;
-    const given = { user: written(values.user), password: values.password };
+    const given = { user: cleanName(values.user), password: values.password };
     if (!given.user) return form.reject({ user: "Enter a name." });
     const isTooLong = new TextEncoder().encode(given.user).length > NAME_MAX_BYTES;
-    const errors = isTooLong ? { user: words({ code: "user_too_long" }) } : mismatch(values);
+    const errors = isTooLong ? { user: errorText({ code: "user_too_long" }) } : mismatch(values);
     if (errors) return form.reject(errors);
     return form.run(async () => {
       if (form === this.#register) {
-        await (store.makesFirst ? accounts.create(given.user, given.password, "admin") : chat.register(given));
+        await (store.mayCreateFirstAdmin ? accounts.create(given.user, given.password, "admin") : chat.register(given));
       }
       await chat.login(given);
       // The hidden form may hold a password too.
@@ -125,25 +125,26 @@ export class AccountPage {
   }
 
   #notice() {
-    const { ended, barred, keeper, other, connection, makesFirst } = this.#app.store;
+    const { ended, barred, guestAdmin, other, connection, mayCreateFirstAdmin } = this.#app.store;
     if (ended) return `${endedText(ended, other && connection.node?.host)} ${KEPT}`;
-    if (!barred || makesFirst) return "";
-    return keeper === "elsewhere" ? `This chat needs an account, and has no administrator yet. ${FIRST_ADMIN}` : BARRED;
+    if (!barred || mayCreateFirstAdmin) return "";
+    if (guestAdmin !== "elsewhere") return BARRED;
+    return `This chat needs an account, and has no administrator yet. ${FIRST_ADMIN}`;
   }
 
   #guestView() {
-    const { auth, makesFirst, ended } = this.#app.store;
+    const { auth, mayCreateFirstAdmin, ended } = this.#app.store;
     const [login, register] = [this.#login, this.#register];
-    const mayRegister = auth !== "required" || makesFirst;
-    const registers = mayRegister && (this.#chosen ? this.#chosen === register : makesFirst);
-    const title = makesFirst ? "Create the administrator" : "Create an account";
+    const mayRegister = auth !== "required" || mayCreateFirstAdmin;
+    const registers = mayRegister && (this.#chosen ? this.#chosen === register : mayCreateFirstAdmin);
+    const title = mayCreateFirstAdmin ? "Create the administrator" : "Create an account";
     const toggle = () => {
       this.#chosen = registers ? login : register;
       this.#draw();
       this.#app.find(this.#chosen.id).elements.user.focus();
     };
     return html`
-      <p class=${ended ? "said bad" : "said"} id="account-said" role="status">${this.#notice()}</p>
+      <p class=${ended ? "status-line bad" : "status-line"} id="account-status" role="status">${this.#notice()}</p>
       <div ?hidden=${registers} @input=${() => (this.#chosen = login)}>
         ${login.view((values) => this.#logIn(login, values), html`
           <h2>Log in</h2>
@@ -162,7 +163,7 @@ export class AccountPage {
         `)}
       </div>
       <section class="form">
-        <p class="help" id="register-note">${makesFirst ? FIRST : ABOUT_ACCOUNTS[auth]}</p>
+        <p class="help" id="register-note">${mayCreateFirstAdmin ? FIRST : ABOUT_ACCOUNTS[auth]}</p>
         <button id="account-switch" type="button" ?hidden=${!mayRegister} @click=${toggle}>
           ${registers ? "I already have an account" : title}
         </button>

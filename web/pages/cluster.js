@@ -4,7 +4,7 @@ import { FormDialog } from "../dialogs/form-dialog.js";
 import { isRefusal } from "../state/rights.js";
 import { CLUSTER_LIMITS } from "../text/policy.js";
 import { countText, numberText, sizeText } from "../text/units.js";
-import { words } from "../text/words.js";
+import { errorText } from "../text/words.js";
 import { checkbox, refusalView, rowMenu } from "../ui/controls.js";
 import { Form } from "../ui/form.js";
 import { icon } from "../ui/icons.js";
@@ -121,7 +121,7 @@ export class ClusterPage {
       `,
       send: ({ node, url, learner }) => app.cluster.add(Number(node), url.trim(), Boolean(learner)),
       done: ({ node }) => {
-        this.#form.say(`Node ${node} was added. Start it with --join.`);
+        this.#form.setStatus(`Node ${node} was added. Start it with --join.`);
         this.#refresh();
       },
       failed: (problem) => this.#form.fail(problem),
@@ -187,7 +187,9 @@ export class ClusterPage {
     const { status, problem } = this.#found;
     if (problem && isRefusal(problem)) return refusalView("cluster", problem);
     return html`
-      <p class="said bad" id="cluster-stale" role="status">${problem && `Not up to date. ${words(problem)}`}</p>
+      <p class="status-line bad" id="cluster-stale" role="status">
+        ${problem && `Not up to date. ${errorText(problem)}`}
+      </p>
       ${status ? this.#statusView(status) : html`<p class="help">Loading…</p>`}
     `;
   }

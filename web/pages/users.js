@@ -3,9 +3,9 @@
 import { Dialog } from "../dialogs/dialog.js";
 import { FormDialog } from "../dialogs/form-dialog.js";
 import { isRefusal } from "../state/rights.js";
-import { written } from "../text/names.js";
+import { cleanName } from "../text/names.js";
 import { numberText } from "../text/units.js";
-import { roleText, words } from "../text/words.js";
+import { roleText, errorText } from "../text/words.js";
 import { avatar } from "../ui/avatar.js";
 import { checkbox, refusalView, rowMenu, searchField } from "../ui/controls.js";
 import { dateText, fullText } from "../ui/element.js";
@@ -94,10 +94,10 @@ export class UsersPage {
       title: "Add a user",
       yes: "Add",
       fields: (form) => [form.field(NAME), form.field(NEW_PASSWORD), checkbox("admin", "Make them an administrator")],
-      check: ({ user }) => !written(user) && { user: "Enter a name." },
-      send: ({ user, password, admin }) => app.accounts.create(written(user), password, admin ? "admin" : "member"),
+      check: ({ user }) => !cleanName(user) && { user: "Enter a name." },
+      send: ({ user, password, admin }) => app.accounts.create(cleanName(user), password, admin ? "admin" : "member"),
       done: ({ user }) => {
-        this.#form.say(`${written(user)} can now log in.`);
+        this.#form.setStatus(`${cleanName(user)} can now log in.`);
         this.#load();
       },
       failed: (problem) => this.#form.fail(problem),
@@ -126,7 +126,7 @@ export class UsersPage {
   async #load() {
     this.#loading.abort();
     const { signal } = (this.#loading = new AbortController());
-    const query = written(this.#query);
+    const query = cleanName(this.#query);
     const found = await this.#app.accounts.search(query, this.#limit, signal).then(
       (page) => ({ ...page, query }),
       (problem) => ({ ...this.#found, problem }),
@@ -171,15 +171,15 @@ export class UsersPage {
     if (problem && isRefusal(problem)) return refusalView("users", problem);
     const none = query ? `No user matches “${query}”.` : "There are no users yet.";
     return html`<div id="users-open">
-      ${users && !this.#app.store.account && html`<p class="said" id="users-first">${NO_ADMIN}</p>`}
+      ${users && !this.#app.store.account && html`<p class="status-line" id="users-first">${NO_ADMIN}</p>`}
       <div class="section-head">
         ${searchField("find-user", "Find by name", this.#query, (text) => this.#search(text))}
         <button class="yes" id="to-add-user" type="button" aria-haspopup="dialog"
           @click=${() => this.#adding.show()}>${icon("plus")}Add user</button>
       </div>
       ${this.#form.status()}
-      ${problem && html`<p class="said bad" role="alert">
-        ${words(problem)} <button type="button" @click=${() => this.#load()}>Try again</button>
+      ${problem && html`<p class="status-line bad" role="alert">
+        ${errorText(problem)} <button type="button" @click=${() => this.#load()}>Try again</button>
       </p>`}
       <table class="listing" aria-label="Users" ?hidden=${!users?.length}>
         <thead>

@@ -3,7 +3,7 @@
 import { partnerOf, roomOf } from "../frame/rooms.js";
 import { messageRights } from "../state/rights.js";
 import { excerpt } from "../text/excerpt.js";
-import { words } from "../text/words.js";
+import { errorText } from "../text/words.js";
 import { permalink } from "../ui/element.js";
 import { showMenu } from "../ui/menu.js";
 import { reactionText } from "./conversation.js";
@@ -26,8 +26,8 @@ export class MessageActions {
   }
 
   #rights(message) {
-    const { account, auth, keeper, name, rooms } = this.#app.store;
-    return messageRights({ account, auth, keeper, name, rooms, room: this.#timeline.room }, message);
+    const { account, auth, guestAdmin, name, rooms } = this.#app.store;
+    return messageRights({ account, auth, guestAdmin, name, rooms, room: this.#timeline.room }, message);
   }
 
   mayEdit(message) {
@@ -152,7 +152,7 @@ export class MessageActions {
   }
 
   #markUnread(room, { ID }) {
-    this.#app.session.markUnread(room, ID).catch((problem) => this.#view.showError(words(problem)));
+    this.#app.session.markUnread(room, ID).catch((problem) => this.#view.showError(errorText(problem)));
   }
 
   async #delete(room, message) {

@@ -2,7 +2,7 @@
 // The log is not a live region itself, because its rows also hold times and buttons.
 
 import { plainText } from "../text/markdown.js";
-import { words } from "../text/words.js";
+import { errorText } from "../text/words.js";
 import { element, soon } from "../ui/element.js";
 
 const EACH_MAX = 5; // more at once are only counted
@@ -10,18 +10,19 @@ const TEXT_MAX = 600; // characters
 const CLEAR_MS = 10_000; // after that, someone reading the page finds each message only in the log
 
 // openThread(): the ID of the thread beside the room, if there is one.
-export function mountAloud(store, find, openThread = () => null) {
+export function mountAnnouncer(store, find, openThread = () => null) {
   const region = find("aloud");
   let known = new Set(); // IDs of the loaded messages
   let failed = new Set([...store.outbox.values()].filter(({ state }) => state === "failed").map(({ key }) => key));
-  let news = [];
+  let arrived = [];
   let problems = [];
   let clear = 0;
 
-  const say = soon(() => {
+  const announce = soon(() => {
     const each = ({ User, Message }) => `${User}: ${plainText(Message).slice(0, TEXT_MAX)}`;
-    const lines = [...(news.length > EACH_MAX ? [`${news.length} new messages`] : news.map(each)), ...problems];
-    news = [];
+    const lines = arrived.length > EACH_MAX ? [`${arrived.length} new messages`] : arrived.map(each);
+    lines.push(...problems);
+    arrived = [];
     problems = [];
     if (!lines.length) return;
     region.replaceChildren(...lines.map((text) => element("p", { text })));
@@ -30,29 +31,29 @@ export function mountAloud(store, find, openThread = () => null) {
   });
 
   store.on("room", () => {
-    news = [];
+    arrived = [];
     problems = [];
   });
   store.timeline.on(({ history }) => {
     const { messages } = store.timeline.window;
     if (!history && store.shown === "room") {
-      news.push(...messages.filter(({ ID, User }) => !known.has(ID) && User !== store.name));
-      if (news.length) say();
+      arrived.push(...messages.filter(({ ID, User }) => !known.has(ID) && User !== store.name));
+      if (arrived.length) announce();
     }
     known = new Set(messages.map(({ ID }) => ID));
   });
   // While the room shows older messages, a new reply appears only in its thread.
   store.on("arrived", ({ message, own }) => {
     if (own || message.Thread !== openThread() || known.has(message.ID)) return;
-    news.push(message);
-    say();
+    arrived.push(message);
+    announce();
   });
   store.on("outbox", () => {
     const entries = [...store.outbox.values()].filter(({ state }) => state === "failed");
     for (const { key, room, problem } of entries) {
       if (failed.has(key) || room !== store.room) continue;
-      problems.push(`Not sent. ${problem ? words(problem) : ""}`);
-      say();
+      problems.push(`Not sent. ${problem ? errorText(problem) : ""}`);
+      announce();
     }
     failed = new Set(entries.map(({ key }) => key));
   });

@@ -3,10 +3,10 @@
 
 import { Tray } from "../files/tray.js";
 import { titleOf } from "../frame/rooms.js";
-import { keepDraft, keepEdit, keepReply, readDraft, readEdit, readReply } from "../state/drafts.js";
+import { writeDraft, writeEdit, writeReply, readDraft, readEdit, readReply } from "../state/drafts.js";
 import { messageRights } from "../state/rights.js";
-import { written } from "../text/names.js";
-import { endedText, words } from "../text/words.js";
+import { cleanName } from "../text/names.js";
+import { endedText, errorText } from "../text/words.js";
 import { element, soon } from "../ui/element.js";
 import { icon } from "../ui/icons.js";
 import { isComposed } from "../ui/keys.js";
@@ -165,7 +165,7 @@ export class Composer {
     const follow = () => this.#followPlace();
     const draw = () => this.#draw();
     // The field has no height while another page is shown, and needs another once a phone is turned.
-    const resizes = new ResizeObserver(soon(() => this.#fit()));
+    const resizes = new ResizeObserver(soon(() => this.#resize()));
     resizes.observe(this.#form);
     this.#cleanups = [
       () => resizes.disconnect(),
@@ -209,9 +209,9 @@ export class Composer {
     clearTimeout(this.#persistTimer);
     this.#persistTimer = 0;
     if (!this.#room) return;
-    keepDraft(this.#owner, this.#place, this.#draft);
-    keepReply(this.#owner, this.#place, this.#reply);
-    keepEdit(this.#owner, this.#place, this.#edit);
+    writeDraft(this.#owner, this.#place, this.#draft);
+    writeReply(this.#owner, this.#place, this.#reply);
+    writeEdit(this.#owner, this.#place, this.#edit);
   }
 
   // Only after typing: an idle tab must not overwrite the draft of another.
@@ -231,11 +231,11 @@ export class Composer {
     this.#completion.reset();
     this.#persist();
     this.showError("");
-    this.#fit();
+    this.#resize();
     for (const listener of this.#editListeners) listener();
   }
 
-  #fit() {
+  #resize() {
     const { style, parentElement: box } = this.#field;
     // The box keeps its height during the measurement. Otherwise the messages above would scroll.
     box.style.minHeight = `${box.offsetHeight}px`;
@@ -273,7 +273,7 @@ export class Composer {
         ${!this.#edit && this.tray.view()}
         <input class="guest-name" id="${prefix}user" name="user" maxlength=${NAME_MAX_BYTES} dir="auto"
           aria-label="Your name" placeholder="Your name" .value=${store.user} ?hidden=${!isGuest}
-          @change=${({ target }) => store.setUser(written(target.value))} />
+          @change=${({ target }) => store.setUser(cleanName(target.value))} />
         ${!this.#edit && this.tray.button()}
         <textarea id="${prefix}message" name="message" rows="1" dir="auto"
           placeholder=${thread ? "Reply in thread" : `Message ${sign}${title}`}
@@ -331,7 +331,7 @@ export class Composer {
     if (!this.#edit && this.#draft) this.#store.changed("typed", this.#room);
     this.#completion.update(this.#text.slice(0, this.#field.selectionEnd));
     this.showError("");
-    this.#fit();
+    this.#resize();
     // Only when it is typed, so that pasting and undoing leave a name as it is.
     if (data === ":") this.#completion.finishEmoji();
   }
@@ -381,7 +381,7 @@ export class Composer {
 
   #join() {
     if (!this.#touch.matches) this.focus();
-    this.#session.setRoom(this.#room, { Joined: true }).catch((problem) => this.showError(words(problem)));
+    this.#session.setRoom(this.#room, { Joined: true }).catch((problem) => this.showError(errorText(problem)));
   }
 
   #submit() {
@@ -408,7 +408,7 @@ export class Composer {
   }
 
   #acceptGuestName() {
-    const name = written(this.#nameField.value);
+    const name = cleanName(this.#nameField.value);
     if (name && byteLength(name) <= NAME_MAX_BYTES) {
       this.#store.setUser(name);
       return true;
@@ -429,7 +429,7 @@ export class Composer {
     this.#saving = null;
     // Meanwhile the user may have typed on, or gone to another room.
     const isSaved = (edit) => !why && edit?.id === id && edit.text === text;
-    if (isSaved(readEdit(owner, place))) keepEdit(owner, place, null);
+    if (isSaved(readEdit(owner, place))) writeEdit(owner, place, null);
     if (isSaved(this.#edit)) this.endEdit();
     else if (why) this.showError(`Your edit was not saved. ${why}`);
     else if (this.editedID === id) this.#edit = { ...this.#edit, original: text };

@@ -5,7 +5,7 @@ import { titleOf } from "../frame/rooms.js";
 import { teamName } from "../team/brand.js";
 import { icon } from "../ui/icons.js";
 import { html, render } from "../ui/render.js";
-import { mountAloud } from "./aloud.js";
+import { mountAnnouncer } from "./aloud.js";
 import { Composer } from "./composer.js";
 import { SideView } from "./side.js";
 import { RoomView } from "./view.js";
@@ -16,7 +16,7 @@ export function mountRoom(app) {
   const composer = new Composer(page, app, store.timeline);
   const view = new RoomView(page, app, store.timeline, { composer, empty: () => welcome(app) });
   render(html`<div class="hidden" id="aloud" aria-live="polite" aria-relevant="additions"></div>`, page);
-  mountAloud(store, find, () => app.beside.shown);
+  mountAnnouncer(store, find, () => app.beside.shown);
   app.beside = new SideView(page, app, view);
   const composerAt = (target) => (target.closest?.(".beside") && app.beside.composer) || composer;
   acceptDrops(app, composerAt);

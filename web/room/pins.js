@@ -4,7 +4,7 @@ import { Pins } from "../state/pins.js";
 import { briefText, element, fullText } from "../ui/element.js";
 import { icon } from "../ui/icons.js";
 import { html, keyed, render } from "../ui/render.js";
-import { content } from "./rows.js";
+import { messageContent } from "./rows.js";
 import { keepingFocus } from "./walk.js";
 
 export const pinsButton = ({ store, beside }) => html`
@@ -58,7 +58,7 @@ export class PinsView {
     const time = html`<time class="when" datetime=${PostedAt} title=${fullText(posted)}>${briefText(posted)}</time>`;
     return html`
       <li class="message" tabindex="-1">
-        ${content(message, time, false, { me: store.name, rooms: store.rooms })}
+        ${messageContent(message, time, false, { me: store.name, rooms: store.rooms })}
         <p class="delivery">
           <button type="button" @click=${() => beside.showInRoom(ID)}>Show in room</button>
           <button type="button" ?hidden=${!store.account} @click=${() => this.#unpin(ID)}>Unpin</button>

@@ -114,7 +114,7 @@ function foldButton(body) {
 
 // New nodes on each call, so use it inside `memo`. The `mentioned` names are highlighted, `me` most of all.
 // "#name" is a link if `rooms` has that name.
-export function rich(text, { me = "", mentioned = [me], rooms = null } = {}) {
+export function richText(text, { me = "", mentioned = [me], rooms = null } = {}) {
   const context = { me, names: mentioned, mentions: 0, mentionsMe: false, outline: [], rooms };
   const content = drawBlocks(blocks(text), context);
   const className = ONLY_EMOJI.test(text) ? "text only-emoji" : "text";

@@ -2,14 +2,14 @@
 
 import { filesView } from "../files/list.js";
 import { linkCount } from "../text/room-names.js";
-import { words } from "../text/words.js";
+import { errorText } from "../text/words.js";
 import { avatar } from "../ui/avatar.js";
 import { clockText, fullText, permalink } from "../ui/element.js";
 import { icon } from "../ui/icons.js";
 import { html, keyed, memo } from "../ui/render.js";
 import { pinView, quoteView, reactionsView, repliesView } from "./conversation.js";
 import { dayLabel } from "./layout.js";
-import { rich } from "./rich.js";
+import { richText } from "./rich.js";
 
 const OPENS = { more: "menu", react: "dialog" };
 const AUTHOR = ".message > .avatar, .byline > strong";
@@ -19,9 +19,9 @@ const classes = (flags) => Object.keys(flags).filter((name) => flags[name]).join
 const hookIcon = ({ Icon }) => html`<span class="avatar hook" data-initials=${Icon} aria-hidden="true"></span>`;
 
 // A grouped row shows only its time, in the margin. Screen readers still get the name.
-export function content(message, time, grouped, { me, rooms }, quote = null, tabIndex = 0) {
+export function messageContent(message, time, grouped, { me, rooms }, quote = null, tabIndex = 0) {
   const { User, Message, Mentions, Hook } = message;
-  const text = () => rich(Message, { me, mentioned: Mentions, rooms });
+  const text = () => richText(Message, { me, mentioned: Mentions, rooms });
   return html`
     ${!grouped && (Hook?.Icon ? hookIcon(Hook) : avatar(User))}
     <p class=${grouped ? "gutter" : "byline"}>
@@ -69,7 +69,7 @@ function messageRow({ key, message, grouped, quotes }, context) {
       <li class=${classes({ message, grouped, marked, "in-edit": editing, "in-use": inUse })}
         data-key=${key} data-id=${ID} data-quotes=${quotes || null} tabindex="-1" @click=${onClick}>
         ${Pinned && pinView()}
-        ${content(message, time, grouped, context, quote, tabIndex)}
+        ${messageContent(message, time, grouped, context, quote, tabIndex)}
         ${EditedAt && html`<small class="edited" title=${fullText(new Date(EditedAt))}>edited</small>`}
         ${Reactions?.length > 0 && reactionsView(message, me, actions, tabIndex)}
         ${Replies > 0 && !thread && repliesView(message, actions, tabIndex)}
@@ -83,7 +83,7 @@ function unsentRow({ entry, grouped, held, quotes }, context) {
   const { key, state, problem, user, text, local } = entry;
   const quote = quotes > 0 && quoteView(quotes, timeline.quotes.get(quotes), actions, -1);
   const failed = state === "failed";
-  const why = problem ? words(problem) : "";
+  const why = problem ? errorText(problem) : "";
   const progress = entry.waiting ? "Waiting for the upload…" : `Sending…${why && ` ${why} It is tried again.`}`;
   const status = failed ? `Not sent. ${why}` : progress;
   const button = (name, label) => html`
@@ -91,7 +91,7 @@ function unsentRow({ entry, grouped, held, quotes }, context) {
   return html`
     <li class="message pending ${classes({ [state]: true, grouped })}" data-key=${key} data-quotes=${quotes || null}
       tabindex="-1">
-      ${content({ User: user, Message: text, Files: local }, null, grouped, context, quote)}
+      ${messageContent({ User: user, Message: text, Files: local }, null, grouped, context, quote)}
       <p class=${classes({ delivery: true, quiet: !held })}>
         <span class="why">${status}</span>
         ${failed && button("retry", "Try again")}

@@ -1,7 +1,7 @@
 // What the composer offers for "@", "#" and ":". Does not know the document.
 
 import { WORD } from "../state/mentions.js";
-import { looks } from "../text/names.js";
+import { lookalikeKey } from "../text/names.js";
 import { isTaggable } from "../text/room-names.js";
 import { matching } from "../text/search.js";
 import { allEmoji, findEmoji, toned } from "./emoji.js";
@@ -28,8 +28,11 @@ export function unfinished(text) {
 
 // Returns [{ text, name, note }]. The exact name comes first, then names that begin so; else `names` gives the order.
 export function suggestPeople(query, names) {
-  const typed = looks(query);
-  const rank = ({ User }) => Number(looks(User) === typed) + Number(` ${looks(User)}`.includes(` ${typed}`));
+  const typed = lookalikeKey(query);
+  const rank = ({ User }) => {
+    const key = lookalikeKey(User);
+    return Number(key === typed) + Number(` ${key}`.includes(` ${typed}`));
+  };
   const byRank = (a, b) => rank(b) - rank(a);
   const groups = EVERYONE.filter(({ User }) => User.startsWith(typed));
   const people = matching([...new Set(names)].map((User) => ({ User })), query).sort(byRank);

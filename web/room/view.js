@@ -7,7 +7,7 @@ import { MessageActions } from "./actions.js";
 import { layOut, midnight } from "./layout.js";
 import { onLongPress } from "./long-press.js";
 import { daysView } from "./rows.js";
-import { keepingFocus, step } from "./walk.js";
+import { keepingFocus, moveFocus } from "./walk.js";
 
 const END_PX = 40; // this close to the end counts as the end
 const FAR_PX = 300; // from here on, a button leads back to the end
@@ -367,7 +367,7 @@ export class RoomView {
     if (key === "Tab") this.#draw();
     if (event.altKey || (target !== this.#scroll && !target.matches(".message, [data-act], .when"))) return;
     if (key === "ArrowUp" || key === "ArrowDown") {
-      if (!step(this.#scroll, target.closest(".message"), key === "ArrowUp")) return;
+      if (!moveFocus(this.#scroll, target.closest(".message"), key === "ArrowUp")) return;
       this.#updateFollowing();
     } else if (key === "End" || key === "Escape") {
       if (key === "Escape") this.#options.composer?.focus();

@@ -14,7 +14,7 @@ export function firstStop(rows, { top, bottom }, up) {
 }
 
 // Focuses the row above or below `from`, or one in view if that is null. Returns whether there was one.
-export function step(scroll, from, up) {
+export function moveFocus(scroll, from, up) {
   const rows = [...scroll.querySelectorAll(".message")];
   const at = rows.indexOf(from);
   const next = at < 0 ? firstStop(rows, scroll.getBoundingClientRect(), up) : rows[at + (up ? -1 : 1)];

@@ -1,6 +1,6 @@
 // Sends the user's reactions and pins. The stream reports their results. Does not know the document.
 
-import { words } from "../text/words.js";
+import { errorText } from "../text/words.js";
 
 const ATTEMPTS_MAX = 8; // enough for an election
 const RETRY_MS = 700;
@@ -54,11 +54,11 @@ export class Conversation {
         await request();
         return "";
       } catch (problem) {
-        if (!problem.passing || attempt === ATTEMPTS_MAX) return words(problem);
+        if (!problem.passing || attempt === ATTEMPTS_MAX) return errorText(problem);
       }
       await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
     }
-    return words({ code: "token_invalid" });
+    return errorText({ code: "token_invalid" });
   }
 
   // Behind a proxy without WebSockets, no frame tells the result.

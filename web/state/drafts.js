@@ -13,7 +13,7 @@ export function readDraft(owner, room) {
   return [...keys].map((key) => read(key, "")).filter(Boolean).join("\n");
 }
 
-export function keepDraft(owner, room, text) {
+export function writeDraft(owner, room, text) {
   write(draftKey(0, room), null);
   write(draftKey(owner, room), text || null);
 }
@@ -24,7 +24,7 @@ export function readEdit(owner, room) {
   return Number.isInteger(edit?.id) && typeof edit.text === "string" ? edit : null;
 }
 
-export function keepEdit(owner, room, edit) {
+export function writeEdit(owner, room, edit) {
   write(editKey(owner, room), edit);
 }
 
@@ -34,7 +34,7 @@ export function readReply(owner, room) {
   return Number.isInteger(reply?.replyTo) ? reply : null;
 }
 
-export function keepReply(owner, room, reply) {
+export function writeReply(owner, room, reply) {
   write(replyKey(0, room), null);
   write(replyKey(owner, room), reply);
 }

@@ -2,12 +2,12 @@
 
 import { AccountsApi } from "../api/accounts.js";
 import { RaftChat } from "../raftchat.js";
-import { heir, StoredOutbox } from "./outbox.js";
+import { orphanAdopter, StoredOutbox } from "./outbox.js";
 import { Owner, storedOwner } from "./owner.js";
 import { followPresence, followTopics } from "./presence.js";
 import { ReadMarks } from "./read-marks.js";
 import { Readiness } from "./readiness.js";
-import { guestsKeep } from "./rights.js";
+import { guestAdminScope } from "./rights.js";
 import { Session } from "./session.js";
 import { read, storedAs, write } from "./storage.js";
 import { Store } from "./store.js";
@@ -34,11 +34,11 @@ export class Engine {
     const streamed = { me: true, team: true, pictures: true, presence: true, conversation: true, heartbeat: HEARTBEAT_S };
     this.chat = new RaftChat({ nodes: [base], outbox, home: base, ...streamed });
     this.store = new Store({ user: read("user", ""), owner: storedOwner() });
-    this.session = new Session(this.store, this.chat, new ReadMarks(), () => this.#readiness.doubt());
+    this.session = new Session(this.store, this.chat, new ReadMarks(), () => this.#readiness.checkReady());
     this.#base = base;
     this.#page = page;
     this.#owner = new Owner(this.store, this.chat, outbox);
-    this.#takeOver = heir(outbox, this.chat, (other) => tabs.isOpen(other));
+    this.#takeOver = orphanAdopter(outbox, this.chat, (other) => tabs.isOpen(other));
     this.#readiness = new Readiness(() => this.#isReady(), (ready) => this.session.setReady(ready));
     this.#followStream();
     followPresence(this.store, this.chat);
@@ -58,7 +58,7 @@ export class Engine {
     store.setAuth(Auth);
     this.#takeOver();
     identified.then((account) => {
-      if (!store.barred) this.#findKeeper();
+      if (!store.barred) this.#findGuestAdmin();
       if (account === null && wasAccount) write("login", 0);
     });
     const since = await Promise.race([session.start(identified, wasAccount), timeout]);
@@ -77,7 +77,7 @@ export class Engine {
     chat.on("myroom", (record, index) => session.recordChanged(record, index));
     chat.on("reset", (reset) => session.reset(reset));
     chat.on("hello", (hello) => {
-      if (!hello.Ready) this.#readiness.doubt();
+      if (!hello.Ready) this.#readiness.checkReady();
       session.opened(hello);
       this.#takeOver();
       // A resumed stream does not repeat a change of role.
@@ -96,13 +96,13 @@ export class Engine {
     chat.on("account", (account, problem) => {
       session.accountChanged(account, problem);
       this.#owner.changed();
-      this.#findKeeper();
+      this.#findGuestAdmin();
       // Tabs share the cookie: this makes the others ask who they are now.
       write("login", account?.ID ?? 0);
     });
     chat.on("login", () => {
       session.bar();
-      this.#findKeeper();
+      this.#findGuestAdmin();
     });
     store.on("user", () => write("user", store.user));
     store.on("logout", () => this.#owner.leave());
@@ -123,7 +123,7 @@ export class Engine {
     // A machine that wakes up fires any of online, focus and visibilitychange.
     page.addEventListener("online", () => chat.wake(true));
     // Asked, not assumed: a node on the same machine needs no network.
-    page.addEventListener("offline", () => this.#readiness.doubt());
+    page.addEventListener("offline", () => this.#readiness.checkReady());
     page.addEventListener("focus", () => chat.wake());
     page.addEventListener("pagehide", () => session.leave());
     page.document.addEventListener("visibilitychange", () => {
@@ -148,10 +148,10 @@ export class Engine {
   }
 
   // Guests can administer only on a node's own machine. Elsewhere that matters only to those who cannot get in.
-  async #findKeeper() {
+  async #findGuestAdmin() {
     const { chat, store } = this;
     const isNear = /^(localhost|127\..*|\[::1\])$/.test(this.#base.hostname);
-    const keeper = !store.account && (isNear || store.barred) ? await guestsKeep(new AccountsApi(chat)) : "";
-    store.setKeeper(store.account ? "" : keeper);
+    const guestAdmin = !store.account && (isNear || store.barred) ? await guestAdminScope(new AccountsApi(chat)) : "";
+    store.setGuestAdmin(store.account ? "" : guestAdmin);
   }
 }

@@ -1,7 +1,7 @@
 // Asks the server for the people and messages that fit a text, once the typing pauses. Does not know the document.
 
-import { written } from "../text/names.js";
-import { words } from "../text/words.js";
+import { cleanName } from "../text/names.js";
+import { errorText } from "../text/words.js";
 
 export const MENTIONS = "mentions:me";
 export const HERE = "in:."; // the open direct room, whose name is random. No room is called "."
@@ -68,7 +68,7 @@ export class Finder {
     const page = query === MENTIONS ? chat.mentions(options) : chat.search(query, options);
     const failed = (problem) => {
       // Older nodes take /search for the name of a room.
-      const text = words(problem.status === 404 ? { code: "upgrade_pending" } : problem);
+      const text = errorText(problem.status === 404 ? { code: "upgrade_pending" } : problem);
       return { results: [], next: this.next, problem: text };
     };
     const [people, { results, next, problem = "" }] = await Promise.all([asked, page.catch(failed)]);
@@ -80,7 +80,7 @@ export class Finder {
   async #findPeople() {
     const { store, accounts } = this.#app;
     if (!store.mayDirect || this.#text.includes(":")) return [];
-    const found = await accounts.people(written(this.#text).replace(/^@/, ""), PEOPLE_MAX).catch(() => []);
+    const found = await accounts.people(cleanName(this.#text).replace(/^@/, ""), PEOPLE_MAX).catch(() => []);
     return found.map(({ User }) => User).filter((name) => name !== store.name);
   }
 }

@@ -1,7 +1,7 @@
 // Loads a timeline's messages: the first page, more at either end, and what was missed. Does not know the document.
 
 import { Problem } from "../raftchat.js";
-import { words } from "../text/words.js";
+import { errorText } from "../text/words.js";
 
 const PAGE = 60;
 const PAGE_ON_THE_WAY = 100; // while somebody scrolls
@@ -114,7 +114,7 @@ export class History {
     } catch (problem) {
       if (isStale()) return;
       wanted.done = null;
-      timeline.fail(words(problem), problem.status === 400 || problem.status === 422);
+      timeline.fail(errorText(problem), problem.status === 400 || problem.status === 422);
       if (problem.passing) this.#retry = setTimeout(() => isStale() || this.loadAgain(), RETRY_MS);
     }
   }
@@ -195,7 +195,7 @@ export class History {
       if (generation !== window.generation || quietly) return null;
       const again = () => generation === window.generation && this.catchUp();
       if (problem.passing) this.#retry = setTimeout(again, RETRY_MS);
-      else timeline.fail(words(problem));
+      else timeline.fail(errorText(problem));
       return null;
     }
   }
@@ -299,7 +299,7 @@ export class History {
     } catch (problem) {
       // Scrolling asks again. The connection's state shows the failure.
       setTimeout(() => generation === window.generation && (timeline.loading = false), RETRY_MS);
-      if (!problem.passing && generation === window.generation) timeline.fail(words(problem));
+      if (!problem.passing && generation === window.generation) timeline.fail(errorText(problem));
     }
   }
 

@@ -73,6 +73,6 @@ export class StoredOutbox {
 }
 
 // Returns a function that makes `chat` adopt the entries of closed tabs. isOpen: see `Tabs`.
-export function heir(outbox, chat, isOpen) {
+export function orphanAdopter(outbox, chat, isOpen) {
   return coalesced(async () => chat.adopt(await outbox.orphans(isOpen)));
 }

@@ -1,6 +1,6 @@
 // The pinned messages of the open room, kept up to date while a view shows them. Does not know the document.
 
-import { words } from "../text/words.js";
+import { errorText } from "../text/words.js";
 import { coalesced } from "./coalesce.js";
 
 const RETRY_MS = 2000;
@@ -59,7 +59,7 @@ export class Pins {
       this.problem = "";
     } catch (problem) {
       // A room exists only with its first message.
-      this.problem = problem.code === "room_not_found" ? "" : words(problem);
+      this.problem = problem.code === "room_not_found" ? "" : errorText(problem);
       if (problem.passing) this.#retry = setTimeout(this.#load, RETRY_MS);
       else this.messages = [];
     }

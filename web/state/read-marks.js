@@ -43,7 +43,7 @@ export class ReadMarks {
     this.refresh();
     this.#rooms.set(room, id);
     this.#lowered += 1;
-    this.#keep();
+    this.#save();
   }
 
   // 0: nobody has read there yet.
@@ -67,7 +67,7 @@ export class ReadMarks {
       this.#rooms.delete(oldest);
       this.#from = Math.max(this.#from, covered);
     }
-    this.#keep();
+    this.#save();
   }
 
   // Notes the cluster's epoch (0: unknown) and log index.
@@ -79,7 +79,7 @@ export class ReadMarks {
       this.#epoch = epoch;
     }
     this.#from ||= index;
-    if ([this.#epoch, this.#from].join() !== before) this.#keep();
+    if ([this.#epoch, this.#from].join() !== before) this.#save();
   }
 
   // Drops the marks of another epoch, unless another tab has done so.
@@ -88,7 +88,7 @@ export class ReadMarks {
     if (epoch === this.#epoch) return;
     this.#forget();
     this.#epoch = epoch;
-    this.#keep();
+    this.#save();
   }
 
   // Another tab may have stored something.
@@ -110,7 +110,7 @@ export class ReadMarks {
     this.#rooms.clear();
   }
 
-  #keep() {
+  #save() {
     write(this.#name, { epoch: this.#epoch, from: this.#from, lowered: this.#lowered, rooms: [...this.#rooms] });
     this.#text = readText(this.#name);
   }

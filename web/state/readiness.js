@@ -14,17 +14,17 @@ export class Readiness {
   }
 
   // Something went wrong, or a connection is new: ask until the node says that it is ready.
-  async doubt() {
+  async checkReady() {
     if (this.#asking) return;
     this.#asking = true;
-    while (!(await this.#told())) {
+    while (!(await this.#poll())) {
       // Jitter, so that the clients of a cluster without a leader do not all ask at once.
       await new Promise((resolve) => setTimeout(resolve, AGAIN_MS * (0.5 + Math.random() / 2)));
     }
     this.#asking = false;
   }
 
-  async #told() {
+  async #poll() {
     const ready = await this.#ask();
     this.#changed(ready);
     return ready;

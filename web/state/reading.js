@@ -3,14 +3,14 @@
 const LOCAL = { consistency: "local" };
 
 // Returns a function that runs `call(freshness)`. A node that may have no leader is read locally, to avoid waiting.
-// doubt(): a request failed, so the node may not be ready.
-export function reader(store, doubt) {
+// checkReady(): a request failed, so the node may not be ready.
+export function reader(store, checkReady) {
   return async (call) => {
     if (!store.ready) return call(LOCAL);
     try {
       return await call({});
     } catch (problem) {
-      if (problem.status === 0 || problem.status >= 500) doubt();
+      if (problem.status === 0 || problem.status >= 500) checkReady();
       if (!problem.passing) throw problem;
       return call(LOCAL);
     }

@@ -1,7 +1,7 @@
 // Predicts what a person may do, so that the page can explain a refusal beforehand. The server still decides.
 
 import { messagesText, sizeText } from "../text/units.js";
-import { words } from "../text/words.js";
+import { errorText } from "../text/words.js";
 
 export const isRefusal = ({ status }) => status === 401 || status === 403;
 
@@ -17,7 +17,7 @@ async function unlessRefused(asked) {
 
 // Loads { facts, keep, refusal } through a RoomApi. `keep` is the room's retention policy, or null with a `refusal`.
 // Whoever may read that policy may also change it and delete the room.
-export async function standing(api, room) {
+export async function loadRoomAccess(api, room) {
   const { answer: keep, refusal } = await unlessRefused(api.policy(room));
   let facts = await api.facts(room);
   // Administrators see other people's private rooms only on request.
@@ -30,10 +30,10 @@ export async function standing(api, room) {
 export function rights({ auth, account }, { facts, refusal }) {
   const isPrivate = Boolean(facts?.Private);
   const role = facts?.Role ?? "";
-  const keep = refusal ? words(refusal) : "";
+  const keep = refusal ? errorText(refusal) : "";
   const open = () => {
-    if (auth === "open") return words({ code: "auth_open" });
-    return keep || (facts.FirstID ? words({ code: "room_not_empty" }) : "");
+    if (auth === "open") return errorText({ code: "auth_open" });
+    return keep || (facts.FirstID ? errorText({ code: "room_not_empty" }) : "");
   };
   // The error code that the server would answer.
   const makePrivate = () => {
@@ -45,7 +45,7 @@ export function rights({ auth, account }, { facts, refusal }) {
   return {
     isPrivate,
     role,
-    makePrivate: refused && words({ code: refused }),
+    makePrivate: refused && errorText({ code: refused }),
     open: isPrivate ? open() : "",
     members: isPrivate && !role ? keep : "",
     keep,
@@ -55,15 +55,15 @@ export function rights({ auth, account }, { facts, refusal }) {
 
 // { edit, delete } for a message in `room`. Names prove nothing for guests or with --auth open. A message older than
 // the account belongs to an earlier user of the name.
-export function messageRights({ account, auth, keeper, name, room, rooms }, { ID, User }) {
-  if (!account) return { edit: false, delete: keeper === "here" && User === name };
+export function messageRights({ account, auth, guestAdmin, name, room, rooms }, { ID, User }) {
+  if (!account) return { edit: false, delete: guestAdmin === "here" && User === name };
   const own = auth !== "open" && User === name && ID > account.ID;
   return { edit: own, delete: own || account.Role === "admin" || rooms.get(room)?.role === "owner" };
 }
 
 // Where guests may administer while there is no administrator: "here", "elsewhere" (only on the node's machine),
 // or "" (nowhere, or unknown). api: AccountsApi.
-export async function guestsKeep(api) {
+export async function guestAdminScope(api) {
   try {
     await api.users(null, 1);
     return "here";

@@ -47,7 +47,7 @@ export class RoomChanges {
       this.#rooms.set(room, merged);
       if (this.#rooms.size > ROOMS_MAX) this.#rooms.delete(this.#rooms.keys().next().value);
     }
-    this.#keep();
+    this.#save();
     this.#sendAll();
   }
 
@@ -66,7 +66,7 @@ export class RoomChanges {
     if (!epoch || epoch === this.#epoch) return;
     for (const [room, { ReadID }] of this.#epoch ? this.#rooms : []) this.#remove(room, { ReadID });
     this.#epoch = epoch;
-    this.#keep();
+    this.#save();
   }
 
   resume() {
@@ -115,7 +115,7 @@ export class RoomChanges {
       this.#failures = 0;
       this.refresh();
       this.#remove(room, change);
-      this.#keep();
+      this.#save();
       this.#settled(room, answer, problem);
       this.#sendAll();
       return problem;
@@ -142,7 +142,7 @@ export class RoomChanges {
     else this.#rooms.delete(room);
   }
 
-  #keep() {
+  #save() {
     write(this.#name, this.#rooms.size ? { epoch: this.#epoch, rooms: [...this.#rooms] } : null);
     this.#text = readText(this.#name);
   }

@@ -1,6 +1,6 @@
 // Loads the room list, page by page: an account's from /me/rooms, else from /rooms. Does not know the document.
 
-import { plain } from "../text/names.js";
+import { asciiPunctuated } from "../text/names.js";
 import { isUnsupported } from "./room-changes.js";
 
 const RETRY_MS = 2000;
@@ -111,10 +111,10 @@ export class RoomList {
     try {
       const page = await this.#fetch(after ? { after } : {});
       const last = page.rooms.at(-1)?.Name ?? "";
-      const there = new Set(page.rooms.map(({ Name }) => Name));
+      const inPage = new Set(page.rooms.map(({ Name }) => Name));
       // A room that was listed before, and would be in this page, is gone. Code points are how the server sorts.
       const isHere = (name) => byCodePoints(name, after) > 0 && (!page.more || byCodePoints(name, last) < 0);
-      for (const name of before) if (!there.has(name) && isHere(name)) store.rooms.delete(name);
+      for (const name of before) if (!inPage.has(name) && isHere(name)) store.rooms.delete(name);
       if (!after) [this.index, this.isOnePage] = [page.index, !page.more];
       this.#take(page);
       const loaded = count + page.rooms.length;
@@ -151,7 +151,7 @@ export class RoomList {
   // Tries several spellings, because the server compares exactly.
   async find(text) {
     if (this.#store.roomsAfter === null || !text) return;
-    const spellings = new Set([text, text.normalize("NFD"), text.toLowerCase(), plain(text)]);
+    const spellings = new Set([text, text.normalize("NFD"), text.toLowerCase(), asciiPunctuated(text)]);
     await Promise.all([...spellings].map((prefix) => this.#findInto({ prefix, limit: 100 })));
   }
 

@@ -3,14 +3,14 @@
 import { coalesced } from "./coalesce.js";
 import { Conversation } from "./conversation.js";
 import { History } from "./history.js";
-import { meant, written } from "../text/names.js";
+import { resolveName, cleanName } from "../text/names.js";
 import { Recount } from "./recount.js";
 import { isUnsupported } from "./room-changes.js";
 import { reader } from "./reading.js";
 import { RoomList } from "./room-list.js";
 import { Timeline } from "./timeline.js";
 import { Unread } from "./unread.js";
-import { words } from "../text/words.js";
+import { errorText } from "../text/words.js";
 
 const NEWS_MS = 15 * 60_000; // older messages cause no notification
 
@@ -18,30 +18,30 @@ export class Session {
   #store;
   #chat;
   #unread;
-  #doubt;
+  #checkReady;
   #now;
   #history;
   #timelines = new Set();
   #list;
   #isFirstStream = true;
   #emptied = new Set(); // rooms whose timelines must be loaded again
-  #doubted = ""; // the room that was opened, until it is known whether there is one of that name
+  #unverifiedRoom = ""; // the room that was opened, until it is known whether there is one of that name
   #posted = new Set(); // IDs of posts from this tab that the stream has not brought yet
   // Others may change rooms at any rate, so these reloads run one at a time.
-  #listAnew = coalesced(() => this.loadRooms());
-  #loadAnew = coalesced(() => {
+  #reloadRooms = coalesced(() => this.loadRooms());
+  #reloadEmptied = coalesced(() => {
     const timelines = this.#inUse.filter(({ room }) => this.#emptied.has(room));
     this.#emptied.clear();
     return Promise.all(timelines.map(({ history }) => history.load(0)));
   });
 
-  // marks: ReadMarks. doubt(): a request failed, so the node may not be ready.
-  constructor(store, chat, marks, doubt, now = () => Date.now()) {
+  // marks: ReadMarks. checkReady(): a request failed, so the node may not be ready.
+  constructor(store, chat, marks, checkReady, now = () => Date.now()) {
     this.#store = store;
     this.#chat = chat;
-    this.#doubt = doubt;
+    this.#checkReady = checkReady;
     this.#now = now;
-    const read = reader(store, doubt);
+    const read = reader(store, checkReady);
     const unread = (this.#unread = new Unread(store, chat, marks, {
       recount: (room) => recount.want(room),
       gone: (room) => this.roomRemoved(room),
@@ -75,7 +75,7 @@ export class Session {
   #attach(timeline) {
     this.#timelines.add(timeline);
     timeline.history = new History(timeline, this.#store, this.#chat, {
-      read: reader(this.#store, this.#doubt),
+      read: reader(this.#store, this.#checkReady),
       unread: this.#unread,
       list: this.#list,
       receive: (room, message) => this.receive(room, message),
@@ -118,7 +118,7 @@ export class Session {
       store.timeline.show = { id: target, mark: true };
       store.timeline.loaded();
     } else {
-      this.#doubted = room;
+      this.#unverifiedRoom = room;
       await this.#history.load(target);
       this.#recognise();
     }
@@ -126,20 +126,20 @@ export class Session {
 
   // The room that this text names, preferring one that exists.
   async named(text) {
-    const name = written(text);
+    const name = cleanName(text);
     await this.#list.find(name);
-    return meant(this.#store.rooms.keys(), text) ?? name;
+    return resolveName(this.#store.rooms.keys(), text) ?? name;
   }
 
-  // A link may spell a room's name in another way. The topic "meant" names the existing room.
+  // A link may spell a room's name in another way. The topic "resolved" names the existing room.
   async #recognise() {
     const { rooms, timeline } = this.#store;
     const { loading, problem, room, window } = timeline;
-    if (this.#doubted !== room || loading || problem || !this.#list.isKnown) return;
-    this.#doubted = "";
+    if (this.#unverifiedRoom !== room || loading || problem || !this.#list.isKnown) return;
+    this.#unverifiedRoom = "";
     if (window.messages.length || rooms.has(room)) return;
-    const there = await this.named(room);
-    if (rooms.has(there) && !rooms.has(room) && room === this.#store.room) this.#store.changed("meant", there);
+    const existing = await this.named(room);
+    if (rooms.has(existing) && !rooms.has(room) && room === this.#store.room) this.#store.changed("resolved", existing);
   }
 
   // problem: why the login ended, unless the user logged out here.
@@ -181,7 +181,7 @@ export class Session {
     } else {
       Object.assign(store.noteRoom(room), { role, joined: true });
       store.changed("rooms");
-      this.#listAnew();
+      this.#reloadRooms();
       for (const { history, window } of this.#showing(room)) if (!window.messages.length) history.loadAgain();
     }
     store.changed("rights", room);
@@ -193,7 +193,7 @@ export class Session {
     const known = store.rooms.get(room);
     if (known) known.role = "";
     for (const timeline of this.#showing(room)) timeline.refused = false;
-    this.#readAnew(room);
+    this.#reloadRoom(room);
     store.changed("rights", room);
   }
 
@@ -202,17 +202,17 @@ export class Session {
     const store = this.#store;
     if (store.rooms.get(room)?.role) return this.#lose(room);
     store.rooms.delete(room);
-    return this.#readAnew(room);
+    return this.#reloadRoom(room);
   }
 
   // The room's earlier messages are gone.
-  #readAnew(room) {
+  #reloadRoom(room) {
     const store = this.#store;
     store.changed("rooms");
-    this.#listAnew();
+    this.#reloadRooms();
     for (const { window } of this.#showing(room)) window.clear();
     this.#emptied.add(room);
-    this.#loadAnew();
+    this.#reloadEmptied();
   }
 
   // The next user must not see the previous user's private rooms.
@@ -226,7 +226,7 @@ export class Session {
     store.changed("rooms");
     for (const timeline of this.#showing(room)) {
       timeline.window.clear();
-      timeline.fail(words({ code: "room_not_found" }), true);
+      timeline.fail(errorText({ code: "room_not_found" }), true);
     }
   }
 
@@ -332,11 +332,11 @@ export class Session {
     try {
       const { EditedAt } = await this.#chat.edit({ room, id, text });
       const old = this.#showing(room).flatMap(({ window }) => window.messages).find(({ ID }) => ID === id);
-      const isTold = old?.EditedAt >= EditedAt;
-      if (old && !isTold) this.edited(room, { ...old, Message: text, EditedAt });
+      const isKnown = old?.EditedAt >= EditedAt;
+      if (old && !isKnown) this.edited(room, { ...old, Message: text, EditedAt });
       return "";
     } catch (problem) {
-      return words(problem);
+      return errorText(problem);
     }
   }
 
@@ -346,7 +346,7 @@ export class Session {
       this.deleted(room, id);
       return "";
     } catch (problem) {
-      return words(problem);
+      return errorText(problem);
     }
   }
 
@@ -367,7 +367,7 @@ export class Session {
     } else if (entry.state === "failed") {
       entry.seen = 0;
     }
-    if (entry.problem && (entry.problem.status === 0 || entry.problem.status >= 500)) this.#doubt();
+    if (entry.problem && (entry.problem.status === 0 || entry.problem.status >= 500)) this.#checkReady();
     store.changed("outbox");
     // All rooms: their posts may be waiting behind this one.
     for (const timeline of this.#timelines) timeline.changed();
@@ -412,7 +412,7 @@ export class Session {
     this.#list.note(record, index);
     this.#store.changed("rooms");
     // The cluster has been upgraded since the list was read.
-    if (!this.#unread.isShared) this.#listAnew();
+    if (!this.#unread.isShared) this.#reloadRooms();
   }
 
   async loadRooms() {

@@ -46,14 +46,14 @@ export class Store {
     this.barred = false; // nothing can be read without a login
     this.team = { Name: "", Logo: null };
     this.auth = ""; // open, optional, required; "": not known yet
-    this.keeper = ""; // where guests administer, as of `guestsKeep`; "" for accounts
+    this.guestAdmin = ""; // where guests administer, as of `guestAdminScope`; "" for accounts
   }
 
   // Listeners are called at once, in order. Returns a function that unsubscribes. The topics:
   // - page, room, rooms, messages, outbox, connection, user, account, owner, presence, typing, team, invites: it has changed
   // - arrived ({ room, message, own, mentioned }), read (room), rights (room)
   // - amended ({ room, id, message }): a message has changed, or is deleted (null); typed (room): the user is writing
-  // - meant (room): the open room exists under this similar name
+  // - resolved (room): the open room exists under this similar name
   // - logout: the user logged out; chosen: the user chose a room or page, perhaps the current one
   on(topic, listener) {
     this.#listeners.set(topic, [...(this.#listeners.get(topic) ?? []), listener]);
@@ -155,9 +155,9 @@ export class Store {
     this.changed("account");
   }
 
-  setKeeper(keeper) {
-    if (keeper === this.keeper) return;
-    this.keeper = keeper;
+  setGuestAdmin(guestAdmin) {
+    if (guestAdmin === this.guestAdmin) return;
+    this.guestAdmin = guestAdmin;
     this.changed("account");
   }
 
@@ -167,8 +167,8 @@ export class Store {
   }
 
   // This guest may create the first administrator.
-  get makesFirst() {
-    return this.keeper === "here" && this.auth === "required";
+  get mayCreateFirstAdmin() {
+    return this.guestAdmin === "here" && this.auth === "required";
   }
 
   // A login is required: forget what was visible.

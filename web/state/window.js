@@ -54,14 +54,14 @@ export class MessageWindow {
   // A page takes the place of everything.
   replace(messages, { hasOlder, hasNewer, index }) {
     this.generation += 1;
-    this.messages = this.#asNow(messages, index);
+    this.messages = this.#withChanges(messages, index);
     this.hasOlder = hasOlder;
     this.#join(hasNewer, index);
   }
 
   prepend(messages, hasOlder, index) {
     const first = this.messages.length ? this.first : Infinity;
-    this.messages = [...this.#asNow(messages, index).filter(({ ID }) => ID < first), ...this.messages];
+    this.messages = [...this.#withChanges(messages, index).filter(({ ID }) => ID < first), ...this.messages];
     this.hasOlder = hasOlder;
     if (this.messages.length > this.#max) {
       this.messages.length = this.#max;
@@ -71,7 +71,7 @@ export class MessageWindow {
 
   append(messages, { hasNewer, index }) {
     const last = this.last;
-    this.messages.push(...this.#asNow(messages, index).filter(({ ID }) => ID > last));
+    this.messages.push(...this.#withChanges(messages, index).filter(({ ID }) => ID > last));
     this.#join(hasNewer, index);
     this.#dropOldest();
   }
@@ -80,7 +80,7 @@ export class MessageWindow {
   renew(after, { messages, hasNewer, index = 0 }) {
     const last = messages.at(-1)?.ID ?? 0;
     const end = hasNewer ? last : Math.max(last, index);
-    const read = new Map(this.#asNow(messages, index).map((message) => [message.ID, message]));
+    const read = new Map(this.#withChanges(messages, index).map((message) => [message.ID, message]));
     const isRead = ({ ID }) => ID > after && ID <= end;
     const known = new Set(this.messages.map(({ ID }) => ID));
     const renewed = (all) =>
@@ -107,8 +107,8 @@ export class MessageWindow {
 
   // Adds a live message. Returns "known", "shown", or "beyond" if it does not adjoin the window. A full window stays as
   // it is unless the reader follows the end.
-  arrive(told, following) {
-    const [message] = this.#asNow([told]);
+  arrive(arrived, following) {
+    const [message] = this.#withChanges([arrived]);
     if (!message) return "known";
     this.#remember(message);
     if (message.ID <= this.last) {
@@ -130,7 +130,7 @@ export class MessageWindow {
   }
 
   // Applies the known changes to messages that were read at that log index.
-  #asNow(messages, readAt = 0) {
+  #withChanges(messages, readAt = 0) {
     const now = (read) => {
       if (!this.#changed.has(read.ID)) return read;
       const { message, index } = this.#changed.get(read.ID);

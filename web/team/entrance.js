@@ -1,7 +1,7 @@
 // The pages behind links: #//setup/CODE creates the first administrator, #//invite/CODE a member.
 
-import { written } from "../text/names.js";
-import { words } from "../text/words.js";
+import { cleanName } from "../text/names.js";
+import { errorText } from "../text/words.js";
 import { permalink } from "../ui/element.js";
 import { Form, NAME, NEW_PASSWORD } from "../ui/form.js";
 import { html } from "../ui/render.js";
@@ -67,7 +67,7 @@ class LinkPage {
   }
 
   async #submit(values) {
-    const given = { user: written(values.user), password: values.password };
+    const given = { user: cleanName(values.user), password: values.password };
     if (!given.user) return this.#form.reject({ user: "Enter a name." });
     if (values.password !== values.again) return this.#form.reject({ again: "The passwords do not match." });
     const [room = "general"] = this.#facts.Rooms;
@@ -106,7 +106,9 @@ class LinkPage {
     </a>`;
     if (problem) {
       const again = html`<button type="button" @click=${() => this.#check(this.#code)}>Try again</button>`;
-      return html`<p class="said bad" role="alert">${words(problem)}</p>${isDeadLink(problem) ? other : again}`;
+      return html`
+        <p class="status-line bad" role="alert">${errorText(problem)}</p>
+        ${isDeadLink(problem) ? other : again}`;
     }
     if (!this.#facts) return html`<p class="help" role="status">Checking the link…</p>`;
     // People come back by the link that they were sent.
@@ -150,9 +152,9 @@ export class SetupPage extends LinkPage {
     try {
       store.setTeam(await chat.team.rename(team));
     } catch (problem) {
-      notice(`The team's name was not saved. ${words(problem)} You can set it under Team in the main menu.`);
+      notice(`The team's name was not saved. ${errorText(problem)} You can set it under Team in the main menu.`);
     }
-    invite({ atOnce: true });
+    invite({ withDefaults: true });
   }
 }
 

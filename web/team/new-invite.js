@@ -60,9 +60,9 @@ export class NewInvite {
   }
 
   // atOnce: create a link with the defaults, without asking.
-  show({ atOnce = false } = {}) {
+  show({ withDefaults = false } = {}) {
     this.#request.show();
-    if (atOnce) this.#request.submit({});
+    if (withDefaults) this.#request.submit({});
   }
 
   #resultView() {
@@ -81,7 +81,7 @@ export class NewInvite {
           <button class="yes" id="invite-copy" type="button"
             @click=${({ currentTarget }) => copy(url, currentTarget)}>Copy</button>
         </div>
-        <p class="said" ?hidden=${!LOOPBACK.test(hostname)}>
+        <p class="status-line" ?hidden=${!LOOPBACK.test(hostname)}>
           This link works only on this computer. For others, replace ${hostname} with the server's name on the network.
         </p>
         ${qrCode(QR)}

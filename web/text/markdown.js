@@ -182,16 +182,16 @@ export function blocks(text) {
   return found.length && count(found) <= NODES_MAX ? found : [{ kind: "text", inline: [lines.join("\n")] }];
 }
 
-function words(node) {
+function textOf(node) {
   if (typeof node === "string") return node;
   const number = "number" in node ? `${node.number}. ` : "";
   const box = "checked" in node ? (node.checked ? "☑ " : "☐ ") : "";
   const separator = node.inline ? "" : node.cells ? ", " : "\n";
-  return node.text ?? number + box + childrenOf(node).map(words).join(separator);
+  return node.text ?? number + box + childrenOf(node).map(textOf).join(separator);
 }
 
 // The text without its marks, for notifications and screen readers.
-export const plainText = (text) => words({ blocks: blocks(text) });
+export const plainText = (text) => textOf({ blocks: blocks(text) });
 
 // Whether a message is long enough to be folded.
 export const isLong = (text) => text.length > 2500 || text.split(LINE_END, 26).length > 25;

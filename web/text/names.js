@@ -9,30 +9,30 @@ const UNSEEN = new RegExp(
 );
 
 // Typed text as a name: composed, with single spaces and no invisible characters.
-export const written = (text) => text.replace(UNSEEN, "").normalize().replace(/\s+/g, " ").trim();
+export const cleanName = (text) => text.replace(UNSEEN, "").normalize().replace(/\s+/g, " ").trim();
 
 // The name with ASCII quotes and hyphens, as nodes compare account names. Letters keep their case.
-export const plain = (text) =>
-  written(text)
+export const asciiPunctuated = (text) =>
+  cleanName(text)
     .replace(/[‘’‛′`´ʹʻʼˈ՚׳ꞌ＇]/g, "'")
     .replace(/[“”„‟″״＂]/g, '"')
     .replace(/[‐‑‒–—―−˗⁃﹘﹣－]/g, "-")
     .replace(/\p{Default_Ignorable_Code_Point}/gu, "");
 
 // A key that is equal for names that look alike or differ only in case.
-export function looks(name) {
+export function lookalikeKey(name) {
   // Lists are long, and most names are plain.
   if (/^[!-_a-~]*$/.test(name)) return name.toLowerCase();
-  return plain(name).toUpperCase().toLowerCase().normalize();
+  return asciiPunctuated(name).toUpperCase().toLowerCase().normalize();
 }
 
 // The one of `names` that `text` refers to: an exact match, else the first that looks alike, else undefined.
-export function meant(names, text) {
-  const name = written(text);
-  const look = looks(text);
-  const alike = [...names].filter((each) => looks(each) === look);
-  const exact = [text, name].find((each) => alike.includes(each)) ?? alike.find((each) => written(each) === name);
-  return exact ?? alike.find((each) => plain(each) === plain(name)) ?? alike[0];
+export function resolveName(names, text) {
+  const name = cleanName(text);
+  const look = lookalikeKey(text);
+  const alike = [...names].filter((each) => lookalikeKey(each) === look);
+  const exact = [text, name].find((each) => alike.includes(each)) ?? alike.find((each) => cleanName(each) === name);
+  return exact ?? alike.find((each) => asciiPunctuated(each) === asciiPunctuated(name)) ?? alike[0];
 }
 
 // The order of every list of names. Nodes sort by code points, which puts "Tom" before "carla".

@@ -1,8 +1,8 @@
 // Finds people by part of a name.
 
-import { looks } from "./names.js";
+import { lookalikeKey } from "./names.js";
 
-const folded = (text) => looks(text).normalize("NFKD").replace(/[\u0300-\u036f]/g, "");
+const folded = (text) => lookalikeKey(text).normalize("NFKD").replace(/[\u0300-\u036f]/g, "");
 
 // The people whose `User` contains `text`. Case, accents and width do not matter.
 export function matching(people, text) {

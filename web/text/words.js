@@ -5,7 +5,7 @@ export const FIRST_ADMIN =
   "Or run this on a server (inside its container, if it has one): " +
   "raft-chat user add NAME --admin";
 
-const WORDS = {
+const ERRORS = {
   no_leader: "The servers are reconnecting, or too few of them are up.",
   not_committed: "Another server took over before this was saved.",
   outcome_unknown: "The servers have not confirmed this yet.",
@@ -65,7 +65,7 @@ const WORDS = {
   url_invalid: "Enter an address with a port, such as http://10.0.0.4:42379.",
 };
 
-export const words = (problem) => WORDS[problem.code] ?? problem.detail ?? problem.message;
+export const errorText = (problem) => ERRORS[problem.code] ?? problem.detail ?? problem.message;
 
 // Why a login is over. `node` is the current node's host, if the page came from another.
 export function endedText(problem, node) {

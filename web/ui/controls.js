@@ -1,6 +1,6 @@
 // Small templates that pages and dialogs share.
 
-import { words } from "../text/words.js";
+import { errorText } from "../text/words.js";
 import { icon } from "./icons.js";
 import { showMenu } from "./menu.js";
 import { html } from "./render.js";
@@ -27,7 +27,7 @@ export const refusalView = (page, problem) => html`
   <div class="refusal" id="${page}-barred">
     ${icon("lock")}
     <h2>This page is for administrators</h2>
-    <p class="help" id="${page}-barred-why">${words(problem)}</p>
+    <p class="help" id="${page}-barred-why">${errorText(problem)}</p>
     <a class="button yes" id="${page}-login" href="#//account" ?hidden=${problem.code !== "login_required"}>Log in</a>
   </div>
 `;

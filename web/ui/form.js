@@ -1,7 +1,7 @@
 // The state of a form or a group of actions: one request at a time, its outcome, and errors beside their fields.
 // A busy button is only `aria-disabled`, because a disabled one would lose the focus.
 
-import { words } from "../text/words.js";
+import { errorText } from "../text/words.js";
 import { html } from "./render.js";
 
 export const NAME = { name: "user", label: "Name", maxlength: 255, codes: /^(user_|name_|account_)/ };
@@ -40,7 +40,7 @@ export class Form {
     this.#draw = draw;
   }
 
-  say(text, bad = false) {
+  setStatus(text, bad = false) {
     Object.assign(this, { text, bad, errors: {} });
     this.#draw();
   }
@@ -52,15 +52,15 @@ export class Form {
 
   fail(problem) {
     const [name] = [...this.#codes].find(([, codes]) => codes.test(problem.code)) ?? [];
-    if (name) this.reject({ [name]: words(problem) });
-    else this.say(words(problem), true);
+    if (name) this.reject({ [name]: errorText(problem) });
+    else this.setStatus(errorText(problem), true);
   }
 
   // Also drops the outcome of a request that is under way.
   reset() {
     this.#resets += 1;
     this.busy = false;
-    this.say("");
+    this.setStatus("");
   }
 
   // Resolves to whether `call(isCurrent)` succeeded. Then the form says `done`.
@@ -69,7 +69,7 @@ export class Form {
     const resets = this.#resets;
     const isCurrent = () => resets === this.#resets;
     this.busy = true;
-    this.say("Working…");
+    this.setStatus("Working…");
     let problem = null;
     try {
       await call(isCurrent);
@@ -79,7 +79,7 @@ export class Form {
     if (!isCurrent()) return false;
     this.busy = false;
     if (problem) this.fail(problem);
-    else this.say(done);
+    else this.setStatus(done);
     return !problem;
   }
 
@@ -125,6 +125,7 @@ export class Form {
 
   // Stays in the document while empty: screen readers announce only changes of a region that they know.
   status() {
-    return html`<p class=${this.bad ? "said bad" : "said"} id="${this.id}-said" role="status">${this.text}</p>`;
+    const className = this.bad ? "status-line bad" : "status-line";
+    return html`<p class=${className} id="${this.id}-status" role="status">${this.text}</p>`;
   }
 }

@@ -17,7 +17,6 @@ function radial(times, corners) {
 
 const BELL = "M4.5 17h15L18 14v-4a6 6 0 0 0-12 0v4zM10 20.5h4";
 const PATHS = {
-  "arrow-down": "M12 5v14M6 13l6 6 6-6",
   at: `${circle(12, 12, 3.5)}M15.5 8.5V13a2.75 2.75 0 0 0 5.5 0v-1a9 9 0 1 0-4 7.5`,
   bell: BELL,
   "bell-off": `${BELL}M4 3l16 18`,

@@ -1,6 +1,6 @@
 // A field for an account's name that suggests names while one types (an ARIA combobox).
 
-import { written } from "../text/names.js";
+import { cleanName } from "../text/names.js";
 import { avatar } from "./avatar.js";
 import { isComposed } from "./keys.js";
 import { html } from "./render.js";
@@ -41,7 +41,7 @@ export class PersonField {
     this.#value = value;
     this.#offer(this.#names);
     const turn = this.#turn;
-    const names = written(value) ? await this.#suggest(written(value)).catch(() => []) : [];
+    const names = cleanName(value) ? await this.#suggest(cleanName(value)).catch(() => []) : [];
     if (turn === this.#turn) this.#offer(names);
   }
 

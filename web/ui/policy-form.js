@@ -7,6 +7,7 @@ import { focusInvalid, Form } from "./form.js";
 import { html, keyed } from "./render.js";
 
 const SHOWN_MAX = 100;
+const RELOADED = "Nothing was changed, because the form was reloaded. Try again.";
 const TOO_LONG = "Only administrators can keep messages longer than the default.";
 
 export class PolicyForm {
@@ -94,7 +95,7 @@ export class PolicyForm {
   async #change({ question, explain, yes, done }, request) {
     const turn = this.#turn;
     if (!(await this.#options.ask(question, { explain, yes, danger: true }))) return;
-    if (turn !== this.#turn) this.form.say("Nothing was changed, because the form was reloaded. Try again.", true);
+    if (turn !== this.#turn) this.form.setStatus(RELOADED, true);
     else if (await this.#receive(request, done)) this.#options.saved();
   }
 
@@ -113,7 +114,9 @@ export class PolicyForm {
         </div>
       </fieldset>
       ${form.status()}
-      <div class="said goes" id="${form.id}-goes" role="status">${this.preview && previewView(this.preview)}</div>
+      <div class="status-line goes" id="${form.id}-goes" role="status">
+        ${this.preview && previewView(this.preview)}
+      </div>
     `);
   }
 

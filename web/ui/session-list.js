@@ -38,7 +38,7 @@ export class SessionList {
       const sessions = await this.#app.accounts.sessions(this.user);
       if (turn !== this.#turn) return;
       this.#sessions = sessions;
-      if (this.#form.bad) this.#form.say("");
+      if (this.#form.bad) this.#form.setStatus("");
       this.#draw();
     } catch (problem) {
       if (turn === this.#turn) this.#form.fail(problem);
