@@ -2,7 +2,7 @@
 
 import { byUser } from "../text/names.js";
 import { matching } from "../text/search.js";
-import { requestJSON, request } from "./request.js";
+import { request, requestJSON } from "./request.js";
 
 const PAGE_MAX = 1000;
 const own = (id) => `me/sessions${id === undefined ? "" : `/${id}`}`;

@@ -1,7 +1,7 @@
 // A room's webhooks: the list with the last deliveries, adding and removing. Administrators also get the allow list.
 
 import { errorText } from "../text/words.js";
-import { copy } from "../ui/copy.js";
+import { copyField } from "../ui/controls.js";
 import { momentText } from "../ui/element.js";
 import { Form } from "../ui/form.js";
 import { html, keyed } from "../ui/render.js";
@@ -197,12 +197,7 @@ export class RoomHooks {
       ${this.#result.heading(url ? "Your webhook's URL" : "Your webhook's signing secret")}
       <div class="form">
         <p class="help" id="hook-made-about">Copy it now: it is shown only once. ${use}</p>
-        <div class="form-pair">
-          <input id="hook-value" aria-label=${url ? "URL" : "Secret"} readonly autocomplete="off" spellcheck="false"
-            .value=${url ?? Secret} @focus=${(event) => event.target.select()} />
-          <button class="yes" id="hook-copy" type="button"
-            @click=${(event) => copy(url ?? Secret, event.currentTarget)}>Copy</button>
-        </div>
+        ${copyField("hook", url ? "URL" : "Secret", url ?? Secret)}
       </div>
     `;
   }

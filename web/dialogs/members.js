@@ -1,10 +1,11 @@
 // The members of a private room. Owners and administrators add and remove people, and change their roles.
 
-import { resolveName, cleanName } from "../text/names.js";
+import { cleanName, resolveName } from "../text/names.js";
 import { matching } from "../text/search.js";
 import { countText } from "../text/units.js";
 import { avatar } from "../ui/avatar.js";
 import { checkbox, rowMenu, searchField } from "../ui/controls.js";
+import { hasMouse } from "../ui/element.js";
 import { Form, NAME } from "../ui/form.js";
 import { PersonField } from "../ui/person-field.js";
 import { html, keyed } from "../ui/render.js";
@@ -69,7 +70,7 @@ export class Members {
     this.#adding.reset();
     this.#person.set("");
     // On a phone, a field would open the keyboard over the list.
-    this.#dialog.show(matchMedia("(pointer: fine)").matches ? "input" : "button");
+    this.#dialog.show(hasMouse() ? "input" : "button");
     this.#load();
   }
 

@@ -1,7 +1,7 @@
 // A room's settings: its topic, who can see it, how long it keeps messages, and deleting it.
 // What a person may not do is disabled, with the reason from `rights.js`.
 
-import { aboutText, rights, loadRoomAccess } from "../state/rights.js";
+import { aboutText, loadRoomAccess, rights } from "../state/rights.js";
 import { defaultAgeText, lossText, ROOM_LIMITS } from "../text/policy.js";
 import { errorText } from "../text/words.js";
 import { Form } from "../ui/form.js";

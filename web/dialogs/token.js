@@ -1,7 +1,7 @@
 // Creates an API token for one's own account, and shows it once.
 
-import { resolveName, cleanName } from "../text/names.js";
-import { copy } from "../ui/copy.js";
+import { cleanName, resolveName } from "../text/names.js";
+import { copyField } from "../ui/controls.js";
 import { momentText } from "../ui/element.js";
 import { html } from "../ui/render.js";
 import { Dialog } from "./dialog.js";
@@ -56,12 +56,7 @@ export class NewToken {
           Copy it now: it is shown only once. Anyone who has it can act as you until
           ${momentText(new Date(ExpiresAt))}, or until you revoke it.
         </p>
-        <div class="form-pair">
-          <input id="token-value" aria-label="Token" readonly autocomplete="off" spellcheck="false" .value=${Token}
-            @focus=${(event) => event.target.select()} />
-          <button class="yes" id="token-copy" type="button"
-            @click=${(event) => copy(Token, event.currentTarget)}>Copy</button>
-        </div>
+        ${copyField("token", "Token", Token)}
       </div>
     `;
   }

@@ -2,6 +2,7 @@
 
 import { sizeText } from "../text/units.js";
 import { errorText } from "../text/words.js";
+import { iconButton } from "../ui/controls.js";
 import { icon } from "../ui/icons.js";
 import { html } from "../ui/render.js";
 import { shownName } from "./kinds.js";
@@ -11,8 +12,7 @@ export const fileLabel = (file, note = sizeText(file.Size)) =>
 
 export const fileSign = (name) => html`<span class="file-sign">${icon(name)}</span>`;
 
-export const fileButton = (sign, label, run) =>
-  html`<button class="icon-button" type="button" aria-label=${label} title=${label} @click=${run}>${icon(sign)}</button>`;
+export const fileButton = (sign, label, run) => iconButton({ sign, label, run });
 
 function statusOf({ Size }, { state, problem, progress }) {
   if (state === "failed") return html`<span class="bad" role="alert">${errorText(problem)}</span>`;

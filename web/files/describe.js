@@ -1,6 +1,7 @@
 // The dialog for the alternative text of a picture or video.
 
 import { FormDialog } from "../dialogs/form-dialog.js";
+import { byteLength } from "../text/units.js";
 import { html } from "../ui/render.js";
 
 const ALT_MAX_BYTES = 1000; // as the server has it
@@ -18,7 +19,7 @@ export function mountDescribe() {
       ${form.labelled(ALT, ({ id, invalid, noteID }) => html`
         <input id=${id} name="alt" dir="auto" autocomplete="off" .value=${subject.file.Alt ?? ""}
           aria-invalid=${invalid} aria-describedby=${noteID} />`)}`,
-    check: ({ alt }) => new Blob([alt]).size > ALT_MAX_BYTES && { alt: "This description is too long." },
+    check: ({ alt }) => byteLength(alt) > ALT_MAX_BYTES && { alt: "This description is too long." },
     send: ({ alt }) => alt.replace(/\s+/g, " ").trim() || undefined,
     done: (_, text) => subject.save(text),
   });

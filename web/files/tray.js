@@ -1,6 +1,7 @@
 // The files of one composer's draft: the ＋ button, and the list above the text.
 
 import { sizeText } from "../text/units.js";
+import { hasMouse } from "../ui/element.js";
 import { html, keyed } from "../ui/render.js";
 import { fileButton, unsentCard } from "./cards.js";
 import { chooseFiles } from "./choose.js";
@@ -53,7 +54,7 @@ export class Tray {
 
   // A phone's keyboard would cover the files.
   #focus() {
-    if (matchMedia("(pointer: fine)").matches) this.#composer.focus();
+    if (hasMouse()) this.#composer.focus();
   }
 
   // Empties the tray, and returns the members of an outbox entry.

@@ -1,12 +1,12 @@
 // The dialog that lists all rooms, to open, join or leave them.
 
-import { byName, lookalikeKey, cleanName } from "../text/names.js";
+import { byName, cleanName, lookalikeKey } from "../text/names.js";
 import { errorText } from "../text/words.js";
-import { briefText, permalink, soon } from "../ui/element.js";
+import { briefText, hasMouse, permalink, soon } from "../ui/element.js";
 import { icon } from "../ui/icons.js";
 import { html, keyed, render } from "../ui/render.js";
 import { addDialog, roomSearch } from "./parts.js";
-import { roomOf, roomIconName, sorter } from "./rooms.js";
+import { roomIconName, roomOf, sorter } from "./rooms.js";
 
 const STEP = 50;
 
@@ -61,7 +61,7 @@ export function mountBrowse(app) {
     const view = html`
       <h2 tabindex="-1">Browse rooms</h2>
       <input id="browse-name" type="text" aria-label="Find a room" placeholder="Find a room" autocomplete="off"
-        maxlength="255" ?autofocus=${matchMedia("(pointer: fine)").matches} @input=${onInput} />
+        maxlength="255" ?autofocus=${hasMouse()} @input=${onInput} />
       <p class="note ${problem && "bad"}" id="browse-status" role="status">${problem || count}</p>
       <div class="found">
         <ul id="browse-rooms">${keyed(found.slice(0, limit), (name) => name, row)}</ul>

@@ -8,7 +8,7 @@ import { soon } from "../ui/element.js";
 import { icon } from "../ui/icons.js";
 import { isComposed } from "../ui/keys.js";
 import { html, keyed, render } from "../ui/render.js";
-import { addDialog, presenceAvatar, goTo } from "./parts.js";
+import { addDialog, goTo, presenceAvatar } from "./parts.js";
 
 const OTHERS_MAX = 8;
 

@@ -1,12 +1,12 @@
 // The options of the search dialog: rooms, people and messages. Each is { key, view, run }, perhaps with a label.
 
-import { lookalikeKey, cleanName } from "../text/names.js";
+import { cleanName, lookalikeKey } from "../text/names.js";
 import { snippet } from "../text/snippet.js";
 import { avatar } from "../ui/avatar.js";
 import { briefText, fullText } from "../ui/element.js";
 import { html } from "../ui/render.js";
-import { presenceAvatar, goTo, roomIcon } from "./parts.js";
-import { describe, matchRank, isMuted, isUnused, partnerOf, roomOf, titleOf } from "./rooms.js";
+import { goTo, presenceAvatar, roomIcon } from "./parts.js";
+import { describe, isMuted, isUnused, matchRank, partnerOf, roomOf, titleOf } from "./rooms.js";
 
 const ROOMS_MAX = 12;
 

@@ -4,12 +4,13 @@ import { PAGES } from "../pages/index.js";
 import { pinsButton } from "../room/pins.js";
 import { coalesced } from "../state/coalesce.js";
 import { teamName } from "../team/brand.js";
+import { iconButton } from "../ui/controls.js";
 import { soon } from "../ui/element.js";
 import { icon } from "../ui/icons.js";
 import { html, render } from "../ui/render.js";
 import { connectionReporter } from "./connection.js";
 import { showRoomMenu } from "./menus.js";
-import { iconButton, roomIcon } from "./parts.js";
+import { roomIcon } from "./parts.js";
 import { roomOf, titleOf } from "./rooms.js";
 import { tabDrawer } from "./tab.js";
 

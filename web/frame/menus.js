@@ -16,13 +16,13 @@ const LEVELS = [
 ];
 // Every direct message counts as a mention.
 const DIRECT_LEVELS = [["mentions", "All messages", "bell"], LEVELS.at(-1)];
-const PAGE_ICONS = { account: "user", cluster: "server", users: "users" };
 const NOTIFIER_LABELS = {
   blocked: "Notifications are blocked by the browser",
   unavailable: "No notifications in this browser",
 };
 
-export const mayAdminister = ({ account, guestAdmin }) => (account ? account.Role === "admin" : guestAdmin === "here");
+export const mayAdminister = ({ account, guestAdmin }) =>
+  account ? account.Role === "admin" : guestAdmin === "here";
 
 // Resolves to whether the work succeeded, and shows the reason if not.
 async function attempt(app, work) {
@@ -93,7 +93,7 @@ export function showMainMenu(app, opener) {
       .filter(([, page]) => Boolean(page.admin) === admin && !page.unlisted)
       .map(([name, page]) => ({
         label: page.title,
-        icon: PAGE_ICONS[name] ?? "gear",
+        icon: page.icon ?? "gear",
         href: `#//${name}`,
         id: name === "account" ? null : `to-${name}`, // #to-account is in the sidebar
       }));

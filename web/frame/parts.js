@@ -9,10 +9,6 @@ import { partnerOf, roomIconName } from "./rooms.js";
 
 const SEARCH_AFTER_MS = 150;
 
-export const iconButton = ({ id, sign, label, run, opens = null, hidden = false }) =>
-  html`<button class="icon-button" id=${id} type="button" aria-label=${label} title=${label} aria-haspopup=${opens}
-    ?hidden=${hidden} @click=${run}>${icon(sign)}</button>`;
-
 // An avatar with a dot while the person is online.
 export const presenceAvatar = (store, name) =>
   html`<span class="face ${store.online.has(name) ? "online" : ""}">${avatar(name)}</span>`;

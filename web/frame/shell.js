@@ -1,9 +1,9 @@
 // Which page is shown, the skip button, the notice, and the sidebar as a drawer on narrow screens.
 
 import { PAGES } from "../pages/index.js";
+import { iconButton } from "../ui/controls.js";
 import { icon } from "../ui/icons.js";
 import { html, render } from "../ui/render.js";
-import { iconButton } from "./parts.js";
 
 export function mountShell({ store, find }) {
   const side = find("side");

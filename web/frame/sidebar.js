@@ -4,11 +4,12 @@
 import { read } from "../state/storage.js";
 import { byName } from "../text/names.js";
 import { avatar } from "../ui/avatar.js";
+import { iconButton } from "../ui/controls.js";
 import { permalink, soon } from "../ui/element.js";
 import { icon } from "../ui/icons.js";
 import { html, keyed, memo, render } from "../ui/render.js";
 import { showMainMenu, showRoomMenu } from "./menus.js";
-import { goTo, iconButton, roomIcon } from "./parts.js";
+import { goTo, roomIcon } from "./parts.js";
 import {
   badgeText, describe, hasUnread, isMuted, partnerOf, roomIconName, roomOf, sections, sorter, titleOf,
 } from "./rooms.js";

@@ -1,12 +1,13 @@
 // Ctrl+K: one field that finds rooms, people and messages. It also lists the user's mentions.
 
 import { Finder, HERE, MENTIONS } from "../state/finder.js";
+import { iconButton } from "../ui/controls.js";
 import { soon } from "../ui/element.js";
 import { icon } from "../ui/icons.js";
 import { isComposed } from "../ui/keys.js";
 import { html, render } from "../ui/render.js";
 import { messageOption, personOption, roomOptions } from "./found.js";
-import { addDialog, goTo, iconButton, roomSearch } from "./parts.js";
+import { addDialog, goTo, roomSearch } from "./parts.js";
 
 const LABEL = "Search rooms, people and messages";
 const HELP = 'Also: "exact phrase", -without, from:name, before:2026-12-31, after:, on:, has:link.';

@@ -3,11 +3,12 @@
 import { FormDialog } from "../dialogs/form-dialog.js";
 import { NewToken } from "../dialogs/token.js";
 import { pictureButtons } from "../files/picture-buttons.js";
-import { cleanName } from "../text/names.js";
-import { endedText, FIRST_ADMIN, roleText, errorText } from "../text/words.js";
+import { cleanName, NAME_MAX_BYTES } from "../text/names.js";
+import { byteLength } from "../text/units.js";
+import { endedText, errorText, FIRST_ADMIN, roleText } from "../text/words.js";
 import { avatar } from "../ui/avatar.js";
 import { dateText, permalink } from "../ui/element.js";
-import { Form, NAME, NEW_PASSWORD } from "../ui/form.js";
+import { Form, NAME, NEW_PASSWORD, passwordMismatch, REPEAT_PASSWORD } from "../ui/form.js";
 import { html } from "../ui/render.js";
 import { SessionList } from "../ui/session-list.js";
 
@@ -19,13 +20,9 @@ const ABOUT_ACCOUNTS = {
 const FIRST = "You are on the server's own machine, so you can create the administrator, who then adds everyone else.";
 const BARRED = "Log in to read and write messages.";
 const KEPT = "Your drafts are kept, and unsent messages go out when you log in.";
-const NAME_MAX_BYTES = 255;
 
 const OWN_NAME = { ...NAME, autocomplete: "username" };
 const PASSWORD = { type: "password", autocomplete: "current-password", codes: /^login_failed/ };
-const AGAIN = { name: "again", label: "Repeat password", type: "password", autocomplete: "new-password" };
-
-const mismatch = ({ password, again = password }) => password !== again && { again: "The passwords do not match." };
 
 function backToRoom(store) {
   if (store.page === "account") location.hash = permalink(store.room || "general");
@@ -68,9 +65,9 @@ export class AccountPage {
         <input name="username" autocomplete="username" hidden .value=${store.name} />
         ${form.field({ ...PASSWORD, name: "old", label: "Current password" })}
         ${form.field({ ...NEW_PASSWORD, label: "New password" })}
-        ${form.field(AGAIN)}
+        ${form.field(REPEAT_PASSWORD)}
       `,
-      check: mismatch,
+      check: passwordMismatch,
       send: ({ old, password }) => chat.changePassword({ password: old, newPassword: password }).catch((problem) => {
         throw problem.code === "login_failed" ? { code: "login_failed_own" } : problem;
       }),
@@ -102,8 +99,8 @@ export class AccountPage {
     const { store, chat, accounts } = this.#app;
     const given = { user: cleanName(values.user), password: values.password };
     if (!given.user) return form.reject({ user: "Enter a name." });
-    const isTooLong = new TextEncoder().encode(given.user).length > NAME_MAX_BYTES;
-    const errors = isTooLong ? { user: errorText({ code: "user_too_long" }) } : mismatch(values);
+    const isTooLong = byteLength(given.user) > NAME_MAX_BYTES;
+    const errors = isTooLong ? { user: errorText({ code: "user_too_long" }) } : passwordMismatch(values);
     if (errors) return form.reject(errors);
     return form.run(async () => {
       if (form === this.#register) {
@@ -157,7 +154,7 @@ export class AccountPage {
       <div ?hidden=${!registers}>
         ${register.view((values) => this.#logIn(register, values), html`
           <h2 id="register-title">${title}</h2>
-          ${[OWN_NAME, NEW_PASSWORD, AGAIN].map((field) => register.field(field))}
+          ${[OWN_NAME, NEW_PASSWORD, REPEAT_PASSWORD].map((field) => register.field(field))}
           ${register.submitButton("Create account")}
           ${register.status()}
         `)}

@@ -10,13 +10,14 @@ import { AccountPage } from "./account.js";
 import { ClusterPage } from "./cluster.js";
 import { UsersPage } from "./users.js";
 
+// icon: of the menu entry, a gear by default. admin: the entry is for administrators. unlisted: there is no entry.
 export const PAGES = new Map([
-  ["account", { title: "Account", Page: AccountPage }],
+  ["account", { title: "Account", icon: "user", Page: AccountPage }],
   ["setup", { title: "Setup", Page: SetupPage, unlisted: true }],
   ["invite", { title: "Invitation", Page: InvitePage, unlisted: true }],
   ["team", { title: "Team", Page: TeamPage, admin: true }],
-  ["users", { title: "Users", Page: UsersPage, admin: true }],
-  ["cluster", { title: "Cluster", Page: ClusterPage, admin: true }],
+  ["users", { title: "Users", icon: "users", Page: UsersPage, admin: true }],
+  ["cluster", { title: "Cluster", icon: "server", Page: ClusterPage, admin: true }],
 ]);
 
 export function mountPages(app) {

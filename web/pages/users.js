@@ -5,7 +5,7 @@ import { FormDialog } from "../dialogs/form-dialog.js";
 import { isRefusal } from "../state/rights.js";
 import { cleanName } from "../text/names.js";
 import { numberText } from "../text/units.js";
-import { roleText, errorText } from "../text/words.js";
+import { errorText, roleText } from "../text/words.js";
 import { avatar } from "../ui/avatar.js";
 import { checkbox, refusalView, rowMenu, searchField } from "../ui/controls.js";
 import { dateText, fullText } from "../ui/element.js";

@@ -3,9 +3,10 @@
 
 import { Tray } from "../files/tray.js";
 import { titleOf } from "../frame/rooms.js";
-import { writeDraft, writeEdit, writeReply, readDraft, readEdit, readReply } from "../state/drafts.js";
+import { readDraft, readEdit, readReply, writeDraft, writeEdit, writeReply } from "../state/drafts.js";
 import { messageRights } from "../state/rights.js";
-import { cleanName } from "../text/names.js";
+import { cleanName, NAME_MAX_BYTES } from "../text/names.js";
+import { byteLength } from "../text/units.js";
 import { endedText, errorText } from "../text/words.js";
 import { element, soon } from "../ui/element.js";
 import { icon } from "../ui/icons.js";
@@ -17,11 +18,9 @@ import { pickEmoji } from "./emoji.js";
 
 const TEXT_MAX_BYTES = 32 * 1024;
 const COUNT_FROM_BYTES = TEXT_MAX_BYTES * 0.8;
-const NAME_MAX_BYTES = 255;
 const PERSIST_AFTER_MS = 300;
 const EMPTY_EDIT = "A message cannot be empty. To remove it, choose “Delete message” in its menu.";
 
-const byteLength = (text) => new TextEncoder().encode(text).length;
 // A text field turns every line break into a line feed.
 const isUnchanged = ({ text, original }) => text === original || text === original?.replace(/\r\n?/g, "\n");
 

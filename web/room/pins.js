@@ -1,17 +1,17 @@
 // The list of the open room's pinned messages, and the header's button for it.
 
 import { Pins } from "../state/pins.js";
+import { iconButton } from "../ui/controls.js";
 import { briefText, element, fullText } from "../ui/element.js";
 import { icon } from "../ui/icons.js";
 import { html, keyed, render } from "../ui/render.js";
 import { messageContent } from "./rows.js";
 import { keepingFocus } from "./walk.js";
 
-export const pinsButton = ({ store, beside }) => html`
-  <button class="icon-button" id="to-pins" type="button" aria-label="Pinned messages" title="Pinned messages"
-    ?hidden=${store.shown !== "room"} @click=${() => (beside.shown === "pins" ? beside.close() : beside.open("pins"))}>
-    ${icon("pin")}
-  </button>`;
+export function pinsButton({ store, beside }) {
+  const run = () => (beside.shown === "pins" ? beside.close() : beside.open("pins"));
+  return iconButton({ id: "to-pins", sign: "pin", label: "Pinned messages", run, hidden: store.shown !== "room" });
+}
 
 export class PinsView {
   #root = element("div", { className: "scroll pins", id: "pins", tabindex: "-1" });

@@ -2,7 +2,7 @@
 // The browser's history entry remembers it, so it survives a reload, and a phone's Back closes it.
 
 import { titleOf } from "../frame/rooms.js";
-import { element } from "../ui/element.js";
+import { element, hasMouse } from "../ui/element.js";
 import { icon } from "../ui/icons.js";
 import { isComposed } from "../ui/keys.js";
 import { html, render } from "../ui/render.js";
@@ -70,7 +70,7 @@ export class SideView {
     else history.replaceState({ ...history.state, ...state }, "");
     this.#show(shown);
     // On a touch screen, the keyboard would cover what is to be read.
-    ((matchMedia("(pointer: fine)").matches && this.composer) || this.#root).focus();
+    ((hasMouse() && this.composer) || this.#root).focus();
   }
 
   close() {

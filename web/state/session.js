@@ -3,7 +3,7 @@
 import { coalesced } from "./coalesce.js";
 import { Conversation } from "./conversation.js";
 import { History } from "./history.js";
-import { resolveName, cleanName } from "../text/names.js";
+import { cleanName, resolveName } from "../text/names.js";
 import { Recount } from "./recount.js";
 import { isUnsupported } from "./room-changes.js";
 import { reader } from "./reading.js";

@@ -2,14 +2,13 @@
 
 import { cleanName } from "../text/names.js";
 import { errorText } from "../text/words.js";
-import { permalink } from "../ui/element.js";
-import { Form, NAME, NEW_PASSWORD } from "../ui/form.js";
+import { hasMouse, permalink } from "../ui/element.js";
+import { Form, NAME, NEW_PASSWORD, passwordMismatch, REPEAT_PASSWORD } from "../ui/form.js";
 import { html } from "../ui/render.js";
 import { logo, teamName } from "./brand.js";
 
 const TEAM = { name: "team", label: "Team name", maxlength: 60, autocomplete: "organization" };
 const OWN_NAME = { ...NAME, label: "Your name", autocomplete: "username", hint: "Others see it, and you log in with it." };
-const AGAIN = { name: "again", label: "Repeat password", type: "password", autocomplete: "new-password" };
 
 const isDeadLink = (problem) => /^(setup|invite)_/.test(problem?.code);
 
@@ -63,13 +62,14 @@ class LinkPage {
 
   #drawAndFocus() {
     this.#draw();
-    if (matchMedia("(pointer: fine)").matches) this.app.find(this.#form.id)?.elements[0].focus();
+    if (hasMouse()) this.app.find(this.#form.id)?.elements[0].focus();
   }
 
   async #submit(values) {
     const given = { user: cleanName(values.user), password: values.password };
     if (!given.user) return this.#form.reject({ user: "Enter a name." });
-    if (values.password !== values.again) return this.#form.reject({ again: "The passwords do not match." });
+    const errors = passwordMismatch(values);
+    if (errors) return this.#form.reject(errors);
     const [room = "general"] = this.#facts.Rooms;
     if (!(await this.#form.run(() => this.#getIn(given)))) return false;
     // The back button must not lead to a spent link.
@@ -130,7 +130,7 @@ class LinkPage {
 }
 
 export class SetupPage extends LinkPage {
-  fields = [TEAM, OWN_NAME, NEW_PASSWORD, AGAIN];
+  fields = [TEAM, OWN_NAME, NEW_PASSWORD, REPEAT_PASSWORD];
   action = "Create team";
 
   constructor(app, draw) {
@@ -159,7 +159,7 @@ export class SetupPage extends LinkPage {
 }
 
 export class InvitePage extends LinkPage {
-  fields = [OWN_NAME, NEW_PASSWORD, AGAIN];
+  fields = [OWN_NAME, NEW_PASSWORD, REPEAT_PASSWORD];
   action = "Join";
 
   constructor(app, draw) {

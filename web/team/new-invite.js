@@ -3,8 +3,7 @@
 import { Dialog } from "../dialogs/dialog.js";
 import { FormDialog } from "../dialogs/form-dialog.js";
 import { sortedNames } from "../text/names.js";
-import { checkbox } from "../ui/controls.js";
-import { copy } from "../ui/copy.js";
+import { checkbox, copyField } from "../ui/controls.js";
 import { momentText } from "../ui/element.js";
 import { html, keyed } from "../ui/render.js";
 
@@ -75,12 +74,7 @@ export class NewInvite {
           ${Uses ? USES[Uses] : "Anyone"} with this link can create an account until ${momentText(new Date(ExpiresAt))}.
           Copy it now: it is shown only once.
         </p>
-        <div class="form-pair">
-          <input id="invite-url" aria-label="Invite link" readonly .value=${url}
-            @focus=${({ target }) => target.select()} />
-          <button class="yes" id="invite-copy" type="button"
-            @click=${({ currentTarget }) => copy(url, currentTarget)}>Copy</button>
-        </div>
+        ${copyField("invite", "Invite link", url)}
         <p class="status-line" ?hidden=${!LOOPBACK.test(hostname)}>
           This link works only on this computer. For others, replace ${hostname} with the server's name on the network.
         </p>

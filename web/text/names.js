@@ -1,6 +1,8 @@
 // Compares names of rooms and users. Keyboards and copied texts spell one name in several ways, and nodes store each
 // spelling as it came.
 
+export const NAME_MAX_BYTES = 255;
+
 // Characters that are invisible or change the direction of text. No name may contain them.
 const UNSEEN = new RegExp(
   "[\u00ad\u034f\u061c\u115f\u1160\u17b4\u17b5\u180e\u200b\u200e\u200f" +

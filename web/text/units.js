@@ -11,6 +11,7 @@ export function sizeText(bytes) {
   return `${unit && size < 10 ? size.toFixed(1) : Math.round(size)}\u00a0${UNITS[unit]}`;
 }
 
+export const byteLength = (text) => new TextEncoder().encode(text).length;
 export const numberText = (count) => number.format(count);
 export const countText = (count, noun) => `${numberText(count)} ${noun}${count === 1 ? "" : "s"}`;
 export const messagesText = (count) => countText(count, "message");

@@ -1,9 +1,14 @@
 // Small templates that pages and dialogs share.
 
 import { errorText } from "../text/words.js";
+import { copy } from "./copy.js";
 import { icon } from "./icons.js";
 import { showMenu } from "./menu.js";
 import { html } from "./render.js";
+
+export const iconButton = ({ id, sign, label, run, opens = null, hidden = false }) =>
+  html`<button class="icon-button" id=${id} type="button" aria-label=${label} title=${label} aria-haspopup=${opens}
+    ?hidden=${hidden} @click=${run}>${icon(sign)}</button>`;
 
 export const checkbox = (name, label) =>
   html`<label class="form-check"><input name=${name} type="checkbox" />${label}</label>`;
@@ -13,6 +18,16 @@ export const searchField = (id, label, value, search) => html`
     ${icon("search")}
     <input type="search" aria-label=${label} placeholder=${label} maxlength="255" dir="auto" autocomplete="off"
       .value=${value} @input=${(event) => search(event.target.value)} />
+  </div>
+`;
+
+// A secret or a link to be copied. The IDs are NAME-value and NAME-copy.
+export const copyField = (name, label, value) => html`
+  <div class="form-pair">
+    <input id="${name}-value" aria-label=${label} readonly autocomplete="off" spellcheck="false" .value=${value}
+      @focus=${(event) => event.target.select()} />
+    <button class="yes" id="${name}-copy" type="button"
+      @click=${(event) => copy(value, event.currentTarget)}>Copy</button>
   </div>
 `;
 

@@ -13,6 +13,9 @@ export function element(name, attributes = {}, ...children) {
   return made;
 }
 
+// Without a mouse, focusing a field opens a keyboard that covers much of the screen.
+export const hasMouse = () => matchMedia("(pointer: fine)").matches;
+
 // One of twelve hues, always the same for the same name.
 export function hue(name) {
   let sum = 0;

@@ -14,6 +14,15 @@ export const NEW_PASSWORD = {
   hint: "At least 8 characters.",
   codes: /^password_/,
 };
+export const REPEAT_PASSWORD = {
+  name: "again",
+  label: "Repeat password",
+  type: "password",
+  autocomplete: "new-password",
+};
+
+export const passwordMismatch = ({ password, again = password }) =>
+  password !== again && { again: "The passwords do not match." };
 
 function invalidText({ validity, minLength, validationMessage }) {
   if (validity.valueMissing) return "Fill in this field.";
