@@ -280,6 +280,15 @@ def test_tests_and_planted_bugs_that_documents_name_exist() -> None:
     assert not broken, broken
 
 
+def test_the_manual_is_short() -> None:
+    """In words, without the generated reference. Bars of tables and lines of drawings are none."""
+    pages = [page for page in tracked("*.md") if page.name != "reference.md"]
+    words = {page.name: sum(bool(re.search(r"\w", word)) for word in page.read_text().split()) for page in pages}
+    assert words["README.md"] <= 600
+    assert words["architecture.md"] <= 1500
+    assert sum(words.values()) <= 12_000, words
+
+
 def test_marks_are_named_where_they_are_set() -> None:
     """`tests/conftest.py` goes by the text of a file: one that takes its marks from elsewhere would never run."""
     for path in (ROOT / "tests").rglob("test_*.py"):

@@ -172,7 +172,7 @@ class SnapshotFetcher:
         """Discard the log, because the snapshot fits on the disk only without it.
 
         No member needs this log: a majority without this node committed the snapshot's entry, and so holds all earlier
-        entries. The node then recovers as if its directory had been emptied (docs/architecture.md).
+        entries. The node then recovers as if its directory had been emptied (`raft/recovery.py`).
         """
         last_index = self._opened.log.last_index
         if manifest.first_index <= last_index + 1 or not self._raft.needs_snapshot(manifest.index, manifest.term):
