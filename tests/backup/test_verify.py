@@ -112,7 +112,7 @@ def test_rot_anywhere_in_the_life_is_named(filled: DataDir) -> None:
     """Before the first start there is none."""
     filled.close()
     path = filled.path / incarnation.FILE_NAME
-    incarnation.begin(str(filled.path), incarnation.WHOLE)
+    incarnation.begin(str(filled.path), incarnation.NOT_RECOVERING)
     assert clean(verify(str(filled.path)))
     data = path.read_bytes()
     for at in range(len(data)):

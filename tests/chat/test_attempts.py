@@ -9,16 +9,16 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from raftchat.chat import attempts
-from raftchat.chat.attempts import AGGREGATE_FACTOR, Attempts, Who, Window
+from raftchat.chat.attempts import AGGREGATE_FACTOR, Attempts, LoginSource, Window
 
 LIMIT, WINDOW_S = 10, 60.0
 
 
-def who(account: int | str, address: int | str = "here", *, near: bool = False) -> Who:
-    return Who(str(account).encode(), str(address).encode(), near)
+def who(account: int | str, address: int | str = "here", *, near: bool = False) -> LoginSource:
+    return LoginSource(str(account).encode(), str(address).encode(), near)
 
 
-def tried(book: Attempts, whom: Who, now_s: float) -> bool:
+def tried(book: Attempts, whom: LoginSource, now_s: float) -> bool:
     """Whether another attempt was let through; it was wrong."""
     if book.wait_s(whom, now_s) > 0:
         return False
@@ -54,7 +54,7 @@ def test_an_address_may_not_go_on_with_ever_other_names_but_a_near_one_may() -> 
 def test_a_name_may_not_be_tried_from_ever_other_addresses_but_its_owner_gets_in() -> None:
     book = Attempts(LIMIT, WINDOW_S)
     book.count(who("zoe", "home"), 0.0)
-    book.right(who("zoe", "home"))
+    book.succeeded(who("zoe", "home"))
     assert sum(tried(book, who("zoe", address), 0.0) for address in range(1000)) == AGGREGATE_FACTOR * LIMIT
     assert book.wait_s(who("zoe", "elsewhere"), 1.0) == 59.0
     # From where she was right before she has ten of her own.
@@ -65,13 +65,13 @@ def test_what_was_right_does_not_count() -> None:
     book = Attempts(LIMIT, WINDOW_S)
     for _ in range(500):
         assert tried(book, who("zoe"), 0.0)
-        book.right(who("zoe"))
+        book.succeeded(who("zoe"))
     # What was wrong before is forgiven for that name, not for the address.
     for name in range(12):
         for _ in range(9):
             tried(book, who(name), 1.0)
         if tried(book, who(name), 1.0):
-            book.right(who(name))
+            book.succeeded(who(name))
     assert book.wait_s(who("somebody else"), 1.0) > 0
 
 
@@ -85,7 +85,7 @@ def test_many_at_a_time_are_no_way_round() -> None:
 def test_no_limit_means_none_and_nothing_is_kept() -> None:
     book = Attempts(0, WINDOW_S)
     assert all(tried(book, who("zoe"), 0.0) for _ in range(1000))
-    book.right(who("zoe"))
+    book.succeeded(who("zoe"))
     assert [len(kept) for kept in (book._pairs, book._addresses, book._accounts, book._familiar)] == [0] * 4
 
 
@@ -103,7 +103,7 @@ def test_what_is_remembered_is_bounded(monkeypatch: pytest.MonkeyPatch) -> None:
     assert len(window) == 11, "those of long ago are gone"
     book = Attempts(LIMIT, WINDOW_S)
     for name in range(20):
-        book.right(who(name))
+        book.succeeded(who(name))
     assert len(book._familiar) == 5
 
 

@@ -55,7 +55,7 @@ def renumber(directory: str) -> None:
 
 def test_a_directory_that_never_ran_begins_whole(directory: str) -> None:
     first = incarnation.resume(directory)
-    assert first.recovering == incarnation.WHOLE
+    assert first.recovering == incarnation.NOT_RECOVERING
     assert 0 < first.incarnation < 2**61
     assert incarnation.resume(directory) == first
 
@@ -64,7 +64,7 @@ def test_a_new_one_recovers_until_told(directory: str) -> None:
     new = incarnation.begin(directory, incarnation.NEW)
     assert incarnation.resume(directory) == new
     whole = incarnation.end_recovery(directory, new)
-    assert (whole.incarnation, whole.recovering) == (new.incarnation, incarnation.WHOLE)
+    assert (whole.incarnation, whole.recovering) == (new.incarnation, incarnation.NOT_RECOVERING)
     assert incarnation.resume(directory) == whole
 
 
@@ -124,11 +124,11 @@ def test_times_of_birth_that_become_known_are_no_copy(
 ) -> None:
     """After an upgrade of the kernel or of ZFS; earlier versions did not write when."""
     told(False)
-    first = incarnation.begin(directory, incarnation.WHOLE)
+    first = incarnation.begin(directory, incarnation.NOT_RECOVERING)
     rewrite(directory, *without)
     told(True)
     now = incarnation.resume(directory)
-    assert (now.incarnation, now.recovering) == (first.incarnation, incarnation.WHOLE)
+    assert (now.incarnation, now.recovering) == (first.incarnation, incarnation.NOT_RECOVERING)
     assert now.directory[1] > 10**18, "a copy is known by it from now on"
     told(False)
     assert incarnation.resume(directory) == now, "nor are they forgotten"
@@ -140,7 +140,7 @@ def test_inode_numbers_that_were_given_anew_are_no_copy(
 ) -> None:
     """At each mount, as some network and user-space file systems do."""
     told(tells)
-    first = incarnation.begin(directory, incarnation.WHOLE)
+    first = incarnation.begin(directory, incarnation.NOT_RECOVERING)
     for _ in range(3):
         renumber(directory)
         assert incarnation.resume(directory).incarnation == first.incarnation
@@ -181,12 +181,12 @@ def test_a_copy_that_lacks_its_life_is_noticed_by_its_next_owner(directory: str,
     lock.DirectoryLock(directory).close()
     incarnation.resume(directory)
     copy = shutil.copytree(directory, tmp_path / "copy", ignore=shutil.ignore_patterns(incarnation.FILE_NAME))
-    for there, found in ((str(copy), incarnation.MISSING), (directory, incarnation.WHOLE)):
+    for there, found in ((str(copy), incarnation.MISSING), (directory, incarnation.NOT_RECOVERING)):
         lock.DirectoryLock(there).close()
         assert incarnation.resume(there).recovering == found
     os.unlink(os.path.join(directory, incarnation.FILE_NAME))
     lock.DirectoryLock(directory).close()
-    assert incarnation.resume(directory).recovering == incarnation.WHOLE, "the original has forgotten nothing"
+    assert incarnation.resume(directory).recovering == incarnation.NOT_RECOVERING, "the original has forgotten nothing"
 
 
 @pytest.mark.parametrize("why", [incarnation.COPIED, incarnation.UNREADABLE, incarnation.MISSING])
@@ -194,7 +194,7 @@ def test_a_copy_that_is_trusted_counts(directory: str, why: str) -> None:
     copied = incarnation.begin(directory, why)
     assert incarnation.trust(directory)
     trusted = incarnation.resume(directory)
-    assert (trusted.incarnation, trusted.recovering) == (copied.incarnation, incarnation.WHOLE)
+    assert (trusted.incarnation, trusted.recovering) == (copied.incarnation, incarnation.NOT_RECOVERING)
     assert not incarnation.trust(directory), "there is nothing left to do"
 
 

@@ -37,7 +37,8 @@ def test_what_a_copy_lacks_comes_from_the_others(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize(
-    ("urls", "why"), [(THREE, incarnation.WHOLE), (THREE[:1], incarnation.COPIED), (THREE[:1], incarnation.WHOLE)]
+    ("urls", "why"),
+    [(THREE, incarnation.NOT_RECOVERING), (THREE[:1], incarnation.COPIED), (THREE[:1], incarnation.NOT_RECOVERING)],
 )
 def test_an_original_that_has_lost_entries_is_refused_and_a_copy_that_has_nobody_to_ask(
     tmp_path: Path, urls: list[str], why: str
@@ -88,7 +89,7 @@ def test_one_that_took_part_in_something_is_its_nodes(tmp_path: Path, mark: str)
     elif mark == "a vote for itself":
         opened.hard_state_file.write(1, 1, 0)
     else:
-        incarnation.begin(path, incarnation.WHOLE)
+        incarnation.begin(path, incarnation.NOT_RECOVERING)
     opened.log.close()
     with pytest.raises(NodeFailed, match="belongs to node 1") as refused:
         examine(path, 2, THREE)

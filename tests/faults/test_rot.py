@@ -46,7 +46,7 @@ def written(tmp_path_factory: pytest.TempPathFactory) -> DataDir:
     made.post("a", 20)
     made.post("c", 25)
     made.close()
-    incarnation.begin(str(made.path), incarnation.WHOLE)
+    incarnation.begin(str(made.path), incarnation.NOT_RECOVERING)
     return made
 
 

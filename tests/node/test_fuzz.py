@@ -17,7 +17,7 @@ import uvloop
 import xxhash
 
 from raftchat import _log
-from raftchat.chat.attempts import Who
+from raftchat.chat.attempts import LoginSource
 from raftchat.chat.keys import meta_of
 from raftchat.config import Config
 from raftchat.ipc import frames
@@ -89,10 +89,10 @@ def test_what_workers_send_to_the_raft_process(tmp_path: Path) -> None:
 
         def change(self, client: Worker, context: int, change: Change) -> None: ...
 
-        def ask(self, who: Who, tell: Callable[[int], None]) -> None:
+        def ask(self, who: LoginSource, tell: Callable[[int], None]) -> None:
             tell(0)
 
-        def right(self, who: Who) -> None: ...
+        def right(self, who: LoginSource) -> None: ...
 
     async def scenario() -> None:
         nonlocal accepted

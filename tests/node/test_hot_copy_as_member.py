@@ -150,7 +150,7 @@ def test_others_that_only_a_newer_snapshot_knows_of_are_others(tmp_path: Path) -
 def test_of_a_member_that_does_not_recover_nothing_is_left_aside(copying: Copying, happened: object) -> None:
     assert callable(happened)
     happened(copying)
-    path = copying.end(incarnation.WHOLE)
+    path = copying.end(incarnation.NOT_RECOVERING)
     before = copying.files()
     with pytest.raises(NodeFailed) as refused:
         open_directory(Config(), path)

@@ -7,13 +7,13 @@ from collections.abc import Callable
 
 import pytest
 
-from raftchat.chat.attempts import Who
+from raftchat.chat.attempts import LoginSource
 from raftchat.config import Config
 from raftchat.node.login_attempts import LoginLimiter
 from raftchat.peers.codec import AnyMessage, Attempt, AttemptAnswer, AttemptEvent
 
 CONFIG = Config()
-ZOE = Who(b"z" * 16, b"a" * 16, False)
+ZOE = LoginSource(b"z" * 16, b"a" * 16, False)
 
 
 class Cluster:
@@ -35,7 +35,7 @@ class Cluster:
     def isolate(self, id: int) -> None:
         self.cut |= {frozenset((id, other)) for other in self.nodes if other != id}
 
-    def wrong(self, *asked: int, who: Who = ZOE) -> list[bool]:
+    def wrong(self, *asked: int, who: LoginSource = ZOE) -> list[bool]:
         """Whether each of these nodes let a wrong password through."""
         return [self.nodes[id].ask(who) == 0 for id in asked]
 
@@ -65,7 +65,7 @@ class Node:
     def possible_members(self) -> dict[int, str]:
         return self.cluster.possible_members
 
-    def ask(self, who: Who = ZOE) -> int | None:
+    def ask(self, who: LoginSource = ZOE) -> int | None:
         """None: not answered yet."""
         told: list[int] = []
         self.desk.ask(who, told.append)
@@ -73,7 +73,7 @@ class Node:
         assert len(told) <= 1
         return told[0] if told else None
 
-    def right(self, who: Who = ZOE) -> None:
+    def right(self, who: LoginSource = ZOE) -> None:
         self.desk.right(who)
         self.cluster.deliver()
 

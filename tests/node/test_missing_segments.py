@@ -43,7 +43,7 @@ def remove_oldest(directory: DataDir, count: int) -> dict[str, bytes]:
     return removed
 
 
-@pytest.mark.parametrize("why", [incarnation.WHOLE, incarnation.COPIED])
+@pytest.mark.parametrize("why", [incarnation.NOT_RECOVERING, incarnation.COPIED])
 @pytest.mark.parametrize("count", [1, 2])
 def test_a_log_that_lost_its_oldest_segments_is_refused_by_name(tmp_path: Path, count: int, why: str) -> None:
     directory = filled(tmp_path / "node", "abcd")

@@ -85,12 +85,12 @@ def test_only_a_log_that_lost_a_message_is_refused(tmp_path: Path, seed: int) ->
         store.rounds(1)
         store.owner.takes_proposals = True
         there = store.opened.log.last_index
-        copy = copied(store, tmp_path / "copy", rng.choice([incarnation.WHOLE, incarnation.COPIED]))
+        copy = copied(store, tmp_path / "copy", rng.choice([incarnation.NOT_RECOVERING, incarnation.COPIED]))
         paths = snapshot.paths(str(copy / "snapshots"))
         if len(paths) > 1 and rng.random() < 0.5:
             flip(paths[0], 100)
         assert last_index(copy) == there
-        copy = copied(store, copy, incarnation.WHOLE)
+        copy = copied(store, copy, incarnation.NOT_RECOVERING)
         if lose_the_oldest_segment(store, copy):
             with pytest.raises(NodeFailed) as failure:
                 last_index(copy)

@@ -47,7 +47,7 @@ def test_a_new_cluster_begins_once_all_its_members_have_met(tmp_path: Path) -> N
     assert node.recovery.end_recovery()
     assert not node.recovery.recovering
     assert node.waits_for() == "nothing"
-    assert life.resume(node.directory).recovering == life.WHOLE
+    assert life.resume(node.directory).recovering == life.NOT_RECOVERING
 
 
 def test_one_member_that_knows_more_and_it_is_no_new_cluster(tmp_path: Path) -> None:
@@ -118,7 +118,7 @@ def test_what_to_do_is_said_once_an_election_would_be_over(tmp_path: Path, caplo
 
 
 def test_another_life_begins_where_the_disk_was_put_back(tmp_path: Path, caplog: pytest.LogCaptureFixture) -> None:
-    node = Node(tmp_path, life.WHOLE)
+    node = Node(tmp_path, life.NOT_RECOVERING)
     before = node.recovery.incarnation
     (tmp_path / f"{life.FILE_NAME}.tmp").mkdir()
     assert not node.recovery.begin_incarnation()

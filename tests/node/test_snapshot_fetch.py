@@ -41,7 +41,7 @@ def node(tmp_path: Path) -> str:
     data.post("general", POSTS // 2)
     data.close()
     path = str(data.path)
-    incarnation.begin(path, incarnation.WHOLE)
+    incarnation.begin(path, incarnation.NOT_RECOVERING)
     return path
 
 
@@ -103,7 +103,7 @@ def test_it_stays_if_entries_can_come_or_nobody_offers_the_snapshot_any_more(
 ) -> None:
     assert not make_room(node, offered(first_index), Core(needs))
     opened = opened_again(node)
-    assert (opened.log.last_index, opened.life.recovering) == (POSTS, incarnation.WHOLE)
+    assert (opened.log.last_index, opened.life.recovering) == (POSTS, incarnation.NOT_RECOVERING)
 
 
 def test_a_disk_that_takes_nothing_leaves_all_as_it_was(

@@ -10,7 +10,7 @@ from typing import Any
 
 import uvloop
 
-from raftchat.chat.attempts import Who
+from raftchat.chat.attempts import LoginSource
 from raftchat.config import Config
 from raftchat.ipc import frames
 from raftchat.ipc.frames import Accepted, FrameReader, FrameType, Hello, Leader, Refusal
@@ -52,17 +52,17 @@ class Node:
             lambda: 0.0,
         )
         self.workers.requests = self
-        self.attempts: list[tuple[str, Who]] = []
+        self.attempts: list[tuple[str, LoginSource]] = []
         self.workers.attempts = self
 
     def _input(self) -> None:
         self.inputs += 1
 
-    def ask(self, who: Who, tell: Callable[[int], None]) -> None:
+    def ask(self, who: LoginSource, tell: Callable[[int], None]) -> None:
         self.attempts.append(("ask", who))
         tell(len(self.attempts))
 
-    def right(self, who: Who) -> None:
+    def right(self, who: LoginSource) -> None:
         self.attempts.append(("right", who))
 
     def propose(self, client: Worker, batch: int, records: Any) -> None:
@@ -303,7 +303,7 @@ def test_attempts_are_passed_on_and_answered_under_their_context() -> None:
         worker = await connect(node, 1)
         await worker.receive(len(worker.got))
         worker.got.clear()
-        who = Who(b"n" * 16, b"a" * 16, True)
+        who = LoginSource(b"n" * 16, b"a" * 16, True)
         await worker.send(frames.encode_attempt(77, *who[:2], near=True))
         ((kind, body),) = await worker.receive(1)
         assert kind == FrameType.ATTEMPTED

@@ -10,7 +10,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from raftchat import _log
-from raftchat.chat.attempts import Who
+from raftchat.chat.attempts import LoginSource
 from raftchat.ipc.frames import SIZE, BadFrame, Refusal
 from raftchat.ipc.membership_requests import DONE, Action, Change, ChangeResult
 from raftchat.peers.codec import (
@@ -74,8 +74,8 @@ MESSAGES: list[AnyMessage] = [
     ViewRequest(2**64 - 1),
     ViewAnswer(12, {}),
     ViewAnswer(12, {"1": {"MatchIndex": 7, "State": "probe", "Recovering": False, "LastContactMs": None}, "2": {}}),
-    Attempt(2**64 - 1, AttemptEvent.ASKED, Who(b"n" * 16, b"a" * 16, True)),
-    Attempt(0, AttemptEvent.RIGHT, Who(bytes(16), b"\xff" * 16, False)),
+    Attempt(2**64 - 1, AttemptEvent.ASKED, LoginSource(b"n" * 16, b"a" * 16, True)),
+    Attempt(0, AttemptEvent.RIGHT, LoginSource(bytes(16), b"\xff" * 16, False)),
     AttemptAnswer(12, 60_000),
     Signal(True, b"[1]"),
 ]

@@ -146,7 +146,7 @@ class _Copy:
         for below in ("log", "snapshots"):
             sync_directory(os.path.join(self._destination, below))
         self._life()
-        lock.mark_whole(self._destination)
+        lock.mark_complete_backup(self._destination)
         write_durably(os.path.join(self._destination, identity.FILE_NAME), identity_bytes)
         self._on_progress(self._total, self._total)
         return made

@@ -83,7 +83,7 @@ class Session:
         """Log time."""
 
 
-class Record(NamedTuple):
+class AuditRecord(NamedTuple):
     """One record of an audit log."""
 
     id: int
@@ -116,7 +116,7 @@ class Accounts:
         """Number of enabled administrators."""
         self.revision = 0
         """Changes whenever a session ends or permissions change."""
-        self.audit: deque[Record] = deque(maxlen=AUDIT_MAX)
+        self.audit: deque[AuditRecord] = deque(maxlen=AUDIT_MAX)
         self.sessions: dict[bytes, Session] = {}
         """By the digest of the token. An expired one may still be here."""
         self._by_id: dict[int, Account] = {}
@@ -268,7 +268,9 @@ class Accounts:
             of = account.name
         if act in (Act.REGISTER, Act.ROLE):
             what = f"{what} {given['Role']}"
-        self.audit.append(Record(index, time_ms, "" if requester is None else requester.name, given["From"], what, of))
+        self.audit.append(
+            AuditRecord(index, time_ms, "" if requester is None else requester.name, given["From"], what, of)
+        )
 
     # One handler per act. Each returns None, or a refusal code without having changed anything.
 
@@ -446,5 +448,5 @@ class Accounts:
             if len(session.digest) != DIGEST_SIZE_BYTES or session.digest in accounts.sessions:
                 raise ValueError("a session has an invalid or duplicate token digest")
             accounts._begin(session)
-        accounts.audit.extend(Record(*record) for record in document["Audit"])
+        accounts.audit.extend(AuditRecord(*record) for record in document["Audit"])
         return accounts

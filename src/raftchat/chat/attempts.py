@@ -17,7 +17,7 @@ KEYS_MAX = 30_000
 FAMILIAR_MAX = 30_000
 
 
-class Who(NamedTuple):
+class LoginSource(NamedTuple):
     account: bytes
     """Digest of the folded name; whether there is such an account does not matter."""
     address: bytes
@@ -90,7 +90,7 @@ class Attempts:
         self._familiar: dict[tuple[bytes, bytes], None] = {}
         """The (name, address) pairs that logged in successfully, the latest last."""
 
-    def wait_s(self, who: Who, now_s: float) -> float:
+    def wait_s(self, source: LoginSource, now_s: float) -> float:
         """Seconds until an attempt is allowed; 0: now.
 
         An address that logged in to the account before is exempt from the limit per name. So others cannot lock the
@@ -98,27 +98,27 @@ class Attempts:
         """
         if not self._limited:
             return 0.0
-        wait_s = self._pairs.wait_s(who[:2], now_s)
-        if not who.near:
-            wait_s = max(wait_s, self._addresses.wait_s(who.address, now_s))
-        if who[:2] not in self._familiar:
-            wait_s = max(wait_s, self._accounts.wait_s(who.account, now_s))
+        wait_s = self._pairs.wait_s(source[:2], now_s)
+        if not source.near:
+            wait_s = max(wait_s, self._addresses.wait_s(source.address, now_s))
+        if source[:2] not in self._familiar:
+            wait_s = max(wait_s, self._accounts.wait_s(source.account, now_s))
         return wait_s
 
-    def count(self, who: Who, now_s: float) -> None:
+    def count(self, source: LoginSource, now_s: float) -> None:
         if self._limited:
-            self._pairs.count(who[:2], now_s)
-            self._addresses.count(who.address, now_s)
-            self._accounts.count(who.account, now_s)
+            self._pairs.count(source[:2], now_s)
+            self._addresses.count(source.address, now_s)
+            self._accounts.count(source.account, now_s)
 
-    def right(self, who: Who) -> None:
+    def succeeded(self, source: LoginSource) -> None:
         """An attempt that was counted had the right password."""
         if not self._limited:
             return
-        self._pairs.clear(who[:2])
-        self._addresses.take_back(who.address)
-        self._accounts.take_back(who.account)
-        self._familiar.pop(who[:2], None)
-        self._familiar[who[:2]] = None
+        self._pairs.clear(source[:2])
+        self._addresses.take_back(source.address)
+        self._accounts.take_back(source.account)
+        self._familiar.pop(source[:2], None)
+        self._familiar[source[:2]] = None
         if len(self._familiar) > FAMILIAR_MAX:
             del self._familiar[next(iter(self._familiar))]

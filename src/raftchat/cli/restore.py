@@ -14,6 +14,7 @@ from raftchat.cli import output
 from raftchat.cli.node_options import check_new_cluster, data_dir_of, new_cluster_option, new_id_option
 from raftchat.cli.param_types import GivenPath, Number
 from raftchat.cli.settings import option
+from raftchat.datadir.segment_files import new_segment_id
 
 EPOCHS = 2**31
 """The epoch grows by a random number up to this, so two restores of one copy collide with a chance of 1 in EPOCHS."""
@@ -69,7 +70,7 @@ def restore(
         node_id,
         cluster,
         lambda old: epoch if epoch is not None else old + 1 + secrets.randbelow(EPOCHS),
-        lambda: secrets.randbits(64) | 1,
+        new_segment_id,
         retention=not no_retention,
     )
     with output.exit_on_error(), output.progress(f"Restoring {source}") as on_progress:

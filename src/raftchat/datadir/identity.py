@@ -56,10 +56,10 @@ class Identity:
         return self.url or self.members[self.member_id]
 
 
-def bootstrap(member_id: int, urls: Sequence[str], only: str = "") -> Identity:
-    """The identity of member `member_id` (1-based) of a new cluster. `only`: a random salt for a cluster of one."""
+def bootstrap(member_id: int, urls: Sequence[str], salt: str = "") -> Identity:
+    """The identity of member `member_id` (1-based) of a new cluster. `salt`: a random salt for a cluster of one."""
     assert 1 <= member_id <= len(urls)
-    digest = xxhash.xxh3_64_hexdigest("\n".join([*urls, *([only] if only else [])]).encode())
+    digest = xxhash.xxh3_64_hexdigest("\n".join([*urls, *([salt] if salt else [])]).encode())
     return Identity(digest, member_id, 1, dict(enumerate(urls, start=1)))
 
 
@@ -96,7 +96,7 @@ def moved(before: Identity, url: str, as_of: int = 0) -> Identity:
     return replace(before, url=url, joined_at=max(before.joined_at, as_of))
 
 
-def of_a_copy(original: Identity, epoch: int) -> Identity:
+def for_copy(original: Identity, epoch: int) -> Identity:
     """The identity for a copy of the only voter. It needs a new epoch: message IDs may differ from the original's."""
     assert epoch > original.epoch
     return replace(original, epoch=epoch)

@@ -28,7 +28,7 @@ from raftchat.datadir.errors import StorageError
 from raftchat.datadir.files import write_durably
 
 FILE_NAME = "life"
-WHOLE = ""
+NOT_RECOVERING = ""
 NEW = "the directory was empty"
 JOINED = "it joined with an empty directory"
 COPIED = "the directory is a copy, was moved to another file system, or was put back from a copy"
@@ -46,7 +46,7 @@ class Incarnation:
     incarnation: int
     """Random, from 1 and below 2^61, so unique among this member's incarnations."""
     recovering: str
-    """Why the member may have lost data; WHOLE: it has lost none."""
+    """Why the member may have lost data; NOT_RECOVERING: it has lost none."""
     directory: Fingerprint
     hard_state: Fingerprint
     written_ns: int = 0
@@ -63,7 +63,7 @@ def resume(data_dir: str) -> Incarnation:
     try:
         life = _load(data_dir)
     except FileNotFoundError:
-        return begin(data_dir, WHOLE)
+        return begin(data_dir, NOT_RECOVERING)
     except ValueError:
         return begin(data_dir, UNREADABLE)
     if _is_elsewhere(data_dir, life):
@@ -89,7 +89,7 @@ def is_copy(data_dir: str) -> bool | None:
 
 def end_recovery(data_dir: str, life: Incarnation) -> Incarnation:
     """Durable on return. Raises OSError."""
-    return _store(data_dir, replace(life, recovering=WHOLE))
+    return _store(data_dir, replace(life, recovering=NOT_RECOVERING))
 
 
 def trust(data_dir: str) -> bool:
@@ -97,7 +97,7 @@ def trust(data_dir: str) -> bool:
 
     Raises StorageError if the member has to recover in any case, OSError."""
     life = resume(data_dir)
-    if life.recovering == WHOLE:
+    if life.recovering == NOT_RECOVERING:
         return False
     if life.recovering not in LOOKS_COPIED:
         raise StorageError(f"{data_dir} cannot be trusted: {life.recovering}; start the node, and it recovers")

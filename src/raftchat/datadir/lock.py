@@ -18,7 +18,7 @@ from raftchat.datadir.files import write_durably
 
 FILE_NAME = "LOCK"
 OWNER_MAX_BYTES = 64
-WHOLE = b"whole\n"
+COMPLETE_BACKUP = b"whole\n"
 """The file's content in a finished backup."""
 ORPHANS_WAIT_S = 5.0
 """How long to wait for the children of an owner that is gone; they end by themselves."""
@@ -87,7 +87,7 @@ def is_copy(directory: str) -> bool:
     `life` decides, as copy tools may skip lock files. Without it `LOCK` decides. A node always leaves both.
     """
     written = _written(directory)
-    if written == WHOLE:
+    if written == COMPLETE_BACKUP:
         return False
     if (copied := incarnation.is_copy(directory)) is not None:
         return copied
@@ -119,6 +119,6 @@ def _is_elsewhere(directory: str, written: bytes) -> bool:
     return copy_detection.is_different_file(before, fingerprint_of(os.path.join(directory, FILE_NAME))) is not False
 
 
-def mark_whole(directory: str) -> None:
+def mark_complete_backup(directory: str) -> None:
     """Mark the directory as a complete backup. Copies of it count as complete, too. Raises OSError."""
-    write_durably(os.path.join(directory, FILE_NAME), WHOLE)
+    write_durably(os.path.join(directory, FILE_NAME), COMPLETE_BACKUP)

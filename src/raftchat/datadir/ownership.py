@@ -90,7 +90,7 @@ def bootstrap(data_dir: str, node_id: int, urls: Sequence[str]) -> Identity:
         make_directory_durably(log_directory(data_dir))
         hard_state.create(hard_state_path(data_dir))
         # Only the other members know whether this one had data before.
-        incarnation.begin(data_dir, incarnation.NEW if len(urls) > 1 else incarnation.WHOLE)
+        incarnation.begin(data_dir, incarnation.NEW if len(urls) > 1 else incarnation.NOT_RECOVERING)
         # Written last: it marks the directory as complete.
         identity.store(data_dir, mine)
     log.info("New node", extra={"data_dir": data_dir, "id": node_id, "cluster": mine.cluster_id})

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import os
 import re
+import secrets
 from collections.abc import Sequence
 from dataclasses import dataclass
 from struct import Struct
@@ -57,6 +58,11 @@ class SegmentFile:
         """Before the first record."""
         offset = (_COMPACTED if self.revision else _PLAIN).size + _CHECKSUM.size
         return Place(offset, self.base_index, self.prev_term, self.prev_time_ms, 0)
+
+
+def new_segment_id() -> int:
+    """Random, and never 0."""
+    return secrets.randbits(64) | 1
 
 
 def is_segment(name: str) -> bool:

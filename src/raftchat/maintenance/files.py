@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import contextlib
 import os
-import secrets
 import threading
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 
@@ -15,14 +14,11 @@ from raftchat.config import Config
 from raftchat.datadir import ballast, incoming
 from raftchat.datadir import snapshot as snapshots
 from raftchat.datadir.files import free_bytes, make_directory_durably
+from raftchat.datadir.segment_files import new_segment_id
 from raftchat.datadir.snapshot import Snapshot
 from raftchat.maintenance import old_text
 from raftchat.maintenance.io_throttle import FlushTimes, IoThrottle
 from raftchat.maintenance.ports import Segment, Stopping, Unreadable
-
-
-def new_segment_id() -> int:
-    return secrets.randbits(64) | 1
 
 
 def used_bytes(segment: Segment) -> int:

@@ -7,7 +7,6 @@ from __future__ import annotations
 
 import logging
 import os
-import secrets
 import shutil
 import sqlite3
 from collections import Counter
@@ -30,6 +29,7 @@ from raftchat.datadir import identity, lock
 from raftchat.datadir.errors import StorageError
 from raftchat.datadir.file_store import FileStore
 from raftchat.datadir.files import make_directory_durably
+from raftchat.datadir.segment_files import new_segment_id
 from raftchat.migration.archive import DAMAGED, Archive
 from raftchat.migration.history import History
 from raftchat.migration.jsonl import JsonlReader
@@ -194,6 +194,6 @@ def _restore(plan: Plan, on_progress: OnProgress) -> tuple[ChatState, identity.I
     copy = Copy(os.path.join(plan.data_dir, identity.IMPORTING))
     candidate = next(copy.candidates())
     epoch = plan.epoch or 2 + int(copy.identity.cluster_id, 16) % 2**31
-    cluster = NewCluster(plan.member_id, plan.urls, lambda _: epoch, lambda: secrets.randbits(64) | 1)
+    cluster = NewCluster(plan.member_id, plan.urls, lambda _: epoch, new_segment_id)
     new = identity.restored(copy.identity, plan.member_id, plan.urls, epoch, candidate.last_index, candidate.last_term)
     return DirectoryWriter(plan.data_dir, copy, candidate, cluster, new, on_progress).make(), new

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import secrets
-
 import xxhash
 
 from raftchat import _log
@@ -11,15 +9,14 @@ from raftchat.chat.apply import advance
 from raftchat.chat.commands import Command
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
+from raftchat.datadir.segment_files import new_segment_id
 
 _TERM = 1
 
 
 class NewLog:
     def __init__(self, directory: str, config: Config, time_ms: int) -> None:
-        self._log = _log.Log(
-            directory, new_segment_id=lambda: secrets.randbits(64) | 1, segment_size_bytes=config.segment_size_bytes
-        )
+        self._log = _log.Log(directory, new_segment_id=new_segment_id, segment_size_bytes=config.segment_size_bytes)
         self._reader = _log.LogReader(directory)
         self._sequence = 0
         self.config = config

@@ -12,7 +12,7 @@ import math
 from asyncio import TimerHandle
 from collections.abc import Callable
 
-from raftchat.chat.attempts import Attempts, Who
+from raftchat.chat.attempts import Attempts, LoginSource
 from raftchat.config import Config
 from raftchat.node.driver_ports import Network
 from raftchat.peers.codec import Attempt, AttemptAnswer, AttemptEvent
@@ -44,13 +44,13 @@ class LoginLimiter:
         self._now_ms = now_ms
         self._attempts = Attempts(config.login_attempts_max, config.login_window_ms / 1000)
         self._request = 0
-        self._asked: dict[int, tuple[int, Who, Reply, TimerHandle]] = {}
+        self._asked: dict[int, tuple[int, LoginSource, Reply, TimerHandle]] = {}
         """Request → (node asked, name and address, callback, timeout)."""
         self._logged_ms = -math.inf
 
     # From this node's workers
 
-    def ask(self, who: Who, reply: Reply) -> None:
+    def ask(self, who: LoginSource, reply: Reply) -> None:
         """Decide on an attempt, and call `reply` once with the result."""
         leader = self._raft.leader
         # If the local counts already refuse the attempt, the leader need not be asked.
@@ -64,9 +64,9 @@ class LoginLimiter:
                 return
         reply(self._decide(who))
 
-    def right(self, who: Who) -> None:
+    def right(self, who: LoginSource) -> None:
         """An allowed attempt had the right password."""
-        self._attempts.right(who)
+        self._attempts.succeeded(who)
         self._broadcast(AttemptEvent.RIGHT, who)
 
     # From other nodes
@@ -80,7 +80,7 @@ class LoginLimiter:
             case Attempt(_, AttemptEvent.COUNTED, who):
                 self._attempts.count(who, self._now_s())
             case Attempt(_, AttemptEvent.RIGHT, who):
-                self._attempts.right(who)
+                self._attempts.succeeded(who)
             case AttemptAnswer(request, wait_ms):
                 self._answered(sender, request, wait_ms)
 
@@ -97,7 +97,7 @@ class LoginLimiter:
         _, who, reply, _ = self._asked.pop(request)
         reply(self._decide(who))
 
-    def _decide(self, who: Who, sender: int = 0) -> int:
+    def _decide(self, who: LoginSource, sender: int = 0) -> int:
         """Return the milliseconds to wait, or 0. `sender` learns the result from the answer, so it is not notified."""
         wait_ms = self._wait_ms(who)
         if wait_ms:
@@ -107,10 +107,10 @@ class LoginLimiter:
             self._broadcast(AttemptEvent.COUNTED, who, sender)
         return wait_ms
 
-    def _wait_ms(self, who: Who) -> int:
+    def _wait_ms(self, who: LoginSource) -> int:
         return math.ceil(self._attempts.wait_s(who, self._now_s()) * 1000)
 
-    def _broadcast(self, event: AttemptEvent, who: Who, but: int = 0) -> None:
+    def _broadcast(self, event: AttemptEvent, who: LoginSource, but: int = 0) -> None:
         for member in self._raft.possible_members:
             if member not in (self._node_id, but):
                 self._transport.send(member, Attempt(0, event, who))

@@ -28,8 +28,7 @@ from raftchat.datadir.identity import Identity
 from raftchat.datadir.incarnation import Incarnation
 from raftchat.datadir.ownership import as_node_failure, hard_state_path, log_directory, snapshots_directory
 from raftchat.datadir.reconcile import drop_cut_off, reconcile
-from raftchat.datadir.segment_files import INDEX_MAX
-from raftchat.maintenance.files import new_segment_id
+from raftchat.datadir.segment_files import INDEX_MAX, new_segment_id
 from raftchat.maintenance.ports import InitialState, StoredSnapshot
 from raftchat.node.missing_segments import first_message, require_oldest
 from raftchat.raft import HardState, Membership
@@ -175,7 +174,7 @@ def _continue_as_sole_voter(data_dir: str, own_identity: Identity, own: Incarnat
 
     Only clients depend on what it may have lost. A new epoch tells them that earlier IDs may be invalid.
     """
-    own_identity = identity.of_a_copy(own_identity, max(own_identity.epoch + 1, int(time.time())))
+    own_identity = identity.for_copy(own_identity, max(own_identity.epoch + 1, int(time.time())))
     identity.store(data_dir, own_identity)
     log.warning(
         "The only voter of its cluster goes on under a new epoch, as it may lack what was acknowledged: %s",

@@ -47,7 +47,7 @@ class Recovery:
 
     @property
     def recovering(self) -> bool:
-        return self._incarnation.recovering != incarnation.WHOLE
+        return self._incarnation.recovering != incarnation.NOT_RECOVERING
 
     @property
     def incarnation(self) -> int:

@@ -12,7 +12,7 @@ from math import inf
 from typing import Any, cast
 
 from raftchat._log import Segment
-from raftchat.chat.attempts import Who
+from raftchat.chat.attempts import LoginSource
 from raftchat.config import Config
 from raftchat.ipc import file_requests, frames
 from raftchat.ipc.event_loop import serve_socket
@@ -225,9 +225,9 @@ class Worker(asyncio.Protocol):
                     self._workers.view(partial(self._send_status, frames.decode_u64(body)))
                 elif kind == FrameType.ATTEMPT:
                     context, account, address, near = frames.decode_attempt(body)
-                    attempts.ask(Who(account, address, near), partial(self._send_attempt_answer, context))
+                    attempts.ask(LoginSource(account, address, near), partial(self._send_attempt_answer, context))
                 elif kind == FrameType.RIGHT:
-                    attempts.right(Who(*frames.decode_attempt(body)[1:]))
+                    attempts.right(LoginSource(*frames.decode_attempt(body)[1:]))
                 elif kind == FrameType.SIGNAL:
                     self._workers.on_signal(*frames.decode_signal(body))
                 elif kind == FrameType.FILES:

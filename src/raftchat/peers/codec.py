@@ -26,7 +26,7 @@ from urllib.parse import urlsplit
 import orjson
 import xxhash
 
-from raftchat.chat.attempts import Who
+from raftchat.chat.attempts import LoginSource
 from raftchat.ipc.frames import TIME_LIMIT_MS, WHO_SIZE_BYTES, BadFrame, Buffer, Refusal
 from raftchat.ipc.membership_requests import (
     Change,
@@ -136,7 +136,7 @@ class Attempt:
     request: int
     """Repeated in the answer to ASKED."""
     event: AttemptEvent
-    who: Who
+    who: LoginSource
 
 
 @dataclass(frozen=True, slots=True)
@@ -473,7 +473,7 @@ def _view_answer(_: int, f: Fields, tail: memoryview) -> AnyMessage:
 def _attempt(_: int, f: Fields, __: memoryview) -> AnyMessage:
     _, request, event, near, account, address = f
     _require(near <= 1, f)
-    return Attempt(request, AttemptEvent(event), Who(account, address, bool(near)))
+    return Attempt(request, AttemptEvent(event), LoginSource(account, address, bool(near)))
 
 
 def _signal(_: int, f: Fields, tail: memoryview) -> AnyMessage:

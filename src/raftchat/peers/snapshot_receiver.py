@@ -22,8 +22,8 @@ from raftchat.datadir import snapshot as snapshots
 from raftchat.datadir.errors import StorageError
 from raftchat.datadir.files import free_bytes
 from raftchat.datadir.incoming import Incoming, replaced_bytes
+from raftchat.datadir.segment_files import new_segment_id
 from raftchat.ipc.transfer_progress import OnProgress, TransferProgress
-from raftchat.maintenance.files import new_segment_id
 from raftchat.peers import blocking_connection, handshake
 from raftchat.peers.blocking_connection import PeerStream
 from raftchat.peers.key_proof import MAC_SIZE_BYTES

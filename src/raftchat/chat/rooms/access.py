@@ -13,7 +13,7 @@ from collections import deque
 from collections.abc import Callable, Iterable, Mapping
 from typing import Any, NamedTuple
 
-from raftchat.chat.accounts import Account, Accounts, Record
+from raftchat.chat.accounts import Account, Accounts, AuditRecord
 from raftchat.chat.long_json import element, in_order
 from raftchat.chat.rooms.access_commands import RoomAct, RoomRole, parse
 from raftchat.chat.rooms.room import Room
@@ -49,7 +49,7 @@ class Access:
     def __init__(self) -> None:
         self.rooms: dict[bytes, PrivateRoom] = {}
         """By room key. All other rooms are public."""
-        self.acts: deque[Record] = deque(maxlen=ACTS_MAX)
+        self.acts: deque[AuditRecord] = deque(maxlen=ACTS_MAX)
         """The owners' audit log."""
         self.on_change: Callable[[bytes, Iterable[int], bool], None] = lambda key, accounts, was_public: None
         """Called when a room's members or privacy change. Arguments: the room key, the affected accounts, and whether
@@ -114,7 +114,7 @@ class Access:
             return
         name = "" if requester is None else requester.name
         what, of = _audit_text(act, given, key, target)
-        record = Record(index, time_ms, name, given["From"], what, of)
+        record = AuditRecord(index, time_ms, name, given["From"], what, of)
         (self.acts if is_owner or not is_admin else accounts.audit).append(record)
 
     def _make(
@@ -264,7 +264,7 @@ class Access:
             if not given.keys() <= accounts.by_id.keys() or len(given) != len(members):
                 raise ValueError(f"not a chat state: private room {name!r} has unknown or duplicate members")
             access._add(key, PrivateRoom(maker, made_ms), given)
-        access.acts.extend(Record(*record) for record in document["Acts"])
+        access.acts.extend(AuditRecord(*record) for record in document["Acts"])
         return access
 
 

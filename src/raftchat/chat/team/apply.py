@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any, Protocol
 
-from raftchat.chat.accounts import Account, Accounts, Record
+from raftchat.chat.accounts import Account, Accounts, AuditRecord
 from raftchat.chat.entries import Entry
 from raftchat.chat.rooms.access import Access
 from raftchat.chat.rooms.my_rooms import Mark, MyRooms
@@ -35,7 +35,7 @@ def apply_team(state: State, entry: Entry) -> str | None:
 
 def _audit(state: State, entry: Entry, given: dict[str, Any], what: str, of: object) -> None:
     by = state.accounts.by_id.get(given["By"])
-    record = Record(entry.index, entry.time_ms, "" if by is None else by.name, given["From"], what, str(of))
+    record = AuditRecord(entry.index, entry.time_ms, "" if by is None else by.name, given["From"], what, str(of))
     state.accounts.audit.append(record)
 
 

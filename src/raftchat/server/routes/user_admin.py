@@ -13,7 +13,7 @@ from starlette.responses import Response
 
 from raftchat.chat import account_commands as commands
 from raftchat.chat.account_commands import By, Role
-from raftchat.chat.accounts import AUDIT_MAX, Account, Record
+from raftchat.chat.accounts import AUDIT_MAX, Account, AuditRecord
 from raftchat.chat.commands import Command
 from raftchat.chat.rooms.access import ACTS_MAX
 from raftchat.config import Config
@@ -39,7 +39,7 @@ _ACT_ERRORS = (400, 401, 403, 404, 409, 503, 507)
 _NEEDS_LOGIN = "An API token cannot do this to an administrator."
 
 
-def _audit_json(record: Record) -> dict[str, Any]:
+def _audit_json(record: AuditRecord) -> dict[str, Any]:
     return {
         "ID": record.id,
         "At": rfc3339(record.time_ms).decode(),

@@ -6,7 +6,7 @@ import logging
 from collections.abc import Sequence
 from itertools import takewhile
 
-from raftchat.chat.accounts import Record
+from raftchat.chat.accounts import AuditRecord
 from raftchat.server.services.replica import Replica
 
 log = logging.getLogger(__name__)
@@ -31,12 +31,12 @@ class AuditLog:
                 if self._replica.replayed:
                     _log_after(last_id, who, trail)
 
-    def _trails(self) -> tuple[tuple[str, Sequence[Record]], ...]:
+    def _trails(self) -> tuple[tuple[str, Sequence[AuditRecord]], ...]:
         state = self._replica.state
         return ("An administrator", state.accounts.audit), ("An owner", state.access.acts)
 
 
-def _log_after(last_id: int, who: str, trail: Sequence[Record]) -> None:
+def _log_after(last_id: int, who: str, trail: Sequence[AuditRecord]) -> None:
     new = list(takewhile(lambda record: record.id > last_id, reversed(trail)))
     for record in reversed(new):
         log.info("%s acts: %s", who, f"{record.what} {record.of}".strip(), extra=record.log_fields())
