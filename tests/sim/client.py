@@ -10,7 +10,7 @@ from random import Random
 from typing import TYPE_CHECKING
 
 from . import trace as t
-from .desk import Post, Reads, Request
+from .desk import Post, Reading, Request
 from .scheduler import MS
 
 if TYPE_CHECKING:
@@ -37,7 +37,7 @@ class Client:
             return self._random.choice(leaders).id
         return self._random.choice(list(self._simulation.nodes))
 
-    def _wait(self, asked: Sequence[Post | Reads], again: Callable[[], None]) -> None:
+    def _wait(self, asked: Sequence[Post | Reading], again: Callable[[], None]) -> None:
         """Once a client has its answer, it thinks, then asks again."""
         waiting = [one for one in asked if not one.outcome]
         if not waiting:
@@ -54,7 +54,7 @@ class Client:
         for one in waiting:
             one.on_outcome = settled
 
-    def _be_patient(self, asked: Sequence[Post | Reads]) -> None:
+    def _be_patient(self, asked: Sequence[Post | Reading]) -> None:
         self._simulation.scheduler.after(self._simulation.plan.patience_us, _give_up, asked)
 
     def _send(self, node_id: int, posts: list[Post]) -> Request:
@@ -70,6 +70,6 @@ class Client:
         return request
 
 
-def _give_up(asked: Sequence[Post | Reads]) -> None:
+def _give_up(asked: Sequence[Post | Reading]) -> None:
     for one in asked:
         one.settle("unknown")

@@ -15,7 +15,7 @@ from raftchat.chat.policy import Policy
 from tests.reference_log.log import KIND_POST, pack
 
 from .client import Client
-from .desk import Post, Reads, Request
+from .desk import Post, Reading, Request
 from .scheduler import MS
 
 if TYPE_CHECKING:
@@ -33,7 +33,7 @@ class Clients(Client):
         self.repeats: list[Post] = []
         """Further tries to post the same under the same key."""
         self._keyed: list[Post] = []
-        self.readings: list[Reads] = []
+        self.readings: list[Reading] = []
         self.open = True
 
     def start(self) -> None:
@@ -116,9 +116,9 @@ class Clients(Client):
             command = remove_room(b"room-%d" % number)
             self._simulation.nodes[node_id].submit(Request(0, 0, [], pack(*command)))
 
-    def read_at(self, node_id: int) -> Reads:
+    def read_at(self, node_id: int) -> Reading:
         simulation = self._simulation
-        reading = Reads(len(self.readings) + 1, node_id=node_id)
+        reading = Reading(len(self.readings) + 1, node_id=node_id)
         self.readings.append(reading)
         for see in simulation.observers.read_begins:
             see(reading)

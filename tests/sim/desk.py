@@ -68,7 +68,7 @@ class Request:
 
 
 @dataclass(slots=True, eq=False)
-class Reads(Asked):
+class Reading(Asked):
     node_id: int = 0
     at_least: int = 0
     """What it must see: set by whoever checks, when it begins."""
@@ -90,10 +90,10 @@ class Desk:
         self.requests: dict[int, Request] = {}
         """By batch."""
         self._batch = 0
-        self.readings: dict[int, Reads] = {}
+        self.readings: dict[int, Reading] = {}
         self._awaited: dict[int, list[tuple[int, Post]]] = {}
         """Index → (term, post)."""
-        self._waiting: list[Reads] = []
+        self._waiting: list[Reading] = []
         self._doubted: list[tuple[int, bytes, Post]] = []
         """Acknowledged under a key: it is to be seen whether they are there still. Up to where the state has to be
         applied, the key, and the post."""
@@ -159,7 +159,7 @@ class Desk:
         """It is committed. Under a key that may have been long ago, and its room removed since."""
         if post.key and post.value:
             self._doubted.append((self._committed.last_index, post.key_now or post.key, post))
-            self._node.keeper.hurry()
+            self._node.maintenance.hurry()
         else:
             self._tell(post, "ok")
 
@@ -184,7 +184,7 @@ class Desk:
             for see in self._observers.acknowledged:
                 see(post)
 
-    def _serve(self, reading: Reads) -> None:
+    def _serve(self, reading: Reading) -> None:
         if reading.settle("ok"):
             reading.seen_index = self.applied_index
             for see in self._observers.read_ends:
@@ -194,9 +194,9 @@ class Desk:
 
     def commit(self, index: int) -> None:
         before, self.applied_index = self.applied_index, index
-        self._node.keeper.wake()
+        self._node.maintenance.wake()
         if self._doubted:
-            self._node.keeper.hurry()
+            self._node.maintenance.hurry()
         if self._awaited:
             for at in range(before + 1, index + 1):
                 for term, post in self._awaited.pop(at, ()):

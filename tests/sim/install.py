@@ -1,6 +1,6 @@
 """How a node gets the state that its leader's log no longer holds: file by file over links that may be cut meanwhile.
 
-Stands where `node.snapshot_receiver` and the sender stand; what is asked for and when it counts is production's
+Stands where `peers.snapshot_receiver` and the sender are; what is asked for and when it counts is production's
 (`node.catch_up`). What was received whole stays good when the connection breaks, or the node starts anew.
 """
 

@@ -33,7 +33,7 @@ class Marker(Client):
         simulation, random = self._simulation, self._random
         if not simulation.clients.open:
             return
-        if not simulation.owner.accounts or all(node.keeper.state.level < LEVEL for node in simulation.up()):
+        if not simulation.owner.accounts or all(node.maintenance.state.level < LEVEL for node in simulation.up()):
             self._later(self._act)
             return
         asked = Post(len(self.tries) + 1)

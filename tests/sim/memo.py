@@ -1,6 +1,6 @@
 """Records that were found good are neither hashed nor read again, as long as their bytes stay what they are.
 
-The same record is read many times in a run: back after the append, by the keeper, for an index, for each follower. What
+The same record is read many times in a run: after the append, by maintenance, for an index, for each follower. What
 was found is kept with the simulated file, by offset, and forgotten when something is written there; the answers of
 `check_record` and `salt`, which ask nothing but their arguments, are kept by these. Errors are not remembered. Knows
 nothing of the run.

@@ -22,10 +22,10 @@ from raftchat.raft.messages import AppendEntries, AppendReply, InstallSnapshot
 from tests.reference_log.log import KIND_MEMBERSHIP, KIND_NOOP, pack
 
 from . import trace as t
-from .desk import Desk, Reads, Request
+from .desk import Desk, Reading, Request
 from .disk import PowerLoss
 from .install import Receiver
-from .keeper import Keeper
+from .maintenance import SimMaintenance
 from .plan import stream
 from .scheduler import MS, NodeClock
 from .storage import Storage
@@ -114,7 +114,7 @@ class SimNode:
             _log.keyed,
             lambda: self.raft.commit_index,
         )
-        self.keeper = Keeper(self, self._simulation)
+        self.maintenance = SimMaintenance(self, self._simulation)
         self._attempts = 0
         self._catch_up: CatchUp = CatchUp(self._fetch, self.raft.needs_snapshot, self._begin_anew)
         self.desk = Desk(self, self._simulation)
@@ -200,7 +200,7 @@ class SimNode:
         elif self.driver.fast_path_inputs > fast_path_inputs:
             self._trace.reached["durable without a turn"] += 1
 
-    def submit(self, asked: Request | Reads) -> bool:
+    def submit(self, asked: Request | Reading) -> bool:
         """From a client. False: there is nobody to connect to."""
         if not self.up:
             return False
@@ -250,7 +250,7 @@ class SimNode:
             return
         if self.driver.disk_state != self._disk_was:
             self._disk_was = self.driver.disk_state
-            self.keeper.wake()
+            self.maintenance.wake()
         if self.driver.clock_jumped:
             self._trace.reached["clock leap not followed"] += 1
         raft = self.raft
@@ -308,7 +308,7 @@ class SimNode:
 
     def snapshot_asked(self, peer: int) -> None:
         """As `RaftProcess._snapshot_asked`: who begins again and again gets entries, if they are here."""
-        attempts = self.keeper.attempts
+        attempts = self.maintenance.attempts
         attempts[peer] = attempts.get(peer, 0) + 1
         if attempts[peer] > self._simulation.plan.config.transfer_attempts_max:
             del attempts[peer]

@@ -29,7 +29,7 @@ _UNUSED_ROOMS = 2
 """So many rooms there are in which nobody posts: what is in use, only an administrator makes private."""
 
 
-class LogOwner(Client):
+class Owner(Client):
     """One client that acts for all accounts of a run."""
 
     def __init__(self, simulation: Simulation, random: Random) -> None:
@@ -145,13 +145,13 @@ class LogOwner(Client):
 
 
 _ACTS = (
-    LogOwner._make,
-    LogOwner._let_in,
-    LogOwner._let_go,
-    LogOwner._open,
-    LogOwner._note,
-    LogOwner._remove,
-    LogOwner._begin_session,
-    LogOwner._change_account,
+    Owner._make,
+    Owner._let_in,
+    Owner._let_go,
+    Owner._open,
+    Owner._note,
+    Owner._remove,
+    Owner._begin_session,
+    Owner._change_account,
 )
 _WEIGHTS = (6, 6, 3, 2, 1, 1, 2, 2)

@@ -43,8 +43,8 @@ class Searcher(Client):
     def _act(self) -> None:
         if not self._simulation.clients.open:
             return
-        # A keeper learns of the segments in its first round.
-        if nodes := [node for node in self._simulation.up() if node.keeper.reader.mapped(2**62)]:
+        # Maintenance learns of the segments in its first round.
+        if nodes := [node for node in self._simulation.up() if node.maintenance.reader.mapped(2**62)]:
             node = self._random.choice(nodes)
             try:
                 self._compare(node)
@@ -53,7 +53,7 @@ class Searcher(Client):
         self._later(self._act)
 
     def _compare(self, node: SimNode) -> None:
-        random, state = self._random, node.keeper.state
+        random, state = self._random, node.maintenance.state
         digit, hidden = random.randint(1, 9), b"room-%d" % random.randrange(4)
         query, wanted, unwanted = random.choice(
             (
@@ -71,7 +71,7 @@ class Searcher(Client):
         limit = len(expected) // 2 + 1
         for _ in range(2):
             search = Search(
-                node.keeper.reader,
+                node.maintenance.reader,
                 state,
                 parse(query, state),
                 hidden.__ne__,

@@ -18,7 +18,7 @@ from .editor import Editor
 from .marker import Marker
 from .network import Network
 from .node import SimNode
-from .owner import LogOwner
+from .owner import Owner
 from .scheduler import MS, NodeClock, Scheduler
 from .searcher import Searcher
 from .trace import Trace
@@ -70,7 +70,7 @@ class Simulation:
         self.network.on_broken(self._connection_broke)
         self.clients = Clients(self, p.stream(seed, "clients"))
         self.editor = Editor(self, p.stream(seed, "editor"))
-        self.owner = LogOwner(self, p.stream(seed, "owner"))
+        self.owner = Owner(self, p.stream(seed, "owner"))
         self.marker = Marker(self, p.stream(seed, "marker"))
         self.searcher = Searcher(self, p.stream(seed, "searcher"))
         self.checkers: list[Checker] = []

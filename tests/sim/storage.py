@@ -206,7 +206,7 @@ class Storage:
             see(self._node, first_index, last_index)
 
     def _rolled(self) -> None:
-        """The keeper sealed a segment: it was flushed before the next one appeared."""
+        """Maintenance sealed a segment: it was flushed before the next one appeared."""
         self._active_sequence = self.log.active_sequence
         self.durable_index = self.view.last_index
 

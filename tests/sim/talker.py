@@ -48,7 +48,7 @@ class Talker(Fault):
     def strike(self) -> None:
         self.start()
         simulation = self.simulation
-        nodes = [node for node in simulation.up() if node.keeper.state.level >= LEVEL]
+        nodes = [node for node in simulation.up() if node.maintenance.state.level >= LEVEL]
         messages = [post for post in simulation.clients.posts if post.outcome == "ok"][-6:]
         if nodes and messages and simulation.owner.accounts:
             batch = [self._about(self.random.choice(messages)) for _ in range(3)]
@@ -81,7 +81,7 @@ class Talker(Fault):
         return self._expected[index]
 
     def _compare(self, node: SimNode) -> None:
-        state = node.keeper.state
+        state = node.maintenance.state
         if self._compared.get(node.id) == (node.life, state.applied_index):
             return
         self._compared[node.id] = node.life, state.applied_index

@@ -87,7 +87,7 @@ class Uploader(Fault):
     def _tick(self) -> None:
         for node in self._running():
             inventory, disk = self._inventory(node), self._disks[node.id]
-            inventory.follow(node.keeper.state, *node.clock.read_ms(), scarce=disk.is_full)
+            inventory.follow(node.maintenance.state, *node.clock.read_ms(), scarce=disk.is_full)
             for digest in sorted(inventory.missing):
                 self._fetch(node, digest)
             for digest in inventory.deletable():
@@ -128,7 +128,7 @@ class Uploader(Fault):
 
     def strike(self) -> None:
         self.again(TICK_US)
-        random, nodes = self.random, [node for node in self._running() if node.keeper.state.level >= LEVEL]
+        random, nodes = self.random, [node for node in self._running() if node.maintenance.state.level >= LEVEL]
         if not nodes:
             return
         node, chance = random.choice(nodes), random.random()
@@ -199,10 +199,10 @@ class Uploader(Fault):
 
     def _require_on_majority(self) -> None:
         for node in self._running():
-            if node.keeper.state.applied_index == self.simulation.committed.last_index:
+            if node.maintenance.state.applied_index == self.simulation.committed.last_index:
                 for room, index, digest in self._posted:
                     if self._copies(digest) <= len(self._disks) // 2:
-                        is_shown = node.keeper.state.files.references.shows(room, index, digest)
+                        is_shown = node.maintenance.state.files.references.shows(room, index, digest)
                         require(not is_shown, f"the file of message {index} is on no majority any more")
 
     def _ended(self) -> None:
@@ -210,10 +210,10 @@ class Uploader(Fault):
         scheduler = self.simulation.scheduler
         for node in self._running():
             node.clock.step_wall(10**7)  # The day is over on every clock.
-            self._inventory(node).follow(node.keeper.state, *node.clock.read_ms(), scarce=False, everything=True)
+            self._inventory(node).follow(node.maintenance.state, *node.clock.read_ms(), scarce=False, everything=True)
         for _ in range(120):
             scheduler.run_until(scheduler.now_us + SECOND)
-            states = {node.id: node.keeper.state.files for node in self._running()}
+            states = {node.id: node.maintenance.state.files for node in self._running()}
             acknowledged = {digest for *_, digest in self._posted}
             if len({dumps(files.to_json()) for files in states.values()}) == 1 and all(
                 acknowledged.intersection(files.shown()) <= self._disks[node] <= set(files.shown())

@@ -303,7 +303,7 @@ class MaintenanceThread:
         )
         self.keep_files: Callable[[ChatState], float] = lambda state: math.inf
         """Runs after each round, and returns when it is due again."""
-        self._thread = threading.Thread(target=self._run, name="keeper", daemon=True)
+        self._thread = threading.Thread(target=self._run, name="maintenance", daemon=True)
         self._indexer = IndexerThread(config, owner.extent, self._set_search_lag)
         self._deleted_files = DeletedFileWatch(os.path.dirname(log_directory), owner.segments, on_failed)
         self._watching: asyncio.Task[None] | None = None

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any, NoReturn
 if TYPE_CHECKING:
     from raftchat.raft.messages import HardState, PeerMessage
 
-    from ..desk import Post, Reads
+    from ..desk import Post, Reading
     from ..node import SimNode
     from ..simulation import Simulation
 
@@ -54,13 +54,13 @@ class Checker:
         """One turn of the node's loop is over, in which its role, term, commit index or log has changed."""
 
     def kept(self, node: SimNode) -> None:
-        """One round of the node's keeper is over."""
+        """One round of the node's maintenance is over."""
 
     def acknowledged(self, post: Post) -> None: ...
 
-    def read_begins(self, reading: Reads) -> None: ...
+    def read_begins(self, reading: Reading) -> None: ...
 
-    def read_ends(self, reading: Reads) -> None:
+    def read_ends(self, reading: Reading) -> None:
         """Answered to the client."""
 
     def ended(self) -> None:

@@ -1,7 +1,7 @@
 """The chat is the same function of the same entries everywhere, whatever was dropped, compacted or installed meanwhile.
 
 A second state is led along the one history, entry by entry from the first on, and every node's is compared with it
-after each round of its keeper, field by field: what a snapshot leaves out cannot hide behind the snapshot's own bytes.
+after each maintenance round, field by field: what a snapshot leaves out cannot hide behind the snapshot's own bytes.
 At the end each room is read as a reader would: what is left of it are the messages from its floor on, and no others.
 """
 
@@ -39,11 +39,11 @@ class ChatStates(Checker):
         self._compare(node)
 
     def kept(self, node: SimNode) -> None:
-        if self._applied.get(node.id) != node.keeper.state.applied_index:
+        if self._applied.get(node.id) != node.maintenance.state.applied_index:
             self._compare(node)
 
     def _compare(self, node: SimNode) -> None:
-        state = node.keeper.state
+        state = node.maintenance.state
         index, before = state.applied_index, self._applied.get(node.id)
         self._applied[node.id] = index
         self._follow(index)
@@ -120,13 +120,13 @@ class ChatStates(Checker):
     def ended(self) -> None:
         self._follow(self.simulation.committed.last_index)
         for node in self.simulation.up():
-            node.keeper.round()
+            node.maintenance.round()
             del self._applied[node.id]
             self._compare(node)
             self._read(node)
 
     def _read(self, node: SimNode) -> None:
-        state, entries = node.keeper.state, self.simulation.committed.entries
+        state, entries = node.maintenance.state, self.simulation.committed.entries
         last_index = state.applied_index
         for key, room in state.rooms.items():
             expected = [
@@ -134,7 +134,7 @@ class ChatStates(Checker):
                 for entry in entries[room.floor : last_index + 1]
                 if entry is not None and entry.kind == KIND_POST and entry.key == key
             ]
-            found: Sequence[int] = list(node.keeper.reader.below(key, last_index + 1, last_index, room.floor))
+            found: Sequence[int] = list(node.maintenance.reader.below(key, last_index + 1, last_index, room.floor))
             self.require(
                 found == expected and len(found) == room.count,
                 f"node {node.id} shows {found} of {key!r}, which are {expected}, counted {room.count}",

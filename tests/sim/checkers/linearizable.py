@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from ..desk import Post, Reads
+from ..desk import Post, Reading
 from ..simulation import Simulation
 from . import Checker
 
@@ -16,10 +16,10 @@ class Linearizable(Checker):
     def acknowledged(self, post: Post) -> None:
         self._known_index = max(self._known_index, post.index)
 
-    def read_begins(self, reading: Reads) -> None:
+    def read_begins(self, reading: Reading) -> None:
         reading.at_least = self._known_index
 
-    def read_ends(self, reading: Reads) -> None:
+    def read_ends(self, reading: Reading) -> None:
         # Not `seen_index`: that the node had applied more by then would be luck.
         self.require(
             reading.read_index >= reading.at_least,

@@ -62,8 +62,8 @@ class Messages(Checker):
         self._settle(settled)
         self._search(settled)
         for node in nodes:
-            for key, room in node.keeper.state.rooms.items():
-                if node.keeper.state.changes.in_room(key):
+            for key, room in node.maintenance.state.rooms.items():
+                if node.maintenance.state.changes.in_room(key):
                     self._read(node, key, room)
             self._stream(node)
 
@@ -106,7 +106,7 @@ class Messages(Checker):
 
     def _read(self, node: SimNode, key: bytes, room: Room) -> None:
         """The whole room as pages show it; and the text of each message that a worker may still show that is behind."""
-        state, reader = node.keeper.state, node.keeper.reader
+        state, reader = node.maintenance.state, node.maintenance.reader
         last_index = state.applied_index
         living = list(self._living(state, key, room))
         ids = select(Undeleted(reader, state.changes), room, key, last_index, "newest", 0, len(living) + 1).ids
@@ -118,7 +118,7 @@ class Messages(Checker):
             differs = {index for index in found.keys() | expected if found.get(index) != expected.get(index)}
             of = {index: (found.get(index), expected.get(index)) for index in sorted(differs)}
             self.fail(f"node {node.id} shows of {key!r}, other than it is: {of}")
-        behind = node.keeper.compacted_index
+        behind = node.maintenance.compacted_index
         for entry in living:
             if entry.index in self._changes and entry.index <= behind:
                 text = self._shown(entry, behind)
@@ -131,9 +131,9 @@ class Messages(Checker):
 
     def _stream(self, node: SimNode) -> None:
         """What who hears everything from the beginning keeps of it."""
-        state, reader = node.keeper.state, node.keeper.reader
+        state, reader = node.maintenance.state, node.maintenance.reader
         said: dict[int, bytes] = {}
-        first_index = node.keeper.view().segments[0].base_index
+        first_index = node.maintenance.view().segments[0].base_index
         frames = edited_frames.EditedFrames(state.changes, reader, partial(render_messages, state, reader)).frames(
             first_index, state.applied_index, None, lambda key: room.floor if (room := state.room(key)) else None
         )
@@ -153,17 +153,17 @@ class Messages(Checker):
     # What is nowhere any more
 
     def _settle(self, node: SimNode) -> None:
-        """Let its keeper do all that it can do by itself: nothing else moves any more."""
-        keeper = node.keeper
+        """Let its maintenance do all that it can do by itself: nothing else moves any more."""
+        maintenance = node.maintenance
         for _ in range(_ROUNDS_MAX):
-            keeper.round()
-            due_ms = keeper.upkeep.due_ms - node.clock.monotonic_ms()
+            maintenance.round()
+            due_ms = maintenance.production.due_ms - node.clock.monotonic_ms()
             if due_ms == float("inf"):
                 break
             node.clock.leap(max(1, int(due_ms) + 1))
 
     def _search(self, node: SimNode) -> None:
-        state, index = node.keeper.state, node.keeper.compacted_index
+        state, index = node.maintenance.state, node.maintenance.compacted_index
         gone: set[bytes] = set()
         for message_id, change in state.changes.of.items():
             if change.entry <= index:

@@ -37,9 +37,9 @@ class LostDisk(Fault):
                 victim = leaders[0]
             lose(victim, self._copies.get(victim.id) if random.random() < self.copy_share else None)
             simulation.restart_later(victim)
-        keeper = random.choice(list(simulation.nodes.values()))
-        if keeper.up:
-            self._copies[keeper.id] = keeper.storage.copy()
+        copied = random.choice(list(simulation.nodes.values()))
+        if copied.up:
+            self._copies[copied.id] = copied.storage.copy()
         self.again(self.every_us)
 
 

@@ -48,9 +48,9 @@ class RolledBack(Fault):
                 victim.storage.lose(copy, noticed=False)
                 self._unnoticed[victim.id] = victim.storage.incarnation
                 simulation.restart_later(victim, 5 * MS)
-            keeper = self.random.choice(nodes)
-            if keeper.up:
-                self._copies[keeper.id] = keeper.view.last_index, keeper.storage.copy()
+            copied = self.random.choice(nodes)
+            if copied.up:
+                self._copies[copied.id] = copied.view.last_index, copied.storage.copy()
         self.again(self.every_us)
 
     def heal(self) -> None:

@@ -29,16 +29,16 @@ class ScarceDisk(Fault):
             after_us = int(random.expovariate(1.0) * self.for_us)
             if random.random() < self.filling_share:
                 simulation.say(f"the disk of node {node.id} has room for one more segment")
-                node.keeper.disk_fills = True
+                node.maintenance.disk_fills = True
             elif random.random() < 0.5:
                 simulation.say(f"the ballast of node {node.id} is deleted")
                 node.storage.disk.ballast_bytes = 0
             else:
                 simulation.say(f"the ballast of node {node.id} cannot be given up")
-                node.keeper.ballast_stays = True
-            simulation.scheduler.after(after_us, node.keeper.heal_disk)
+                node.maintenance.ballast_stays = True
+            simulation.scheduler.after(after_us, node.maintenance.heal_disk)
         self.again(self.every_us)
 
     def heal(self) -> None:
         for node in self.simulation.up():
-            node.keeper.heal_disk()
+            node.maintenance.heal_disk()

@@ -68,7 +68,7 @@ class Stray(Fault):
         if number != self._number or not self._cut or not self.simulation.faulty:
             return
         for leader in self.simulation.leaders():
-            snapshot_index = leader.keeper.upkeep.counters.snapshot_index
+            snapshot_index = leader.maintenance.production.counters.snapshot_index
             if (
                 leader is not stray
                 and leader.storage.log.first_index > shared_index + 1

@@ -44,7 +44,7 @@ if TYPE_CHECKING:
 IDENTITY = ("simulated", 1)
 
 
-class Keeper:
+class SimMaintenance:
     """One life of one node."""
 
     faults: tuple[type[Exception], ...] = (LogError,)
@@ -73,7 +73,9 @@ class Keeper:
         """It cannot be given up."""
         start = node.storage.found
         self.reader = LogReader("log", disk=self._disk)
-        self.upkeep = Maintenance(self._plan.config, IDENTITY, start, self.reader, self, self, self, node.keys.encode)
+        self.production = Maintenance(
+            self._plan.config, IDENTITY, start, self.reader, self, self, self, node.keys.encode
+        )
         self._snapshots = list(start.snapshots)
         if start.snapshots:
             self._offer(start.snapshots[-1])
@@ -85,7 +87,7 @@ class Keeper:
 
     @property
     def state(self) -> ChatState:
-        state: ChatState = self.upkeep.state
+        state: ChatState = self.production.state
         return state
 
     # When
@@ -119,14 +121,14 @@ class Keeper:
         except PowerLoss:
             node.machine_stops()
             return
-        due_ms = self.upkeep.due_ms
+        due_ms = self.production.due_ms
         if due_ms < inf:
             self._round_after(max(self._plan.config.store_interval_ms * MS, node.clock.true_us_until(due_ms)))
 
     def round(self) -> None:
         """Raises PowerLoss."""
         self._seal_early()
-        self.upkeep.round()
+        self.production.round()
         self._node.desk.applied(self.state)
         for see in self._see.kept:
             see(self._node)
