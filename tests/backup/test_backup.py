@@ -12,7 +12,8 @@ import pytest
 from raftchat import _log
 from raftchat.backup import backup as backups
 from raftchat.backup.backup import ATTEMPTS, backup
-from raftchat.backup.restore import NewCluster, restore
+from raftchat.backup.directory_writer import NewCluster
+from raftchat.backup.restore import restore
 from raftchat.backup.verify import verify
 from raftchat.datadir import segment_files, segment_records, snapshot
 from raftchat.datadir.errors import StorageError

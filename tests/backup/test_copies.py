@@ -13,8 +13,8 @@ import pytest
 
 from raftchat import _log
 from raftchat.backup.copies import Copy, RecoveryCandidate
-from raftchat.backup.directory_writer import DirectoryWriter
-from raftchat.backup.restore import NewCluster, Restored, restore
+from raftchat.backup.directory_writer import DirectoryWriter, NewCluster
+from raftchat.backup.restore import Restored, restore
 from raftchat.backup.verify import verify
 from raftchat.chat.commands import set_retention
 from raftchat.chat.policy import Policy

@@ -11,7 +11,8 @@ import pytest
 
 from raftchat import _log
 from raftchat.backup.backup import backup
-from raftchat.backup.restore import NewCluster, Restored, restore
+from raftchat.backup.directory_writer import NewCluster
+from raftchat.backup.restore import Restored, restore
 from raftchat.backup.verify import verify
 from raftchat.config import Config
 from raftchat.datadir import hard_state, identity, snapshot

@@ -9,7 +9,8 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
-from raftchat.backup.restore import NewCluster, Restored, restore
+from raftchat.backup.directory_writer import NewCluster
+from raftchat.backup.restore import Restored, restore
 from raftchat.cli import main
 from raftchat.datadir import segment_files
 from raftchat.datadir.errors import CorruptFile, StorageError

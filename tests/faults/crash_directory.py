@@ -15,7 +15,8 @@ from unittest import mock
 
 from raftchat import _log
 from raftchat.backup.backup import backup
-from raftchat.backup.restore import NewCluster, restore
+from raftchat.backup.directory_writer import NewCluster
+from raftchat.backup.restore import restore
 from raftchat.datadir import identity, incarnation, ownership, segment_files, snapshot
 from raftchat.datadir.errors import StorageError
 from raftchat.datadir.hard_state import HardStateFile, OsFile

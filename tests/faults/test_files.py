@@ -19,7 +19,8 @@ import httpx2
 import pytest
 
 from raftchat.backup.backup import backup
-from raftchat.backup.restore import NewCluster, Restored, restore
+from raftchat.backup.directory_writer import NewCluster
+from raftchat.backup.restore import Restored, restore
 from raftchat.backup.verify import verify
 from raftchat.datadir.errors import CorruptFile
 from raftchat.datadir.file_store import FileStore

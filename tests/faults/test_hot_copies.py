@@ -18,7 +18,8 @@ import orjson
 import pytest
 
 from raftchat.backup.backup import backup
-from raftchat.backup.restore import NewCluster, restore
+from raftchat.backup.directory_writer import NewCluster
+from raftchat.backup.restore import restore
 from raftchat.backup.verify import verify
 from tests.backup.data_dir import contents, new_segment_id
 from tests.faults.cluster import Cluster, Node, command, wait_for

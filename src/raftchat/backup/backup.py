@@ -14,7 +14,7 @@ import errno
 import os
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
-from io import FileIO
+from typing import BinaryIO
 
 from raftchat._log import CorruptLog
 from raftchat.backup.path_overlap import require_apart
@@ -66,8 +66,8 @@ def backup(source: str, destination: str, on_progress: OnProgress = lambda done,
 
     `on_progress(bytes done, bytes in all)`.
     """
-    mine = identity.load(source)
-    if mine is None:
+    stored = identity.load(source)
+    if stored is None:
         raise StorageError(f"{source} is not the data directory of a node: it has no identity file")
     if incoming.is_complete(source):
         raise StorageError(
@@ -80,7 +80,7 @@ def backup(source: str, destination: str, on_progress: OnProgress = lambda done,
     while True:
         before = copy.files_done
         try:
-            return copy.make(identity.encode(mine))
+            return copy.make(identity.encode(stored))
         except (FileNotFoundError, CorruptLog):
             stalled = stalled + 1 if copy.files_done == before else 0
             if stalled == ATTEMPTS:
@@ -97,8 +97,8 @@ def require_empty(directory: str) -> None:
         raise StorageError(f"{directory} {held} choose a new directory")
 
 
-def _id(there: os.stat_result) -> tuple[int, int]:
-    return there.st_dev, there.st_ino
+def _id(status: os.stat_result) -> tuple[int, int]:
+    return status.st_dev, status.st_ino
 
 
 class _Copy:
@@ -145,7 +145,7 @@ class _Copy:
         self._uploads(made)
         for below in ("log", "snapshots"):
             sync_directory(os.path.join(self._destination, below))
-        self._life()
+        self._incarnation()
         lock.mark_complete_backup(self._destination)
         write_durably(os.path.join(self._destination, identity.FILE_NAME), identity_bytes)
         self._on_progress(self._total, self._total)
@@ -201,8 +201,8 @@ class _Copy:
         return [f"{below}/{name}" for name in names if name.endswith(ending)]
 
     def _stamp(self, name: str) -> Stamp:
-        there = os.stat(os.path.join(self._source, name))
-        return there.st_ino, there.st_size, there.st_mtime_ns
+        status = os.stat(os.path.join(self._source, name))
+        return status.st_ino, status.st_size, status.st_mtime_ns
 
     def _keep_only(self, stamps: dict[str, Stamp]) -> None:
         """Remove the files of earlier attempts that are unfinished or no longer needed."""
@@ -215,7 +215,7 @@ class _Copy:
                     os.unlink(path)
             del self._made[path]
 
-    def _life(self) -> None:
+    def _incarnation(self) -> None:
         """Copy `life` unchanged: its fingerprints then show that the backup is a copy."""
         with (
             contextlib.suppress(FileNotFoundError),
@@ -235,7 +235,7 @@ class _Copy:
         if slots == [None, None]:
             raise CorruptFile(path, "neither copy of term and vote can be read")
         write_durably(os.path.join(self._destination, hard_state.FILE_NAME), data)
-        return max(slot for slot in slots if slot is not None)[3], len(data)
+        return max(slot for slot in slots if slot is not None).commit, len(data)
 
     def _link(self, name: str) -> None:
         source, destination = os.path.join(self._source, name), os.path.join(self._destination, name)
@@ -247,25 +247,24 @@ class _Copy:
             self._copy(source, destination)
         else:
             self._linked.add(name)
-            there = os.lstat(destination)
-            self._made[destination] = _id(there)
-            self._report_progress(there.st_size)
+            status = os.lstat(destination)
+            self._made[destination] = _id(status)
+            self._report_progress(status.st_size)
 
     def _copy(self, source: str, destination: str) -> None:
         with open(source, "rb", buffering=0) as original, self._new(destination) as copy:
             while data := original.read(CHUNK_BYTES):
-                view = memoryview(data)
-                while view:
-                    view = view[copy.write(view) :]
+                copy.write(data)
                 self._report_progress(len(data))
 
     @contextlib.contextmanager
-    def _new(self, path: str) -> Iterator[FileIO]:
+    def _new(self, path: str) -> Iterator[BinaryIO]:
         """Create a file. Its content, but not its name, is durable after the block."""
-        with open(path, "xb", buffering=0) as file:
+        with open(path, "xb") as file:
             self._made[path] = _id(os.fstat(file.fileno()))
             os.fchmod(file.fileno(), 0o600)
             yield file
+            file.flush()
             os.fsync(file.fileno())
 
     def _active(self, name: str, durable_hint: int) -> tuple[int, int]:
@@ -277,10 +276,7 @@ class _Copy:
             if fault is not None:
                 raise CorruptLog(source, fault.offset, f"entry {fault.index}: {fault.reason}")
             with self._new(destination) as copy:
-                for data in records.contents():
-                    view = memoryview(data)
-                    while view:
-                        view = view[copy.write(view) :]
+                copy.writelines(records.contents())
                 copy.truncate(records.file.size_bytes)
             return records.place.offset, records.place.index - 1
 

@@ -93,7 +93,7 @@ class Copy:
         self.directory = directory
         self._copied = lock.is_copy(directory)
         # A received snapshot may await installation. A copy may lack any part of it, so there it is ignored.
-        places = [name if self._copied else incoming.place(directory, name) for name in ("log", "snapshots")]
+        places = [name if self._copied else incoming.current_path(directory, name) for name in ("log", "snapshots")]
         self.log_directory, self._snapshots_directory = (os.path.join(directory, place) for place in places)
         found = identity.load(directory)
         if found is None:

@@ -212,7 +212,7 @@ class DirectoryWriter:
             )
             done += sum(segment.size_bytes for segment in group)
             records += compacted.records
-            made.append(self._named(compacted))
+            made.append(self._rename(compacted))
         if records - shown != state.messages:
             raise CandidateRejected(
                 f"the state counts {state.messages} messages, but the segments hold {records - shown}"
@@ -282,7 +282,7 @@ class DirectoryWriter:
             groups[-1].append(segment)
         return groups
 
-    def _named(self, compacted: _log.Compacted) -> _log.Segment:
+    def _rename(self, compacted: _log.Compacted) -> _log.Segment:
         """Rename a compacted segment to its final name."""
         path = segment_files.path_of(self._log_directory, compacted.sequence, compacted.base_index, compacted.revision)
         os.rename(compacted.path, path)

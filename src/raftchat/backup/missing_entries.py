@@ -46,7 +46,7 @@ class Contents:
         return None if found is None else (found[0], *found[1])
 
 
-def of_a_node(found: Contents) -> Iterator[Loss]:
+def in_original(found: Contents) -> Iterator[Loss]:
     """Losses in a node's own directory, running or not, that the segments alone do not show."""
     if not found.live:
         return
@@ -73,11 +73,11 @@ class Extent:
     last_term: int
     lost: list[Loss]
     """Evidence that files were skipped by the copy, or lost or truncated later."""
-    more: list[Loss]
+    later_references: list[Loss]
     """References to later entries. They are normal if the node was writing during the copy."""
 
 
-def of_a_copy(copy: Copy, found: Contents) -> Extent | None:
+def in_copy(copy: Copy, found: Contents) -> Extent | None:
     """None: no state can be restored from the copy. Raises OSError."""
     candidate = next((candidate for candidate in copy.candidates() if _has_its_records(candidate, found)), None)
     if candidate is None:
@@ -88,12 +88,12 @@ def of_a_copy(copy: Copy, found: Contents) -> Extent | None:
     extent = Extent(end, candidate.last_term, [], [])
     if later:
         following = min(later, key=lambda file: file.sequence)
-        extent.more.append(Loss(following.path, f"goes on at entry {following.base_index}"))
+        extent.later_references.append(Loss(following.path, f"goes on at entry {following.base_index}"))
         extent.lost += _lost_before(following, segments[-1] if segments else None, len(found.files))
     if (newest := found.newest) is not None and newest[1].index > end:
-        extent.more.append(Loss(newest[0], f"is of entry {newest[1].index}"))
+        extent.later_references.append(Loss(newest[0], f"is of entry {newest[1].index}"))
     if found.hint > end:
-        extent.more.append(
+        extent.later_references.append(
             Loss(os.path.join(copy.directory, "hard-state"), f"says that entry {found.hint} was committed")
         )
     return extent

@@ -34,8 +34,8 @@ def require_apart(source: str, destination: str) -> None:
 
 def _id(path: str) -> _Id | None:
     with contextlib.suppress(FileNotFoundError, NotADirectoryError):
-        there = os.stat(path)
-        return there.st_dev, there.st_ino
+        status = os.stat(path)
+        return status.st_dev, status.st_ino
     return None
 
 

@@ -118,19 +118,19 @@ def recounted(state: ChatState, segments: Sequence[Segment]) -> ChatState:
                 if index in changes.entries:
                     texts.add(index)
             elif kind == KIND_POST and (room := rooms.get(key)) is not None and index >= room.floor:
-                there = found.get(key)
-                if there is None:
-                    there = found[key] = _RoomTotals(index)
+                totals = found.get(key)
+                if totals is None:
+                    totals = found[key] = _RoomTotals(index)
                 lost.pop(index, None)
-                there.count += 1
-                there.bytes += size
+                totals.count += 1
+                totals.bytes += size
                 if index in changes.of:
                     changed.add(index)
     document = orjson.loads(state.encode().partition(b"\n")[0])
     for key, room in rooms.items():
-        there = found.get(key)
-        if there is not None:
-            room.first_id, room.count, room.bytes = there.first_id, there.count, there.bytes
+        totals = found.get(key)
+        if totals is not None:
+            room.first_id, room.count, room.bytes = totals.first_id, totals.count, totals.bytes
         elif room.count:
             room.first_id = room.count = room.bytes = 0
             room.floor = room.last_id + 1

@@ -11,15 +11,15 @@ from __future__ import annotations
 
 import os
 import shutil
+from contextlib import closing
 from dataclasses import dataclass, field, replace
 
 from raftchat import _log
 from raftchat.backup import salvage
 from raftchat.backup.backup import LOST_AND_FOUND, OnProgress, require_empty
 from raftchat.backup.copies import CLEAN_END, NO_CANDIDATE, Copy, Loss, RecoveryCandidate
-from raftchat.backup.directory_writer import CandidateRejected, DirectoryWriter
-from raftchat.backup.directory_writer import NewCluster as NewCluster
-from raftchat.backup.salvage import View
+from raftchat.backup.directory_writer import CandidateRejected, DirectoryWriter, NewCluster
+from raftchat.backup.salvage import CopyView
 from raftchat.backup.uploaded_files import restore_files
 from raftchat.chat.state import ChatState
 from raftchat.datadir import identity, lock
@@ -64,7 +64,7 @@ def restore(
 
     `on_progress(bytes done, bytes in all)`. `up_to_fault`: accept the loss of entries that were provably durable.
     """
-    old, unknown = salvage.identity_of(source, incomplete=up_to_fault)
+    old, identity_fault = salvage.identity_of(source, incomplete=up_to_fault)
     inside, outside = sorted((os.path.realpath(source) + os.sep, os.path.realpath(data_dir) + os.sep), key=len)
     if outside.startswith(inside):
         raise StorageError(
@@ -75,13 +75,12 @@ def restore(
         raise StorageError(f"the epoch must be greater than that of the copy, {old.epoch}")
     _require_free(data_dir)
     make_directory_durably(data_dir)
-    held = lock.DirectoryLock(data_dir)
-    try:
+    with closing(lock.DirectoryLock(data_dir)):
         marker = os.path.join(data_dir, identity.RESTORING)
         write_durably(marker, b"A restore is under way here, or was broken off: give the command again.\n")
         attempts = _Attempts(source, data_dir, cluster, old, epoch, on_progress)
         try:
-            restored = attempts.whole(unknown, up_to_fault=up_to_fault) or attempts.salvaged()
+            restored = attempts.lossless(identity_fault, up_to_fault=up_to_fault) or attempts.salvaged()
         finally:
             shutil.rmtree(os.path.join(data_dir, _VIEW), ignore_errors=True)
         restored.lost_files.extend(
@@ -90,8 +89,6 @@ def restore(
         identity.store(data_dir, restored.identity)
         os.unlink(marker)
         return restored
-    finally:
-        held.close()
 
 
 def _require_free(data_dir: str) -> None:
@@ -129,11 +126,19 @@ class _Attempts:
         self.state = ChatState()
         """That of the restored directory."""
 
-    def whole(self, unknown: str, *, up_to_fault: bool) -> Restored | None:
-        """Restore without loss; None if that fails and `up_to_fault` is set. `unknown`: why `identity` is unusable."""
-        view = salvage.whole(self._source, self._view, self._old) if unknown else View(self._source, self._source)
+    def lossless(self, identity_fault: str, *, up_to_fault: bool) -> Restored | None:
+        """Restore without loss; None if that fails and `up_to_fault` is set.
+
+        `identity_fault`: why the file `identity` is unusable, or empty.
+        """
+        view = (
+            salvage.unchanged(self._source, self._view, self._old)
+            if identity_fault
+            else CopyView(self._source, self._source)
+        )
         copy = Copy(view.path)
-        self._faults = [unknown] * bool(unknown) + [view.with_source_paths(fault) for fault in copy.faults]
+        self._faults = [identity_fault] if identity_fault else []
+        self._faults += map(view.with_source_paths, copy.faults)
         refused: list[Loss] = []
         newest = 0
         for candidate in copy.candidates():
@@ -171,7 +176,7 @@ class _Attempts:
         return CorruptFile(self._source, f"this copy cannot be restored: {reasons}{advice}")
 
     def _try(
-        self, view: View, copy: Copy, candidate: RecoveryCandidate, *, incomplete: bool = False
+        self, view: CopyView, copy: Copy, candidate: RecoveryCandidate, *, incomplete: bool = False
     ) -> Restored | None:
         """None: the candidate was rejected."""
         old = self._old

@@ -82,7 +82,7 @@ def _has_intact(backup: Path, digest: str) -> bool:
 def _origin(backup: Path) -> tuple[str, int] | None:
     """Cluster and epoch; None if they cannot be read."""
     try:
-        mine = identity.load(str(backup))
+        stored = identity.load(str(backup))
     except (OSError, StorageError):
         return None
-    return None if mine is None else (mine.cluster_id, mine.epoch)
+    return None if stored is None else (stored.cluster_id, stored.epoch)

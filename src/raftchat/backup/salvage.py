@@ -67,11 +67,11 @@ def snapshots(source: str) -> list[str]:
 
 def _place(source: str, name: str) -> str:
     """The relative path of `log` or `snapshots`, as `copies.Copy` finds it."""
-    return name if lock.is_copy(source) else incoming.place(source, name)
+    return name if lock.is_copy(source) else incoming.current_path(source, name)
 
 
 @dataclass(slots=True)
-class View:
+class CopyView:
     """A directory that can be read in place of a copy. Its files are links, so the copy has to stay."""
 
     source: str
@@ -101,15 +101,15 @@ class View:
         return xxhash.xxh3_64_hexdigest(repr((missing, unknown)).encode())
 
 
-def whole(source: str, path: str, old: Identity) -> View:
+def unchanged(source: str, path: str, old: Identity) -> CopyView:
     """A view of the unchanged copy with the identity `old`. Raises OSError."""
     _begin(source, path, old)
     for name in ("log", "snapshots"):
         _link(os.path.join(source, _place(source, name)), os.path.join(path, name))
-    return View(source, path)
+    return CopyView(source, path)
 
 
-def repaired(source: str, path: str, old: Identity, snapshot_path: str | None) -> View:
+def repaired(source: str, path: str, old: Identity, snapshot_path: str | None) -> CopyView:
     """A view of everything readable, based on a snapshot or, with None, starting at the first entry.
 
     Raises StorageError if the snapshot cannot be read, LogError, OSError.
@@ -122,7 +122,7 @@ def repaired(source: str, path: str, old: Identity, snapshot_path: str | None) -
         _link(snapshot_path, os.path.join(path, "snapshots", os.path.basename(snapshot_path)))
         state = snapshot.load(snapshot_path)
         covered_index, names = state.index, list(state.segments)
-    view = View(source, path)
+    view = CopyView(source, path)
     log_directory = os.path.join(source, _place(source, "log"))
     files, rebuilt, view.unknown = _files(log_directory, names)
     live = _live(files)

@@ -85,7 +85,7 @@ class RepairedSegment:
 
     def write(self, path: str) -> None:
         """Write the repaired segment, without flushing it. Raises OSError."""
-        file, size_bytes, edits = self.file, 0, 0
+        file, edits = self.file, 0
         header_bytes = file.start.offset
         with open(path, "xb") as new:
             new.write(bytes(header_bytes))

@@ -1,4 +1,4 @@
-"""Uploaded files in a copy: which ones its messages need, and their way into a restored directory.
+"""Finds the uploaded files that a copy's messages need, and copies them into a restored directory.
 
 A copy of a running node has the files of everything that was committed before it began, if the node lacked none. A
 later post may be in the copy without its file, if `files/` was copied before `log/`.

@@ -118,13 +118,13 @@ class _Verifier:
         self._report.copied = lock.is_copy(self._directory)
         self._total = sum(files.values())
         self._identity()
-        self._life()
+        self._incarnation()
         self._removed()
         self._found.hint = hint = self._hard_state()
         snapshots_place = "snapshots"
         if not self._report.copied:  # A copy may lack any part of a snapshot that was being installed.
-            self._log_place = incoming.place(self._directory, "log")
-            snapshots_place = incoming.place(self._directory, "snapshots")
+            self._log_place = incoming.current_path(self._directory, "log")
+            snapshots_place = incoming.current_path(self._directory, "snapshots")
         places = (f"{self._log_place}/", f"{snapshots_place}/")
         log, snapshots = ([name for name in files if name.startswith(place)] for place in places)
         self._found.log_directory = self._path(self._log_place)
@@ -156,7 +156,7 @@ class _Verifier:
         self._report.corrupt.append(Finding(self._path(name), offset, reason, remedy))
 
     @contextmanager
-    def _noted(self, name: str, remedy: str = FROM_PEERS) -> Iterator[None]:
+    def _recording_errors(self, name: str, remedy: str = FROM_PEERS) -> Iterator[None]:
         """Record errors in reading a file as findings. A file that has disappeared was no longer needed."""
         path = self._path(name)
         try:
@@ -202,16 +202,16 @@ class _Verifier:
 
     def _identity(self) -> None:
         path = self._path(identity.FILE_NAME)
-        with self._noted(identity.FILE_NAME):
+        with self._recording_errors(identity.FILE_NAME):
             if not os.path.lexists(path):
                 raise CorruptFile(path, "the file is missing; put it back from a backup of this node")
             identity.decode(self._read(identity.FILE_NAME), path)
 
-    def _life(self) -> None:
+    def _incarnation(self) -> None:
         """The file does not exist before the first start."""
         name = incarnation.FILE_NAME
         if os.path.lexists(self._path(name)):
-            with self._noted(name):
+            with self._recording_errors(name):
                 try:
                     incarnation.decode(self._read(name))
                 except ValueError as error:
@@ -221,7 +221,7 @@ class _Verifier:
         name = removed.FILE_NAME
         path = self._path(name)
         if os.path.lexists(path):
-            with self._noted(name):
+            with self._recording_errors(name):
                 index = removed.decode(self._read(name), path)
                 self._note(name, None, f"this node was removed from its cluster, as of entry {index}")
 
@@ -229,7 +229,7 @@ class _Verifier:
         """Returns the commit hint, 0 if it cannot be trusted."""
         name = hard_state.FILE_NAME
         path = self._path(name)
-        with self._noted(name):
+        with self._recording_errors(name):
             if not os.path.lexists(path):
                 raise CorruptFile(path, f"the file is missing, {hard_state.ADVICE}")
             for _ in range(2):  # A running node may just be writing one slot.
@@ -237,25 +237,25 @@ class _Verifier:
                 slots = hard_state.slots(data, path)
                 if None not in slots:
                     break
-            whole = [slot for slot in slots if slot is not None]
-            if not whole:
+            valid = [slot for slot in slots if slot is not None]
+            if not valid:
                 raise CorruptFile(path, f"neither copy of term and vote can be read, {hard_state.ADVICE}")
-            if len(whole) < 2:
+            if len(valid) < 2:
                 offset = slots.index(None) * hard_state.SLOT_STRIDE_BYTES
                 self._corrupt(name, offset, "one of the two copies of term and vote cannot be read", BY_ITSELF)
-            elif whole[0][0] == whole[1][0] and whole[0] != whole[1]:
+            elif valid[0].sequence == valid[1].sequence and valid[0] != valid[1]:
                 raise CorruptFile(path, f"the two copies of term and vote contradict each other, {hard_state.ADVICE}")
-            return max(whole)[3]
+            return max(valid).commit
         return 0
 
     def _log(self, names: list[str], hint: int) -> None:
         files: list[SegmentFile] = []
         for name in names:
             if segment_files.is_segment(name):
-                with self._noted(name):
+                with self._recording_errors(name):
                     files.append(segment_files.read_header(self._path(name)))
         live: list[SegmentFile] = []
-        with self._noted("log"):
+        with self._recording_errors("log"):
             try:
                 live, _ = segment_files.chain(files)
             except CorruptLog as error:
@@ -271,7 +271,7 @@ class _Verifier:
             self._report.last_index, self._report.last_term = live[-1].last_index, live[-1].last_term
         places = {file.path: at for at, file in enumerate(live)}
         for file in files:
-            with self._noted(f"{self._log_place}/{file.name}"):
+            with self._recording_errors(f"{self._log_place}/{file.name}"):
                 self._segment(file, live, places.get(file.path, -1), hint)
         for name in names:
             if name.endswith(TERMS_SUFFIX):
@@ -325,7 +325,7 @@ class _Verifier:
 
     def _index(self, name: str, files: dict[str, SegmentFile]) -> None:
         segment = files.get(os.path.basename(name).removesuffix(".idx") + ".log")
-        with self._noted(name, BY_ITSELF):
+        with self._recording_errors(name, BY_ITSELF):
             data = self._read(name)
             if segment is None:
                 self._note(name, None, "an index without its segment")
@@ -336,7 +336,7 @@ class _Verifier:
                     self._corrupt(name, None, error.reason, BY_ITSELF)
 
     def _term_index(self, name: str) -> None:
-        with self._noted(name, DISPOSABLE):
+        with self._recording_errors(name, DISPOSABLE):
             try:
                 IndexFile.of_bytes(self._read(name)).verify()
             except Damaged as error:
@@ -353,7 +353,7 @@ class _Verifier:
                     self._snapshot(name)
 
     def _snapshot(self, name: str) -> None:
-        with self._noted(name):
+        with self._recording_errors(name):
             path = self._path(name)
             found = snapshot.decode(self._read(name), path)
             oldest_message = self._oldest_message(found.state)
@@ -366,7 +366,7 @@ class _Verifier:
                 self._report.warnings.append(Finding(path, None, uploaded_files.MISSING, uploaded_files.COPY_AGAIN))
         store = file_store.FileStore(self._directory)
         for digest in sorted(store.hashes()):
-            with self._noted(name := f"{file_store.DIRECTORY}/{digest}"):
+            with self._recording_errors(name := f"{file_store.DIRECTORY}/{digest}"):
                 if not store.is_intact(digest, self._count):
                     self._corrupt(name, None, uploaded_files.DAMAGED, FETCHED_AGAIN)
                 self._report.files += 1
@@ -379,11 +379,11 @@ class _Verifier:
             with suppress(StorageError):  # A bad identity is already reported.
                 self._copy(Copy(self._directory))
         elif not self._report.corrupt:
-            for loss in missing_entries.of_a_node(self._found):
+            for loss in missing_entries.in_original(self._found):
                 self._lost(loss, missing_segments.REMEDY)
 
     def _copy(self, copy: Copy) -> None:
-        report, extent = self._report, missing_entries.of_a_copy(copy, self._found)
+        report, extent = self._report, missing_entries.in_copy(copy, self._found)
         report.last_index, report.last_term = (extent.last_index, extent.last_term) if extent else (0, 0)
         if extent is None:
             if not report.corrupt:
@@ -393,8 +393,8 @@ class _Verifier:
         if not report.corrupt:  # Otherwise the corruption explains these losses.
             for loss in extent.lost:
                 self._lost(loss, COPY_AGAIN)
-        if extent.more:
-            more = "; ".join(f"{os.path.basename(loss.path)} {loss.reason}" for loss in extent.more)
+        if extent.later_references:
+            more = "; ".join(f"{os.path.basename(loss.path)} {loss.reason}" for loss in extent.later_references)
             reason = f"this copy ends with entry {extent.last_index}, but its files refer to later entries: {more}"
             report.warnings.append(Finding(self._directory, None, reason, WAS_RUNNING))
 

@@ -272,7 +272,7 @@ class Accounts:
             AuditRecord(index, time_ms, "" if requester is None else requester.name, given["From"], what, of)
         )
 
-    # One handler per act. Each returns None, or a refusal code without having changed anything.
+    # `apply` calls the handler `_<act>`. Each returns None, or a refusal code without having changed anything.
 
     def _register(self, index: int, time_ms: int, given: dict[str, Any]) -> str | None:
         name = given["User"]

@@ -71,8 +71,8 @@ def edit_message(
     `members`: all that the message keeps. Raises Refused: `message_wrong_type`, and those of `check_text`."""
     if type(text) is not str:
         raise Refused("message_wrong_type", "Message must be a string.")
-    said = {**members_of(members or {}), "User": user, "Message": checked_text(text, config, members)}
-    return Command(KIND_EDIT, key, orjson.dumps({"ID": message_id, "By": by, **said}))
+    fields = {**members_of(members or {}), "User": user, "Message": checked_text(text, config, members)}
+    return Command(KIND_EDIT, key, orjson.dumps({"ID": message_id, "By": by, **fields}))
 
 
 def delete_message(key: bytes, message_id: int, by: int) -> Command:
@@ -169,3 +169,10 @@ def _decoded(value: bytes, kind: type) -> Any:
     if type(decoded) is not kind:
         raise ValueError(f"the value is not a JSON {'array' if kind is list else 'object'}")
     return decoded
+
+
+def typed_row(row: Any, *types: type) -> list[Any]:
+    """Returns `row` if it is a list of values of these types. Otherwise raises ValueError."""
+    if type(row) is not list or tuple(map(type, row)) != types:
+        raise ValueError(f"a row must hold {', '.join(each.__name__ for each in types)}")
+    return row

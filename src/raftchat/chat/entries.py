@@ -1,4 +1,4 @@
-"""What the state is made of: entries, one by one or, where their order does not matter, in runs. Types only."""
+"""The types of log entries as the state receives them: one by one, or in runs where their order does not matter."""
 
 from __future__ import annotations
 

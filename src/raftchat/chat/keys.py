@@ -51,8 +51,8 @@ def other_form(key: bytes) -> bytes:
     """The other spelling of a key: quoted as a structured-field string, or unquoted."""
     if not key.startswith(b'"') and b'"' not in key and b"\\" not in key:
         return b'"%b"' % key  # The common case.
-    said = bare(key)
-    return said if bare(said) == said != key else b'"%b"' % _TO_ESCAPE.sub(rb"\\\1", key)
+    unquoted = bare(key)
+    return unquoted if bare(unquoted) == unquoted != key else b'"%b"' % _TO_ESCAPE.sub(rb"\\\1", key)
 
 
 def key_after(key: bytes, post_id: int) -> bytes:

@@ -70,9 +70,9 @@ def _not_a_string(name: str, body: dict[str, Any]) -> Refused:
     return Refused(f"{name.lower()}_wrong_type", f"{name} must be a string.")
 
 
-def members_of(said: Members) -> dict[str, Any]:
+def members_of(decoded: Members) -> dict[str, Any]:
     """Those of `MEMBERS` that a decoded post or edit has, in order, unless they are empty or of the wrong type."""
-    return {name: said[name] for name, kind in MEMBERS.items() if type(said.get(name)) is kind and said[name]}
+    return {name: decoded[name] for name, kind in MEMBERS.items() if type(decoded.get(name)) is kind and decoded[name]}
 
 
 def members_in(value: bytes) -> dict[str, Any]:
@@ -83,9 +83,9 @@ def members_in(value: bytes) -> dict[str, Any]:
         return {}
 
 
-def fields_of(said: Members) -> dict[str, Any]:
-    """All that a decoded post or edit says about its message, in order."""
-    return members_of(said) | {"User": said["User"], "Message": said["Message"]}
+def fields_of(decoded: Members) -> dict[str, Any]:
+    """The members, user and text of a decoded post or edit, in order."""
+    return members_of(decoded) | {"User": decoded["User"], "Message": decoded["Message"]}
 
 
 def is_value(value: Any) -> bool:
@@ -98,6 +98,6 @@ def repeatable(value: bytes) -> bytes:
     if value.startswith(b'"User"'):
         return value
     is_post = not value.startswith(b"{")
-    said = orjson.loads(b"{%b}" % value if is_post else value)
-    rest = orjson.dumps({name: member for name, member in said.items() if name not in _FROM_STATE})
+    decoded = orjson.loads(b"{%b}" % value if is_post else value)
+    rest = orjson.dumps({name: member for name, member in decoded.items() if name not in _FROM_STATE})
     return rest[1:-1] if is_post else rest

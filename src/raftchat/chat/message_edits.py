@@ -63,14 +63,14 @@ class Change(NamedTuple):
     entry: int
     """Index of the entry that made it."""
     deleted: bool
-    whose: int
-    """Whose quota it is charged to: an account's ID, or ADMINISTRATORS."""
+    charged_to: int
+    """Whose quota it uses: an account's ID, or ADMINISTRATORS."""
     others: tuple[tuple[int, int], ...] = ()
-    """(entry, whose) of the message's other changes, ascending."""
+    """(entry, charged_to) of the message's other changes, ascending."""
 
     def every(self) -> tuple[tuple[int, int], ...]:
-        """(entry, whose) of all the message's changes, unordered."""
-        return (self.entry, self.whose), *self.others
+        """(entry, charged_to) of all the message's changes, unordered."""
+        return (self.entry, self.charged_to), *self.others
 
 
 class _Order:
@@ -163,7 +163,7 @@ class Changes:
         change = self.of.get(message_id)
         if right is Right.EDIT and change is not None and len(change.every()) >= EDITS_MAX:
             return "too_many_edits"
-        if self._shares[_whose(by, right)] >= QUOTAS[right].own:
+        if self._shares[_charged_to(by, right)] >= QUOTAS[right].own:
             return "too_many_own_changes"
         if len(self) - self._shares[ADMINISTRATORS] >= QUOTAS[right].all:
             return "too_many_changes"
@@ -173,19 +173,19 @@ class Changes:
         """Has no effect if the message is gone or a quota is used up."""
         if room is None or not room.floor <= message_id <= room.last_id or self.refusal(message_id, by, right):
             return
-        before, deleted, whose = self.of.get(message_id), right is not Right.EDIT, _whose(by, right)
+        before, deleted, charged_to = self.of.get(message_id), right is not Right.EDIT, _charged_to(by, right)
         if before is None or not before.deleted:
-            others = () if before is None else (*before.others, (before.entry, before.whose))
-            self._add(Change(key, index, deleted, whose, others), message_id)
+            others = () if before is None else (*before.others, (before.entry, before.charged_to))
+            self._add(Change(key, index, deleted, charged_to, others), message_id)
         elif deleted:
             return
         else:
             # An edit after the deletion. Track it, so that compaction erases its text too.
-            self.of[message_id] = before._replace(others=(*before.others, (index, whose)))
+            self.of[message_id] = before._replace(others=(*before.others, (index, charged_to)))
         self.entries[index] = message_id
         self._order.append(index)
         self._rooms[key].append(index)
-        self._shares[whose] += 1
+        self._shares[charged_to] += 1
 
     def _add(self, change: Change, message_id: int) -> None:
         room = self._rooms.get(change.key)
@@ -208,11 +208,11 @@ class Changes:
         for number in gone:
             change = self.of.pop(number)
             room.deleted -= change.deleted
-            for entry, whose in change.every():
+            for entry, charged_to in change.every():
                 del self.entries[entry]
-                self._shares[whose] -= 1
-                if not self._shares[whose]:
-                    del self._shares[whose]
+                self._shares[charged_to] -= 1
+                if not self._shares[charged_to]:
+                    del self._shares[charged_to]
         del room.ids[: len(gone)]
         if not room.ids:
             del self._rooms[key]
@@ -246,8 +246,8 @@ class Changes:
         ]
 
     def to_json(self) -> Iterator[Any]:
-        """For each room, in order of key: its name, `[ID, entry, deleted]` of each message, and `[entry, ID, whose]` of
-        all their changes, in order."""
+        """For each room, in order of key: its name, `[ID, entry, deleted]` of each message, and
+        `[entry, ID, charged_to]` of all their changes, in order."""
         ids = self.entries
         for key in in_order(self._rooms):
             room = self._rooms[key]
@@ -266,12 +266,12 @@ class Changes:
             room = rooms[key]
             changes._rooms[key] = in_room = _InRoom()
             made: dict[int, dict[int, int]] = {}
-            for index, number, whose in sorted(entries):
+            for index, number, charged_to in sorted(entries):
                 in_room.append(index)
-                made.setdefault(number, {})[index] = whose
+                made.setdefault(number, {})[index] = charged_to
                 every.append((index, number))
-                changes._shares[whose] += 1
-            fits = all(number < index <= applied_index and whose >= 0 for index, number, whose in entries)
+                changes._shares[charged_to] += 1
+            fits = all(number < index <= applied_index and charged_to >= 0 for index, number, charged_to in entries)
             for number, index, deleted in messages:
                 fits &= room.floor <= number <= room.last_id and type(deleted) is bool
                 others = made.pop(number)
@@ -285,5 +285,5 @@ class Changes:
         return changes
 
 
-def _whose(by: int, right: Right) -> int:
+def _charged_to(by: int, right: Right) -> int:
     return ADMINISTRATORS if right is Right.ADMIN else by

@@ -102,13 +102,13 @@ def _seconds(duration_ms: int) -> int | float:
 def _out_of_range(name: str, is_small: bool) -> Refused:
     _, read, least = _MEMBERS[name]
     bound = least if is_small else POLICY_MAX
-    told = str(bound)
+    shown = str(bound)
     if read is _duration_ms:
-        told = f"{_seconds(bound)} seconds"
+        shown = f"{_seconds(bound)} seconds"
     elif read is _size_bytes:
-        told = f"{bound} byte{'s' if bound > 1 else ''}"
+        shown = f"{bound} byte{'s' if bound > 1 else ''}"
     which = "small: at least" if is_small else "large: at most"
-    return Refused("retention_out_of_range", f"{name} is too {which} {told}; null is no limit.")
+    return Refused("retention_out_of_range", f"{name} is too {which} {shown}; null is no limit.")
 
 
 def _whole(given: Any) -> Any:

@@ -41,12 +41,12 @@ def render_edited(reader: Reader, message_id: int, change: Change) -> bytes:
     """A message that was edited, as JSON. Raises what reading the log may raise."""
     (post,) = reader.entries(message_id, message_id)
     (edit,) = reader.entries(change.entry, change.entry)
-    said = orjson.loads(edit.value)
+    decoded = orjson.loads(edit.value)
     return orjson.dumps(
         {
             "ID": message_id,
             "PostedAt": rfc3339(post.time_ms).decode(),
-            **fields_of(said),
+            **fields_of(decoded),
             "EditedAt": rfc3339(edit.time_ms).decode(),
         }
     )

@@ -7,7 +7,7 @@ import shlex
 
 import click
 
-from raftchat.backup.restore import NewCluster
+from raftchat.backup.directory_writer import NewCluster
 from raftchat.backup.restore import restore as restore_directory
 from raftchat.backup.uploaded_files import COPY_AGAIN
 from raftchat.cli import output

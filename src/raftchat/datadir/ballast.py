@@ -18,11 +18,11 @@ def size_bytes(data_dir: str, *, is_own: bool = False) -> int:
     `is_own`: this process created the file, so it is no copy. Needed where blocks are not reserved, as on ZFS.
     """
     try:
-        there = os.stat(os.path.join(data_dir, FILE_NAME))
+        status = os.stat(os.path.join(data_dir, FILE_NAME))
     except FileNotFoundError:
         return 0
-    is_there = is_own or there.st_blocks * 512 >= there.st_size or there.st_size == SPENT_BYTES
-    return there.st_size if is_there else 0
+    is_allocated = is_own or status.st_blocks * 512 >= status.st_size or status.st_size == SPENT_BYTES
+    return status.st_size if is_allocated else 0
 
 
 def make(data_dir: str, wanted_bytes: int, beside_bytes: int) -> bool:
@@ -45,8 +45,8 @@ def make(data_dir: str, wanted_bytes: int, beside_bytes: int) -> bool:
 
 def _free_bytes(data_dir: str) -> int:
     """Free space for this process. A node that runs as root also uses ext4's reserved blocks. Raises OSError."""
-    there = os.statvfs(data_dir)
-    return (there.f_bavail if os.geteuid() else there.f_bfree) * there.f_frsize
+    status = os.statvfs(data_dir)
+    return (status.f_bavail if os.geteuid() else status.f_bfree) * status.f_frsize
 
 
 def spend(data_dir: str) -> None:

@@ -60,22 +60,22 @@ def free_unused_tail(path: str, used_bytes: int) -> None:
 
 def _file_system(fd: int) -> int:
     """The file system's magic number: the first word of `struct statfs`. Raises OSError."""
-    told = (ctypes.c_long * 64)()
-    if ctypes.CDLL(None, use_errno=True).fstatfs(fd, told):
+    buffer = (ctypes.c_long * 64)()
+    if ctypes.CDLL(None, use_errno=True).fstatfs(fd, buffer):
         raise OSError(ctypes.get_errno(), "fstatfs")
-    return int(told[0])
+    return int(buffer[0])
 
 
 def _truncate_in_steps(fd: int, pause: Callable[[], bool], step_bytes: int) -> None:
-    there = os.fstat(fd)
-    if there.st_nlink or _file_system(fd) == _OVERLAYFS:
+    status = os.fstat(fd)
+    if status.st_nlink or _file_system(fd) == _OVERLAYFS:
         # On overlayfs a mapping refers to the underlying file, so the lease would be granted despite it.
         return
     # A write lease is granted only if nobody else has the file open or mapped, and an unlinked file cannot be opened
     # again. Raises OSError if the lease is refused or not supported.
     fcntl.fcntl(fd, fcntl.F_SETSIG, signal.SIGURG)  # If the lease is broken anyway, SIGIO would end the process.
     fcntl.fcntl(fd, fcntl.F_SETLEASE, fcntl.F_WRLCK)
-    left = there.st_size
+    left = status.st_size
     while left > step_bytes:
         left -= step_bytes
         os.ftruncate(fd, left)

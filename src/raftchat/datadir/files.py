@@ -94,5 +94,5 @@ def memory_file(name: str) -> int:
 
 def free_bytes(path: str) -> int:
     """Free space on the file system of `path`, for users other than root. Raises OSError."""
-    there = os.statvfs(path)
-    return there.f_bavail * there.f_frsize
+    status = os.statvfs(path)
+    return status.f_bavail * status.f_frsize

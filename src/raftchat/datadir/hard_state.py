@@ -26,7 +26,7 @@ from __future__ import annotations
 
 import os
 from struct import Struct
-from typing import Protocol
+from typing import NamedTuple, Protocol
 
 import xxhash
 
@@ -47,6 +47,13 @@ _FIRST_SEQUENCES = (1, 2)
 ADVICE = "so this member must not vote again; remove it from the cluster and add it with an empty data directory"
 
 
+class Slot(NamedTuple):
+    sequence: int
+    term: int
+    vote: int
+    commit: int
+
+
 class SlotFile(Protocol):
     """The file operations of `HardStateFile`. Implemented by `OsFile` and by the simulator."""
 
@@ -61,7 +68,7 @@ class SlotFile(Protocol):
 
 
 class OsFile:
-    """A file of the operating system."""
+    """A `SlotFile` on the real file system."""
 
     def __init__(self, path: str) -> None:
         """Raises OSError if it does not exist."""
@@ -92,22 +99,19 @@ class HardStateFile:
         """Read the file, and make the slots agree on term and vote. Raises OSError, CorruptFile if neither slot can be
         trusted, StorageError for a newer format."""
         self._file = file
-        valid: list[tuple[int, int, int, int, int]] = []
-        for slot in (0, 1):
-            data = file.read(SLOT_SIZE_BYTES, slot * SLOT_STRIDE_BYTES)
-            if (fields := _decode(data, file.path)) is not None:
-                valid.append((*fields, slot))
+        found = [_decode(file.read(SLOT_SIZE_BYTES, number * SLOT_STRIDE_BYTES), file.path) for number in (0, 1)]
+        valid = [(slot, number) for number, slot in enumerate(found) if slot is not None]
         if not valid:
             raise CorruptFile(file.path, f"neither copy of term and vote can be read, {ADVICE}")
-        older, newer = min(valid), max(valid)
-        if older[0] == newer[0] and older[1:4] != newer[1:4]:
+        (older, _), (newer, self._durable_slot) = min(valid), max(valid)
+        if older.sequence == newer.sequence and older != newer:
             raise CorruptFile(file.path, f"the two copies of term and vote contradict each other, {ADVICE}")
-        self._sequence, self.term, self.vote, self.commit, self._durable_slot = newer
+        self._sequence, self.term, self.vote, self.commit = newer
         # What was read may have come from the page cache of a process that died before its sync.
         file.sync()
         self.repaired = len(valid) < 2
         """A slot was torn or corrupt, and was rewritten from the other one."""
-        if self.repaired or older[1:3] != newer[1:3]:
+        if self.repaired or (older.term, older.vote) != (newer.term, newer.vote):
             self._put(self.term, self.vote, self.commit)
 
     def write(self, term: int, vote: int, commit: int, *, sync: bool = True) -> None:
@@ -141,7 +145,7 @@ def create(path: str) -> None:
     write_durably(path, initial())
 
 
-def read_slots(data_dir: str) -> list[tuple[int, int, int, int] | None]:
+def read_slots(data_dir: str) -> list[Slot | None]:
     """The `slots` of a directory's file, read without changing it. Raises StorageError, OSError."""
     with open(os.path.join(data_dir, FILE_NAME), "rb") as file:
         return slots(file.read(FILE_SIZE_BYTES), file.name)
@@ -149,7 +153,7 @@ def read_slots(data_dir: str) -> list[tuple[int, int, int, int] | None]:
 
 def commit_hint(data_dir: str) -> int:
     """0 if neither slot is valid. Raises StorageError, OSError."""
-    return max((slot[3] for slot in read_slots(data_dir) if slot is not None), default=0)
+    return max((slot.commit for slot in read_slots(data_dir) if slot is not None), default=0)
 
 
 def was_written(data_dir: str) -> bool:
@@ -158,7 +162,7 @@ def was_written(data_dir: str) -> bool:
         found = read_slots(data_dir)
     except (OSError, StorageError):
         return False
-    return any(slot is not None and slot[0] > _FIRST_SEQUENCES[-1] for slot in found)
+    return any(slot is not None and slot.sequence > _FIRST_SEQUENCES[-1] for slot in found)
 
 
 def initial(term: int = 0, commit: int = 0) -> bytes:
@@ -172,8 +176,8 @@ def encode(sequence: int, term: int, vote: int, commit: int) -> bytes:
     return fields + _CHECKSUM.pack(xxhash.xxh3_64_intdigest(fields))
 
 
-def _decode(slot: bytes, path: str) -> tuple[int, int, int, int] | None:
-    """Sequence, term, vote, commit; None if the slot is invalid."""
+def _decode(slot: bytes, path: str) -> Slot | None:
+    """None if the slot is invalid."""
     if len(slot) != SLOT_SIZE_BYTES:
         return None
     version, magic, sequence, term, vote, commit = _FIELDS.unpack_from(slot)
@@ -182,10 +186,10 @@ def _decode(slot: bytes, path: str) -> tuple[int, int, int, int] | None:
         return None
     if version > VERSION:
         raise NewerFormat(path, version)
-    return (sequence, term, vote, commit) if version == VERSION else None
+    return Slot(sequence, term, vote, commit) if version == VERSION else None
 
 
-def slots(data: bytes, path: str) -> list[tuple[int, int, int, int] | None]:
-    """Both slots of a file: sequence, term, vote, commit; None for an invalid one. Raises StorageError."""
+def slots(data: bytes, path: str) -> list[Slot | None]:
+    """Both slots of a file; None for an invalid one. Raises StorageError."""
     starts = (0, SLOT_STRIDE_BYTES)
     return [_decode(data[start : start + SLOT_SIZE_BYTES], path) for start in starts]

@@ -61,65 +61,65 @@ def begin(data_dir: str, why: str) -> Incarnation:
 def resume(data_dir: str) -> Incarnation:
     """The stored incarnation; a new one if it is missing, unreadable or in a copied directory. Raises OSError."""
     try:
-        life = _load(data_dir)
+        stored = _load(data_dir)
     except FileNotFoundError:
         return begin(data_dir, NOT_RECOVERING)
     except ValueError:
         return begin(data_dir, UNREADABLE)
-    if _is_elsewhere(data_dir, life):
+    if _shows_copy(data_dir, stored):
         return begin(data_dir, COPIED)
     now = [
         copy_detection.merged(*pair)
-        for pair in zip((life.directory, life.hard_state), _fingerprints(data_dir), strict=True)
+        for pair in zip((stored.directory, stored.hard_state), _fingerprints(data_dir), strict=True)
     ]
-    if now != [life.directory, life.hard_state] or not (now[0][1] or _is_untouched(data_dir, life)):
+    if now != [stored.directory, stored.hard_state] or not (now[0][1] or _is_identity_unchanged(data_dir, stored)):
         # The file system reports other values than before. Store them, to detect future copies.
         with contextlib.suppress(OSError):  # On a full disk the incarnation continues anyway.
-            return _store(data_dir, replace(life, directory=now[0], hard_state=now[1]))
-    return life
+            return _store(data_dir, replace(stored, directory=now[0], hard_state=now[1]))
+    return stored
 
 
 def is_copy(data_dir: str) -> bool | None:
     """Whether the directory is a copy that was not started yet. None: `life` is missing or corrupt. Raises OSError."""
     try:
-        return _is_elsewhere(data_dir, _load(data_dir))
+        return _shows_copy(data_dir, _load(data_dir))
     except (FileNotFoundError, ValueError):
         return None
 
 
-def end_recovery(data_dir: str, life: Incarnation) -> Incarnation:
+def end_recovery(data_dir: str, stored: Incarnation) -> Incarnation:
     """Durable on return. Raises OSError."""
-    return _store(data_dir, replace(life, recovering=NOT_RECOVERING))
+    return _store(data_dir, replace(stored, recovering=NOT_RECOVERING))
 
 
 def trust(data_dir: str) -> bool:
     """Declare the directory complete, to skip recovery. False: no recovery was pending. Durable on return.
 
     Raises StorageError if the member has to recover in any case, OSError."""
-    life = resume(data_dir)
-    if life.recovering == NOT_RECOVERING:
+    stored = resume(data_dir)
+    if stored.recovering == NOT_RECOVERING:
         return False
-    if life.recovering not in LOOKS_COPIED:
-        raise StorageError(f"{data_dir} cannot be trusted: {life.recovering}; start the node, and it recovers")
-    end_recovery(data_dir, life)
+    if stored.recovering not in LOOKS_COPIED:
+        raise StorageError(f"{data_dir} cannot be trusted: {stored.recovering}; start the node, and it recovers")
+    end_recovery(data_dir, stored)
     return True
 
 
-def _is_elsewhere(data_dir: str, life: Incarnation) -> bool:
+def _shows_copy(data_dir: str, stored: Incarnation) -> bool:
     """Whether the fingerprints show a copy. A mount may renumber inodes, so inode numbers decide only if birth times
     are unknown, and not if the directory's files existed before `life` was written."""
-    there = _fingerprints(data_dir)
-    pairs = zip((life.directory, life.hard_state), there, strict=True)
-    others = [copy_detection.is_different_file(before, now, life.written_ns) for before, now in pairs]
+    fingerprints = _fingerprints(data_dir)
+    pairs = zip((stored.directory, stored.hard_state), fingerprints, strict=True)
+    others = [copy_detection.is_different_file(before, now, stored.written_ns) for before, now in pairs]
     if True in others:
         return True
-    return None in others and (others[0] is False or not _is_untouched(data_dir, life))
+    return None in others and (others[0] is False or not _is_identity_unchanged(data_dir, stored))
 
 
-def _is_untouched(data_dir: str, life: Incarnation) -> bool:
+def _is_identity_unchanged(data_dir: str, stored: Incarnation) -> bool:
     """Whether `identity` is unchanged since `life` was written. A copy cannot keep the original's ctime."""
     try:
-        return os.stat(os.path.join(data_dir, identity.FILE_NAME)).st_ctime_ns <= life.written_ns
+        return os.stat(os.path.join(data_dir, identity.FILE_NAME)).st_ctime_ns <= stored.written_ns
     except FileNotFoundError:
         return False
 
@@ -127,24 +127,24 @@ def _is_untouched(data_dir: str, life: Incarnation) -> bool:
 def _load(data_dir: str) -> Incarnation:
     """Raises FileNotFoundError, ValueError if the file is corrupt, OSError."""
     with open(os.path.join(data_dir, FILE_NAME), "rb") as file:
-        life = decode(file.read())
+        stored = decode(file.read())
     # Ignore a time in the future: every copy would seem older than its `life` file.
-    return life if life.written_ns <= time.time_ns() else replace(life, written_ns=0)
+    return stored if stored.written_ns <= time.time_ns() else replace(stored, written_ns=0)
 
 
-def _store(data_dir: str, life: Incarnation) -> Incarnation:
-    life = replace(life, written_ns=time.time_ns())
+def _store(data_dir: str, stored: Incarnation) -> Incarnation:
+    stored = replace(stored, written_ns=time.time_ns())
     body = orjson.dumps(
         {
-            "Incarnation": life.incarnation,
-            "Recovering": life.recovering,
-            "Directory": life.directory,
-            "HardState": life.hard_state,
-            "Written": life.written_ns,
+            "Incarnation": stored.incarnation,
+            "Recovering": stored.recovering,
+            "Directory": stored.directory,
+            "HardState": stored.hard_state,
+            "Written": stored.written_ns,
         }
     )
     write_durably(os.path.join(data_dir, FILE_NAME), b"%s %s\n" % (_checksum(body), body))
-    return life
+    return stored
 
 
 def decode(data: bytes) -> Incarnation:

@@ -166,7 +166,7 @@ def is_complete(data_dir: str) -> bool:
     return os.path.exists(os.path.join(data_dir, "incoming", "complete"))
 
 
-def place(data_dir: str, name: str) -> str:
+def current_path(data_dir: str, name: str) -> str:
     """The relative path of the current `log` or `snapshots`: below `incoming/` while its installation is pending."""
     staged = os.path.join("incoming", name)
     return staged if is_complete(data_dir) and os.path.isdir(os.path.join(data_dir, staged)) else name

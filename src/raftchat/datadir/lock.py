@@ -61,12 +61,12 @@ def still_locks(directory: str, fd: int) -> bool:
     """Whether `fd` is still the directory's `LOCK`. False: the directory or the file was removed, moved or replaced, so
     another process could take the lock."""
     try:
-        there = os.stat(os.path.join(directory, FILE_NAME))
+        status = os.stat(os.path.join(directory, FILE_NAME))
     except (FileNotFoundError, NotADirectoryError):
         return False
     except OSError:
         return True  # Unknown. The next read or write there reports the error.
-    return os.path.samestat(there, os.fstat(fd))
+    return os.path.samestat(status, os.fstat(fd))
 
 
 def _is_alive(owner: str) -> bool:
@@ -86,12 +86,12 @@ def is_copy(directory: str) -> bool:
 
     `life` decides, as copy tools may skip lock files. Without it `LOCK` decides. A node always leaves both.
     """
-    written = _written(directory)
-    if written == COMPLETE_BACKUP:
+    content = _content(directory)
+    if content == COMPLETE_BACKUP:
         return False
     if (copied := incarnation.is_copy(directory)) is not None:
         return copied
-    return _is_elsewhere(directory, written) if written else hard_state.was_written(directory)
+    return _shows_copy(directory, content) if content else hard_state.was_written(directory)
 
 
 def _is_copy_without_life_file(directory: str) -> bool:
@@ -99,10 +99,10 @@ def _is_copy_without_life_file(directory: str) -> bool:
     needed = incarnation.FILE_NAME, hard_state.FILE_NAME
     if [os.path.lexists(os.path.join(directory, name)) for name in needed] != [False, True]:
         return False
-    return _is_elsewhere(directory, _written(directory))
+    return _shows_copy(directory, _content(directory))
 
 
-def _written(directory: str) -> bytes:
+def _content(directory: str) -> bytes:
     try:
         with open(os.path.join(directory, FILE_NAME), "rb") as file:
             return file.read(OWNER_MAX_BYTES)
@@ -110,9 +110,9 @@ def _written(directory: str) -> bytes:
         return b""
 
 
-def _is_elsewhere(directory: str, written: bytes) -> bool:
-    """Whether the fingerprint in `written` belongs to another file than this directory's `LOCK`."""
-    numbers = written.split()[1:]
+def _shows_copy(directory: str, content: bytes) -> bool:
+    """Whether the fingerprint in `content` belongs to another file than this directory's `LOCK`."""
+    numbers = content.split()[1:]
     if not (numbers and all(map(bytes.isdigit, numbers))):
         return bool(numbers)
     before = int(numbers[0]), int(numbers[1]) if len(numbers) > 1 else 0

@@ -39,9 +39,9 @@ def explain(error: Exception, proc: str = PROC) -> str:
     """The error's message, with advice if it is "out of memory": the usual cause is the mapping limit."""
     if not isinstance(error, MemoryError) and not (isinstance(error, OSError) and error.errno == errno.ENOMEM):
         return str(error)
-    words = str(error) or "Cannot allocate memory"
+    message = str(error) or "Cannot allocate memory"
     return (
-        f"{words}. If there is free memory, there are no mappings left: each segment of the log takes three, and the "
+        f"{message}. If there is free memory, there are no mappings left: each segment of the log takes three, and the "
         f"kernel allows a process {limit(proc) or 'only so many'} (vm.max_map_count); {_REMEDY}"
     )
 

@@ -33,7 +33,7 @@ def snapshots_directory(data_dir: str) -> str:
 
 
 def hard_state_path(data_dir: str) -> str:
-    return os.path.join(data_dir, "hard-state")
+    return os.path.join(data_dir, hard_state.FILE_NAME)
 
 
 def _ask_nobody(url: str) -> ClusterView:
@@ -86,31 +86,31 @@ def _has_moved(stored: Identity, url: str, urls: Sequence[str], ask: Ask) -> int
 def bootstrap(data_dir: str, node_id: int, urls: Sequence[str]) -> Identity:
     """Initialize the directory for a member of a new cluster. The caller holds its lock. Raises NodeFailed."""
     with as_node_failure(data_dir):
-        mine = identity.bootstrap(node_id, urls, secrets.token_hex(8) if len(urls) == 1 else "")
+        own = identity.bootstrap(node_id, urls, secrets.token_hex(8) if len(urls) == 1 else "")
         make_directory_durably(log_directory(data_dir))
         hard_state.create(hard_state_path(data_dir))
         # Only the other members know whether this one had data before.
         incarnation.begin(data_dir, incarnation.NEW if len(urls) > 1 else incarnation.NOT_RECOVERING)
         # Written last: it marks the directory as complete.
-        identity.store(data_dir, mine)
-    log.info("New node", extra={"data_dir": data_dir, "id": node_id, "cluster": mine.cluster_id})
-    return mine
+        identity.store(data_dir, own)
+    log.info("New node", extra={"data_dir": data_dir, "id": node_id, "cluster": own.cluster_id})
+    return own
 
 
-def join(data_dir: str, mine: Identity) -> None:
+def join(data_dir: str, own: Identity) -> None:
     """Initialize the directory for a member that was added to a running cluster. The caller holds its lock."""
     with as_node_failure(data_dir):
         make_directory_durably(log_directory(data_dir))
         hard_state.create(hard_state_path(data_dir))
-        join_instead(data_dir, mine)
+        join_instead(data_dir, own)
 
 
-def join_instead(data_dir: str, mine: Identity) -> None:
+def join_instead(data_dir: str, own: Identity) -> None:
     """Like `join`, for a directory that was initialized for a new cluster but never used. Raises OSError."""
     # The incarnation first: NEW relies on the other initial members being new, and this identity lists none.
     incarnation.begin(data_dir, incarnation.JOINED)
-    identity.store(data_dir, mine)
-    log.info("New member", extra={"data_dir": data_dir, "id": mine.member_id, "cluster": mine.cluster_id})
+    identity.store(data_dir, own)
+    log.info("New member", extra={"data_dir": data_dir, "id": own.member_id, "cluster": own.cluster_id})
 
 
 def _refuse_removed(data_dir: str, node_id: int, urls: Sequence[str]) -> None:
@@ -135,8 +135,8 @@ def as_node_failure(data_dir: str) -> Iterator[None]:
     except StorageError as error:
         raise NodeFailed(CANNOT_START, str(error)) from error
     except OSError as error:
-        words = mapping_limit.explain(error) if error.errno == errno.ENOMEM else explain_os_error(error, data_dir)
-        raise NodeFailed(CANNOT_START, words) from error
+        message = mapping_limit.explain(error) if error.errno == errno.ENOMEM else explain_os_error(error, data_dir)
+        raise NodeFailed(CANNOT_START, message) from error
 
 
 def _refuse_log_without_identity(data_dir: str) -> None:

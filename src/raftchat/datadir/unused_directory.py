@@ -19,7 +19,7 @@ def is_unused(data_dir: str) -> bool:
         with open(os.path.join(data_dir, incarnation.FILE_NAME), "rb") as file:
             if incarnation.decode(file.read()).recovering != incarnation.NEW:
                 return False
-        if any(slot is None or slot[1:] != (0, 0, 0) for slot in hard_state.read_slots(data_dir)):
+        if any(slot is None or slot.term or slot.vote or slot.commit for slot in hard_state.read_slots(data_dir)):
             return False
         snapshots = os.path.join(data_dir, "snapshots")
         if os.path.isdir(snapshots) and os.listdir(snapshots):

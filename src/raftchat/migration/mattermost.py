@@ -77,15 +77,15 @@ def _user(given: dict[str, Any], *, is_bot: bool) -> Iterator[Item]:
     yield person
     for team in given.get("teams") or ():
         for channel in team.get("channels") or ():
-            wishes = channel.get("notify_props") or {}
-            is_muted = wishes.get("mark_unread") == "mention"
-            wish = "none" if is_muted else wishes.get("desktop", "")
+            settings = channel.get("notify_props") or {}
+            is_muted = settings.get("mark_unread") == "mention"
+            level = "none" if is_muted else settings.get("desktop", "")
             yield Member(
                 f"{team['name']}/{channel['name']}",
                 name,
                 owner="channel_admin" in text(channel.get("roles")),
                 starred=bool(channel.get("favorite")),
-                notify={"all": "all", "none": "nothing"}.get(wish, "mentions"),
+                notify={"all": "all", "none": "nothing"}.get(level, "mentions"),
             )
 
 
@@ -109,8 +109,8 @@ def _thread(room: str, first: dict[str, Any], number: int, where: str) -> Iterat
         parts = [_with_emoji_outside_code(text(post.get("message")))]
         if props.get("attachments"):
             parts.append(markdown_of({"attachments": props["attachments"]}))
-        said = "\n\n".join(filter(None, parts))
-        message = Message(room, f"{number}.{place}", int(post["create_at"]), text(post["user"]), said)
+        markdown = "\n\n".join(filter(None, parts))
+        message = Message(room, f"{number}.{place}", int(post["create_at"]), text(post["user"]), markdown)
         if props.get("from_webhook") in ("true", True):  # `user` is who made the hook.
             message.user, message.hook = text(props.get("override_username")) or "webhook", {"ID": 0}
         message.reply_to = f"{number}.0" if place else ""

@@ -223,8 +223,8 @@ class Roster:
             if number >= my_rooms.RECORDS_MAX // 2:  # The other half is for what people join later.
                 self._lose("place in somebody's list of rooms: too many", f"{member.user} in {key.decode()}")
                 continue
-            wishes = member.joined, member.starred, member.notify, log.last_index
-            log.append(my_rooms.set_marks([my_rooms.Mark(id, self._sessions[id], key.decode(), *wishes)]))
+            settings = member.joined, member.starred, member.notify, log.last_index
+            log.append(my_rooms.set_marks([my_rooms.Mark(id, self._sessions[id], key.decode(), *settings)]))
         for id in sorted(self._state.accounts.by_id.keys() - self._enabled):
             log.append(account_commands.disable(id, _IMPORT))
         team = next((team for _, team in self._staging.items(Team)), Team())

@@ -153,11 +153,11 @@ class SlackReader:
     def _message(self, room: dict[str, Any], event: dict[str, Any], where: str) -> Iterator[Item]:
         ts = str(event["ts"])
         user, is_bot = self._author(event)
-        said = event
+        content = event
         if not is_bot and event.get("attachments"):  # Slack made the previews of links, not the author.
             own = [one for one in event["attachments"] if one.get("is_share") or "from_url" not in one]
-            said = {**event, "attachments": own}
-        message = Message(room["id"], ts, _ms(ts), user, markdown_of(said, self._names, self._channels))
+            content = {**event, "attachments": own}
+        message = Message(room["id"], ts, _ms(ts), user, markdown_of(content, self._names, self._channels))
         message.hook = {"ID": 0} if is_bot else None
         message.reply_to = "" if (parent := str(event.get("thread_ts") or ts)) == ts else parent
         message.edited_ms = _ms((event.get("edited") or {}).get("ts") or 0)
@@ -213,8 +213,8 @@ class SlackReader:
                 if error.code in _GONE:
                     raise FileNotFoundError(errno.ENOENT, f"Slack answers {error.code}") from None
                 why = f"it answers {error.code}"
-                if wished := re.fullmatch("[0-9]{1,9}", error.headers.get("Retry-After", "")):
-                    pause_s = max(pause_s, int(wished[0]))
+                if retry_after := re.fullmatch("[0-9]{1,9}", error.headers.get("Retry-After", "")):
+                    pause_s = max(pause_s, int(retry_after[0]))
             except (FileNotFoundError, http.client.InvalidURL, UnicodeError):
                 raise FileNotFoundError(errno.ENOENT, "its link is not valid any more") from None
             except (OSError, http.client.HTTPException) as error:

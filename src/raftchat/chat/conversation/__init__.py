@@ -1,1 +1,1 @@
-"""What happens around messages: mentions, threads, reactions and pins."""
+"""Mentions, threads, reactions and pins."""

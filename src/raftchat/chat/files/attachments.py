@@ -80,7 +80,7 @@ def _types_by_ending() -> dict[str, str]:
 
 
 def attachment(digest: str, name: str, size_bytes: int, declared_type: str = "") -> Attachment:
-    """An element of `Files`. A name that `checked_name` would refuse is mended."""
+    """An element of `Files`. A name that `checked_name` would refuse is corrected."""
     name = name.replace("\0", "").encode(errors="replace")[-NAME_MAX_BYTES:].decode(errors="ignore")
     name = UNNAMED if name in ("", ".", "..") else name
     return {"Hash": digest, "Name": name, "Type": media_type(name, declared_type), "Size": size_bytes}

@@ -8,7 +8,7 @@ from typing import Any, NamedTuple
 import orjson
 
 from raftchat.chat.account_commands import take_session
-from raftchat.chat.commands import Command
+from raftchat.chat.commands import Command, typed_row
 
 KIND_HOOK = 39
 KIND_DELIVERIES = 40
@@ -105,10 +105,3 @@ def parse_progress(key: bytes, value: bytes) -> list[Progress]:
 def deliveries_of(rows: Iterable[Any]) -> list[Delivery]:
     """Raises ValueError if malformed."""
     return [Delivery(*typed_row(row, int, int, int, int, str)) for row in rows]
-
-
-def typed_row(row: Any, *types: type) -> list[Any]:
-    """Returns `row` if it is a list of values of these types. Otherwise raises ValueError."""
-    if type(row) is not list or tuple(map(type, row)) != types:
-        raise ValueError(f"a row about hooks must hold {', '.join(each.__name__ for each in types)}")
-    return row

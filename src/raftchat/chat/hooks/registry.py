@@ -14,9 +14,10 @@ from typing import Any
 
 from raftchat.chat.account_commands import LOOPBACK
 from raftchat.chat.accounts import Accounts
+from raftchat.chat.commands import typed_row
 from raftchat.chat.entries import Entry
 from raftchat.chat.hooks.addresses import target_of
-from raftchat.chat.hooks.commands import OFF, Delivery, deliveries_of, parse_hook, parse_progress, typed_row
+from raftchat.chat.hooks.commands import OFF, Delivery, deliveries_of, parse_hook, parse_progress
 from raftchat.chat.rooms.access import Access
 
 HOOKS_MAX = 5000

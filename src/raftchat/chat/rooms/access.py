@@ -190,7 +190,7 @@ class Access:
         is_able_owner = self.role(key, target.id) is RoomRole.OWNER and not target.disabled
         return bool(able) if is_able_owner else bool(owners)
 
-    def seat(self, key: bytes, accounts: tuple[int, ...], time_ms: int) -> str | None:
+    def add_ownerless(self, key: bytes, accounts: tuple[int, ...], time_ms: int) -> str | None:
         """Make an unused or vacant room private for these members, without an owner. Returns why not, or None."""
         if key not in self.rooms and len(self.rooms) >= ROOMS_MAX:
             return "too_many_private_rooms"

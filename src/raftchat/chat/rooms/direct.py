@@ -80,13 +80,13 @@ class Directs:
             return "account_not_found"
         if (key := self._keys.get(people)) is not None:
             # It is vacant after an administrator removed it.
-            return access.seat(key, people, entry.time_ms) if access.is_vacant(key) else None
+            return access.add_ownerless(key, people, entry.time_ms) if access.is_vacant(key) else None
         opener = 0 if session is None else session[0]
         if name_in_use:
             return "room_in_use"
         if opener and self._opened[opener] >= OPENED_MAX:
             return "too_many_private_rooms"
-        if (refusal := access.seat(entry.key, people, entry.time_ms)) is None:
+        if (refusal := access.add_ownerless(entry.key, people, entry.time_ms)) is None:
             self._add(entry.key, opener, people)
         return refusal
 

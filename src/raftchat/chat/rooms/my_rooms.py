@@ -1,4 +1,4 @@
-"""Rooms as each account has them: joined, starred, notifications, read mark. Also the public rooms that were created.
+"""Each account's settings per room: joined, starred, notifications, read mark. Also the created public rooms.
 
 Encodes, parses and stores the commands of kinds 25 and 26; `state.py` decides who may see which room. Holds no counts:
 workers derive them from the read mark and the log.
@@ -111,7 +111,7 @@ def parse_creation(key: bytes, value: bytes) -> tuple[int, int] | None:
 
 
 class Record(NamedTuple):
-    """One room as one account has it."""
+    """One account's settings for one room."""
 
     joined: bool = False
     left_at: int = 0

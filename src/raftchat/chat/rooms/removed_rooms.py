@@ -16,7 +16,7 @@ NUMBERS_MAX = 100_000
 """Limit on rooms plus their deleted messages. Beyond it, the oldest rooms are forgotten early."""
 
 
-class _Gone(NamedTuple):
+class _Removal(NamedTuple):
     """A room as it was when it was removed."""
 
     floor: int
@@ -28,7 +28,7 @@ class _Gone(NamedTuple):
 
 class RemovedRooms:
     def __init__(self) -> None:
-        self._of: dict[bytes, list[_Gone]] = {}
+        self._of: dict[bytes, list[_Removal]] = {}
         """By key, the oldest first."""
         self._order: deque[bytes] = deque()
         """Their keys, in the order in which they were removed."""
@@ -40,34 +40,34 @@ class RemovedRooms:
     def add(self, key: bytes, room: Room, deleted: Sequence[int], time_ms: int) -> None:
         """Record the removal of a room. `time_ms`: log time."""
         if room.count > len(deleted):
-            self._add(key, _Gone(room.floor, room.last_id, time_ms, tuple(deleted)))
+            self._add(key, _Removal(room.floor, room.last_id, time_ms, tuple(deleted)))
         while self._order and (
             self._numbers > NUMBERS_MAX or self._of[self._order[0]][0].time_ms + REMEMBERED_MS < time_ms
         ):
             self._forget_first()
 
-    def _add(self, key: bytes, gone: _Gone) -> None:
-        self._of.setdefault(key, []).append(gone)
+    def _add(self, key: bytes, removal: _Removal) -> None:
+        self._of.setdefault(key, []).append(removal)
         self._order.append(key)
-        self._numbers += 1 + len(gone.deleted)
+        self._numbers += 1 + len(removal.deleted)
 
     def _forget_first(self) -> None:
         key = self._order.popleft()
-        gone = self._of[key].pop(0)
+        removal = self._of[key].pop(0)
         if not self._of[key]:
             del self._of[key]
-        self._numbers -= 1 + len(gone.deleted)
+        self._numbers -= 1 + len(removal.deleted)
 
     def had(self, key: bytes, message_id: int) -> bool:
         """Whether that message was there until its room was removed."""
         return any(
-            gone.floor <= message_id <= gone.last_id and message_id not in gone.deleted
-            for gone in self._of.get(key, ())
+            removal.floor <= message_id <= removal.last_id and message_id not in removal.deleted
+            for removal in self._of.get(key, ())
         )
 
     def to_json(self) -> Iterator[tuple[object, ...]]:
-        """For each removal, in order: the room's name and the fields of `_Gone`."""
-        rest = {key: iter(gone) for key, gone in self._of.items()}
+        """For each removal, in order: the room's name and the fields of `_Removal`."""
+        rest = {key: iter(removals) for key, removals in self._of.items()}
         for key in self._order:
             yield key.decode(), *next(rest[key])
 
@@ -78,5 +78,5 @@ class RemovedRooms:
         for name, floor, last_id, time_ms, deleted in value:
             if any(type(number) is not int for number in (floor, last_id, time_ms, *deleted)):
                 raise ValueError("not a chat state: a removed room has a non-integer field")
-            removed._add(name.encode(), _Gone(floor, last_id, time_ms, tuple(deleted)))
+            removed._add(name.encode(), _Removal(floor, last_id, time_ms, tuple(deleted)))
         return removed

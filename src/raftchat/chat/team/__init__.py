@@ -1,1 +1,1 @@
-"""The team as a whole: its name, and the links by which people get in."""
+"""The team's name, its setup code and its invites."""

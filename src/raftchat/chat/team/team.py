@@ -6,6 +6,7 @@ from collections.abc import Callable
 from typing import Any, NamedTuple
 
 from raftchat.chat.accounts import Accounts
+from raftchat.chat.commands import typed_row
 
 INVITES_MAX = 1_000
 """Expired and used-up invites stay until their place is needed, so that their links can say what happened."""
@@ -68,14 +69,8 @@ class Team:
     def from_json(cls, document: dict[str, Any]) -> Team:
         """The inverse of `to_json`. Raises ValueError, KeyError or TypeError on malformed input."""
         team = cls()
-        team.name, team.setup_code = _typed([document["Name"], document["Setup"]], str, str)
+        team.name, team.setup_code = typed_row([document["Name"], document["Setup"]], str, str)
         for row in document["Invites"]:
-            digest, *members = _typed(row, str, *[int] * 6, list)
+            digest, *members = typed_row(row, str, *[int] * 6, list)
             team.invites[digest] = Invite(*members)
         return team
-
-
-def _typed(row: list[Any], *types: type) -> list[Any]:
-    if tuple(map(type, row)) != types:
-        raise ValueError("not a chat state: a value of the team has the wrong type")
-    return row
