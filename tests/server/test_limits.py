@@ -17,7 +17,7 @@ from raftchat.chat.account_commands import Role, SessionKind
 from raftchat.chat.accounts import Account, Session
 from raftchat.config import Config
 from raftchat.ipc.frames import Refusal
-from raftchat.server import server
+from raftchat.server import http_server, server
 from raftchat.server.http import limits
 from raftchat.server.http.limits import Connections, PostLimit, RegistrationLimit, address_key, is_local_address
 from tests.certificates import Authority
@@ -74,7 +74,7 @@ def test_one_address_does_not_get_all_connections_and_sockets_count_until_they_e
         made.append(Connections(config, lambda host: False))
         return made[0]
 
-    monkeypatch.setattr(server, "Connections", for_all)
+    monkeypatch.setattr(http_server, "Connections", for_all)
     with running(tmp_path, config=Config(connections_per_address_max=4)) as worker:
         assert worker.post("general", "one").status_code == 201  # the client keeps its connection
         with connect(f"ws://127.0.0.1:{worker.port}/ws"), connect(f"ws://127.0.0.1:{worker.port}/ws") as stream:
