@@ -84,7 +84,7 @@ class Bootstrap(Operation):
             with (
                 mock.patch("secrets.randbits", side_effect=ids),
                 mock.patch("secrets.token_hex", return_value="of this cluster"),
-                mock.patch.object(incarnation, "_markers", return_value=((1, 1), (2, 2))),
+                mock.patch.object(incarnation, "_fingerprints", return_value=((1, 1), (2, 2))),
                 mock.patch.object(incarnation.time, "time_ns", return_value=1),
             ):
                 ownership.bootstrap(data, 1, URLS)
