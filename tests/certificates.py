@@ -1,4 +1,4 @@
-"""Certificates for tests, of an authority made for them. Files as an administrator has them."""
+"""Certificates from a test authority, in files as an administrator would have them."""
 
 from __future__ import annotations
 

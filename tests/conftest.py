@@ -1,4 +1,4 @@
-"""What all tests share: real clusters that end with the test, and what their nodes said when it fails."""
+"""Fixtures for all tests: real clusters that stop with the test, and their nodes' output when a test fails."""
 
 from __future__ import annotations
 

@@ -1,9 +1,9 @@
-"""What `make test` does at a reduced size, at the size that a release is held to. Takes hours on two cores.
+"""Runs at release size the tests that `make test` runs at a reduced size. Takes hours on two cores.
 
     python -m tests.full                 all of it, one after the other
     python -m tests.full walk logins     these
 
-Tells what each took and measured; exit code 1 if one failed. Each size is an environment variable that its test reads,
+Prints durations and measurements; exit code 1 if one failed. Each size is an environment variable that its test reads,
 so `WALK_MESSAGES=1000000 python -m tests.full walk` goes further.
 """
 

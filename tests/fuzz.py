@@ -1,6 +1,6 @@
-"""Bytes that are nearly right: what a broken or hostile program would send. All from one seed.
+"""A seeded mutator for fuzz tests: nearly valid bytes, as a broken or hostile program would send.
 
-`FUZZ_FRAMES` says how many frames each of the fuzzing tests sends. Knows nothing of what the bytes mean.
+`FUZZ_FRAMES` sets how many frames each fuzz test sends. The mutator does not know what the bytes mean.
 """
 
 from __future__ import annotations

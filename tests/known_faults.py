@@ -1,4 +1,4 @@
-"""Faults that chat servers, Raft implementations and this program have had, and what finds each of them here.
+"""Known faults of chat servers, Raft implementations and this program, and the tests that detect each.
 
 An entry names a test, a file of tests, or a bug that is planted into the simulator (`sim:`, see `tests/sim/mutants`).
 `tests/test_tidy.py` checks that each of them exists. Tests refer to the numbers in `SYSTEMS`.

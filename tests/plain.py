@@ -1,7 +1,7 @@
-"""What requests over plain HTTP are given as `verify`.
+"""`NO_TLS`, the `verify` argument for requests over plain HTTP.
 
-Otherwise each client that httpx makes, and it makes one for each `httpx2.get`, loads the system's certificates first,
-which costs many times what the request does.
+Without it every httpx client, and each `httpx2.get` creates one, first loads the system's certificates. That costs many
+times more than the request.
 """
 
 from __future__ import annotations

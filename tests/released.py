@@ -1,7 +1,6 @@
-"""The released program, built from the history of this repository, for tests and benchmarks that run it beside this
-one.
+"""Builds the released version from this repository's history, for tests and benchmarks that run it beside this one.
 
-It uses what this environment has installed. Knows how it is built and started; not what is asked of it.
+The build uses the packages installed in this environment.
 """
 
 from __future__ import annotations

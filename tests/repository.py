@@ -1,4 +1,4 @@
-"""Which files belong to the project: what git tracks, and what is new and not ignored."""
+"""Lists the project's files: those that git tracks, and new ones that are not ignored."""
 
 from __future__ import annotations
 

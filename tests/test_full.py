@@ -1,4 +1,4 @@
-"""`make full` names tests that there are, and sizes that they read."""
+"""The tests that `make full` names exist, and read the size variables that it sets."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Repeated events: told at once, then once an interval with the count of the suppressed, in bounded memory."""
+"""The log throttle: a repeated event is logged at once, then once an interval with a count, in bounded memory."""
 
 from __future__ import annotations
 

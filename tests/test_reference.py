@@ -1,4 +1,4 @@
-"""docs/reference.md is what the code says of itself."""
+"""docs/reference.md matches what is generated from the code."""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""What others wrote reaches a terminal as text, and programs as it is."""
+"""Terminal output: control codes in other people's text are escaped for terminals, and programs get the
+text unchanged.
+"""
 
 from __future__ import annotations
 

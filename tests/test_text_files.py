@@ -1,4 +1,4 @@
-"""Text files as editors and Windows save them give what the clean file gives, or an error that says what they are."""
+"""Text files as editors and Windows save them are read like clean ones, or refused with an error that says why."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The source is held to what docs/architecture.md says of it: imports, sizes, dead files, links, names, versions."""
+"""The source follows docs/architecture.md: imports, sizes, dead files, links, names, versions."""
 
 from __future__ import annotations
 

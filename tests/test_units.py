@@ -1,6 +1,5 @@
-"""URLs of peers as people write them: one form for all that mean the same, and a reason for what means nothing.
-
-And durations, both ways.
+"""Parsing of peer URLs and durations: equivalent URLs get one form, invalid ones a reason; durations
+convert both ways.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""The table of a benchmark run: floors are told, and only who asks for it gets an exit code of them."""
+"""The benchmark report: its table shows the floors, and a missed floor sets the exit code only on request."""
 
 from __future__ import annotations
 

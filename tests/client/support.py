@@ -1,4 +1,4 @@
-"""Nodes that say what a test tells them to, and a clock that is never waited for."""
+"""Fake nodes with scripted responses, and a fake clock that never sleeps."""
 
 from __future__ import annotations
 

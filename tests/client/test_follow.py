@@ -1,4 +1,4 @@
-"""What `examples/follow.py` keeps of where it stands, beside a node that says what the test tells it to."""
+"""How `examples/follow.py` saves its position, against a scripted node."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Whoever gives up soon leaves a node that hangs, and takes nobody away from one that is well."""
+"""Short client timeouts: the client leaves a node that hangs, but moves no caller away from a healthy node."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The client beside a worker that speaks HTTPS: whose certificates it trusts, for requests and streams alike."""
+"""The client against an HTTPS worker: which certificates it trusts, for requests and streams alike."""
 
 from __future__ import annotations
 

@@ -1,5 +1,7 @@
-"""Files that `examples/import_jsonl.py` is given, as editors, Windows and spreadsheets save them: each is read as it is
-meant, or it is told what is wrong, and in which line."""
+"""Input of `examples/import_jsonl.py` as editors, Windows and spreadsheets save it.
+
+Each file is read correctly, or refused with the reason and the line number.
+"""
 
 from __future__ import annotations
 

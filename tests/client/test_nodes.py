@@ -1,4 +1,4 @@
-"""The client and three real nodes, of which the one that leads is killed: every post once, every message seen once."""
+"""The client against three real nodes whose leader is killed: every post is stored once, every message seen once."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Requests over nodes that fail: one key, which failures are worth another attempt, what is known in the end."""
+"""Client retries over failing nodes: one idempotency key, which failures are retried, and the reported outcome."""
 
 from __future__ import annotations
 

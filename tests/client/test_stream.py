@@ -1,4 +1,4 @@
-"""Streams over connections that break: where they go on, what is repeated, what cannot be had any more."""
+"""Client streams over broken connections: where they resume, what is repeated, and what is no longer available."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A program with a token, beside a worker: what it may, and what it hears when the token is revoked."""
+"""A client with an API token, against a worker: what it may do, and what it sees when the token is revoked."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Whoever waits for the next event, for however short a time, and whoever stops."""
+"""Waiting for a stream's next event with any timeout, however short, and closing a stream during a wait."""
 
 from __future__ import annotations
 

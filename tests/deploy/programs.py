@@ -1,4 +1,4 @@
-"""Runs other people's servers on the files of deploy/, with this machine's addresses in place of the examples'."""
+"""Runs third-party servers on the files in deploy/, with this machine's addresses in place of the examples'."""
 
 from __future__ import annotations
 

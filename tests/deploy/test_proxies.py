@@ -1,4 +1,4 @@
-"""The files for nginx, Caddy and HAProxy, each in front of three nodes: what browsers and programs do works."""
+"""The nginx, Caddy and HAProxy configurations, each in front of three nodes, work for browsers and programs."""
 
 from __future__ import annotations
 

@@ -1,12 +1,12 @@
-"""Does a history look as if one sequence of messages existed, which every acknowledged post extended exactly once?
+"""The history checker: there must be one sequence of messages, which every acknowledged post extended exactly once.
 
 Knows `history.py` only: no processes, no HTTP. Near-linear in the number of operations: everything is compared with
-one reference sequence (what the nodes tell at the end, once they are found to tell the same), because IDs are a total
+one reference sequence (the nodes' final messages, once they are found to be the same on all), because IDs are a total
 order that all rooms share.
 
 Each anomaly has a kind, so that tests of the checker can say which one they planted:
 
-- differ       two nodes tell different stories at the end
+- differ       two nodes hold different messages at the end
 - repeated     one observer saw an ID twice, or IDs not ascending
 - lost         acknowledged, and not there at the end
 - misnumbered  acknowledged under one ID, there under another

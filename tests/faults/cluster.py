@@ -1,7 +1,7 @@
-"""Real nodes as a user starts them: one command line each, own ports and directories, processes found by their parents.
+"""Starts clusters of real nodes as a user does: each node has its own command line, ports and directory.
 
-Knows the command line, the ready line and `/readyz`, `/raft`. Does not know what is posted or what may go wrong.
-Processes are signalled by pid only, and `close` leaves none behind.
+Uses the command line, the ready line, `/readyz` and `/raft`. Does not know about workloads or faults. A node's
+processes are found by their parent and signalled by pid only; `close` leaves none behind.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
-"""What is written beside the log, and whole directories: made, received, restored, copied.
+"""Crash-test operations on the hard state and on whole directories: bootstrap, receive a snapshot, restore, back up.
 
-Each as a `crash_kit.Operation`.
+Each is a `crash_kit.Operation`.
 """
 
 from __future__ import annotations

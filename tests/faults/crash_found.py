@@ -1,6 +1,6 @@
-"""What is found in a node's directory when it is opened as a node opens it: everything that anybody could ask for.
+"""Inspects a data directory after a crash: opens it as a node does and reads everything that can be queried.
 
-Also which files are there that nothing needs, when all is done that an opened node does to be rid of such.
+Also lists the unneeded files that remain after the clean-up that a node does on opening.
 """
 
 from __future__ import annotations

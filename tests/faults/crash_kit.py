@@ -1,7 +1,8 @@
-"""What a durable operation is that can be cut off anywhere and done again (`crash_operations`).
+"""The base class of crash-test operations: durable writes that can be interrupted anywhere and repeated.
 
-`prepare` makes the directory that it begins with, `perform` does it, and `permitted` says what may be found afterwards.
-What `perform` says is what it acknowledges: from then on nobody may find less. Knows nothing of how it is cut off.
+`prepare` creates the initial directory, `perform` runs the operation, and `permitted` says which states may be found
+afterwards. What `perform` reports is acknowledged and must survive from then on. `crash_operations` lists the
+operations. This module does not know how they are interrupted.
 """
 
 from __future__ import annotations

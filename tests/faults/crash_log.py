@@ -1,4 +1,6 @@
-"""What is done to the log's end: appended, sealed, cut, mended when it is opened. Each as a `crash_kit.Operation`."""
+"""Crash-test operations on the log's tail: append, seal, truncate, repair on opening. Each is a
+`crash_kit.Operation`.
+"""
 
 from __future__ import annotations
 

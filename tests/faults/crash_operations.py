@@ -1,4 +1,4 @@
-"""Everything that a node writes durably, each as one operation, by name."""
+"""The table of crash-test operations by name: one for each durable write that a node makes."""
 
 from __future__ import annotations
 

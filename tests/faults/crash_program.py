@@ -1,11 +1,11 @@
-"""The program that is killed: waits for jobs on a socket and does each in a process of its own, forked for it.
+"""The program that crash tests kill: it waits for jobs on a socket and forks a process for each.
 
     python -m tests.faults.crash_program <descriptor of the socket>
 
-One message is one JSON object. A job: {"Operation", "Root", "Call", "Skip"}: before it begins, the process makes
-`Skip` calls of that name that fail and do nothing, so that the one whose number the tracer was told is the one that is
-meant. What an operation acknowledges is sent as it does so: {"Said": text}; when it ended: {"Ended", "Process"}.
-Knows what is to be done, and nothing of how it is cut off.
+Each message is one JSON object. A job is {"Operation", "Root", "Call", "Skip"}. The process first makes `Skip` failing,
+harmless system calls of that name, so that the tracer's fixed call number falls on the intended call. Each
+acknowledgement is sent at once as {"Said": text}, and the end as {"Ended", "Process"}. The program does not know how it
+is interrupted.
 """
 
 from __future__ import annotations

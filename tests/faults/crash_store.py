@@ -1,4 +1,4 @@
-"""What the keeper of the store writes and removes. Each as a `crash_kit.Operation`."""
+"""Crash-test operations of maintenance: index, snapshot, compact, drop segments. Each is a `crash_kit.Operation`."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
-"""Runs operations of `crash_program` under strace: whole, killed before a system call, or refused one.
+"""Runs operations of `crash_program` under strace: to the end, killed before a system call, or with one call failing.
 
-strace counts the calls of each name in each process. It is told one number, and each process makes as many calls in
-vain before it begins as it takes for that number to fall on the call that is meant: so one strace does for all.
+strace counts system calls by name and process, and is given one fixed call number. Each process first makes enough
+dummy calls for that number to fall on the intended call. So one strace serves all runs.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
-"""What clients of a cluster did and saw: posts with three outcomes, reads, streams, and each node's final story.
+"""The recorded history of a cluster's clients: posts with three outcomes, reads, streams, each node's final messages.
 
-Knows nothing of how the operations were made (`load.py`) nor what is wrong with them (`checker.py`). All times are
-seconds of one monotonic clock, that of the test process.
+`load.py` makes the operations and `checker.py` judges them. All times are seconds on the test process's monotonic
+clock.
 """
 
 from __future__ import annotations

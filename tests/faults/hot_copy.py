@@ -1,4 +1,4 @@
-"""Copies of a running node's directory, file by file as an unlucky `cp` makes them, and what must be in one.
+"""Copies a running node's directory file by file, as an unlucky `cp` would, and tracks what a copy must contain.
 
 Does not know how a copy is read.
 """

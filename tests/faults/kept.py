@@ -1,6 +1,6 @@
-"""What nodes hold, asked in every way there is, and compared; what a policy ought to leave, worked out the plain way.
+"""Helpers for retention tests: read and compare what nodes hold, and compute what a policy should leave.
 
-Does not know why anything was removed.
+Nodes are queried in every available way. The helpers do not know why anything was removed.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
-"""Clients: they post, read and watch while a test does its worst, and write down what they did and saw.
+"""A client workload: posts, reads and streams while a test injects faults, and records the history.
 
-Knows HTTP and WebSocket as api clients do. Does not know what a fault is or what is right (`checker.py`).
+Uses HTTP and WebSocket as API clients do. Does not know about faults, or what is correct (`checker.py`).
 """
 
 from __future__ import annotations

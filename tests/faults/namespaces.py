@@ -1,8 +1,7 @@
-"""Nodes that have a network: each in a namespace of its own, on one bridge, with links that can be cut one way; and, if
-a test wants it, a name and a hosts file.
+"""Clusters with a network namespace for each node, on one bridge, with links that can be cut in one direction.
 
-Needs root and `ip` (iproute2). What a run that was killed has left behind is removed by the next: names hold the pid of
-their maker. Does not know what a test wants to see.
+A node can also have its own host name and hosts file. Needs root and `ip` (iproute2). Names contain their creator's
+pid, so the next run removes what a killed run left behind.
 """
 
 from __future__ import annotations

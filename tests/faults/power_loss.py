@@ -1,8 +1,8 @@
-"""What a disk may hold after power was lost, worked out from the system calls that a program made.
+"""Computes the possible contents of a disk after a power loss, from the system calls that a program made.
 
-Beside them it is given what the files held before each call that changed something: what the program saw, mapped
-stores included. What was not flushed may be there or not, in any part and order; docs/log-format.md ("What is relied
-on") says what must. Knows files and directories, nothing of what is in them.
+The other input is the files' contents before each modifying call, as the program saw them, including writes through
+mappings. Unflushed data may survive in any part and order; docs/log-format.md ("What is relied on") says what must
+survive. Knows files and directories, not their formats.
 """
 
 from __future__ import annotations

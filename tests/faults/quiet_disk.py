@@ -1,7 +1,7 @@
-"""A disk that only the nodes of one test use: ext4, with a journal that discards, in a file in memory.
+"""A private disk for one test's nodes: ext4 with a journal and discards, in a file in memory.
 
-The machine's own disk may hold up any flush for as long as it likes, on a virtual one for 100 ms and more while nobody
-does anything. Here whatever holds one up is the nodes' doing.
+The machine's own disk may delay any flush; a virtual one does so for 100 ms and more even when idle. On this disk only
+the nodes can cause a delay.
 """
 
 from __future__ import annotations

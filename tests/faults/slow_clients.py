@@ -1,7 +1,9 @@
-"""A program that opens many connections and sends a byte a second on each: `python -m tests.faults.slow_clients HOST
-PORT COUNT`. Prints the seconds after which each was closed, as JSON, once all are or half a minute and more is over.
+"""A program that opens many connections and sends one byte a second on each.
 
-A process of its own, so that the client that is measured does not share an interpreter with it.
+    python -m tests.faults.slow_clients HOST PORT COUNT
+
+Prints as JSON after how many seconds each connection was closed, once all are closed or over half a minute has passed.
+It is a separate process, so that it does not share an interpreter with the client that is measured.
 """
 
 from __future__ import annotations

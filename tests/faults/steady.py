@@ -1,6 +1,6 @@
-"""Clients that post at a steady rate, whatever happens meanwhile, and note what was acknowledged and how long it took.
+"""A workload that posts at a constant rate and records acknowledgements and latencies.
 
-Cheap, so that what they measure is the nodes: one connection each, kept. Does not know what goes on meanwhile.
+Each client keeps one connection and does little work, so that the figures measure the nodes.
 """
 
 from __future__ import annotations

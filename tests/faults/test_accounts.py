@@ -1,5 +1,7 @@
-"""Accounts on three real nodes, by curl: valid everywhere, over everywhere, whatever becomes of the leader meanwhile;
-and no secret in anything that the nodes write or say."""
+"""Accounts on three real nodes, through curl: logins and logouts apply on every node, also when the leader fails.
+
+No secret appears in any file or output of the nodes.
+"""
 
 from __future__ import annotations
 

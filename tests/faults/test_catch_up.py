@@ -1,4 +1,4 @@
-"""A node was away for so long that the others' logs begin behind its end: state comes as files, then the log again."""
+"""Catch-up by snapshot: a node that is behind the start of the others' logs receives files, then log entries again."""
 
 from __future__ import annotations
 

@@ -1,5 +1,7 @@
-"""Messages are edited and deleted on three real nodes, the leader killed between the steps: every node shows the same,
-a stream that resumes is told of all of it, and the old text is in no file of any node afterwards."""
+"""Message edits and deletions on three real nodes, with the leader killed between the steps.
+
+Every node shows the same, a resumed stream gets every change, and the old text ends up in no file of any node.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The checker finds what it is for: a clean history passes, and each kind of anomaly, planted alone, is named."""
+"""The history checker: a clean history passes, and each kind of anomaly is reported when it is planted alone."""
 
 from __future__ import annotations
 

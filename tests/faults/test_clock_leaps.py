@@ -1,7 +1,7 @@
-"""A wall clock that leaps, or is wrong from the start, costs no message that is young enough by the others' clocks, and
-does not take the log's time along.
+"""Wall clocks that jump, or are wrong from the start, on real nodes.
 
-Needs libfaketime, which lies about the wall clock alone: clocks that nobody sets go on as they are.
+Log time does not follow such a clock, and no message is removed that is young enough by the other nodes' clocks. Needs
+libfaketime, which fakes only the wall clock and leaves monotonic clocks alone.
 """
 
 from __future__ import annotations

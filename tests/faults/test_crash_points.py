@@ -1,12 +1,11 @@
-"""Each system call of each durable operation as a crash point: the compiled log and the real files, killed by strace.
+"""Crashes at each system call of each durable operation: the compiled log on real files, killed by strace.
 
-Killed before a call, the page cache stays. So from the same calls, and from what the files held before each, it is also
-worked out what a disk may hold that lost power there. And each call is refused: a full disk, a disk that fails.
+The page cache survives a kill. So the test also computes what a power loss at each call could leave, from the calls and
+the files' contents before each. Each call is also made to fail, as on a full or failing disk.
 
-What else is proved of crashes: between the stores into a mapping, and on a simulated disk, the reference log
-(tests/log/test_recovery.py, test_disk.py); the order of the keeper's own steps
-(tests/maintenance/test_maintenance_crashes.py); each bit of a snapshot and of the hard state (tests/datadir);
-elections on disks that lose power (tests/sim).
+Other crash tests: the reference log between writes to a mapping and on a simulated disk (tests/log/test_recovery.py,
+test_disk.py); the order of maintenance steps (tests/maintenance/test_maintenance_crashes.py); each bit of a snapshot
+and of the hard state (tests/datadir); elections on disks that lose power (tests/sim).
 """
 
 from __future__ import annotations

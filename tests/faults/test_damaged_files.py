@@ -1,4 +1,4 @@
-"""Damage that no whole download reveals is found and mended all the same."""
+"""Damaged uploaded files are detected and repaired even if nobody downloads them whole."""
 
 from __future__ import annotations
 

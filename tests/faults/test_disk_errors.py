@@ -1,4 +1,4 @@
-"""An fdatasync fails (strace injects it): the node ends, acknowledges nothing after it, and recovers."""
+"""A failed fdatasync, injected by strace: the node exits, acknowledges nothing after it, and recovers."""
 
 from __future__ import annotations
 

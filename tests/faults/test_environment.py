@@ -1,4 +1,4 @@
-"""A node's settings are its own: variables that its libraries read for other programs on the machine change nothing."""
+"""Environment variables that a node's libraries would read, set for other programs, do not affect the node."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
-"""Posts under idempotency keys, through a network that loses answers and a cluster that loses leaders: each once.
+"""Posts with idempotency keys are stored exactly once, although responses are lost and leaders fail.
 
-`EXACTLY_ONCE_POSTS` says how many, `EXACTLY_ONCE_KEYS` how many of them are asked again after a restart, and after a
-snapshot. A client that hears nothing asks another node, under the same key.
+`EXACTLY_ONCE_POSTS` sets the number of posts. `EXACTLY_ONCE_KEYS` sets how many are repeated after a restart and after
+a snapshot. A client that gets no response retries on another node with the same key.
 """
 
 from __future__ import annotations

@@ -1,4 +1,6 @@
-"""The leader dies, or stands still and comes back: how long posts wait, and what the old leader may say."""
+"""Failover when the leader is killed, or paused and resumed: how long posts wait, and what the old
+leader may answer.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Files on real clusters: kills, wiped, full and rotten disks, clean-up, a new member, and copies of a running node."""
+"""Uploaded files on real clusters: kills, wiped, full and corrupt disks, clean-up, a new member, and hot copies."""
 
 from __future__ import annotations
 

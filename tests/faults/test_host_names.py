@@ -1,4 +1,4 @@
-"""Nodes that call each other by name, on machines whose hosts files say what those of real machines say."""
+"""Clusters whose members are addressed by host name, with hosts files like those of real machines."""
 
 from __future__ import annotations
 

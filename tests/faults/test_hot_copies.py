@@ -1,8 +1,6 @@
-"""A plain copy of a running node's directory is a backup: file by file, in any order, while everything goes on.
+"""Hot copies: a plain copy of a busy node's directory, made file by file in any order, is a valid backup.
 
-Every fifth is made by `backup` instead.
-
-HOT_COPIES says how many copies are made (50).
+`HOT_COPIES` sets the number of copies (50). Every fifth is made by `backup` instead.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""A node that serves HTTPS: requests, sockets and commands, and certificates that are replaced while it runs."""
+"""HTTPS on a real node: requests, WebSockets, commands, and replacing certificates while it runs."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Nodes that are not who they are taken for: removed and added again, of another cluster or epoch, started twice."""
+"""Node identity: a member removed and added again, a node of another cluster or epoch, a node started twice."""
 
 from __future__ import annotations
 

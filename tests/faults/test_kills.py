@@ -1,4 +1,4 @@
-"""SIGKILL to any process of any node at any moment, under posts, costs nothing that was acknowledged."""
+"""SIGKILL to any process of any node at any moment, under load, loses no acknowledged post."""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""The lists that nodes are started with: who knows its cluster goes on, who lost it finds it by the current one."""
+"""`--cluster` lists on real nodes: a node that knows its cluster goes on; one that lost it rejoins by
+the current list.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Real nodes that come and go under posts: nothing acknowledged is lost, and posts go on (rows 5 and 18)."""
+"""Adding and removing real nodes under load: no acknowledged post is lost, and posting continues (rows 5 and 18)."""
 
 from __future__ import annotations
 

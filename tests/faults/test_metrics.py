@@ -1,4 +1,4 @@
-"""Counters while a process of the node hangs or is replaced: Prometheus takes one that falls for a restart."""
+"""Metrics counters never decrease while a process hangs or is replaced: Prometheus would take that for a restart."""
 
 from __future__ import annotations
 

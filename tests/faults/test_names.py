@@ -1,4 +1,4 @@
-"""Name servers that do not answer: looking up a member's name takes seconds, and then fails."""
+"""DNS timeouts: looking up a member's host name takes seconds and then fails."""
 
 from __future__ import annotations
 

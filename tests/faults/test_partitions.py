@@ -1,6 +1,6 @@
-"""Networks that break: whoever has a majority goes on, in time, and nobody raises terms for nothing.
+"""Network partitions: the majority continues in time, and no node raises the term needlessly.
 
-Each node has a network of its own, whose links are cut one way at a time; clients reach all of them all the time.
+Each node has its own network, whose links are cut one direction at a time. Clients can always reach every node.
 """
 
 from __future__ import annotations

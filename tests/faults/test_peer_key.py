@@ -1,4 +1,4 @@
-"""Real nodes that have a key: they are a cluster as ever, and strangers at their peer ports change nothing."""
+"""The cluster key on real nodes: the cluster works as usual, and connections without the key change nothing."""
 
 from __future__ import annotations
 

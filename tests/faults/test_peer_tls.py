@@ -1,4 +1,4 @@
-"""Three real nodes that encrypt what they say to each other, and take nobody without a certificate of their own."""
+"""Mutual TLS between three real nodes: traffic is encrypted, and peers without a valid certificate are refused."""
 
 from __future__ import annotations
 

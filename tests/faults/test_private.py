@@ -1,5 +1,7 @@
-"""A private room on three real nodes: made on one, read on another, and who is taken out is cut off on the third within
-a second; also when the leader dies in between, and after restarts."""
+"""A private room on three real nodes: created on one, read on another, and enforced on the third.
+
+A removed member is cut off within a second, also when the leader dies in between, and after restarts.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Processes of one node and each other: who restarts whom, who ends with whom, and what an idle node costs."""
+"""The processes of one node: which restarts which, which exit together, and what an idle node costs."""
 
 from __future__ import annotations
 

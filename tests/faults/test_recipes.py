@@ -1,4 +1,4 @@
-"""Recipes of docs/deploy.md and of refusals, typed as they stand: each on the machine that it names."""
+"""The procedures in docs/deploy.md and in error messages, run verbatim, each on the machine that it names."""
 
 from __future__ import annotations
 

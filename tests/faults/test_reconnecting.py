@@ -1,7 +1,7 @@
-"""Many WebSockets that come and go all the time, on nodes that come and go: each is told every message once, in order.
+"""Many WebSockets that reconnect constantly while nodes restart: each gets every message once, in order.
 
-`RECONNECT_SOCKETS` and `RECONNECT_SECONDS` say how many and for how long at least; the sockets change node about once a
-second. However slow the machine is, it goes on until there was enough of everything.
+`RECONNECT_SOCKETS` sets the number of sockets and `RECONNECT_SECONDS` the minimum duration. Sockets change node about
+once a second. On a slow machine the test runs until enough of each event has happened.
 """
 
 from __future__ import annotations

@@ -1,4 +1,6 @@
-"""Directories of real nodes that are lost, rolled back, moved or mixed up: nothing acknowledged is lost (row 19)."""
+"""Recovery of real nodes with a lost, rolled back, moved or swapped directory: nothing acknowledged is
+lost (row 19).
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Somebody removes files of a node that runs: it does not go on as if they were there, and nothing is lost."""
+"""Files deleted from a running node's directory: the node notices, and no data is lost."""
 
 from __future__ import annotations
 

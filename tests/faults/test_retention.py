@@ -1,6 +1,7 @@
-"""What a policy removes is gone on all nodes alike, its space comes back, and nobody who posts notices.
+"""Retention on real nodes: all nodes remove the same, disk space is reclaimed, and posts are not disturbed.
 
-RETENTION_MIB says how large the history is of which most goes (128), RETENTION_SEGMENT_MIB how large a segment is (1).
+`RETENTION_MIB` sets the size of the history (128), most of which is removed. `RETENTION_SEGMENT_MIB` sets the segment
+size (1).
 """
 
 from __future__ import annotations

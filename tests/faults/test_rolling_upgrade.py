@@ -1,5 +1,4 @@
-"""From the released version to this one, and back again before the feature level rises: a node at a time, under
-posts."""
+"""A rolling upgrade from the released version under load, and a rollback before the feature level rises."""
 
 from __future__ import annotations
 

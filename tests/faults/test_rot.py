@@ -1,6 +1,6 @@
-"""A flipped bit in any file of a data directory: `verify` names it, and opening repairs, rebuilds or refuses by name.
+"""A flipped bit in any file of a data directory: `verify` names the file, and opening repairs, rebuilds or refuses it.
 
-Never is there other data than was written, and never a traceback.
+A refusal names the file. A node never serves data other than what was written, and never prints a traceback.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""A leader has to give a member what is rotten here: it says which file, and the cluster goes on without its word."""
+"""Corrupt data on the leader that a member needs: the leader names the file, and the cluster continues without it."""
 
 from __future__ import annotations
 

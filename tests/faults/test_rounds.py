@@ -1,7 +1,7 @@
-"""Random rounds of everything that can happen to a member, under posts: no loss, one leader a term, one history.
+"""Random faults of every kind, one member at a time, under load: no loss, one leader a term, one history.
 
-`ROUNDS` says how many, `ROUNDS_SEED` which. One member at a time is in trouble, and the next round begins when all is
-well again. A failure names the seed and what was done.
+`ROUNDS` sets the number of rounds and `ROUNDS_SEED` the seed. The next round begins when the cluster is healthy again.
+A failure reports the seed and the steps taken.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
-"""`/openapi.json` is true, by requests that are made from it: what it allows is taken, what it does not is refused,
-every answer is one that it tells of, and nothing makes the server fail or hang.
+"""The server conforms to `/openapi.json`, tested with requests generated from it.
 
-`SCHEMA_CASES` says how many requests there are at least, evenly over all operations.
+Valid requests are accepted and invalid ones refused. Every response is documented, and nothing makes the server fail or
+hang. `SCHEMA_CASES` sets the minimum number of requests, spread evenly over all operations.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""A thousand connections that send a byte a second: they are closed, and nobody else waits for them."""
+"""A thousand connections that send a byte a second are closed, and do not delay other clients."""
 
 from __future__ import annotations
 

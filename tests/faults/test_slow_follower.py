@@ -1,4 +1,4 @@
-"""A follower that stands still costs the leader bounded memory, however much is posted meanwhile (row 30)."""
+"""A paused follower costs the leader bounded memory, however much is posted meanwhile (row 30)."""
 
 from __future__ import annotations
 

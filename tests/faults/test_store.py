@@ -1,5 +1,4 @@
-"""What the nodes keep, with real processes: retention removes the same everywhere whoever is killed, space comes back,
-and a node opens with what is left."""
+"""Storage on real nodes: retention removes the same everywhere despite kills, space is reclaimed, and nodes reopen."""
 
 from __future__ import annotations
 

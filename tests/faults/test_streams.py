@@ -1,4 +1,4 @@
-"""What a WebSocket sees while nodes other than its own come and go: every message once, in order."""
+"""A WebSocket stream gets every message once, in order, while other nodes stop and start."""
 
 from __future__ import annotations
 

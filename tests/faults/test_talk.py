@@ -1,7 +1,7 @@
-"""Ten people talk at random on three nodes that are killed in turn. At the end all nodes and all clients agree.
+"""Random conversations of ten users on three nodes that are killed in turn. At the end all nodes and clients agree.
 
-Each person knows only what the stream told. Reactions, replies and read marks are also compared with what was
-acknowledged. TALK_SECONDS sets the length.
+Each user knows only what the stream delivered. Reactions, replies and read marks are also compared with what was
+acknowledged. `TALK_SECONDS` sets the duration.
 """
 
 from __future__ import annotations

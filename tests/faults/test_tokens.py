@@ -1,4 +1,4 @@
-"""Tokens that are worth nothing, tried on three real nodes: forged, expired, revoked, and of another cluster."""
+"""Invalid tokens are refused by three real nodes: forged, expired, revoked, or from another cluster."""
 
 from __future__ import annotations
 

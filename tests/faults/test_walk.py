@@ -1,8 +1,8 @@
-"""Walking a long room and all rooms on real nodes, a page from each in turn, while others post, retention removes and
-compaction rewrites: what was there before and is there after is met once, in order.
+"""Pagination through a long room and the room list on real nodes, during posts, retention and compaction.
 
-`WALK_MESSAGES` says how many messages the room has; there is a room for every twenty of them. What a page holds at any
-moment is looked at more closely in `tests/server/test_walk.py`.
+Pages come from each node in turn. Whatever exists both before and after is seen once, in order. `WALK_MESSAGES` sets
+the number of messages; there is one room for every twenty. `tests/server/test_walk.py` checks the contents of single
+pages more closely.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""What five programs send to Slack. The shapes follow the named sources; the values are ours."""
+"""Sample payloads that five programs send to Slack. The shapes follow the named sources; the values are ours."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""IPC frames: whatever is encoded is decoded, however the stream is cut; anything else is a BadFrame."""
+"""IPC frames round-trip however the stream is split. Anything else is a BadFrame."""
 
 from __future__ import annotations
 

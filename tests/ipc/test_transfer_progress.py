@@ -1,4 +1,6 @@
-"""How far a snapshot is: lines now and then with the share and the time left, or one step for each percent."""
+"""Progress of a snapshot transfer: periodic lines with the share done and the time left, or one step for
+each percent.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What the tests of the log share: a log with predictable ids, posts to fill it, and hands on its files."""
+"""Helpers for the log tests: a log with predictable ids, posts to fill it, and direct access to its files."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Records checked without their log: the same answers as the log's own reading, whatever is wrong with the bytes."""
+"""Checking records without opening their log gives the same results as the log's own reading, for any damage."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Compacted segments: what they hold, whose place they take, what is refused, what is left when power is lost."""
+"""Compacted segments: their contents, which segments they replace, what is refused, and what survives a power loss."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What the log asks of the disk, in which order, and what it does when the disk refuses."""
+"""The log's disk operations: their order, and how the log handles their failure."""
 
 from __future__ import annotations
 

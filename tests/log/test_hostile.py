@@ -1,4 +1,4 @@
-"""Directories full of garbage: opened alike by both implementations, refused or repaired, never a crash."""
+"""Log directories full of garbage: both implementations refuse or repair them alike, and never crash."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What history costs a reader that has indexes: no memory for each message, no descriptors, no time for other rooms."""
+"""The cost of history for an indexed reader: no memory for each message, no descriptors, no time for other rooms."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Indexes that are not what was written: noticed or harmless, never believed, never a crash."""
+"""Corrupt indexes: the damage is detected or harmless, and never causes a wrong answer or a crash."""
 
 from __future__ import annotations
 

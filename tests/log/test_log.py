@@ -1,4 +1,4 @@
-"""What the owner of a log does with it: append, read back, roll, cut, drop, sync (docs/log-format.md)."""
+"""The log's write interface: append, read back, roll, truncate, drop, sync (docs/log-format.md)."""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""Look-ups beside a plain list of all posts, while segments are sealed, indexed and compacted, and indexes rot."""
+"""Look-ups compared with a plain list of all posts, while segments are sealed, indexed and compacted and
+indexes rot.
+"""
 
 from __future__ import annotations
 

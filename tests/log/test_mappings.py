@@ -1,4 +1,4 @@
-"""Nothing is pulled from under those who read: tails are cut and segments dropped while threads and processes look."""
+"""Memory mappings stay valid for reading threads and processes while tails are truncated and segments dropped."""
 
 from __future__ import annotations
 

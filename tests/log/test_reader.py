@@ -1,4 +1,4 @@
-"""Committed entries as other processes read them: grouped, rendered, never beyond what they were told."""
+"""The log reader of other processes: it groups and renders committed entries, and never reads past the given index."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Records from outside: what is packed, what is let in, and what is not (docs/log-format.md, "Record")."""
+"""Packing and validation of records from outside the log (docs/log-format.md, "Record")."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Opening: what a crash may leave is repaired, what it cannot have left is refused (docs/log-format.md, "Opening")."""
+"""Opening a log: damage that a crash can cause is repaired, other damage is refused (docs/log-format.md, "Opening")."""
 
 from __future__ import annotations
 

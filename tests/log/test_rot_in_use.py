@@ -1,5 +1,6 @@
-"""Bits that flip in segments and indexes while a reader has them mapped, and believes them: a fault is told or there is
-an answer, never a crash. So each look is in a process of its own, of which only the end counts.
+"""Bit flips in segments and indexes that a reader has already mapped and trusts: an error or an answer, never a crash.
+
+Each read runs in its own process, and only how that process exits counts.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Syncs in a thread that does without the GIL: what they cover, what a failure ends, and who waits for whom."""
+"""Syncs in a thread without the GIL: what they cover, what a failure stops, and which calls wait for which."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The two implementations, operation by operation: the same answers, the same errors, the same bytes on disk."""
+"""Differential test of the compiled log and the reference log: the same results, errors and bytes on disk."""
 
 from __future__ import annotations
 

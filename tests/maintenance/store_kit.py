@@ -1,5 +1,7 @@
-"""A store without a node: a real log and real files, the keeper stepped by hand, and a cluster of one that commits what
-it is given. Clocks are the test's."""
+"""A store without a node: a real log and files, maintenance stepped by the test, and a fake one-node cluster.
+
+The cluster commits whatever it is given. The test controls the clocks.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The keeper on a disk that is really full, a small tmpfs: what is removed makes room without anybody's help."""
+"""The ballast file on a really full disk (a small tmpfs): removing data frees space without an operator's help."""
 
 from __future__ import annotations
 

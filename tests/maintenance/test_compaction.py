@@ -1,4 +1,6 @@
-"""Which segments are rewritten: what is mostly dead, with small neighbours, and each byte only so often."""
+"""Which segments compaction rewrites: mostly dead ones, with small neighbours, and each byte a bounded
+number of times.
+"""
 
 from __future__ import annotations
 

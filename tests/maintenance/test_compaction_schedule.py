@@ -1,4 +1,4 @@
-"""Members take turns by the clock."""
+"""The compaction schedule staggers members by the clock."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Files of the log that somebody removes while the node runs come back, or the node ends; and never without cause."""
+"""Log files deleted while the node runs are restored, or the node exits. There are no false alarms."""
 
 from __future__ import annotations
 

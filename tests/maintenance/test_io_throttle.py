@@ -1,4 +1,4 @@
-"""How fast a snapshot is sent: as fast as can be, less while flushes take much longer than usual, never too little."""
+"""The snapshot send rate: as high as allowed, lower while flushes are unusually slow, and never below a minimum."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The keeper of the store, round by round on real files: snapshots, indexes, retention, compaction, opening again."""
+"""Maintenance, round by round on real files: snapshots, indexes, retention, compaction and reopening."""
 
 from __future__ import annotations
 

@@ -1,5 +1,7 @@
-"""The keeper killed, or refused by the disk, at each of its own system calls: opened again, or tried again, nothing is
-lost and nothing comes back."""
+"""Maintenance with a kill or a disk error at each of its system calls.
+
+After reopening or retrying, no data is lost and no removed data returns.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Text of edited and deleted messages is gone from a node's directory, in time, and nothing else is."""
+"""The old text of edited and deleted messages leaves a node's directory in time, and nothing else does."""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""What compaction leaves as it is for a while, so that a member that was away is sent entries instead of every file."""
+"""Compaction spares recent segments, so that a member that was briefly away gets entries instead of a
+whole snapshot.
+"""
 
 from __future__ import annotations
 

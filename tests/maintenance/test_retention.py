@@ -1,4 +1,4 @@
-"""How a node has retention carried out: by what time, and how much at once."""
+"""How a node applies retention: which time it goes by, and how much it removes at once."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What could not be done: when it is tried again, and when it is forgotten."""
+"""The retry tracker: when failed work is retried, and when it is forgotten."""
 
 from __future__ import annotations
 

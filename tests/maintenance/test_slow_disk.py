@@ -1,4 +1,4 @@
-"""A slow disk is named by its own node, as posts that wait do not tell which one it is."""
+"""A node logs that its own disk is slow, because delayed posts do not show which node's disk is the cause."""
 
 from __future__ import annotations
 

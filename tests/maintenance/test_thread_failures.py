@@ -1,4 +1,4 @@
-"""The keeper's thread: what ends it."""
+"""Failures that end the maintenance thread."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A worker that never serves; FAILING_WORKER_CODE is how it ends."""
+"""A worker that exits without serving. `FAILING_WORKER_CODE` sets its exit code."""
 
 import os
 

@@ -1,4 +1,4 @@
-"""What names stand for, as a test says: instead of this machine's own hosts file and name servers."""
+"""A fake resolver: the test decides how host names resolve, instead of this machine's hosts file and DNS."""
 
 from __future__ import annotations
 

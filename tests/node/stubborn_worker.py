@@ -1,4 +1,4 @@
-"""A worker that serves nothing, says that it does, and does not end when it is asked to."""
+"""A worker that reports ready, serves nothing, and ignores requests to stop."""
 
 import signal
 import socket

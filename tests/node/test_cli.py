@@ -1,4 +1,4 @@
-"""The command line: what is wrong is said with the remedy before anything is touched, and where values come from."""
+"""A node's command line: where values come from, and errors that name the remedy before anything is changed."""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""What --cluster says, beside what the directory knows: what goes on, what is refused with a way out, what is told."""
+"""`--cluster` compared with the membership in the data directory: what is accepted, refused with a
+remedy, or logged.
+"""
 
 from __future__ import annotations
 

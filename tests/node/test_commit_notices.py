@@ -1,4 +1,4 @@
-"""Which AppendEntries may wait, and for how long. The other members are a list."""
+"""Commit notices: which AppendEntries may be delayed, and for how long. A list stands in for the other members."""
 
 from __future__ import annotations
 

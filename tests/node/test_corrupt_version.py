@@ -1,4 +1,4 @@
-"""A version byte that is not what was written is rot, and no newer format, whoever reads the segment."""
+"""A damaged version byte in a segment is reported as corruption, not as a newer format, by every reader."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The disk thread: what it reports is durable, it is asked for one write at a time, and a failure is final."""
+"""The disk thread: it reports only durable writes, takes one write at a time, and never retries a failure."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A node whose disk is really full: a small tmpfs with a file in the way, on one node and under the leader of three."""
+"""A really full disk (a small tmpfs with a filler file), on a single node and on the leader of three."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The driver's turn, with a real core and log; disk, network and workers are lists that the test looks at."""
+"""The driver's turn, with a real Raft core and log. Lists stand in for the disk, network and workers."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Tokens that end where nothing is posted: log time stands still there, and must not bring them back."""
+"""Token expiry on an idle cluster: log time stands still there, which must not revive expired tokens."""
 
 from __future__ import annotations
 

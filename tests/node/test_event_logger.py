@@ -1,4 +1,4 @@
-"""Lines about leadership and members: each change once, what lasts too long now and then, and when it is over."""
+"""Log lines about leadership and members: each change once, and lasting problems periodically and when they end."""
 
 from __future__ import annotations
 

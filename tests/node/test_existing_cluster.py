@@ -1,4 +1,6 @@
-"""A node without a past finds the cluster that has it, says what is in the way, and never leaves or begins one."""
+"""A node with an empty directory finds its existing cluster, reports obstacles, and never leaves or
+starts a cluster.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A member that asks for a snapshot in vain: the files here are looked at, and what follows depends on them."""
+"""Repeatedly failed snapshot transfers: the sender checks its own files and acts on the result."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
-"""Whatever a peer claims: two healthy members and a third that says well-formed things which need not be true.
+"""A faulty peer that sends well-formed but false messages to two healthy members.
 
-As one does onto whose files those of another directory were laid. What it says is near the truth, or anything; its
-entries are those of a log that went another way. Nobody else ends, and nobody changes what it had committed.
+A member behaves like this when files of another directory were copied over its own. Its claims are nearly true or
+arbitrary, and its entries come from a diverged log. No healthy member exits or changes what it has committed.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""What the driver does without a turn: a round of reads between members that agree, answered to whoever asked."""
+"""The driver's fast path: a read round between members that agree is completed and answered without a turn."""
 
 from __future__ import annotations
 

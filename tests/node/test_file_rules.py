@@ -1,4 +1,4 @@
-"""The rules of files, without nodes: references against a plain model, when bytes may go, and what a majority is."""
+"""Rules for uploaded files, without nodes: references against a model, when data may be deleted, and majorities."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Forwarded proposals: each is answered once, and LOST is said exactly when nobody can know."""
+"""Forwarded proposals: each is answered once, and with LOST exactly when the outcome cannot be known."""
 
 from __future__ import annotations
 

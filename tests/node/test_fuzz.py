@@ -1,7 +1,7 @@
-"""Frames that are nearly right, on both inner interfaces: between workers and the Raft process, and between peers.
+"""Fuzzing of both internal protocols: IPC between workers and the Raft process, and frames between peers.
 
-Each is taken or refused as BadFrame, and nothing else happens: nothing ends, nothing comes into the log that was not
-accepted, and memory stays as it is. `FUZZ_FRAMES` says how many.
+Each frame is accepted or refused as BadFrame. No process exits, nothing unaccepted enters the log, and memory does not
+grow. `FUZZ_FRAMES` sets the number of frames.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""A leader holds batches for the senders that it has just answered, and for nobody else."""
+"""Group commit: a leader delays a batch only for the senders that it has just answered."""
 
 from __future__ import annotations
 

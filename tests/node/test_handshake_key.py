@@ -1,4 +1,4 @@
-"""The handshake of a cluster that has a key: both prove it, and whoever does not learns and changes nothing."""
+"""The peer handshake with a cluster key: both sides prove the key, and a peer without it learns and changes nothing."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A directory that was copied file by file from a running node, put back as a member: the others have what it lacks."""
+"""A hot copy of a node's directory, put back as a member: the other members supply what it lacks."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The keys of a real log, as a leader asks for them: what it holds, what was cut from it, what a snapshot held."""
+"""A leader's look-up of idempotency keys on a real log: in its entries, after truncation, and from a snapshot."""
 
 from __future__ import annotations
 

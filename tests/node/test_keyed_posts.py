@@ -1,4 +1,4 @@
-"""A post that comes again under its key, to whoever leads: it is answered from the log and not appended."""
+"""A post repeated with its idempotency key is answered from the log by any leader, and not appended again."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What a follower is told by the leader of the other members, when somebody asks it; and what it tells if it is not."""
+"""A follower fetches the leader's view of the members on request, and still answers if the leader does not."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A wall clock that leaps does not take the log's time along, unless that lasts."""
+"""The log clock follows a jump of the wall clock only if the jump persists."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Wrong passwords count on all nodes, whichever are asked, whoever leads, and whoever does not answer."""
+"""Failed logins are counted across the cluster, whichever nodes are asked, lead or are unreachable."""
 
 from __future__ import annotations
 

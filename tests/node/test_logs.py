@@ -1,4 +1,4 @@
-"""Log lines: text for people, JSON for machines, and nothing that a peer sent can pass for a line of ours."""
+"""Log output: text and JSON formats, and no data from a peer can forge a log line."""
 
 from __future__ import annotations
 

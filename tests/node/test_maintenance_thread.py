@@ -1,4 +1,4 @@
-"""What the keeper's thread does by itself, and what it leaves to the loop."""
+"""The maintenance thread: which work it does itself, and which it leaves to the event loop."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A leader finds out which members have no room for what it has to send them, and for how long that counts."""
+"""How a leader learns that a member has no disk space for its data, and how long that stays valid."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Requests to change the members on their way: they wait for a leader, go to it, and end exactly once."""
+"""Membership requests wait for a leader, are forwarded to it, and complete exactly once."""
 
 from __future__ import annotations
 

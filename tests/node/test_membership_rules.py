@@ -1,4 +1,4 @@
-"""Which step a request to change the members means, and why one is refused."""
+"""Membership rules: which step a request leads to, and why a request is refused."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A log whose oldest segments were lost is refused; one whose oldest segments were dropped opens, killed whenever."""
+"""A log that lost its oldest segments is refused. One that dropped them on purpose opens, after a kill at any point."""
 
 from __future__ import annotations
 

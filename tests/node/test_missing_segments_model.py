@@ -1,4 +1,4 @@
-"""Whatever a store went through, it opens, and so does a copy of it; without its oldest message, never."""
+"""Model test of missing segments: after any history a store and its copy open, but never without the oldest message."""
 
 from __future__ import annotations
 

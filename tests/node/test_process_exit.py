@@ -1,4 +1,4 @@
-"""Which exit code an exception stands for, wherever in the Raft process it comes up."""
+"""The exit code for each exception, wherever in the Raft process it is raised."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What a node makes of the life that its directory holds, and of what its peers say."""
+"""A node's recovery decisions, from the incarnation in its directory and from what its peers report."""
 
 from __future__ import annotations
 

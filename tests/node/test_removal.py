@@ -1,4 +1,4 @@
-"""When a node takes itself for removed: never by the word of one that is behind, and once only."""
+"""How a node detects its removal from the cluster: only once, and never on the word of a peer that is behind."""
 
 from __future__ import annotations
 

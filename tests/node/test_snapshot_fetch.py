@@ -1,4 +1,4 @@
-"""A log that makes room for a snapshot: when it goes, and what is left when the directory is opened again."""
+"""Discarding the log to make room for a snapshot: when it happens, and what is left on reopening the directory."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What `GET /raft` tells is in memory: the loop that decides who leads does not wait for a disk to tell it."""
+"""`GET /raft` is answered from memory, so the Raft loop never waits for the disk to report its status."""
 
 from __future__ import annotations
 

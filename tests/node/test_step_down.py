@@ -1,4 +1,4 @@
-"""A leader that had better not lead hands over, if there is somebody better off; if not, it leads on."""
+"""Stepping down: an impaired leader transfers leadership if a healthier member exists, and otherwise keeps leading."""
 
 from __future__ import annotations
 

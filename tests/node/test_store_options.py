@@ -1,4 +1,4 @@
-"""The flags of what a node keeps: units, and what must not be mistaken."""
+"""Retention and storage flags: their units, and ambiguous values that are refused."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Strangers at the peer port of a cluster that has a key: nothing they send arrives, and each is told once."""
+"""Connections without the cluster key at the peer port: nothing they send is delivered, and each is logged once."""
 
 from __future__ import annotations
 

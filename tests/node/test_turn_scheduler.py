@@ -1,4 +1,4 @@
-"""When the driver is turned. The loop and its clock are the test's."""
+"""The turn scheduler: when the driver runs a turn. The test controls the event loop and its clock."""
 
 from __future__ import annotations
 

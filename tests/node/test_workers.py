@@ -1,4 +1,4 @@
-"""The Raft process's end of the IPC sockets, with a real socket pair and a worker that is this test."""
+"""The Raft process's end of the IPC sockets, over a real socket pair. The test plays the worker."""
 
 from __future__ import annotations
 

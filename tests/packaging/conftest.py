@@ -1,4 +1,4 @@
-"""What the tests of packaging share: the sources as a download has them, and the packages, which are built once."""
+"""Fixtures for the packaging tests: the sources as downloaded, and the packages, which are built once."""
 
 from __future__ import annotations
 

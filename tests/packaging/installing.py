@@ -1,4 +1,4 @@
-"""How raft-chat gets onto a machine: sources without a checkout, and virtual environments of their own."""
+"""Helpers that install raft-chat: sources without a checkout, and separate virtual environments."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A worker does all it should on the oldest and on the newest versions that pyproject.toml allows of what it needs."""
+"""The worker tests pass on the oldest and the newest dependency versions that pyproject.toml allows."""
 
 from __future__ import annotations
 

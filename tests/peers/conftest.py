@@ -1,4 +1,4 @@
-"""What tests of several files here use."""
+"""Fixtures shared by the peer tests."""
 
 from __future__ import annotations
 

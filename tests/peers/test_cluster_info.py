@@ -1,4 +1,4 @@
-"""`--join`: a node waits until the others know it for a member, and says what it waits for."""
+"""`--join`: a node waits until the others list it as a member, and logs what it is waiting for."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Peer frames: whatever is encoded is decoded, log bytes are handed through, and nothing else is taken for a frame."""
+"""The peer frame codec: frames round-trip, log bytes pass through unchanged, and anything else is refused."""
 
 from __future__ import annotations
 

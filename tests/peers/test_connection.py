@@ -1,4 +1,4 @@
-"""Connections between nodes, between the end of one and the moment its owner hears of it."""
+"""Peer connections between the moment they are lost and the moment their owner is notified."""
 
 from __future__ import annotations
 

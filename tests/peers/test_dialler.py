@@ -1,4 +1,4 @@
-"""Why a peer cannot be reached is told so that somebody can do something about it, and before a minute is over."""
+"""The dialler logs why a peer is unreachable, with a remedy, within a minute."""
 
 from __future__ import annotations
 

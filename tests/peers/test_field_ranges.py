@@ -1,6 +1,6 @@
-"""Peer frames whose checksum is right and whose fields are not: refused by the codec, so that nothing behind it ends.
+"""The codec refuses peer frames with a valid checksum but invalid fields, so that they cannot crash the node.
 
-The ranges are written down a second time here, message by message, as the documentation of `codec.py` tells them.
+The ranges that `codec.py` documents are repeated here, message by message.
 """
 
 from __future__ import annotations

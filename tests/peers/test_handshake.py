@@ -1,4 +1,4 @@
-"""The peers' handshake: two nodes of one cluster meet; everybody else is told why not, in words."""
+"""The peer handshake: two nodes of one cluster connect, and anybody else gets a readable reason for the refusal."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The file of the cluster's key: what it may hold, who may read it, and what is said otherwise."""
+"""The cluster key file: valid contents, required permissions, and error messages."""
 
 from __future__ import annotations
 

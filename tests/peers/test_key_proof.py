@@ -1,4 +1,4 @@
-"""Proofs of the cluster's key and the marks of a session: standard constructions, held to their published values."""
+"""Proofs of the cluster key and a session's MACs: standard constructions, checked against published test vectors."""
 
 from __future__ import annotations
 

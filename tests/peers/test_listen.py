@@ -1,4 +1,4 @@
-"""Binding: the cause and the remedy are said where they help, and nowhere else."""
+"""Binding a port: errors name the cause and the remedy only where these apply."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Where a node listens for its peers, whatever its machine takes its own name for."""
+"""The address on which a node listens for peers, however its machine resolves its own name."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Records with a mark: what comes out is what went in, or nothing comes out."""
+"""Frames sealed with a MAC: they arrive unchanged or not at all."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
-"""What arrives is flushed, checked and named in order, beside whoever brings it; a fault ends that.
+"""The snapshot checker flushes, verifies and renames received files in order, while the transfer continues.
 
-No descriptor stays, whatever happens.
+An error stops it. It never leaks a file descriptor.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""What is said on a connection that carries a snapshot: every name and number from outside is looked at."""
+"""The snapshot transfer protocol: every name and number from the peer is validated."""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""A snapshot that does not fit beside the log does not fill the disk, and what came of one gives way to the log."""
+"""Disk space for snapshots: one that does not fit never fills the disk, and a partial one yields its
+space to the log.
+"""
 
 from __future__ import annotations
 

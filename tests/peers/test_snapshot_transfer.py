@@ -1,4 +1,4 @@
-"""A snapshot travels from a member that has it to one that needs it: real sockets and files, one log, no Raft."""
+"""Snapshot transfer between two members: real sockets and files, one log, no Raft."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Mutual TLS between peers: who has no certificate of the cluster's authority, or of another host, is nobody."""
+"""Mutual TLS between peers: a peer is refused without a certificate from the cluster's authority for its own host."""
 
 from __future__ import annotations
 

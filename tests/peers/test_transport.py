@@ -1,4 +1,4 @@
-"""Peers on real loopback sockets: they find each other, again and again, and one that misbehaves hurts nobody."""
+"""The peer transport on real loopback sockets: peers connect and reconnect, and a misbehaving one harms no other."""
 
 from __future__ import annotations
 

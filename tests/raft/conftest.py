@@ -1,4 +1,4 @@
-"""`pytest tests/raft --rewrite` writes the transcripts anew: read the difference before you commit it."""
+"""`pytest tests/raft --rewrite` regenerates the transcripts. Read the diff before you commit it."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
-"""The core's `Log` in memory, with records that can be read: a kind and a text, ended by a newline.
+"""An in-memory `Log` for the Raft core, with readable records: a kind and a text, ended by a newline.
 
-`sync` makes durable, `after_crash` is what is left of it. Knows nothing of Raft's rules.
+`sync` makes entries durable, and `after_crash` returns what survives a crash. Does not know Raft's rules.
 """
 
 from __future__ import annotations

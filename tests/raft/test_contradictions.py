@@ -1,4 +1,4 @@
-"""A member whose files are not those that it wrote: the others go on, and it says what is wrong."""
+"""A member whose files contradict what it wrote earlier: it reports the problem, and the others continue."""
 
 from __future__ import annotations
 

@@ -1,4 +1,7 @@
-"""No promise before the disk (3.8, figure 3.1 "persistent state"). Rows 1, 2, 11 and 13 of the bug classes."""
+"""Durability: nothing is promised before it is on disk (3.8, figure 3.1 "persistent state").
+
+Rows 1, 2, 11 and 13 of the bug classes.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Elections as the dissertation tells them: roles, terms and votes (3.3, 3.4, 3.6.1, figure 3.1)."""
+"""Elections as in the Raft dissertation: roles, terms and votes (3.3, 3.4, 3.6.1, figure 3.1)."""
 
 from __future__ import annotations
 

@@ -1,5 +1,7 @@
-"""What needs no turn (`raft/fast_path.py`): a read round between nodes that agree, a follower's word that all it has
-is durable, and nothing else."""
+"""The core's fast path (`raft/fast_path.py`): the only two cases that need no turn.
+
+They are a read round between nodes that agree, and a follower's report that its whole log is durable.
+"""
 
 from __future__ import annotations
 

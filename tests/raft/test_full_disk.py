@@ -1,4 +1,4 @@
-"""A node whose disk is full leads only if nobody else does, and its leader knows of it."""
+"""A node with a full disk leads only if no other node does, and reports the full disk to its leader."""
 
 from __future__ import annotations
 

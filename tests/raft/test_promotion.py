@@ -1,4 +1,4 @@
-"""Learners that become voters by themselves: rounds of replication (4.2.1), and who promotes whom when."""
+"""Automatic promotion of learners: rounds of replication (4.2.1), and who promotes whom when."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Linearizable reads (6.4): one round of heartbeats for all that wait, and an answer for each, if only a refusal."""
+"""Linearizable reads (6.4): waiting reads share one round of heartbeats, and each is answered or refused."""
 
 from __future__ import annotations
 

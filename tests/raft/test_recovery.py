@@ -1,4 +1,4 @@
-"""Who recovers counts for nothing, and comes to count again by the rule of `raft/recovery.py`."""
+"""A recovering member counts towards no quorum until the rule in `raft/recovery.py` readmits it."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The leader's side: replication, what is committed by it, and flow control (3.5, 3.6.2, 10.2.1)."""
+"""Replication on the leader: sending entries, committing them, and flow control (3.5, 3.6.2, 10.2.1)."""
 
 from __future__ import annotations
 

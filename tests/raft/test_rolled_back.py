@@ -1,4 +1,4 @@
-"""A member whose disk was put back to an earlier state where it lies: it neither knows nor looks any different."""
+"""A member whose disk was rolled back in place: it does not know, and looks no different from outside."""
 
 from __future__ import annotations
 

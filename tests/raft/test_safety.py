@@ -1,6 +1,6 @@
-"""Three to five cores under random delivery, loss, repetition, slow disks, crashes and time: safe, and it heals.
+"""Safety and recovery of three to five cores under random delivery, loss, duplication, slow disks, crashes and time.
 
-A small, fast cousin of the simulator, that explores turns of single cores rather than hours of a cluster.
+A small, fast relative of the simulator: it explores turns of single cores rather than hours of a cluster.
 """
 
 from __future__ import annotations

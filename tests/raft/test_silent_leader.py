@@ -1,7 +1,7 @@
-"""How long a majority is without a leader once the one it had cannot lead any more: never longer than two time-outs.
+"""A majority replaces a failed leader within two election timeouts.
 
-What bounds it (3.4, 9.3): the leader's last word, then a follower's time-out, then one round of questions and one of
-votes, as two that ask at once do not split the vote.
+The bound (3.4, 9.3): the leader's last message, a follower's timeout, one round of pre-votes and one of votes. Two
+nodes that ask at the same time do not split the vote.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""InstallSnapshot, as far as it is the core's (chapter 5, figure 5.3). Row 20 of the bug classes."""
+"""The Raft core's part of InstallSnapshot (chapter 5, figure 5.3). Row 20 of the bug classes."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The stories in `transcripts/` happen as they are told there."""
+"""Each scenario in `transcripts/` produces the output that is recorded there."""
 
 from __future__ import annotations
 

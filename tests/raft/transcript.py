@@ -1,4 +1,4 @@
-"""Stories of a cluster: commands in, what the nodes do out. `transcripts/*.txt` hold both.
+"""Runs scripted Raft scenarios. `transcripts/*.txt` hold the commands and the nodes' expected output.
 
     # A comment.
     > a command

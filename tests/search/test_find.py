@@ -1,4 +1,4 @@
-"""Searches beside a plain scan, while messages and files change."""
+"""Search results compared with a plain scan, while messages and files change."""
 
 from __future__ import annotations
 

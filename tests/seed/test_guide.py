@@ -1,4 +1,4 @@
-"""docs/guide.md tells the truth: its commands are run in order against one fresh node, and answer as the page shows.
+"""The commands of docs/guide.md, run in order against one fresh node, answer as the page shows.
 
 A code block without a language that begins with a status is an answer to a `curl` line of the `sh` block above it. So
 is a `json` block that follows one in the same section. IDs and times may differ. Every other command has to succeed,

@@ -1,6 +1,6 @@
-"""Every `raft-chat` command on a page of the manual is one that there is, with options that it has.
+"""Every `raft-chat` command and option in the manual exists.
 
-What the commands do is for `test_quick_start.py` and `test_guide.py`: many here name servers that nobody has.
+`test_quick_start.py` and `test_guide.py` test what commands do. Many of those here name servers that do not exist.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""One worker for all tests of a module that do not change how it works, or one of a test's own."""
+"""Worker fixtures: one shared by a module's tests that do not reconfigure it, and one for a single test."""
 
 from __future__ import annotations
 

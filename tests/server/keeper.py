@@ -1,7 +1,8 @@
-"""What a Raft process does to its log besides appending: plans retention, snapshots, indexes, compacts. At once, when a
-test says so, in the loop of the worker (`Worker.call`).
+"""Maintenance on demand for worker tests: plans retention, takes snapshots, indexes and compacts as a Raft process
+would.
 
-Knows the real log and chat. Does not know workers: those are told by `FakeRaft`.
+Each step runs at once, in the worker's loop (`Worker.call`), on the real log and chat state. `FakeRaft` notifies the
+workers.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
-"""A worker without a node: the real server in a thread of its own, and a Raft process that does what the test says.
+"""A worker without a node: the real server in its own thread, and a fake Raft process that the test controls.
 
-`FakeRaft` speaks the real frames over a real socket pair and appends to a real log. It knows nothing of elections or
-peers: terms, commits and refusals are the test's to give.
+`FakeRaft` exchanges real frames over a real socket pair and appends to a real log. It has no elections or peers: the
+test decides terms, commits and refusals.
 """
 
 from __future__ import annotations

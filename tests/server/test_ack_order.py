@@ -1,4 +1,4 @@
-"""The highest ID that a socket was sent, in whatever frame, is where a later one can go on."""
+"""The order of acks and messages on a WebSocket: a client can resume from the highest ID it got in any frame."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What administrators do is theirs alone once there is one, and written down before it is done."""
+"""Administrative actions: restricted to administrators once one exists, and audited before they are carried out."""
 
 from __future__ import annotations
 

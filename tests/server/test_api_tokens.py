@@ -1,4 +1,4 @@
-"""API tokens neither outlive nor widen themselves, whosever they are and by whichever path; and labels can be read."""
+"""API tokens cannot extend their own lifetime or scope, for any owner and on any route. Their labels are readable."""
 
 from __future__ import annotations
 

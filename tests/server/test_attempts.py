@@ -1,4 +1,4 @@
-"""Passwords are tried only if the Raft process says so, and it is told what came of them."""
+"""Login attempts: a worker checks a password only if the Raft process allows it, and reports the result."""
 
 from __future__ import annotations
 

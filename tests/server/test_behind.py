@@ -1,4 +1,4 @@
-"""A node that followed nobody for a while: whose names and rooms there are since, it learns before guests post."""
+"""A node that had no leader for a while catches up on accounts and rooms before it lets guests post."""
 
 from __future__ import annotations
 

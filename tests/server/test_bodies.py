@@ -1,4 +1,4 @@
-"""Bodies as editors, shells and other languages send them: right, or told for what they are, on every route and way."""
+"""Request bodies as editors, shells and other languages encode them: accepted or clearly refused, on every route."""
 
 from __future__ import annotations
 

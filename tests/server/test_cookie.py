@@ -1,4 +1,6 @@
-"""The cookie: Secure and under `__Host-` where a page is reached by TLS, on the connection itself or up to a proxy."""
+"""The login cookie is Secure and has the `__Host-` prefix when the page is reached by TLS, directly or
+through a proxy.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""An account that is deleted: nothing of it goes on, its name is free, and what it said is nobody's."""
+"""Deleted accounts: all access ends, the name is free again, and the account's messages have no owner."""
 
 from __future__ import annotations
 

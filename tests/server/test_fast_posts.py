@@ -1,4 +1,4 @@
-"""What C takes for a usual post becomes the record that Python would make of it; what Python refuses, C never takes."""
+"""The C fast path for posts builds the same record as Python, and never accepts what Python refuses."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Readers who ask the same in one round are answered together, and exactly as each would be alone."""
+"""The fast path for reads: identical requests in one round are answered together, exactly as each would be alone."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Heartbeats of the stream: what they name was sent."""
+"""Stream heartbeats: everything up to the index in a heartbeat has been sent."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
-"""Whatever comes over a WebSocket: frames that are nearly right, and posts that are nearly right in frames that are.
+"""Fuzzing of the WebSocket: slightly malformed frames, and slightly malformed posts in valid frames.
 
-Nothing is posted that was not acknowledged, every connection ends, the worker serves on, and its memory stays as it is.
-`FUZZ_FRAMES` (tests/fuzz.py) says how many.
+Nothing is posted without an ack, every connection ends, the worker keeps serving, and its memory does not grow.
+`FUZZ_FRAMES` (tests/fuzz.py) sets the number of frames.
 """
 
 from __future__ import annotations

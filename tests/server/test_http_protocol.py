@@ -1,4 +1,4 @@
-"""Requests that do not arrive, lie about themselves or come in heaps: answered or dropped, and never in the way."""
+"""Incomplete, malformed and pipelined HTTP requests are answered or dropped, and never block others."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Fan-out: who gets what, in which order, in how many writes; and that nothing is left of those who went."""
+"""The hub's fan-out: recipients, order, number of writes, and clean-up after subscribers leave."""
 
 from __future__ import annotations
 

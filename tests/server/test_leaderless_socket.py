@@ -1,4 +1,4 @@
-"""What a socket posts while no leader is known: all of it waits together, and the socket goes on being read."""
+"""WebSocket posts while no leader is known: they all wait together, and the socket is still read."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What a compacted segment takes the place of is unmapped one at a time: each takes as long as a post may wait."""
+"""Segments replaced by compaction are unmapped one a turn, because each unmap can take as long as a post may wait."""
 
 from __future__ import annotations
 

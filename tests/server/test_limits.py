@@ -1,4 +1,4 @@
-"""What one address may have of a worker: connections, and posts by whichever way they come."""
+"""A worker's limits for each client address: connections, and posts over any transport."""
 
 from __future__ import annotations
 

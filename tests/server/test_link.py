@@ -1,4 +1,4 @@
-"""The worker's end of the IPC socket, against a Raft process that the test plays on the other end."""
+"""The worker's end of the IPC socket. The test plays the Raft process on the other end."""
 
 from __future__ import annotations
 

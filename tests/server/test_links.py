@@ -1,5 +1,7 @@
-"""Pages that end before their limit, or where messages were deleted: they hold what was asked for, and `Link` names
-only what is there."""
+"""`Link` headers and contents of pages that end before their limit or next to deleted messages.
+
+A page holds what was requested, and its links lead only to messages that exist.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""`--local-admin`: whoever is on the node's own machine lets administrators in again, and nobody else does."""
+"""`--local-admin`: only a client on the node's own machine can restore administrators' access."""
 
 from __future__ import annotations
 

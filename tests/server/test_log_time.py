@@ -1,4 +1,4 @@
-"""What a worker takes log time to be, between entries and as they come: it goes on, never back, and not away."""
+"""A worker's estimate of log time: it advances between entries, never goes back, and does not drift away."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Accounts over REST: registering, logging in and out, passwords, tokens, and what administrators may."""
+"""Accounts over REST: registration, login and logout, passwords, tokens, and administrators' rights."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What machines ask: health, metrics, the OpenAPI document, members; and the web client's files."""
+"""Routes for monitoring and tools: health, metrics, the OpenAPI document and members. Also the web client's files."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Routes that change the members: what they ask the Raft process for, and how its answers are told."""
+"""Cluster membership routes: the requests they send to the Raft process, and how its answers become responses."""
 
 from __future__ import annotations
 

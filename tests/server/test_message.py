@@ -1,4 +1,4 @@
-"""One message: edited, deleted, by whom, and how pages and sockets show it."""
+"""Editing and deleting a message: who may, and how pages and WebSockets show the result."""
 
 from __future__ import annotations
 

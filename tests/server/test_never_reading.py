@@ -1,4 +1,4 @@
-"""Two hundred WebSockets that never read: each is closed with 1013 at its bound, and costs nobody else anything."""
+"""Two hundred WebSockets that never read: each is closed with 1013 at its buffer limit, without affecting others."""
 
 from __future__ import annotations
 

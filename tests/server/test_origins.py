@@ -1,4 +1,4 @@
-"""Pages of other origins: everything as ever until somebody can log in, and from then on only what is allowed."""
+"""Cross-origin requests: unrestricted until an account exists, then limited to the allowed origins."""
 
 from __future__ import annotations
 

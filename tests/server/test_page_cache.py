@@ -1,4 +1,4 @@
-"""A page is rendered once for whoever asks the same, and again once something in its room has changed."""
+"""The page cache: identical requests share one rendered page until its room changes."""
 
 from __future__ import annotations
 

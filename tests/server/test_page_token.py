@@ -1,4 +1,4 @@
-"""What a node's page shows to other nodes, which never get its cookie."""
+"""Page tokens: how the web client authenticates to other nodes, which never get its cookie."""
 
 from __future__ import annotations
 

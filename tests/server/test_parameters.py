@@ -1,4 +1,4 @@
-"""What changes or removes something refuses parameters that it does not know: a misspelt `dry_run` above all."""
+"""Routes that change or delete something refuse unknown query parameters, above all a misspelt `dry_run`."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Paths that are written otherwise than the routes have them: slashes too many, and what a proxy took away."""
+"""Non-canonical request paths: extra slashes, and prefixes that a proxy stripped."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""How a post ends: by the entry that is committed where it was accepted, or by what makes that impossible."""
+"""Pending posts: the outcome follows from the entry committed at the post's index, or from what rules the post out."""
 
 from __future__ import annotations
 

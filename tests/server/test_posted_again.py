@@ -1,5 +1,8 @@
-"""A message that is sent again under its key is in its room once: also if the room was removed since, and in whichever
-form its key comes. What retention removed, or somebody deleted, stays away."""
+"""Retries of a post with an idempotency key, after its room or the message was removed.
+
+The message is in its room once, even if the room was removed meanwhile, and in whichever form the key is sent. A
+message that was deleted, or removed by retention, does not come back.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Posts: answered once they are committed, with the truth about every other end."""
+"""Posting over HTTP: success is answered only after the commit, and every other outcome is reported accurately."""
 
 from __future__ import annotations
 

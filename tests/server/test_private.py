@@ -1,4 +1,4 @@
-"""Private rooms on every way that something is asked for, posted or heard: members see them, and nobody else."""
+"""Private rooms are visible only to their members, on every way to read, post or subscribe."""
 
 from __future__ import annotations
 

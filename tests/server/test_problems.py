@@ -1,4 +1,4 @@
-"""Problems are the same whichever Python renders them."""
+"""Problem responses (HTTP errors) are the same on every Python version."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Pages, lists of rooms and short ways: what is on them, how one walks them, and how fresh they are."""
+"""Reading message pages and room lists, and their shortcuts: contents, pagination and freshness."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""`DELETE /rooms/{room}`, and who may ask for what administrators do."""
+"""Room removal (`DELETE /rooms/{room}`), and who may use administrative routes."""
 
 from __future__ import annotations
 

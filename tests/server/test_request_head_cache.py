@@ -1,4 +1,4 @@
-"""Recognising a head that came before answers exactly as parsing it again would: both are given the same streams."""
+"""The request head cache answers exactly as the parser does. Both are given the same byte streams."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Streams that go on after an ID: everything once and in order across the seam, and never a silent gap."""
+"""Resuming a stream after an ID: every message once and in order, from history to live, and never a silent gap."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
-"""A stream that resumes, piece by piece, as slowly as its client reads, while others post: everything once, in order.
+"""Resuming a stream in pieces for a slow client while others post: every message arrives once, in order.
 
-The client's connection and the loop's turns are the test's. Log, chat, hub and the stream itself are the real ones.
+The test controls the client's connection and the event loop's turns. Log, chat state, hub and stream are real.
 """
 
 from __future__ import annotations

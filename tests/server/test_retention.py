@@ -1,4 +1,4 @@
-"""Policies: set, shown, tried; and what pages, lists and figures are while retention goes on."""
+"""Retention policies over REST: setting, showing and dry runs, and pages, lists and statistics during retention."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A token that ends while its request waits, or has ended without this node knowing yet: it is of no use any more."""
+"""A token is refused if it is revoked while its request waits, or was revoked before this node learned of it."""
 
 from __future__ import annotations
 

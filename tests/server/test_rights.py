@@ -1,4 +1,4 @@
-"""What guests, accounts and tokens for some rooms may do, in each mode, on each way that a request can take."""
+"""Permissions of guests, accounts and room-limited tokens, in each access mode and on each request path."""
 
 from __future__ import annotations
 

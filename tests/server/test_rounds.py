@@ -1,4 +1,4 @@
-"""Reads share rounds, and none uses a round that began before it did."""
+"""Read rounds: linearizable reads share a round, and no read uses a round that began before it."""
 
 from __future__ import annotations
 

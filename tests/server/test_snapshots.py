@@ -1,4 +1,4 @@
-"""A worker that begins from a snapshot, and what becomes of one that cannot."""
+"""Starting a worker from a snapshot, and what happens when it cannot."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The stream over real WebSockets: what comes, in which order, and how connections end."""
+"""The stream over real WebSockets: its frames, their order, and how connections close."""
 
 from __future__ import annotations
 

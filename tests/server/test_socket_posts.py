@@ -1,4 +1,7 @@
-"""How much may wait for a leader of what sockets post: of one socket, which is not read beyond it, and of a worker."""
+"""Backpressure on WebSocket posts that wait for a leader: a limit for each worker, and one for each socket.
+
+A socket at its limit is not read any further.
+"""
 
 from __future__ import annotations
 

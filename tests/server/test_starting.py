@@ -1,4 +1,4 @@
-"""A worker takes requests before it knows accounts and private rooms: whatever depends on them waits for that."""
+"""Worker start-up: requests that depend on accounts or private rooms wait until these are loaded."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What the workers of a node have counted: the same sum whichever is asked, and never less, whoever hangs or ends."""
+"""Counters summed over a node's workers: every worker reports the same total, which no hang or exit lowers."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Two clusters on one host: browsers send the cookies of the one to the other, as cookies know no ports."""
+"""Cookies of two clusters on one host: browsers send each cluster the other's cookies, because cookies ignore ports."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Clients that ask for much and do not read it: they are cut off, by time and by size, and nobody else is."""
+"""HTTP clients that do not read large responses are disconnected, by time and by size. Other clients are not."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""An upgrade that is not taken up changes nothing: the request is answered whole, and so are those behind it."""
+"""HTTP `Upgrade` headers that the server ignores: the request and those pipelined behind it are answered in full."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
-"""What a worker takes from uvicorn's classes beyond what uvicorn documents, all of it, by name.
+"""Lists every undocumented name of uvicorn's classes that a worker uses, and checks that it exists.
 
-Any 0.x of uvicorn may change that, so pyproject.toml allows no version that was not tried. To allow the next one: run
-`make package-test` with it. If one of these names is gone, look in uvicorn for what does its work now.
+Any 0.x release of uvicorn may change these, so pyproject.toml allows only tested versions. To allow the next one, run
+`make package-test` with it. If a name is gone, find its replacement in uvicorn.
 """
 
 from __future__ import annotations

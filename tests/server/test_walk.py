@@ -1,7 +1,7 @@
-"""Walking all messages of a room and all rooms, both ways, while others post and retention, indexing and compaction go
-on: what was there before and is there after is met once, in order; what came or went meanwhile at most once.
+"""Pagination through a room and the room list, in both directions, during posts, retention, indexing and compaction.
 
-`WALK_MESSAGES` says how many messages there are; there is a room for every twenty of them.
+Whatever exists both before and after is seen once, in order. Whatever came or went meanwhile is seen at most once.
+`WALK_MESSAGES` sets the number of messages; there is one room for every twenty.
 """
 
 from __future__ import annotations

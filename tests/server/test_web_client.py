@@ -1,4 +1,4 @@
-"""How a node serves the page and its assets, what it tells the page of other nodes, and what the page may do."""
+"""Serving the web client: the page, its assets, what it learns of other nodes, and what it is permitted to do."""
 
 from __future__ import annotations
 

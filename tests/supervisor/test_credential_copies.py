@@ -1,4 +1,4 @@
-"""Files that are kept in memory: who is started later reads what was good."""
+"""In-memory copies of credential files: a process that starts later reads the last valid version."""
 
 from __future__ import annotations
 

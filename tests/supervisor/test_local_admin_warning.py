@@ -1,4 +1,4 @@
-"""A door that stands open for an emergency is told of until it is shut."""
+"""The log warns about `--local-admin` for as long as it is enabled."""
 
 from __future__ import annotations
 

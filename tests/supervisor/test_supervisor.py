@@ -1,4 +1,4 @@
-"""A node as a user starts it: how it begins, who outlives whom, and with which exit code and words it ends."""
+"""The supervisor of a real node: start-up, process lifetimes, exit codes and exit messages."""
 
 from __future__ import annotations
 

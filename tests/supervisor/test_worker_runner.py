@@ -1,4 +1,4 @@
-"""The supervisor when starting or reaching a child fails: tried again, or ended with a message, never silent."""
+"""When the supervisor cannot start or reach a child, it retries or exits with a message. It never fails silently."""
 
 from __future__ import annotations
 
