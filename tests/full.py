@@ -31,7 +31,7 @@ class Full(NamedTuple):
 FULL = {
     "walk": Full(
         "100,000 messages and 5,000 rooms walked both ways while retention and compaction go on",
-        ("tests/server/test_walk.py", "tests/faults/test_walk.py"),
+        ("tests/server/test_pagination.py", "tests/faults/test_pagination.py"),
         {"WALK_MESSAGES": 100_000},
     ),
     "import": Full(
@@ -51,7 +51,7 @@ FULL = {
     ),
     "talk": Full(
         "ten people reply, react, pin and read for ten minutes, with a kill every ten seconds; then all agree",
-        ("tests/faults/test_talk.py", "tests/sim/test_talker.py"),
+        ("tests/faults/test_random_conversations.py", "tests/sim/test_talker.py"),
         {"TALK_SECONDS": 600, "TALK_SEEDS": 100},
     ),
     "files": Full(
@@ -71,7 +71,7 @@ FULL = {
     ),
     "rounds": Full(
         "100 things that happen to members, under posts",
-        ("tests/faults/test_rounds.py",),
+        ("tests/faults/test_random_faults.py",),
         {"ROUNDS": 100},
     ),
     "drop": Full(

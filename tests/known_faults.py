@@ -39,7 +39,7 @@ SYSTEMS = {
     ),
     5: Fault(
         "a removed or returning node inflates the term",
-        ("test_a_removed_node_disturbs_nobody", "tests/faults/test_rounds.py"),
+        ("test_a_removed_node_disturbs_nobody", "tests/faults/test_random_faults.py"),
         "hashicorp/raft#524; dissertation 4.2.3, 9.6",
     ),
     6: Fault(
@@ -122,7 +122,7 @@ SYSTEMS = {
         (
             "tests/faults/test_recovery.py",
             "tests/faults/test_identity.py",
-            "tests/faults/test_rounds.py",
+            "tests/faults/test_random_faults.py",
             "tests/datadir/test_incarnation.py",
             "tests/raft/test_rolled_back.py",
             "tests/sim/test_rolled_back.py",
@@ -156,7 +156,7 @@ SYSTEMS = {
     ),
     24: Fault(
         "bad metadata makes a node delete its own data",
-        ("tests/faults/test_rot.py", "tests/faults/test_rot_on_the_leader.py"),
+        ("tests/faults/test_corruption.py", "tests/faults/test_leader_corruption.py"),
         "NATS#7556",
     ),
     25: Fault(
@@ -203,14 +203,14 @@ SYSTEMS = {
         (
             "tests/faults/test_slow_follower.py",
             "test_a_reader_that_never_reads_is_cut_off",
-            "tests/server/test_never_reading.py",
+            "tests/server/test_slow_socket_readers.py",
         ),
         "NATS PR#7853, aiohttp#1367",
     ),
     31: Fault(
         "times in the future stop retention, or make it remove too much",
         (
-            "tests/faults/test_clock_leaps.py",
+            "tests/faults/test_clock_jumps.py",
             "tests/chat/test_retention_clock.py",
             "tests/chat/test_retention_clock_model.py",
             "tests/node/test_log_clock.py",
@@ -274,7 +274,7 @@ CHANGES = (
     ),
     Fault(
         "a former member of a private room still reads it on some node, or after a change of leader",
-        ("tests/faults/test_private.py",),
+        ("tests/faults/test_private_rooms.py",),
     ),
 )
 """Of edited messages and private rooms."""
@@ -282,7 +282,10 @@ CHANGES = (
 STRANGERS = (
     Fault(
         "the peer port gets random bytes, forged frames, another key, another cluster, terms of 2⁶³",
-        ("tests/node/test_strangers.py", "test_random_and_forged_frames_change_nothing_and_cost_a_line_each"),
+        (
+            "tests/node/test_unauthenticated_peers.py",
+            "test_random_and_forged_frames_change_nothing_and_cost_a_line_each",
+        ),
     ),
     Fault(
         "a recorded handshake or connection is replayed; frames are changed, repeated, dropped or swapped on the way",
@@ -340,7 +343,7 @@ STRANGERS = (
 """What clients or peers may try."""
 
 OWN = (
-    Fault("a name server does not answer", ("tests/faults/test_names.py",)),
+    Fault("a name server does not answer", ("tests/faults/test_dns_timeouts.py",)),
     Fault(
         "compaction removed an edit that the older snapshot still shows, after its message was gone",
         ("test_a_kept_snapshot_finds_the_edits_it_shows_although_their_messages_are_gone_since",),
@@ -378,7 +381,7 @@ OWN = (
     ),
     Fault(
         "a host name that was found unknown too late ended the node; a pending look-up kept it from stopping",
-        ("tests/faults/test_names.py",),
+        ("tests/faults/test_dns_timeouts.py",),
         "fuzzed requests",
     ),
     Fault(

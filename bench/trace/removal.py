@@ -22,7 +22,7 @@ from bench.report import table
 from bench.trace.recording import Events, recorded
 from raftchat.config import MIB, Config
 from tests.faults.cluster import Cluster, Node, wait_for
-from tests.faults.kept import is_indexed, put
+from tests.faults.retention_kit import is_indexed, put
 
 STEPS = {
     "planned": "the leader plans what goes",

@@ -11,7 +11,7 @@ from tests.browser import axe
 from tests.browser.conftest import PASSWORD, NewContext, enter, open_page, token_of
 from tests.faults.cluster import Cluster
 from tests.faults.test_invites import setup_link
-from tests.faults.test_private import asked
+from tests.faults.test_private_rooms import asked
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 

@@ -21,7 +21,7 @@ from tests.browser.conftest import (
 )
 from tests.browser.test_sidebar import NOTIFICATIONS, press
 from tests.faults.cluster import Node, wait_for
-from tests.faults.test_private import asked
+from tests.faults.test_private_rooms import asked
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 

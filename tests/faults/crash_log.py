@@ -8,7 +8,7 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 from raftchat.datadir.hard_state import HardStateFile, OsFile
-from tests.faults.crash_found import Found
+from tests.faults.crash_inspect import Found
 from tests.faults.crash_kit import TIME_MS, Operation, Say, filled, post, sync
 
 

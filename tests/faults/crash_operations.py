@@ -5,7 +5,7 @@ from __future__ import annotations
 from tests.faults.crash_directory import Backup, Bootstrap, Receive, Restore, Vote
 from tests.faults.crash_kit import Operation
 from tests.faults.crash_log import Append, Cut, Mend, Roll
-from tests.faults.crash_store import Compact, CompactAgain, Drop, Index, Snapshot
+from tests.faults.crash_maintenance import Compact, CompactAgain, Drop, Index, Snapshot
 
 ALL: dict[str, Operation] = {
     kind.name: kind()

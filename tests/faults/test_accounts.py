@@ -24,7 +24,7 @@ from websockets.exceptions import ConnectionClosed
 from websockets.sync.client import connect
 
 from tests.faults.cluster import Cluster, Node, raft_chat, wait_for
-from tests.faults.steady import Machine
+from tests.faults.steady_load import Machine
 from tests.plain import NO_TLS
 
 pytestmark = pytest.mark.process

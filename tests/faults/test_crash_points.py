@@ -21,7 +21,7 @@ from random import Random
 import pytest
 
 from raftchat.backup.verify import BY_ITSELF, verify
-from tests.faults.crash_found import Found, find
+from tests.faults.crash_inspect import Found, find
 from tests.faults.crash_kit import Operation
 from tests.faults.crash_operations import ALL
 from tests.faults.crash_program import DONE, REFUSED

@@ -24,7 +24,7 @@ from websockets.sync.client import connect
 
 from raftchat.client import Client
 from tests.faults.cluster import HOST, Cluster, Node, wait_for
-from tests.faults.test_private import PASSWORD, account
+from tests.faults.test_private_rooms import PASSWORD, account
 from tests.plain import NO_TLS
 from tests.repository import ROOT
 

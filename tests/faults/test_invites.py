@@ -11,7 +11,7 @@ from click.testing import CliRunner
 
 from raftchat.cli import main
 from tests.faults.cluster import Cluster, Node, wait_for
-from tests.faults.test_private import asked
+from tests.faults.test_private_rooms import asked
 
 pytestmark = pytest.mark.process
 

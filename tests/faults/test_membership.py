@@ -21,7 +21,7 @@ from raftchat.config import Config
 from tests.faults.checker import check
 from tests.faults.cluster import HOST, Cluster, Node, free_port, raft_chat, tell_the_same, wait_for
 from tests.faults.load import Load, until
-from tests.faults.steady import Machine
+from tests.faults.steady_load import Machine
 from tests.plain import NO_TLS
 
 pytestmark = pytest.mark.process

@@ -11,7 +11,7 @@ import pytest
 from websockets.sync.client import ClientConnection, connect
 
 from tests.faults.cluster import Cluster, Node, wait_for
-from tests.faults.test_private import account, asked
+from tests.faults.test_private_rooms import account, asked
 from tests.faults.test_tokens import bearer
 
 pytestmark = pytest.mark.process

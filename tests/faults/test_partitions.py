@@ -17,7 +17,7 @@ import pytest
 from raftchat.config import Config
 from tests.faults.cluster import Node, wait_for
 from tests.faults.namespaces import AVAILABLE, NetworkCluster
-from tests.faults.steady import Machine
+from tests.faults.steady_load import Machine
 from tests.plain import NO_TLS
 
 pytestmark = [

@@ -18,7 +18,7 @@ from tests.faults.checker import check
 from tests.faults.cluster import Cluster, wait_for
 from tests.faults.history import Outcome
 from tests.faults.load import Load
-from tests.faults.steady import Machine
+from tests.faults.steady_load import Machine
 from tests.plain import NO_TLS
 
 pytestmark = pytest.mark.process

@@ -20,7 +20,8 @@ import pytest
 
 from bench import history
 from tests.faults.cluster import Cluster, Node, raft_chat, wait_for
-from tests.faults.kept import (
+from tests.faults.quiet_disk import quiet_disk
+from tests.faults.retention_kit import (
     Rooms,
     details,
     dry_run,
@@ -34,8 +35,7 @@ from tests.faults.kept import (
     posted_s,
     put,
 )
-from tests.faults.quiet_disk import quiet_disk
-from tests.faults.steady import Machine, Sent, Steady, median_s, share_s
+from tests.faults.steady_load import Machine, Sent, Steady, median_s, share_s
 from tests.plain import NO_TLS
 
 pytestmark = pytest.mark.process

@@ -9,7 +9,7 @@ import pytest
 from tests import released
 from tests.faults.cluster import Cluster, Node, raft_chat, tell_the_same, wait_for
 from tests.faults.load import Load
-from tests.faults.test_private import account, asked
+from tests.faults.test_private_rooms import account, asked
 
 pytestmark = [pytest.mark.process, pytest.mark.timeout(600)]
 

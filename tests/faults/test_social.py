@@ -10,7 +10,7 @@ import pytest
 
 from raftchat.client import Arrival, Client, Event, Presence, Stream, TopicChanged, Typing
 from tests.faults.cluster import Cluster, Node, wait_for
-from tests.faults.test_private import account
+from tests.faults.test_private_rooms import account
 
 pytestmark = pytest.mark.process
 

@@ -24,7 +24,7 @@ from tests.hooks.receiver import Receiver
 from tests.server.support import running, wait_for
 from tests.server.test_login import FAST, member
 from tests.server.test_own_rooms import Team
-from tests.server.test_private import NAME
+from tests.server.test_private_rooms import NAME
 
 
 class Office(Team):

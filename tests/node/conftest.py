@@ -6,7 +6,7 @@ import socket
 
 import pytest
 
-from tests.node.names import Names
+from tests.node.fake_resolver import Names
 
 
 @pytest.fixture

@@ -19,8 +19,8 @@ pytestmark = [pytest.mark.packaging, pytest.mark.timeout(900)]
 
 # The tests in which those libraries matter most. The others run with `make full FULL=versions`.
 NEAR_THE_LIBRARIES = [
-    *(f"tests/server/test_{name}.py" for name in ("uvicorn", "http_protocol", "upgrades", "socket")),
-    *(f"tests/server/test_{name}.py" for name in ("posts", "paths", "cookie", "machines", "web_client")),
+    *(f"tests/server/test_{name}.py" for name in ("uvicorn", "http_protocol", "upgrade_header", "socket")),
+    *(f"tests/server/test_{name}.py" for name in ("posts", "paths", "cookie", "monitoring_routes", "web_client")),
     *(f"tests/client/test_{name}.py" for name in ("requests", "stream", "https")),
     "tests/cli/test_service.py",
 ]

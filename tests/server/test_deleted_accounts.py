@@ -13,7 +13,7 @@ from raftchat.chat import account_commands as commands
 from raftchat.chat.account_commands import By
 from tests.server.support import TIME_MS, Worker, running
 from tests.server.test_login import FAST, bearer, login, member, register, who
-from tests.server.test_message import delete, edit, page, posted
+from tests.server.test_message_edits import delete, edit, page, posted
 from tests.server.test_posts import problem
 
 

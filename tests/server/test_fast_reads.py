@@ -19,7 +19,7 @@ from raftchat.ipc import frames
 from raftchat.server.routes.messages import PageRequest, Pages
 from tests.server.support import FakeRaft, Worker, read_answer, record, running, wait_for
 from tests.server.test_login import member
-from tests.server.test_revoked_meanwhile import revocation
+from tests.server.test_revocation_races import revocation
 
 PATHS = ["/rooms/long", "/rooms/long?limit=3&before=40", "/rooms/nothing"]
 

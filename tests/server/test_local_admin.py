@@ -11,7 +11,7 @@ import pytest
 
 from tests.server.support import Worker, running
 from tests.server.test_login import FAST, bearer, login, member
-from tests.server.test_message import delete, page, posted
+from tests.server.test_message_edits import delete, page, posted
 from tests.server.test_posts import problem
 
 NEW = "another horse"

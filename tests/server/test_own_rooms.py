@@ -23,7 +23,7 @@ from raftchat.server.services import unread
 from tests.server.support import running
 from tests.server.test_login import FAST, member
 from tests.server.test_posts import problem
-from tests.server.test_private import House
+from tests.server.test_private_rooms import House
 
 ADMIN = By(LOCAL_ADMIN, "::1")
 

@@ -17,7 +17,7 @@ from tests.server.test_http_protocol import problem as code_in
 from tests.server.test_login import bearer, member, register
 from tests.server.test_posts import problem
 from tests.server.test_reads import links
-from tests.server.test_upgrades import HANDSHAKE
+from tests.server.test_upgrade_header import HANDSHAKE
 
 
 def ask(worker: Worker, method: str, path: str, **headers: str) -> httpx2.Response:

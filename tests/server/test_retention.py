@@ -13,9 +13,9 @@ from raftchat.chat.commands import KIND_RETENTION
 from raftchat.chat.policy import Policy
 from raftchat.config import Config
 from raftchat.ipc.frames import Refusal
-from tests.server.keeper import Keeper
+from tests.server.manual_maintenance import ManualMaintenance
 from tests.server.support import TIME_MS, Worker, record, running, wait_for
-from tests.server.test_machines import samples
+from tests.server.test_monitoring_routes import samples
 from tests.server.test_posts import later, problem
 from tests.server.test_reads import links
 
@@ -196,10 +196,10 @@ def test_a_raft_process_that_does_not_answer_does_not_take_an_answer_back(tmp_pa
 
 
 @pytest.fixture
-def kept(worker: Worker) -> Iterator[tuple[Worker, Keeper]]:
-    keeper = Keeper(worker.raft)
-    yield worker, keeper
-    worker.call(keeper.close)
+def kept(worker: Worker) -> Iterator[tuple[Worker, ManualMaintenance]]:
+    maintenance = ManualMaintenance(worker.raft)
+    yield worker, maintenance
+    worker.call(maintenance.close)
 
 
 def fill(worker: Worker) -> None:
@@ -231,9 +231,9 @@ def sizes(worker: Worker) -> dict[str, tuple[int, int]]:
     ],
 )
 def test_a_dry_run_tells_what_would_go_and_then_that_goes(
-    kept: tuple[Worker, Keeper], path: str, policy: dict[str, Any], removed: dict[str, int]
+    kept: tuple[Worker, ManualMaintenance], path: str, policy: dict[str, Any], removed: dict[str, int]
 ) -> None:
-    worker, keeper = kept
+    worker, maintenance = kept
     fill(worker)
     before, index = sizes(worker), worker.raft.log.last_index
     told = put(worker, path, policy, dry_run="true")
@@ -243,7 +243,7 @@ def test_a_dry_run_tells_what_would_go_and_then_that_goes(
     assert (told["Messages"], told["Truncated"]) == (sum(removed.values()), False)
     assert not any(room["Removed"] for room in told["Rooms"])
     put(worker, path, policy)
-    worker.call(lambda: keeper.retain_by_policies(TIME_MS))
+    worker.call(lambda: maintenance.retain_by_policies(TIME_MS))
     after = sizes(worker)
     gone = {name: (before[name][0] - after[name][0], before[name][1] - after[name][1]) for name in before}
     assert {name: of for name, of in gone.items() if of != (0, 0)} == {
@@ -252,7 +252,7 @@ def test_a_dry_run_tells_what_would_go_and_then_that_goes(
     assert told["Bytes"] == sum(room["Bytes"] for room in told["Rooms"])
 
 
-def test_to_remove_a_policy_or_a_room_can_be_tried_first(kept: tuple[Worker, Keeper]) -> None:
+def test_to_remove_a_policy_or_a_room_can_be_tried_first(kept: tuple[Worker, ManualMaintenance]) -> None:
     """What is longer by a room's own policy goes by the cluster's once that is removed."""
     worker, _ = kept
     fill(worker)
@@ -274,7 +274,7 @@ def test_to_remove_a_policy_or_a_room_can_be_tried_first(kept: tuple[Worker, Kee
     assert shown(worker, "/retention")["MaxAge"] == 86_400
 
 
-def test_a_dry_run_goes_by_the_time_of_the_log_and_of_the_day(kept: tuple[Worker, Keeper]) -> None:
+def test_a_dry_run_goes_by_the_time_of_the_log_and_of_the_day(kept: tuple[Worker, ManualMaintenance]) -> None:
     """What was posted in 2023 is more than a day old by now, whenever that is."""
     worker, _ = kept
     fill(worker)
@@ -283,7 +283,7 @@ def test_a_dry_run_goes_by_the_time_of_the_log_and_of_the_day(kept: tuple[Worker
     assert {room["Name"] for room in told["Rooms"]} == {"old", "middle", "new"}
 
 
-def test_a_dry_run_tells_which_rooms_would_vanish(kept: tuple[Worker, Keeper]) -> None:
+def test_a_dry_run_tells_which_rooms_would_vanish(kept: tuple[Worker, ManualMaintenance]) -> None:
     worker, _ = kept
     fill(worker)
     told = put(worker, "/retention", {"MaxRooms": 1}, dry_run="true")
@@ -295,11 +295,11 @@ def test_a_dry_run_tells_which_rooms_would_vanish(kept: tuple[Worker, Keeper]) -
 # While it goes on
 
 
-def test_pages_lists_and_figures_after_a_trim(kept: tuple[Worker, Keeper]) -> None:
-    worker, keeper = kept
+def test_pages_lists_and_figures_after_a_trim(kept: tuple[Worker, ManualMaintenance]) -> None:
+    worker, maintenance = kept
     fill(worker)
     whole = worker.client.get("/rooms/middle", params={"limit": 1000}).json()
-    worker.call(lambda: keeper.retain(TIME_MS, rooms={b"middle": Policy(max_messages=3)}))
+    worker.call(lambda: maintenance.retain(TIME_MS, rooms={b"middle": Policy(max_messages=3)}))
     left = whole[7:]
     response = worker.client.get("/rooms/middle")
     assert (response.json(), links(response)) == (left, {})
@@ -320,11 +320,11 @@ def test_pages_lists_and_figures_after_a_trim(kept: tuple[Worker, Keeper]) -> No
     assert found["raftchat_messages_bytes"] == sum(room["Bytes"] for room in rooms.values())
 
 
-def test_a_room_without_messages_is_listed_until_it_vanishes(kept: tuple[Worker, Keeper]) -> None:
-    worker, keeper = kept
+def test_a_room_without_messages_is_listed_until_it_vanishes(kept: tuple[Worker, ManualMaintenance]) -> None:
+    worker, maintenance = kept
     fill(worker)
     last = worker.client.get("/rooms/old").json()[-1]
-    worker.call(lambda: keeper.retain(TIME_MS, Policy(max_messages=20)))
+    worker.call(lambda: maintenance.retain(TIME_MS, Policy(max_messages=20)))
     assert worker.texts("old") == []
     (room,) = worker.client.get("/rooms", params={"details": "true", "prefix": "old"}).json()
     assert room == {
@@ -336,7 +336,7 @@ def test_a_room_without_messages_is_listed_until_it_vanishes(kept: tuple[Worker,
         "LastPostedAt": last["PostedAt"],
     }
     assert worker.client.get("/old").status_code == 307
-    worker.call(lambda: keeper.retain(TIME_MS + 2 * 3_600_000, Policy(max_messages=20)))
+    worker.call(lambda: maintenance.retain(TIME_MS + 2 * 3_600_000, Policy(max_messages=20)))
     assert worker.client.get("/rooms").json() == ["middle", "new"]
     worker.post("old", "again")
     assert worker.texts("old") == ["again"]

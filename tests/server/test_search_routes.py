@@ -26,7 +26,7 @@ from raftchat.server.services.search import Searches
 from tests.server.support import TIME_MS, Worker, record, running
 from tests.server.test_login import FAST, member
 from tests.server.test_own_rooms import Team
-from tests.server.test_private import NAME, TEXT
+from tests.server.test_private_rooms import NAME, TEXT
 
 
 @pytest.fixture

@@ -14,32 +14,32 @@ from raftchat.chat import account_commands
 from raftchat.chat.account_commands import LOOPBACK, By
 from raftchat.chat.policy import Policy
 from raftchat.server.services.replica import UnusableSnapshot
-from tests.server.keeper import Keeper
+from tests.server.manual_maintenance import ManualMaintenance
 from tests.server.support import TIME_MS, FakeRaft, Worker, record, running, wait_for
-from tests.server.test_machines import samples
+from tests.server.test_monitoring_routes import samples
 
 
 def sealed(raft: FakeRaft) -> None:
     """150 messages of `a` trimmed and 50 left, 200 of `b`, a snapshot, and ten of `a` behind it."""
-    keeper = Keeper(raft)
+    maintenance = ManualMaintenance(raft)
     for n in range(200):
         raft.append(record("a", str(n)) + record("b", str(n)), TIME_MS + n)
     raft.commit()
-    keeper.retain(TIME_MS + 500, rooms={b"a": Policy(max_messages=50)})
-    keeper.seal()
+    maintenance.retain(TIME_MS + 500, rooms={b"a": Policy(max_messages=50)})
+    maintenance.seal()
     for n in range(200, 210):
         raft.append(record("a", str(n)), TIME_MS + 1000)
     raft.commit()
-    keeper.close()
+    maintenance.close()
 
 
 def sealed_and_compacted(raft: FakeRaft) -> None:
     sealed(raft)
-    keeper = Keeper(raft)
-    keeper.apply()
-    keeper.seal()
-    keeper.compact()
-    keeper.close()
+    maintenance = ManualMaintenance(raft)
+    maintenance.apply()
+    maintenance.seal()
+    maintenance.compact()
+    maintenance.close()
 
 
 @pytest.mark.parametrize("prepare", [sealed, sealed_and_compacted])
@@ -120,15 +120,15 @@ def test_compaction_that_is_ahead_of_this_worker_makes_pages_shorter_and_nothing
         raft.commit()
 
     def compact() -> None:
-        keeper = Keeper(raft)
-        keeper.seal()
+        maintenance = ManualMaintenance(raft)
+        maintenance.seal()
         with monkeypatch.context() as patch:
             patch.setattr(raft, "commit", lambda: setattr(raft, "committed", raft.log.last_index))
             raft.append(record("b", "last"), TIME_MS + 1000)
             raft.commit()
-            keeper.retain(TIME_MS + 1000, rooms={b"a": Policy(max_messages=3), b"b": Policy(max_messages=1)})
-            keeper.compact()
-        keeper.close()
+            maintenance.retain(TIME_MS + 1000, rooms={b"a": Policy(max_messages=3), b"b": Policy(max_messages=1)})
+            maintenance.compact()
+        maintenance.close()
 
     worker.call(fill)
     assert len(worker.texts("a")) == 10
@@ -179,9 +179,9 @@ def test_what_administrators_did_before_a_snapshot_is_not_told_as_if_it_happened
     def prepare(raft: FakeRaft) -> None:
         raft.append(_log.pack(*account_commands.record("set retention", "old", By(LOOPBACK, "127.0.0.1"))))
         raft.commit()
-        keeper = Keeper(raft)
-        keeper.seal()
-        keeper.close()
+        maintenance = ManualMaintenance(raft)
+        maintenance.seal()
+        maintenance.close()
 
     caplog.set_level(logging.INFO)
     with running(tmp_path, prepare=prepare) as worker:

@@ -18,7 +18,7 @@ from raftchat.chat.team import apply, commands
 from raftchat.client import Client
 from tests.server.support import Worker, running
 from tests.server.test_login import FAST, PASSWORD, login
-from tests.server.test_private import PROXY, House
+from tests.server.test_private_rooms import PROXY, House
 
 
 class Door(House):

@@ -11,7 +11,7 @@ from raftchat import _log
 from raftchat.chat.state import ChatState
 from raftchat.datadir import segment_files, snapshot
 from raftchat.datadir.deallocation import freed_in_steps
-from tests.faults.crash_found import Found
+from tests.faults.crash_inspect import Found
 from tests.faults.crash_kit import Operation, Say, filled
 
 

@@ -15,7 +15,7 @@ import pytest
 
 from bench import history
 from tests.faults.cluster import Cluster, Node, wait_for
-from tests.faults.kept import Rooms, details, held_by_all, left_by_age, posted_s, put
+from tests.faults.retention_kit import Rooms, details, held_by_all, left_by_age, posted_s, put
 
 LIBRARY = next(iter(glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")), "")
 

@@ -30,7 +30,7 @@ from raftchat.client import (
     Unknown,
 )
 from tests.faults.cluster import Cluster
-from tests.faults.test_private import account
+from tests.faults.test_private_rooms import account
 
 SECONDS = int(os.environ.get("TALK_SECONDS", "6"))
 KILL_EVERY_S = min(10, SECONDS / 2)

@@ -10,8 +10,8 @@ from websockets.sync.client import connect
 
 from tests.server.support import Worker, running, wait_for
 from tests.server.test_login import FAST
-from tests.server.test_revoked_meanwhile import meanwhile
-from tests.server.test_starting import remember
+from tests.server.test_revocation_races import meanwhile
+from tests.server.test_startup import remember
 
 TAKEN = [
     ("a", {"User": "zoe", "Message": "it is me"}, 3, "name_registered"),

@@ -21,7 +21,7 @@ from raftchat.server.services import replica
 from tests.server.support import TIME_MS, FakeRaft, Worker, record, wait_for
 from tests.server.test_login import FAST
 from tests.server.test_posts import problem
-from tests.server.test_revoked_meanwhile import meanwhile
+from tests.server.test_revocation_races import meanwhile
 
 FOREIGN = {"Origin": "http://elsewhere.example"}
 

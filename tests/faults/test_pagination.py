@@ -1,8 +1,8 @@
 """Pagination through a long room and the room list on real nodes, during posts, retention and compaction.
 
 Pages come from each node in turn. Whatever exists both before and after is seen once, in order. `WALK_MESSAGES` sets
-the number of messages; there is one room for every twenty. `tests/server/test_walk.py` checks the contents of single
-pages more closely.
+the number of messages; there is one room for every twenty. `tests/server/test_pagination.py` checks the contents of
+single pages more closely.
 """
 
 from __future__ import annotations
@@ -18,11 +18,11 @@ import pytest
 
 from bench import history
 from tests.faults.cluster import Cluster
-from tests.faults.kept import put
-from tests.faults.steady import Steady
+from tests.faults.retention_kit import put
+from tests.faults.steady_load import Steady
 from tests.plain import NO_TLS
+from tests.server.test_pagination import check, identity
 from tests.server.test_reads import links
-from tests.server.test_walk import check, identity
 
 pytestmark = pytest.mark.process
 T = TypeVar("T", int, str)

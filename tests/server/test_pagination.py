@@ -15,7 +15,7 @@ from typing import Any, TypeVar
 import pytest
 
 from raftchat.chat.policy import Policy
-from tests.server.keeper import Keeper
+from tests.server.manual_maintenance import ManualMaintenance
 from tests.server.support import TIME_MS, FakeRaft, Worker, record, running
 from tests.server.test_reads import links
 
@@ -45,7 +45,7 @@ class Others:
     """One thing that somebody else does, at random, between two requests."""
 
     def __init__(self, raft: FakeRaft, seed: int) -> None:
-        self.keeper = Keeper(raft)
+        self.maintenance = ManualMaintenance(raft)
         self.done: set[str] = set()
         self._raft = raft
         self._random = random.Random(seed)
@@ -71,18 +71,18 @@ class Others:
 
     def _trim(self) -> None:
         self._keeps -= self._random.randrange(100)
-        self.keeper.retain(self._now_ms, rooms={b"long": Policy(max_messages=self._keeps)})
+        self.maintenance.retain(self._now_ms, rooms={b"long": Policy(max_messages=self._keeps)})
 
     def _remove_rooms(self) -> None:
         self._rooms -= self._random.randrange(3)
-        self.keeper.retain(self._now_ms, Policy(max_rooms=self._rooms))
+        self.maintenance.retain(self._now_ms, Policy(max_rooms=self._rooms))
 
     def _seal(self) -> None:
-        self.keeper.seal()
+        self.maintenance.seal()
 
     def _compact(self) -> None:
         if len(self._raft.log.segments()) > 2:
-            self.keeper.compact()
+            self.maintenance.compact()
 
 
 @pytest.fixture(params=range(3))
@@ -90,7 +90,7 @@ def others(request: pytest.FixtureRequest, tmp_path: Path) -> Iterator[tuple[Wor
     with running(tmp_path, prepare=before, segment_size_bytes=SEGMENT_SIZE_BYTES) as worker:
         found = worker.call(lambda: Others(worker.raft, request.param))
         yield worker, found
-        worker.call(found.keeper.close)
+        worker.call(found.maintenance.close)
 
 
 def walk(worker: Worker, others: Others, path: str, rel: str, name: Callable[[Any], T], **params: Any) -> list[list[T]]:
@@ -150,4 +150,4 @@ def test_all_rooms(others: tuple[Worker, Others], limit: int) -> None:
     check([met for page in pages for met in page], was, now)
     assert len(set(was) & set(now)) > ROOMS // 2
     state = worker.call(lambda: worker.server._replica.state.state_hash())
-    assert state == worker.call(lambda: (busy.keeper.apply(), busy.keeper.state.state_hash())[1])
+    assert state == worker.call(lambda: (busy.maintenance.apply(), busy.maintenance.state.state_hash())[1])

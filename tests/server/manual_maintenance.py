@@ -19,7 +19,7 @@ from raftchat.datadir.snapshot import SegmentName, Snapshot
 from tests.server.support import FakeRaft
 
 
-class Keeper:
+class ManualMaintenance:
     def __init__(self, raft: FakeRaft) -> None:
         self.state = ChatState()
         self._raft = raft
