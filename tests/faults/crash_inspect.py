@@ -116,7 +116,7 @@ def _read(path: Path, mine: identity.Identity, opened: OpenDirectory) -> Found:
 
 
 def _surplus(path: Path, log: _log.Log) -> list[str]:
-    """Files that are left when the keeper has done what it always does."""
+    """Files that are left after routine maintenance."""
     log.unlink(log.retired())
     live = log.segments()
     needed = NEEDED | {f"log/{os.path.basename(segment.path)}" for segment in live}

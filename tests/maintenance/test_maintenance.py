@@ -536,7 +536,7 @@ def test_due_is_in_the_future_or_never_once_all_is_done(store: Store) -> None:
 
 
 def test_retired_files_go_each_in_its_time_although_older_ones_were_retired_later(store: Store) -> None:
-    """What compaction replaced is due first; that older files are there does not end the keeper, nor keep it busy."""
+    """What compaction replaced is due first; that older files are there does not end maintenance, nor keep it busy."""
     for _ in range(4):
         store.fill()
     store.rounds(1)

@@ -25,7 +25,7 @@ CALLS = ("open", "write", "pwrite", "rename", "unlink", "fsync", "fdatasync")
 
 
 class Killed(BaseException):
-    """The process is gone: no handler of the keeper's own means it."""
+    """The process is gone: no exception handler in maintenance may catch this."""
 
 
 @contextmanager

@@ -43,7 +43,7 @@ def test_what_fails_is_due_once_its_time_has_come_and_stays_due_until_a_round_ha
 
 
 def test_what_has_nothing_left_to_try_is_not_due_for_ever() -> None:
-    """The keeper went round five times a second for the rest of its life."""
+    """Regression: maintenance ran five rounds a second forever."""
     rounds = Rounds()
     rounds.round("snapshot", "index")
     rounds.now_ms = 3_600_000

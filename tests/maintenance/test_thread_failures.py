@@ -25,7 +25,7 @@ def flip(path: Path, content: bytes) -> None:
 
 
 async def error_of(store: Store) -> Exception:
-    """What a keeper that runs on this store ends with."""
+    """The error that ends a maintenance thread on this store."""
     loop = asyncio.get_running_loop()
     failed: asyncio.Future[Exception] = loop.create_future()
     owner = cast("Any", store.owner)
@@ -33,7 +33,7 @@ async def error_of(store: Store) -> Exception:
     owner.segments = store.opened.log.segments
     owner.extent = lambda: Extent(owner.segments(), 0, 0)
     directory = str(store.path)
-    keeper = MaintenanceThread(
+    maintenance = MaintenanceThread(
         store.config,
         store.opened.identity,
         store.opened.start,
@@ -43,15 +43,15 @@ async def error_of(store: Store) -> Exception:
         failed.set_result,
         FlushTimes(),
     )
-    keeper.start()
+    maintenance.start()
     try:
         return await asyncio.wait_for(failed, 10)
     finally:
-        await keeper.close()
+        await maintenance.close()
 
 
 def test_a_bad_record_is_handed_on_without_a_traceback(tmp_path: Path, caplog: pytest.LogCaptureFixture) -> None:
-    """Whoever ends the node names file and offset; the keeper may come upon it before the leader sends it."""
+    """Whoever ends the node names file and offset; maintenance may find it before the leader sends it."""
     store = open_store(tmp_path)
     store.post("room", 3)
     (segment,) = (tmp_path / "log").glob("*.log")

@@ -113,7 +113,7 @@ def test_a_file_that_is_gone_or_cannot_be_read(leader: Leader) -> None:
 def test_a_snapshot_that_is_pruned_while_it_is_listed_is_passed_over(
     leader: Leader, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """The keeper prunes in its own thread. The leader ended by that."""
+    """Maintenance prunes in its own thread, which once crashed the leader."""
     newest, *older = leader.files.manifests(1)
     assert older
     listed = snapshots.paths(str(leader.data.path / "snapshots"))
