@@ -47,7 +47,7 @@ def new_log(tmp_path: Path) -> Iterator[Callable[[], Log]]:
         log.close()
 
 
-class Three:
+class InMemoryCluster:
     """A cluster without wires: each turn hands the messages of the turn before to whom they are for."""
 
     def __init__(self, new_log: Callable[[], Log]) -> None:
@@ -106,12 +106,12 @@ def log_accesses(logs: list[Log], batches: int) -> None:
 
 
 def test_entries_through_three_cores(benchmark: BenchmarkFixture, new_log: Callable[[], Log]) -> None:
-    three = Three(new_log)
-    before, sent = three.rafts[1].commit_index, three.messages
+    cluster = InMemoryCluster(new_log)
+    before, sent = cluster.rafts[1].commit_index, cluster.messages
     rounds = 5
-    benchmark.pedantic(three.run, args=(BATCHES,), rounds=rounds, warmup_rounds=1)
+    benchmark.pedantic(cluster.run, args=(BATCHES,), rounds=rounds, warmup_rounds=1)
     entries = BATCH * BATCHES
-    for raft in three.rafts.values():
+    for raft in cluster.rafts.values():
         assert raft.commit_index == before + entries * (rounds + 1), "all of it is committed, everywhere"
 
     logs = [new_log() for _ in range(3)]
@@ -128,5 +128,5 @@ def test_entries_through_three_cores(benchmark: BenchmarkFixture, new_log: Calla
         reference="the log accesses alone",
         ratio=min(seconds) / best,
         aim="200,000",
-        messages_per_batch=(three.messages - sent) / (BATCHES * (rounds + 1)),
+        messages_per_batch=(cluster.messages - sent) / (BATCHES * (rounds + 1)),
     )

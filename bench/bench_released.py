@@ -19,8 +19,8 @@ import pytest
 from websockets.sync.client import connect
 
 from bench import wrk
+from bench.alternating import Load, compare_loads
 from bench.bench_rest import POST, cpu_s
-from bench.turns import Load, by_turns
 from tests import released
 from tests.faults.cluster import Cluster, wait_for
 
@@ -80,7 +80,7 @@ def test_beside_the_released_program(benchmark: Any, name: str) -> None:
             cluster.start()
             for n in range(50):
                 cluster[1].must_post("page", f"message {n} of a page that has some text in it")
-        by_turns(
+        compare_loads(
             benchmark,
             Load(lambda: load(ours), lambda: cpu_s(ours)),
             Load(lambda: load(theirs), lambda: cpu_s(theirs)),

@@ -16,8 +16,8 @@ import httpx2
 import pytest
 
 from bench import wrk
+from bench.alternating import Load, compare_loads
 from bench.starlette_route import StarletteRoute
-from bench.turns import Load, by_turns
 from tests.faults.cluster import Cluster, Node
 
 CONNECTIONS = 64
@@ -115,7 +115,7 @@ def test_posts_on_one_node(one: Cluster, measure: Measure) -> None:
 
 def test_posts_with_a_token(one: Cluster, benchmark: Any) -> None:
     header = bearer(one[1])
-    by_turns(
+    compare_loads(
         benchmark,
         Load(lambda: post([one[1].url], header), lambda: cpu_s(one)),
         Load(lambda: post([one[1].url]), lambda: cpu_s(one)),
@@ -130,7 +130,7 @@ def test_posts_with_auth_off(one: Cluster, benchmark: Any) -> None:
     """Nobody's name is guarded there; by default those of accounts are, which a post has to pay for as well."""
     with Cluster(1, "--auth", "open") as off:
         off.start()
-        by_turns(
+        compare_loads(
             benchmark,
             Load(lambda: post([one[1].url]), lambda: cpu_s(one)),
             Load(lambda: post([off[1].url]), lambda: cpu_s(off)),
@@ -150,7 +150,7 @@ def test_pages_with_a_token(one: Cluster, benchmark: Any, consistency: str) -> N
         path = f"/rooms/bench?limit=50&consistency={consistency}"
         return wrk.run([one[1].url], seconds=SECONDS, connections=CONNECTIONS, path=path, headers=headers)
 
-    by_turns(
+    compare_loads(
         benchmark,
         Load(lambda: read(header), lambda: cpu_s(one)),
         Load(read, lambda: cpu_s(one)),
@@ -195,7 +195,7 @@ def test_page_of_50_messages(one: Cluster, benchmark: Any, consistency: str) -> 
         return wrk.run([url], seconds=SECONDS, connections=CONNECTIONS, path=path)
 
     with StarletteRoute(page) as route:
-        by_turns(
+        compare_loads(
             benchmark,
             Load(lambda: read(node.url, f"/rooms/page?limit=50&consistency={consistency}"), lambda: cpu_s(one)),
             Load(lambda: read(route.url, "/"), route.cpu_s),
@@ -251,7 +251,7 @@ def test_linearizable_reads_on_three_nodes(three: Cluster, benchmark: Any, conne
         return wrk.run(urls, seconds=1, connections=connections, path=path)
 
     with posts_under_way(three) if posts else contextlib.nullcontext():
-        by_turns(
+        compare_loads(
             benchmark,
             Load(lambda: read("linearizable"), lambda: cpu_s(three)),
             Load(lambda: read("local"), lambda: cpu_s(three)),

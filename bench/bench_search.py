@@ -48,7 +48,7 @@ threading.Thread.start = lambda thread: None if thread.name == "indexer" else st
 
 
 @dataclass
-class Grown:
+class IndexedNode:
     """A running node that has indexed its history while it served."""
 
     node: Node
@@ -113,7 +113,7 @@ def no_indexer(tmp_path_factory: pytest.TempPathFactory) -> list[str]:
 
 
 @pytest.fixture(scope="module")
-def grown(corpus: Corpus, no_indexer: list[str]) -> Iterator[Grown]:
+def grown(corpus: Corpus, no_indexer: list[str]) -> Iterator[IndexedNode]:
     random, samples = Random(2), []
     rooms = [history.room_name(number).encode() for number in range(ROOMS)]
 
@@ -138,7 +138,7 @@ def grown(corpus: Corpus, no_indexer: list[str]) -> Iterator[Grown]:
         with ThreadPoolExecutor() as pool:
             indexed, fts5 = pool.submit(watch_indexing, node), fts5_of(node)
         cpu_s, peak_bytes = indexed.result()
-        yield Grown(node, corpus, samples, cpu_s - bare_s, bare_start_s, bare_memory, peak_bytes, fts5)
+        yield IndexedNode(node, corpus, samples, cpu_s - bare_s, bare_start_s, bare_memory, peak_bytes, fts5)
 
 
 def watch_indexing(node: Node) -> tuple[float, int]:
@@ -155,7 +155,7 @@ def watch_indexing(node: Node) -> tuple[float, int]:
 
 
 @pytest.fixture
-def fts5(grown: Grown) -> Fts5:
+def fts5(grown: IndexedNode) -> Fts5:
     return grown.fts5
 
 
@@ -196,18 +196,18 @@ def tell(benchmark: Any, name: str, figure: float, unit: str, beside: str, other
     )
 
 
-def test_size(benchmark: Any, grown: Grown, fts5: Fts5) -> None:
+def test_size(benchmark: Any, grown: IndexedNode, fts5: Fts5) -> None:
     size = sum(path.stat().st_size for path in grown.node.data_dir.glob(f"log/*{_log.TERMS_SUFFIX}"))
     name = f"index of {MESSAGES:,} messages, {grown.corpus.different_words:,} words"
     tell(benchmark, name, size / fts5.text_bytes, "× the text", "FTS5", fts5.size_bytes / fts5.text_bytes, "<= 0.5")
 
 
-def test_building(benchmark: Any, grown: Grown, fts5: Fts5) -> None:
+def test_building(benchmark: Any, grown: IndexedNode, fts5: Fts5) -> None:
     text_mb = fts5.text_bytes / 1e6
     tell(benchmark, "indexing", text_mb / grown.build_s, "MB/CPU-s", "FTS5", text_mb / fts5.build_s, ">= 1 ×")
 
 
-def queries(grown: Grown, kind: str) -> list[str]:
+def queries(grown: IndexedNode, kind: str) -> list[str]:
     random = Random(3)
     words = {language: list(filter(str.isalpha, found)) for language, found in grown.corpus.words.items()}
     sentences = [text.split() for text in grown.samples if " " in text and text.replace(" ", "").isalpha()]
@@ -225,7 +225,7 @@ def queries(grown: Grown, kind: str) -> list[str]:
 @pytest.mark.parametrize(
     "kind", ["a rare word", "an absent word", "two common words", "a phrase", "a name", "a CJK word"]
 )
-def test_query(benchmark: Any, grown: Grown, fts5: Fts5, kind: str) -> None:
+def test_query(benchmark: Any, grown: IndexedNode, fts5: Fts5, kind: str) -> None:
     ours, theirs, same = [], [], 0
     with httpx2.Client(base_url=grown.node.url, timeout=30) as client:
         for query in queries(grown, kind):
@@ -242,7 +242,7 @@ def test_query(benchmark: Any, grown: Grown, fts5: Fts5, kind: str) -> None:
     tell(benchmark, name, statistics.median(ours), "ms", beside, statistics.median(theirs), "< 50 (< 250)")
 
 
-def test_odd_queries(benchmark: Any, grown: Grown) -> None:
+def test_odd_queries(benchmark: Any, grown: IndexedNode) -> None:
     stars = " ".join(f"{letter}*" for letter in "abcdefghijklmnopqrstuvwxyz")
     with httpx2.Client(base_url=grown.node.url, timeout=30) as client:
         odd = ["x" * 10_000, "word " * 1000, "*" * 1000, '"' * 1000, '"*" ' * 30, stars]
@@ -251,7 +251,7 @@ def test_odd_queries(benchmark: Any, grown: Grown) -> None:
 
 
 @pytest.mark.parametrize("process", ["raft", "worker"])
-def test_memory(benchmark: Any, grown: Grown, process: str) -> None:
+def test_memory(benchmark: Any, grown: IndexedNode, process: str) -> None:
     """Of the Raft process while it indexed, and of the worker after the searches."""
     used = grown.raft_peak_bytes if process == "raft" else own_memory_bytes(grown.node)[process]
     tell(
@@ -259,7 +259,7 @@ def test_memory(benchmark: Any, grown: Grown, process: str) -> None:
     )
 
 
-def test_start(benchmark: Any, grown: Grown) -> None:
+def test_start(benchmark: Any, grown: IndexedNode) -> None:
     tell(benchmark, "start", restart_s(grown.node), "s", "no index", grown.bare_start_s, "1 ×")
 
 

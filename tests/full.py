@@ -51,7 +51,7 @@ FULL = {
     ),
     "talk": Full(
         "ten people reply, react, pin and read for ten minutes, with a kill every ten seconds; then all agree",
-        ("tests/faults/test_random_conversations.py", "tests/sim/test_talker.py"),
+        ("tests/faults/test_random_conversations.py", "tests/sim/test_conversation.py"),
         {"TALK_SECONDS": 600, "TALK_SEEDS": 100},
     ),
     "files": Full(

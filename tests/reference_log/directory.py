@@ -223,13 +223,13 @@ class Directory:
         self._sequence = sequence
         self.live = [*live, SegmentFile(path, header, spare.file, reserved=True)]
 
-    def no_return(self) -> _NoReturn:
+    def no_return(self) -> _WriteGuard:
         """What fails in here leaves it open what is on disk: the log refuses to be written to from then on.
 
         One at a time: the kernel tells of a failed write once for each open file. Of two syncs of a file, in two
         threads, the second would succeed, and a segment with a hole would be sealed.
         """
-        return _NoReturn(self)
+        return _WriteGuard(self)
 
     # Replacing
 
@@ -348,7 +348,7 @@ def _live_chain(files: list[SegmentFile]) -> list[SegmentFile]:
     return live
 
 
-class _NoReturn:
+class _WriteGuard:
     """A class, as generators for context managers cost a simulated write more than the write does."""
 
     __slots__ = ("_directory",)

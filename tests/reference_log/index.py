@@ -30,7 +30,7 @@ _TABLE_AT: Final = _HEADER.size + _CHECKSUM.size
 _POSTING_BYTES: Final = 8
 
 
-class Rotten(Exception):
+class CorruptIndex(Exception):
     """An index is not what was written."""
 
 
@@ -63,7 +63,7 @@ class Postings(Protocol):
         """Of all rooms."""
 
     def find(self, key: bytes) -> Posts | None:
-        """Raises Rotten."""
+        """Raises CorruptIndex."""
 
 
 def records_of(segment: SegmentFile, offset: int, index: int, last_index: int) -> Iterator[tuple[int, bytes, Header]]:
@@ -87,8 +87,8 @@ def records_of(segment: SegmentFile, offset: int, index: int, last_index: int) -
         offset += len(data)
 
 
-class Notes:
-    """Notes of one segment from its beginning up to `next_index`, in memory."""
+class MemoryPostings:
+    """MemoryPostings of one segment from its beginning up to `next_index`, in memory."""
 
     def __init__(self, segment: SegmentFile) -> None:
         self._segment = segment
@@ -128,35 +128,35 @@ class Index:
     """An index file. `find` reads and checks the postings of one room."""
 
     def __init__(self, file: File, segment: SegmentFile, last_index: int) -> None:
-        """Raises Rotten unless header and tables are sound, and of that segment sealed at that entry."""
+        """Raises CorruptIndex unless header and tables are sound, and of that segment sealed at that entry."""
         self._file = file
         self._segment = segment
         self._last_index = last_index
         raw = file.read(0, _TABLE_AT)
         if len(raw) < _TABLE_AT:
-            raise Rotten("the file is shorter than its header")
+            raise CorruptIndex("the file is shorter than its header")
         version, magic, segment_id, base_index, its_last_index, size_bytes, rooms, steps, _ = _HEADER.unpack_from(raw)
         if (version, magic) != (INDEX_VERSION, INDEX_MAGIC):
-            raise Rotten("not an index of this version")
+            raise CorruptIndex("not an index of this version")
         if (segment_id, base_index, its_last_index) != (segment.header.segment_id, segment.base_index, last_index):
-            raise Rotten("it belongs to another segment")
+            raise CorruptIndex("it belongs to another segment")
         keys_at = _TABLE_AT + rooms * _ROOM.size
         if size_bytes != file.size or keys_at > size_bytes:
-            raise Rotten("the file is not as long as its header says")
+            raise CorruptIndex("the file is not as long as its header says")
         table = list(_ROOM.iter_unpack(file.read(_TABLE_AT, keys_at - _TABLE_AT)))
         keys_end = table[-1][6] + table[-1][7] if table else keys_at
         steps_end = _aligned(keys_end) + 4 * steps
         if keys_end < keys_at or steps_end > size_bytes:
-            raise Rotten("the tables are cut off")
+            raise CorruptIndex("the tables are cut off")
         data = file.read(0, steps_end)
         (checksum,) = _CHECKSUM.unpack_from(raw, _HEADER.size)
         if xxh3_64_intdigest(data[: _HEADER.size] + data[_TABLE_AT:]) != checksum:
-            raise Rotten("the checksum does not match")
+            raise CorruptIndex("the checksum does not match")
         self._tables_end = _aligned(steps_end)
         self._rooms: dict[bytes, tuple[int, ...]] = {}
         for room in table:
             if not keys_at <= room[6] <= room[6] + room[7] <= keys_end:
-                raise Rotten("a key is not among the keys")
+                raise CorruptIndex("a key is not among the keys")
             self._rooms[data[room[6] : room[6] + room[7]]] = room
         self._found: dict[bytes, Posts] = {}
 
@@ -174,29 +174,29 @@ class Index:
         self, offset: int, checksum: int, first_time_ms: int, last_time_ms: int, size_bytes: int, count: int, *_: int
     ) -> Posts:
         if not count or offset % 8 or not self._tables_end <= offset <= self._file.size - count * _POSTING_BYTES:
-            raise Rotten("postings lie outside of the file")
+            raise CorruptIndex("postings lie outside of the file")
         data = self._file.read(offset, count * _POSTING_BYTES)
         if xxh3_64_intdigest(data) != checksum:
-            raise Rotten("the checksum of the postings does not match")
+            raise CorruptIndex("the checksum of the postings does not match")
         posts = Posts(first_time_ms)
         posts.last_time_ms, posts.bytes = last_time_ms, size_bytes
         posts.postings = [(self._segment.base_index + i, at * 8) for i, at in struct.iter_unpack("<II", data)]
         if any(left >= right for left, right in zip(posts.postings, posts.postings[1:], strict=False)):
-            raise Rotten("the postings do not ascend")
+            raise CorruptIndex("the postings do not ascend")
         if posts.postings[-1][0] > self._last_index:
-            raise Rotten("a post lies beyond the segment")
+            raise CorruptIndex("a post lies beyond the segment")
         return posts
 
 
 def open_index(disk: Disk, segment: SegmentFile, last_index: int) -> Index:
-    """The index of a segment that is sealed at that entry. Raises Rotten if it cannot be used, or is not there."""
+    """The index of a segment that is sealed at that entry. Raises CorruptIndex if it cannot be used, or is not there."""
     try:
         return Index(disk.open(index_path(segment.path), False), segment, last_index)
     except OSError as error:
-        raise Rotten(str(error)) from error
+        raise CorruptIndex(str(error)) from error
 
 
-def encode(notes: Notes, segment: SegmentFile, last_index: int) -> bytes:
+def encode(notes: MemoryPostings, segment: SegmentFile, last_index: int) -> bytes:
     """The index file of a segment that was noted to its end."""
     rooms = sorted(notes.rooms.items())
     keys_at = _TABLE_AT + len(rooms) * _ROOM.size
@@ -233,7 +233,7 @@ def write_index(segment: SegmentOnDisk, *, disk: Disk | None = None) -> int:
     file = SegmentFile.open_path(disk, segment.path)
     if file.header.segment_id != segment.segment_id:
         raise CorruptLog(segment.path, 0, "it is another segment")
-    notes = Notes(file)
+    notes = MemoryPostings(file)
     notes.read(segment.last_index)
     data = encode(notes, file, segment.last_index)
     path = index_path(segment.path)
@@ -256,7 +256,7 @@ def has_index(segment: SegmentOnDisk, *, disk: Disk | None = None) -> bool:
     disk = disk if disk is not None else OsDisk()
     try:
         open_index(disk, SegmentFile.open_path(disk, segment.path), segment.last_index)
-    except (OSError, LogError, Rotten):
+    except (OSError, LogError, CorruptIndex):
         return False
     return True
 

@@ -11,7 +11,7 @@ import contextlib
 
 from tests.reference_log.disk import Disk
 from tests.reference_log.header import segment_path
-from tests.reference_log.index import Index, Notes, Postings, Posts, Rotten, open_index, records_of
+from tests.reference_log.index import CorruptIndex, Index, MemoryPostings, Postings, Posts, open_index, records_of
 from tests.reference_log.records import INDEX_MAX, Header
 from tests.reference_log.segment import SegmentFile
 
@@ -29,7 +29,7 @@ class Part:
         self.last_index = _UNBOUNDED
         """The last entry that may lie here."""
         self.index: Index | None = None
-        self.notes: Notes | None = None
+        self.notes: MemoryPostings | None = None
         self.bad_index = False
         """One that we were told of cannot be believed."""
         self._disk = disk
@@ -62,7 +62,7 @@ class Part:
         self.index, self.bad_index = None, False
         try:
             self.index = open_index(self._disk, self.file(), self.last_index)
-        except (Rotten, FileNotFoundError):
+        except (CorruptIndex, FileNotFoundError):
             self.distrust()
             return False
         self.notes = None
@@ -76,7 +76,7 @@ class Part:
         if self.index is not None:
             return self.index
         if self.notes is None:
-            self.notes = Notes(self.file())
+            self.notes = MemoryPostings(self.file())
         self.notes.read(last_index)
         return self.notes
 
@@ -85,7 +85,7 @@ class Part:
         if self.notes is None:
             if first_index > self.base_index:
                 return
-            self.notes = Notes(self.file())
+            self.notes = MemoryPostings(self.file())
         if first_index <= self.notes.next_index <= last_index:
             self.notes.read(last_index)
 
@@ -93,7 +93,7 @@ class Part:
         """Where the posts of a room lie, at least those up to that entry."""
         try:
             return self.postings(last_index).find(key)
-        except Rotten:
+        except CorruptIndex:
             self.distrust()
             return self.postings(last_index).find(key)
 

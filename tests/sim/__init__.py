@@ -9,7 +9,7 @@
     node         one node: the production driver and core, restarted through the real recovery
     maintenance  the production code for chat state, snapshots, indexes, compaction, retention
     install      a snapshot on its way from one node to another, file by file
-    desk         where a node's clients are answered
+    worker         where a node's clients are answered
     view         the log as digests, so that one comparison tells of a whole history
     faults/      one nemesis per file; a new kind of fault is a new file there and a line in `run`
     client       what all clients do alike

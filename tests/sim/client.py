@@ -10,8 +10,8 @@ from random import Random
 from typing import TYPE_CHECKING
 
 from . import trace as t
-from .desk import Post, Reading, Request
 from .scheduler import MS
+from .worker import Post, Reading, Request
 
 if TYPE_CHECKING:
     from .simulation import Simulation

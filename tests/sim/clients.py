@@ -15,8 +15,8 @@ from raftchat.chat.policy import Policy
 from tests.reference_log.log import KIND_POST, pack
 
 from .client import Client
-from .desk import Post, Reading, Request
 from .scheduler import MS
+from .worker import Post, Reading, Request
 
 if TYPE_CHECKING:
     from .simulation import Simulation

@@ -35,7 +35,7 @@ class SimFile:
         self.claimed: bytes | None = None
         """Contents when the flush under way was begun, if they were not durable."""
         self.found: dict[int, Any] = {}
-        """What some reader found at an offset, which begins with the bytes there (`memo.py`)."""
+        """What some reader found at an offset, which begins with the bytes there (`record_cache.py`)."""
         self.found_end = 0
 
     def remember(self, offset: int, found: Any) -> None:

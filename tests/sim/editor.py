@@ -14,7 +14,7 @@ from tests.reference_log.log import pack
 
 from .client import Client
 from .clients import FILLER
-from .desk import Post
+from .worker import Post
 
 if TYPE_CHECKING:
     from .simulation import Simulation
@@ -84,7 +84,7 @@ class Editor(Client):
 
     def _by(self) -> int:
         """Some account, if there is any: here nobody asks whose the message is."""
-        accounts = self._simulation.owner.accounts
+        accounts = self._simulation.account_client.accounts
         return accounts[self._changes % len(accounts)] if accounts else 1
 
     def _try(self, changes: list[Post]) -> None:

@@ -97,7 +97,7 @@ class SimMaintenance:
         self._round_after(self._plan.config.store_interval_ms * MS)
 
     def hurry(self) -> None:
-        """The desk waits for this state. A real worker has its own, and does not wait for maintenance."""
+        """The simulated worker waits for this state. A real worker has its own, and does not wait for maintenance."""
         self._round_after(min(self._plan.config.store_interval_ms, self._plan.config.heartbeat_interval_ms) * MS)
 
     def _round_after(self, delay_us: int) -> None:
@@ -129,7 +129,7 @@ class SimMaintenance:
         """Raises PowerLoss."""
         self._seal_early()
         self.production.round()
-        self._node.desk.applied(self.state)
+        self._node.worker.applied(self.state)
         for see in self._see.kept:
             see(self._node)
 

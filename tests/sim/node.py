@@ -22,7 +22,6 @@ from raftchat.raft.messages import AppendEntries, AppendReply, InstallSnapshot
 from tests.reference_log.log import KIND_MEMBERSHIP, KIND_NOOP, pack
 
 from . import trace as t
-from .desk import Desk, Reading, Request
 from .disk import PowerLoss
 from .install import Receiver
 from .maintenance import SimMaintenance
@@ -30,6 +29,7 @@ from .plan import stream
 from .scheduler import MS, NodeClock
 from .storage import Storage
 from .view import View
+from .worker import Reading, Request, SimWorker
 
 if TYPE_CHECKING:
     from .simulation import Simulation
@@ -39,7 +39,7 @@ FREQUENT = frozenset({AppendEntries, AppendReply})
 
 
 class SimNode:
-    """It is the driver's `Network`; `storage` is its `Disk`, `desk` its `Clients` and only `Client`."""
+    """It is the driver's `Network`; `storage` is its `Disk`, `worker` its `Clients` and only `Client`."""
 
     def __init__(self, simulation: Simulation, node_id: int, clock: NodeClock) -> None:
         self.id = node_id
@@ -57,7 +57,7 @@ class SimNode:
         self._trace = simulation.trace
         self.raft: Raft
         self.driver: Driver
-        self.desk: Desk
+        self.worker: SimWorker
 
     # Start and end
 
@@ -117,7 +117,7 @@ class SimNode:
         self.maintenance = SimMaintenance(self, self._simulation)
         self._attempts = 0
         self._catch_up: CatchUp = CatchUp(self._fetch, self.raft.needs_snapshot, self._begin_anew)
-        self.desk = Desk(self, self._simulation)
+        self.worker = SimWorker(self, self._simulation)
         self.driver = Driver(
             plan.config,
             self.id,
@@ -126,7 +126,7 @@ class SimNode:
             storage,
             self,
             self._catch_up,
-            self.desk,
+            self.worker,
             _log.check_unstamped,
             request=stream(plan.seed, f"requests/{self.id}/{self.life}").getrandbits(62),
             keys=self.keys,
@@ -205,10 +205,10 @@ class SimNode:
         if not self.up:
             return False
         if isinstance(asked, Request):
-            self.desk.propose(asked)
+            self.worker.propose(asked)
         else:
-            self.desk.readings[asked.number] = asked
-            if not self.driver.read(self.desk, asked.number, None if self.paused else self.clock.monotonic_ms()):
+            self.worker.readings[asked.number] = asked
+            if not self.driver.read(self.worker, asked.number, None if self.paused else self.clock.monotonic_ms()):
                 return True
         self.wake()
         return True
@@ -216,7 +216,7 @@ class SimNode:
     def change(self, number: int, change: Change) -> None:
         """Somebody wants the members changed."""
         if self.up:
-            self.driver.change(self.desk, number, change)
+            self.driver.change(self.worker, number, change)
             self.wake()
 
     def hand_over(self, to: int) -> bool:

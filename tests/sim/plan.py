@@ -62,7 +62,7 @@ class Plan:
     deleted_share: float
     """Of these changes that are deletions."""
     marks: bool
-    """The owner's accounts also change their own rooms."""
+    """The accounts of `AccountClient` also change their own rooms."""
     owner_us: int
     """Mean pause of who has accounts and makes rooms private; 0: nobody does."""
     seal_entries: int

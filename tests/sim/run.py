@@ -24,7 +24,7 @@ from .checkers.promises import Promises
 from .checkers.state_machine_safety import StateMachineSafety
 from .coverage import Coverage
 from .faults import Fault
-from .faults.ambush import Ambush
+from .faults.ambush import TargetedPowerLoss
 from .faults.amnesia import Amnesia
 from .faults.clocks import Clocks
 from .faults.crash import Crash
@@ -36,13 +36,13 @@ from .faults.members import Members
 from .faults.noise import Noise
 from .faults.partition import Partition
 from .faults.pause import Pause
-from .faults.relay import Relay
+from .faults.relay import LeaderChurn
 from .faults.rivals import Rivals
 from .faults.scarce_disk import ScarceDisk
 from .faults.slow_disk import SlowDisk
-from .faults.stray import Stray
+from .faults.stray import DivergedLeader
 from .faults.transfer import Transfer
-from .memo import remembered_checks
+from .record_cache import remembered_checks
 from .simulation import Result, Simulation
 
 OUTSIDE: tuple[type[Checker], ...] = (
@@ -70,14 +70,14 @@ FAULTS: tuple[type[Fault], ...] = (
     FullDisk,
     Clocks,
     Transfer,
-    Ambush,
-    Relay,
+    TargetedPowerLoss,
+    LeaderChurn,
     Rivals,
     LateVotes,
     Members,
     LostDisk,
     Amnesia,
-    Stray,
+    DivergedLeader,
     ScarceDisk,
 )
 

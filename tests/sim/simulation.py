@@ -12,13 +12,13 @@ from typing import TYPE_CHECKING
 from raftchat.raft import Membership, Role
 
 from . import plan as p
+from .account_client import AccountClient
 from .checkers import Observers, Violation
 from .clients import Clients
 from .editor import Editor
-from .marker import Marker
 from .network import Network
 from .node import SimNode
-from .owner import Owner
+from .room_client import RoomClient
 from .scheduler import MS, NodeClock, Scheduler
 from .searcher import Searcher
 from .trace import Trace
@@ -70,8 +70,8 @@ class Simulation:
         self.network.on_broken(self._connection_broke)
         self.clients = Clients(self, p.stream(seed, "clients"))
         self.editor = Editor(self, p.stream(seed, "editor"))
-        self.owner = Owner(self, p.stream(seed, "owner"))
-        self.marker = Marker(self, p.stream(seed, "marker"))
+        self.account_client = AccountClient(self, p.stream(seed, "owner"))
+        self.room_client = RoomClient(self, p.stream(seed, "marker"))
         self.searcher = Searcher(self, p.stream(seed, "searcher"))
         self.checkers: list[Checker] = []
         self.faults: list[Fault] = []
@@ -154,7 +154,7 @@ class Simulation:
         for fault in self.faults:
             self.say(f"fault: {fault}")
             scheduler.after(0, fault.start)
-        for client in (self.clients, self.editor, self.owner, self.marker, self.searcher):
+        for client in (self.clients, self.editor, self.account_client, self.room_client, self.searcher):
             client.start()
         scheduler.run_until(plan.heal_us)
         self._heal()
@@ -222,7 +222,9 @@ class Simulation:
                 raise Violation("liveness", f"read on node {reading.node_id}: {reading.outcome or 'pending'}")
         pending = [post.number for post in (*self.clients.posts, *self.clients.repeats) if not post.outcome]
         pending += [
-            asked.number for asked in (*self.editor.tries, *self.owner.tries, *self.marker.tries) if not asked.outcome
+            asked.number
+            for asked in (*self.editor.tries, *self.account_client.tries, *self.room_client.tries)
+            if not asked.outcome
         ]
         if pending:
             raise Violation("liveness", f"posts or commands {pending} are still undecided")

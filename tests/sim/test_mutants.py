@@ -13,7 +13,7 @@ from raftchat.raft import quorum
 
 from .__main__ import main
 from .checkers import Checker
-from .mutants import Edit, Mutant, SeamMoved
+from .mutants import Edit, Mutant, StaleMutant
 from .mutants.planted import MUTANTS
 from .mutants.table import RARE, print_table
 from .run import CHECKERS, OUTSIDE, run_seed
@@ -98,7 +98,7 @@ def test_a_mutant_whose_place_has_changed_is_an_error() -> None:
         Edit("raftchat.raft.quorum:majority", "voters // 3 + 1", "1"),
         Edit("raftchat.raft.quorum:minority", "voters // 2 + 1", "1"),
     ):
-        with pytest.raises(SeamMoved), Mutant("moved", (edit,)).planted():
+        with pytest.raises(StaleMutant), Mutant("moved", (edit,)).planted():
             pass
 
 

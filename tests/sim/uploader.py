@@ -22,12 +22,12 @@ from raftchat.node.files.majority import Majority
 from tests.reference_log.log import pack
 
 from .checkers import Violation
-from .desk import Post, Request
 from .faults import Fault
 from .faults.lost_disk import lose, may_lose
 from .node import SimNode
 from .scheduler import MS, SECOND
 from .simulation import Simulation
+from .worker import Post, Request
 
 TICK_US = 250 * MS
 DAY_MS = 3_000

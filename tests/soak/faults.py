@@ -28,7 +28,7 @@ SETTLED_S = 60.0
 LOOK_S = 0.05
 
 
-class NoProof(Exception):
+class NoEffect(Exception):
     """Nothing came of a fault: it does not count."""
 
 
@@ -86,7 +86,7 @@ class Faults:
         }
 
     async def happen(self, name: str) -> None:
-        """Break something, heal it, wait until all nodes serve. Raises NoProof; AssertionError if it stays broken."""
+        """Break something, heal it, wait until all nodes serve. Raises NoEffect; AssertionError if it stays broken."""
         await self._kinds[name]()
         for node in self._cluster:
             await until(f"node {node.id} whole after: {name}", lambda node=node: whole(node), SETTLED_S)
@@ -132,7 +132,7 @@ class Faults:
                 process.send_signal(signal.SIGSTOP)
             await asyncio.sleep(self._random.uniform(0.5, 4))
             if any(process.status() != psutil.STATUS_STOPPED for process in stopped):
-                raise NoProof("it did not stand still")
+                raise NoEffect("it did not stand still")
         finally:
             for process in reversed(stopped):
                 process.send_signal(signal.SIGCONT)
@@ -142,7 +142,7 @@ class Faults:
         async with httpx2.AsyncClient(timeout=20, verify=NO_TLS) as client:
             answer = await client.post(f"{self._any().url}/raft/transfer")
         if answer.status_code >= 300:
-            raise NoProof(answer.text)
+            raise NoEffect(answer.text)
         await until("another leader", lambda: self._cluster.leader() is not before, 60)
 
     # Disks
@@ -170,7 +170,7 @@ class Faults:
                 await until("room was asked for", lambda: "ENOSPC" in trace.read_text(), 60)
             await asyncio.sleep(2)
             if "ENOSPC" not in trace.read_text():
-                raise NoProof("no room was asked for")
+                raise NoEffect("no room was asked for")
 
     @contextlib.contextmanager
     def _refused(self, node: Node, what: str) -> Iterator[Path]:
@@ -185,7 +185,7 @@ class Faults:
             said = tracer.stderr.readline().decode()
             try:
                 if "attached" not in said:
-                    raise NoProof(said)
+                    raise NoEffect(said)
                 yield trace
             finally:
                 if tracer.poll() is None:
@@ -217,7 +217,7 @@ class Faults:
             await asyncio.to_thread(cut)
             await asyncio.sleep(self._random.uniform(1, 6))
             if any(self._cluster.lost_packets(node) <= lost for node, lost in zip(senders, before, strict=True)):
-                raise NoProof("nothing was lost on the way")
+                raise NoEffect("nothing was lost on the way")
         finally:
             await asyncio.to_thread(self._cluster.heal)
 

@@ -11,7 +11,7 @@ from random import Random
 from tests.faults.checker import check
 from tests.faults.load import Load
 from tests.faults.namespaces import NetworkCluster
-from tests.soak.faults import Faults, NoProof
+from tests.soak.faults import Faults, NoEffect
 from tests.soak.meters import Meters
 from tests.soak.report import Fault, Run
 
@@ -82,7 +82,7 @@ async def one(name: str, faults: Faults, load: Load, run: Run) -> None:
     try:
         await faults.happen(name)
         await load.acknowledges(20)
-    except NoProof:
+    except NoEffect:
         run.without_proof[name] += 1
     ended = time.monotonic()
     acknowledged = sorted(post.ended for post in load.history.posts[posts:] if post.id)

@@ -11,9 +11,9 @@ from typing import TYPE_CHECKING, Any, NoReturn
 if TYPE_CHECKING:
     from raftchat.raft.messages import HardState, PeerMessage
 
-    from ..desk import Post, Reading
     from ..node import SimNode
     from ..simulation import Simulation
+    from ..worker import Post, Reading
 
 
 class Violation(Exception):

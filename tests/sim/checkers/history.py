@@ -30,7 +30,7 @@ class Histories(Checker):
     def history(self, node: SimNode) -> list[Entry]:
         log = node.storage.log
         earlier = self.simulation.committed.entries[1 : log.first_index]
-        return [*(entry for entry in earlier if entry), *log.entries(log.first_index, node.desk.applied_index)]
+        return [*(entry for entry in earlier if entry), *log.entries(log.first_index, node.worker.applied_index)]
 
     def _room_went(self, key: bytes, after: int, before: int) -> bool:
         """Whether a person ended the room between two entries."""

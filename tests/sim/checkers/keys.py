@@ -11,9 +11,9 @@ from raftchat.chat.commands import KIND_DELETE, KIND_REMOVE_ROOM, KIND_TRIM, par
 from raftchat.chat.keys import KEY_SIZE_BYTES, META_SIZE_BYTES, digest_of, key_after
 from tests.reference_log.log import Entry
 
-from ..desk import Post
 from ..node import SimNode
 from ..simulation import Simulation
+from ..worker import Post
 from . import Checker
 
 

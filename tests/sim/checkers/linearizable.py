@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from ..desk import Post, Reading
 from ..simulation import Simulation
+from ..worker import Post, Reading
 from . import Checker
 
 

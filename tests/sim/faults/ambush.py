@@ -16,7 +16,7 @@ from ..simulation import Simulation
 from . import Fault
 
 
-class Ambush(Fault):
+class TargetedPowerLoss(Fault):
     share = 0.6
 
     def __init__(self, simulation: Simulation, random: Random) -> None:
@@ -33,7 +33,7 @@ class Ambush(Fault):
         """0: as any other restart."""
 
     def start(self) -> None:
-        self.simulation.observers.add(_Lookout(self))
+        self.simulation.observers.add(_Trigger(self))
 
     def consider(self, node: SimNode, share: float) -> None:
         if share and self.simulation.faulty and self.random.random() < share:
@@ -49,8 +49,8 @@ class Ambush(Fault):
             self.simulation.restart_later(node, self.restart_us or None)
 
 
-class _Lookout(Checker):
-    def __init__(self, ambush: Ambush) -> None:
+class _Trigger(Checker):
+    def __init__(self, ambush: TargetedPowerLoss) -> None:
         super().__init__(ambush.simulation)
         self._ambush = ambush
         self._roles: dict[int, Role] = {}

@@ -49,7 +49,7 @@ class Amnesia(Fault):
 
     def start(self) -> None:
         if self.simulation.plan.wiping:
-            self.simulation.observers.add(_Lookout(self))
+            self.simulation.observers.add(_Trigger(self))
             self.again(self.every_us)
 
     def strike(self) -> None:
@@ -142,7 +142,7 @@ class Amnesia(Fault):
         self._cut = []
 
 
-class _Lookout(Checker):
+class _Trigger(Checker):
     def __init__(self, amnesia: Amnesia) -> None:
         super().__init__(amnesia.simulation)
         self._amnesia = amnesia

@@ -37,7 +37,7 @@ class LateVotes(Fault):
     def start(self) -> None:
         # Where nothing overtakes anything, an old vote comes before whatever was asked for later.
         if len(self.simulation.nodes) > 2 and not self.simulation.network.ordered:
-            self.simulation.observers.add(_Lookout(self))
+            self.simulation.observers.add(_Trigger(self))
             self.again(self.every_us)
 
     def strike(self) -> None:
@@ -98,7 +98,7 @@ class LateVotes(Fault):
             self._release(way)
 
 
-class _Lookout(Checker):
+class _Trigger(Checker):
     def __init__(self, late_votes: LateVotes) -> None:
         super().__init__(late_votes.simulation)
         self._late_votes = late_votes

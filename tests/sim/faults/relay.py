@@ -17,7 +17,7 @@ from ..simulation import Simulation
 from . import Fault
 
 
-class Relay(Fault):
+class LeaderChurn(Fault):
     share = 0.4
 
     def __init__(self, simulation: Simulation, random: Random) -> None:
@@ -39,7 +39,7 @@ class Relay(Fault):
 
     def start(self) -> None:
         if len(self.simulation.nodes) > 2:
-            self.simulation.observers.add(_Lookout(self))
+            self.simulation.observers.add(_Trigger(self))
             self.simulation.scheduler.after(self.look_us, self._due)
 
     def strike(self) -> None:
@@ -94,8 +94,8 @@ class Relay(Fault):
         self._cut = []
 
 
-class _Lookout(Checker):
-    def __init__(self, relay: Relay) -> None:
+class _Trigger(Checker):
+    def __init__(self, relay: LeaderChurn) -> None:
         super().__init__(relay.simulation)
         self._relay = relay
         self._commit_index = 0

@@ -36,7 +36,7 @@ class Rivals(Fault):
 
     def start(self) -> None:
         if len(self.simulation.nodes) > 2:
-            self.simulation.observers.add(_Lookout(self))
+            self.simulation.observers.add(_Trigger(self))
             self.again(self.every_us)
 
     def strike(self) -> None:
@@ -76,7 +76,7 @@ class Rivals(Fault):
         self._cut = []
 
 
-class _Lookout(Checker):
+class _Trigger(Checker):
     def __init__(self, rivals: Rivals) -> None:
         super().__init__(rivals.simulation)
         self._rivals = rivals

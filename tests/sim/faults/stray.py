@@ -16,7 +16,7 @@ from . import Fault
 WATCH_US = 50 * MS
 
 
-class Stray(Fault):
+class DivergedLeader(Fault):
     share = 0.3
 
     def __init__(self, simulation: Simulation, random: Random) -> None:

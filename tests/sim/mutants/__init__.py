@@ -1,7 +1,7 @@
 """Bugs planted in the code under test, each of which the checkers must find.
 
 A mutant replaces pieces of functions' source texts. A piece that is not there exactly once any more is an error
-(`SeamMoved`), so that a mutant cannot silently plant nothing. `planted.py` has the list. Knows neither what a bug does
+(`StaleMutant`), so that a mutant cannot silently plant nothing. `planted.py` has the list. Knows neither what a bug does
 nor who finds it.
 """
 
@@ -16,7 +16,7 @@ from dataclasses import dataclass
 from types import FunctionType
 
 
-class SeamMoved(Exception):
+class StaleMutant(Exception):
     """The code is not what it was when the mutant was written: bring the mutant up to date."""
 
 
@@ -50,7 +50,7 @@ def _edited(place: str, edits: list[Edit]) -> Iterator[None]:
     source = textwrap.dedent(inspect.getsource(function))
     for edit in edits:
         if source.count(edit.old) != 1:
-            raise SeamMoved(f"{place} has {edit.old!r} {source.count(edit.old)} times, not once")
+            raise StaleMutant(f"{place} has {edit.old!r} {source.count(edit.old)} times, not once")
         source = source.replace(edit.old, edit.new)
     if source.startswith("@"):
         source = source.partition("\n")[2]
@@ -71,9 +71,9 @@ def _function(place: str) -> FunctionType:
         for name in path.split("."):
             found = inspect.getattr_static(found, name)
     except AttributeError:
-        raise SeamMoved(f"{place} does not exist any more") from None
+        raise StaleMutant(f"{place} does not exist any more") from None
     if isinstance(found, property):
         found = found.fget
     if not isinstance(found, FunctionType):
-        raise SeamMoved(f"{place} is not a function any more")
+        raise StaleMutant(f"{place} is not a function any more")
     return found

@@ -236,8 +236,8 @@ _ALL = (
         (
             Edit(
                 "tests.sim.checkers.history:Histories.history",
-                "*log.entries(log.first_index, node.desk.applied_index)",
-                "*(e for e in log.entries(log.first_index, node.desk.applied_index) if e.kind < 16 or e.index % 7)",
+                "*log.entries(log.first_index, node.worker.applied_index)",
+                "*(e for e in log.entries(log.first_index, node.worker.applied_index) if e.kind < 16 or e.index % 7)",
             ),
         ),
     ),

@@ -24,14 +24,14 @@ from tests.reference_log.log import pack
 
 from .checkers import Violation
 from .checkers.chat_state import run_of
-from .desk import Post
 from .faults import Fault
 from .node import SimNode
 from .scheduler import MS
 from .simulation import Simulation
+from .worker import Post
 
 
-class Talker(Fault):
+class ConversationClient(Fault):
     share = 1.0
 
     def __init__(self, simulation: Simulation, random: Random) -> None:
@@ -42,6 +42,11 @@ class Talker(Fault):
         self._compared: dict[int, tuple[int, int]] = {}
         simulation.observers.kept.append(self._compare)
 
+    @classmethod
+    def name(cls) -> str:
+        """The name seeds this client's random stream: changing it changes every run."""
+        return "talker"
+
     def start(self) -> None:
         self.again(300 * MS)
 
@@ -50,13 +55,13 @@ class Talker(Fault):
         simulation = self.simulation
         nodes = [node for node in simulation.up() if node.maintenance.state.level >= LEVEL]
         messages = [post for post in simulation.clients.posts if post.outcome == "ok"][-6:]
-        if nodes and messages and simulation.owner.accounts:
+        if nodes and messages and simulation.account_client.accounts:
             batch = [self._about(self.random.choice(messages)) for _ in range(3)]
             simulation.clients._send(self.random.choice(nodes).id, batch)
 
     def _about(self, message: Post) -> Post:
         random, posts = self.random, self.simulation.clients.posts
-        by, on, chance = random.choice(self.simulation.owner.accounts), random.random() < 0.7, random.random()
+        by, on, chance = random.choice(self.simulation.account_client.accounts), random.random() < 0.7, random.random()
         if chance < 0.6:
             return Post(0, record=pack(*react(message.room, message.index, by, random.choice("👍🎉"), on)))
         if chance < 0.8:

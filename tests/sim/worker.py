@@ -22,7 +22,7 @@ if TYPE_CHECKING:
 
 
 @dataclass(slots=True, eq=False)
-class Asked:
+class Pending:
     """What a client waits for."""
 
     number: int
@@ -41,7 +41,7 @@ class Asked:
 
 
 @dataclass(slots=True, eq=False)
-class Post(Asked):
+class Post(Pending):
     """One try to have something committed: to post the message of that number, or to change one."""
 
     index: int = 0
@@ -68,7 +68,7 @@ class Request:
 
 
 @dataclass(slots=True, eq=False)
-class Reading(Asked):
+class Reading(Pending):
     node_id: int = 0
     at_least: int = 0
     """What it must see: set by whoever checks, when it begins."""
@@ -78,7 +78,7 @@ class Reading(Asked):
     """How far the node had applied when it answered the client."""
 
 
-class Desk:
+class SimWorker:
     """One life of one node."""
 
     def __init__(self, node: SimNode, simulation: Simulation) -> None:

@@ -10,15 +10,15 @@ import pytest
 
 from raftchat.chat.conversation.store import Conversation
 
+from .conversation_client import ConversationClient
 from .run import FAULTS, run_seed
-from .talker import Talker
 
 SEEDS = range(9, 10 * int(os.environ.get("TALK_SEEDS", "8")), 10)
 """Those that also have accounts, read marks, direct rooms and topics."""
 
 
 def test_all_nodes_show_what_the_model_does(figure: Callable[[str], None]) -> None:
-    results = [run_seed(seed, faults=(*FAULTS, Talker)) for seed in SEEDS]
+    results = [run_seed(seed, faults=(*FAULTS, ConversationClient)) for seed in SEEDS]
     assert {result.seed: result.violation for result in results if result.violation} == {}
     reached = sum((Counter(result.reached) for result in results), Counter())
     seen = {name: reached[f"talk: {name}"] for name in ("Reactions", "Pinned", "Replies")}
@@ -28,4 +28,4 @@ def test_all_nodes_show_what_the_model_does(figure: Callable[[str], None]) -> No
 
 def test_a_planted_bug_is_found(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(Conversation, "_remove", lambda *_: None)
-    assert any(run_seed(seed, faults=(*FAULTS, Talker)).checker == "talk" for seed in SEEDS)
+    assert any(run_seed(seed, faults=(*FAULTS, ConversationClient)).checker == "talk" for seed in SEEDS)

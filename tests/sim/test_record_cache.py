@@ -11,7 +11,7 @@ from tests.reference_log.log import KIND_POST, CorruptLog, Log, LogReader, pack
 from tests.reference_log.segment import SegmentFile
 
 from .disk import SimDisk, SimFile
-from .memo import remembered_checks
+from .record_cache import remembered_checks
 
 RECORD = pack(KIND_POST, b"room", b'"User":"u","Message":"m"')
 

@@ -13,13 +13,13 @@ from raftchat.chat.rooms.topics import set_topic
 from tests.reference_log.log import pack
 
 from .client import Client
-from .desk import Post
+from .worker import Post
 
 if TYPE_CHECKING:
     from .simulation import Simulation
 
 
-class Marker(Client):
+class RoomClient(Client):
     def __init__(self, simulation: Simulation, random: Random) -> None:
         super().__init__(simulation, random, simulation.plan.owner_us // 3)
         self.tries: list[Post] = []
@@ -33,13 +33,15 @@ class Marker(Client):
         simulation, random = self._simulation, self._random
         if not simulation.clients.open:
             return
-        if not simulation.owner.accounts or all(node.maintenance.state.level < LEVEL for node in simulation.up()):
+        if not simulation.account_client.accounts or all(
+            node.maintenance.state.level < LEVEL for node in simulation.up()
+        ):
             self._later(self._act)
             return
         asked = Post(len(self.tries) + 1)
         sessions = [(account, login.index) for account, login in self._logins if login.outcome == "ok"]
         if not sessions or random.random() < 0.1:
-            account = random.choice(simulation.owner.accounts)
+            account = random.choice(simulation.account_client.accounts)
             command = begin_session(account, random.randbytes(32), SessionKind.LOGIN, lifetime_ms=20_000, label="")
             self._logins.append((account, asked))
         else:
@@ -55,8 +57,8 @@ class Marker(Client):
         self._wait(batch, self._act)
 
     def _social(self) -> Command:
-        random, accounts = self._random, self._simulation.owner.accounts
-        # Also names that the owner uses, so that it tries to change a direct room's members.
+        random, accounts = self._random, self._simulation.account_client.accounts
+        # Also names that `AccountClient` uses, so that it tries to change a direct room's members.
         key = random.choice((self._room(), f"dm-{random.randrange(2)}")).encode()
         if len(accounts) > 1 and random.random() < 0.5:
             return open_direct(key, random.sample(accounts, 2))

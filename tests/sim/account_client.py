@@ -17,7 +17,7 @@ from raftchat.chat.rooms.access_commands import RoomRole
 from tests.reference_log.log import pack
 
 from .client import Client
-from .desk import Post
+from .worker import Post
 
 if TYPE_CHECKING:
     from .simulation import Simulation
@@ -29,7 +29,7 @@ _UNUSED_ROOMS = 2
 """So many rooms there are in which nobody posts: what is in use, only an administrator makes private."""
 
 
-class Owner(Client):
+class AccountClient(Client):
     """One client that acts for all accounts of a run."""
 
     def __init__(self, simulation: Simulation, random: Random) -> None:
@@ -145,13 +145,13 @@ class Owner(Client):
 
 
 _ACTS = (
-    Owner._make,
-    Owner._let_in,
-    Owner._let_go,
-    Owner._open,
-    Owner._note,
-    Owner._remove,
-    Owner._begin_session,
-    Owner._change_account,
+    AccountClient._make,
+    AccountClient._let_in,
+    AccountClient._let_go,
+    AccountClient._open,
+    AccountClient._note,
+    AccountClient._remove,
+    AccountClient._begin_session,
+    AccountClient._change_account,
 )
 _WEIGHTS = (6, 6, 3, 2, 1, 1, 2, 2)

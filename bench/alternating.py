@@ -27,7 +27,7 @@ class _Measured(NamedTuple):
     """CPU time of one request."""
 
 
-def by_turns(
+def compare_loads(
     benchmark: Any, subject: Load, reference: Load, *, rounds: int, name: str, reference_name: str, aim: str
 ) -> None:
     """Half of the pairs begin with the other one, so that neither always finds what the other left. One pair before
