@@ -1,7 +1,7 @@
-"""Two loads of wrk by turns, as the machine is not the same a minute later: medians of the pairs' ratios.
+"""Compares two wrk loads in alternating runs, because a machine's speed drifts. Reports the median ratio of the pairs.
 
-The rate also pays for the client and for whatever else runs; the CPU time of the servers' processes is told beside it.
-Knows nothing of what is asked. The figures go where `bench.report` looks for them.
+The rate also depends on the client and on other processes, so the servers' CPU time is reported too.
+Does not know the requests. Stores the figures where `bench.report` reads them.
 """
 
 from __future__ import annotations

@@ -1,8 +1,8 @@
-"""How long a fourth member takes to be ready, beside a plain copy of the same history, while posts go on.
+"""Measures how long a fourth member takes to catch up while posts continue, compared with a plain copy of the history.
 
-RAFTCHAT_BENCH_MESSAGES says how long the history is; a million of 130 bytes (200 MB) unless told otherwise. Four nodes
-share one disk here, and a node that starts and starts again on its snapshot takes about three seconds of it all: more
-than a short history does.
+RAFTCHAT_BENCH_MESSAGES sets the length of the history; the default is a million messages of 130 bytes (200 MB). The
+four nodes share one disk. Starting the node and restarting it on its snapshot takes about three seconds, which is
+longer than transferring a short history.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""How soon a message is with 500 sockets, at 100 posts a second; and what 200 that never read change."""
+"""Measures delivery latency to 500 sockets at 100 posts a second, and the effect of 200 sockets that never read."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Fan-out to 500 sockets: messages delivered a second, beside one send for each message and socket."""
+"""Measures fan-out to 500 sockets in messages a second, compared with one send for each message and socket."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ def deliveries_per_s(port: int, sockets: Callable[[], int], size_bytes: int, pub
 
 
 class OneSendEach:
-    """The same server without a hub: what a plain ASGI application does with a message."""
+    """The baseline: the same server without a hub, sending each message as a plain ASGI application would."""
 
     def __init__(self) -> None:
         self.sends: list[Send] = []

@@ -1,4 +1,4 @@
-"""One upload of 100 MB to three nodes: its speed beside three flushed copies, its memory, and its effect on posts.
+"""Measures a 100 MB upload to three nodes: speed compared with three flushed copies, memory, and effect on posts.
 
 python -m bench.bench_files
 """

@@ -1,6 +1,6 @@
-"""What a long history costs: starting, memory, pages from its end and its middle, and a policy that removes half of it.
+"""Measures the cost of a long history: start time, memory, pages from its end and middle, and removing half by policy.
 
-RAFTCHAT_BENCH_MESSAGES and RAFTCHAT_BENCH_ROOMS say how large it is; a million in a thousand unless told otherwise.
+RAFTCHAT_BENCH_MESSAGES and RAFTCHAT_BENCH_ROOMS set its size; the default is a million messages in a thousand rooms.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""What the indexes of sealed segments cost and bring: made beside a verify, pages by them beside notes in memory."""
+"""Measures segment indexes: building one compared with a verify, and reading pages compared with postings in memory."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What the log costs beside what it is made of: memory copies, hashing, fdatasync."""
+"""Measures the log compared with the operations that it is built on: memory copies, hashing and fdatasync."""
 
 from __future__ import annotations
 

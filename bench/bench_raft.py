@@ -1,7 +1,7 @@
-"""Entries through three cores in one process, in batches of 64: what Raft itself costs, without network and disk.
+"""Measures the cost of Raft without network or disk: three cores in one process replicate entries in batches of 64.
 
-Messages are handed over as objects and every write counts as done at once, so what is measured is the rules and the
-log's memory accesses. The reference is the same log accesses alone: append, slice, and append the slice twice.
+Messages are passed as objects and every write completes immediately. So only Raft's logic and the log's memory accesses
+are measured. The baseline is the same log accesses alone: append, slice, and append the slice twice.
 """
 
 from __future__ import annotations
@@ -48,7 +48,7 @@ def new_log(tmp_path: Path) -> Iterator[Callable[[], Log]]:
 
 
 class InMemoryCluster:
-    """A cluster without wires: each turn hands the messages of the turn before to whom they are for."""
+    """Three cores without a network: each turn delivers the messages of the previous turn."""
 
     def __init__(self, new_log: Callable[[], Log]) -> None:
         self.logs = {node: new_log() for node in VOTERS.voters}

@@ -1,9 +1,9 @@
-"""This program beside the released one, in alternation: posts, pages and deliveries, by rate and by CPU time.
+"""Compares this version with the released one in alternating runs: posts, pages and deliveries, by rate and CPU time.
 
     make bench-released
 
-Both run as users start them, on the same machine and in the same minute; one of them idles while the
-other is measured. The CPU time is that of all their processes.
+Both are started as users start them, on the same machine and in the same minute. One idles while the other is measured.
+The CPU time covers all their processes.
 """
 
 from __future__ import annotations

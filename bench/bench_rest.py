@@ -1,4 +1,4 @@
-"""REST under wrk with 64 connections: committed posts a second on one and on three nodes, and page reads."""
+"""Measures REST under wrk with 64 connections: committed posts a second on one and on three nodes, and page reads."""
 
 from __future__ import annotations
 

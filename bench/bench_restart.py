@@ -1,4 +1,4 @@
-"""Time from a node's command line to its first answer, with a history and without one."""
+"""Measures the time from starting a node to its first answer, with and without a history."""
 
 from __future__ import annotations
 

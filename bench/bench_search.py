@@ -1,7 +1,7 @@
-"""Search in a long history, beside SQLite's FTS5 over the same text; and what indexing costs the posts.
+"""Measures search in a long history, compared with SQLite's FTS5 on the same text, and the cost of indexing to posts.
 
-RAFTCHAT_BENCH_MESSAGES says how long the history is; a million unless told otherwise. FTS5 has one file a segment, with
-positions and without the text. It is asked in this process and returns only IDs. The node is asked over HTTP.
+RAFTCHAT_BENCH_MESSAGES sets the length of the history; the default is a million. FTS5 has one file per segment, with
+positions and without the text. It is queried in this process and returns only IDs. The node is queried over HTTP.
 """
 
 from __future__ import annotations
@@ -49,7 +49,7 @@ threading.Thread.start = lambda thread: None if thread.name == "indexer" else st
 
 @dataclass
 class IndexedNode:
-    """A running node that has indexed its history while it served."""
+    """A running node that indexed its history while serving."""
 
     node: Node
     corpus: Corpus

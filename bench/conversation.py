@@ -1,8 +1,8 @@
-"""What a million reactions and 100,000 threads cost: own memory, and the CPU time of pages and posts.
+"""Measures the cost of a million reactions and 100,000 threads: own memory, and the CPU time of pages and posts.
 
     .venv/bin/python -m bench.conversation
 
-Compares two single nodes that have the same messages. On one, every fifth has four reactions, and some a reply.
+Compares two single nodes with the same messages. On one, every fifth message has four reactions, and some have a reply.
 """
 
 from __future__ import annotations

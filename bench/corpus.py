@@ -1,6 +1,6 @@
-"""Chat messages for benchmarks of searches: real words of ten languages in several scripts, at their real frequencies.
+"""Generates messages for search benchmarks: real words of ten languages in several scripts, at real frequencies.
 
-The words come from the `wordfreq` package. Their order is random, and no text comes twice.
+The words come from the `wordfreq` package. Their order is random, and no text occurs twice.
 """
 
 from __future__ import annotations

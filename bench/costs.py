@@ -1,9 +1,8 @@
-"""Figures that hold on a machine that does other things, too: CPU time, and the pause when a
-leader fails.
+"""Measures figures that stay valid on a busy machine: CPU time, and the pause when a leader fails.
 
     .venv/bin/python -m bench.costs
 
-Starts three nodes. Rates per second are for `make bench`, on a machine at rest.
+Starts three nodes. For rates per second, run `make bench` on an idle machine.
 """
 
 from __future__ import annotations

@@ -1,10 +1,10 @@
-"""WebSockets that take the time: how long after it was posted a message arrives.
+"""WebSocket clients that measure the delay from posting a message to its arrival.
 
     python -m bench.delivery_clients PORT SOCKETS SILENT
 
-Connects so many that read and, before, so many that never do. Prints `ready`; then, for each line on its stdin, the
-delays in ms since the last one, as JSON: of every message at every twenty-fifth socket. The others only read, so that
-what this process does is little beside what the server does. The texts of messages begin with `<monotonic ns> `.
+Connects SILENT sockets that never read, then SOCKETS that do, and prints `ready`. For each line on stdin, it prints the
+delays in ms since the previous line, as JSON. Only every twenty-fifth socket times its messages. The others just read,
+so that this process uses little CPU compared with the server. Message texts begin with `<monotonic ns> `.
 """
 
 from __future__ import annotations

@@ -1,9 +1,9 @@
-"""WebSockets that only count: connect so many, read until each has had so many bytes, say how long that took.
+"""WebSocket clients that count bytes: measures how long it takes until each of SOCKETS has received BYTES.
 
     python -m bench.fanout_clients PORT PATH SOCKETS BYTES
 
-Prints `ready` once all are connected, then the seconds from the first byte of any to the last byte of all. Parses no
-frames: on two cores, what the clients do is taken from the server.
+Prints `ready` once all are connected, then the seconds from the first byte on any socket to the last byte on all.
+Parses no frames, because on two cores the clients' CPU time is taken from the server.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ HANDSHAKE = (
 
 
 class Counting:
-    """What all sockets together have had."""
+    """The progress of all sockets together."""
 
     def __init__(self, sockets: int, size_bytes: int) -> None:
         self.waiting = sockets

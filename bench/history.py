@@ -1,9 +1,9 @@
-"""Makes the data directory of a node that has a long history, as if it had been posted: for benchmarks.
+"""Generates a node's data directory with a long history, as if the messages had been posted, for benchmarks.
 
     python -m bench.history DIR --messages 10000000 --rooms 1000 --size 130 --cluster http://127.0.0.1:12379
 
-Writes the log itself, batch by batch, with the functions that a node has; indexes and snapshots are left to the node's
-first start. Rooms are drawn at random, the time of posting goes on steadily and ends now.
+Writes the log directly, batch by batch, with the node's own functions. The node builds indexes and snapshots on its
+first start. Rooms are chosen at random. Timestamps increase steadily and end at the current time.
 """
 
 from __future__ import annotations

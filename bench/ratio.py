@@ -1,6 +1,6 @@
-"""How fast something is beside its reference, measured in the same run: pairs, alternating, medians.
+"""Compares the speed of a function with a baseline in the same run: alternating pairs, reported as medians.
 
-Knows nothing of what is measured. The figures go where `bench.report` looks for them.
+Does not know what is measured. Stores the figures where `bench.report` reads them.
 """
 
 from __future__ import annotations

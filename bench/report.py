@@ -1,13 +1,13 @@
-"""One table of a benchmark run: what each benchmark put beside its reference.
+"""Prints the results of a benchmark run as one table, each figure next to its baseline.
 
     python -m bench.report [--strict] build/bench.json
 
-Reads pytest-benchmark's JSON. A benchmark says in `extra_info`: `name` (else the test's), `figure`, `unit`, `reference`
-(text), `ratio` (figure to reference), `floor` (what it must not be below, as `ratio >= 0.7` or `figure <= 2`) and `aim`
-(text or number). One that gives no figure is shown by its mean time.
+Reads pytest-benchmark's JSON. A benchmark sets these in `extra_info`: `name` (default: the test's), `figure`, `unit`,
+`reference` (text), `ratio` (figure to reference), `floor` (the required bound, as `ratio >= 0.7` or `figure <= 2`) and
+`aim` (text or number). A benchmark without a figure is shown with its mean time.
 
-With `--strict` the exit code is 1 if a floor is missed. Without, it is told and no more: how fast a machine is that
-does other things at the same time decides nothing by itself.
+With `--strict`, the exit code is 1 if a floor is missed. Without it, a miss is only reported, because timings on a busy
+machine are not conclusive.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
-"""The least that Starlette under uvicorn does for a request: one route that returns bytes it already has.
+"""A baseline server: Starlette under uvicorn with one route that returns fixed bytes.
 
-Run as a program it serves the bytes on its stdin at the port in its argument; `StarletteRoute` starts that.
+Run as a program, it serves the bytes from stdin on the port given as its argument. `StarletteRoute` starts it.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ from tests.faults.cluster import HOST, free_port, wait_for
 
 
 class StarletteRoute:
-    """A context manager: the route is served while it is entered."""
+    """A context manager that runs the baseline server."""
 
     def __init__(self, body: bytes) -> None:
         self.body = body

@@ -1,4 +1,4 @@
-"""wrk with a Lua script, as a function: how many requests a second were answered as they should be."""
+"""Runs wrk with a Lua script, and returns the rate of successful requests."""
 
 from __future__ import annotations
 

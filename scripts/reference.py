@@ -1,7 +1,7 @@
-"""Writes docs/reference.md from the code: `make reference`.
+"""Generates docs/reference.md from the code: `make reference`.
 
-Knows how the page is laid out. Every fact on it stands beside what it is about: routes and parameters where their
-handlers are (`@api.Route`), errors in `server/http/problems.py`, limits in `config.py`, options in `cli/`.
+Only the page's layout is defined here. The facts come from where they are declared: routes and parameters from their
+handlers (`@api.Route`), errors from `server/http/problems.py`, limits from `config.py`, options from `cli/`.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
-"""A JetStream publisher that costs as little as one can: publishes with acknowledgement, a fixed number in flight.
+"""A minimal JetStream publisher: publishes with acknowledgements, and keeps a fixed number in flight.
 
-Written out because a client library's future per message would be what is measured. NATS's text protocol:
+It uses no client library, whose future per message would dominate the measurement. It speaks NATS's text protocol:
 `PUB subject reply size`, answered by `MSG reply sid size` with a JSON acknowledgement.
 """
 
@@ -15,7 +15,7 @@ STREAM, SUBJECT, INBOX = "bench", "bench.post", "_INBOX.bench"
 
 
 class Publisher(asyncio.Protocol):
-    """Counts acknowledgements and publishes as many again, in one write for each read."""
+    """Counts acknowledgements and publishes one new message for each, in one write per read."""
 
     def __init__(self, payload: bytes, in_flight: int) -> None:
         self.publish = b"PUB %s %s %d\r\n%s\r\n" % (SUBJECT.encode(), INBOX.encode(), len(payload), payload)

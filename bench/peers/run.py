@@ -1,14 +1,14 @@
-"""Three-node posts beside etcd's puts and NATS JetStream's publishes, in one run, on one machine and one disk.
+"""Compares three-node posts with etcd's puts and NATS JetStream's publishes, in one run, on one machine and one disk.
 
     make bench-peers        python -m bench.peers.run --strict: exit code 1 if a floor is missed
 
-raft-chat acknowledges after fsync on a majority, and so does etcd; JetStream (its defaults) acknowledges what a
-majority has received and syncs every two minutes. raft-chat and etcd are loaded by the same wrk with 64 connections,
-JetStream by 64 publishes in flight on one connection. Rounds alternate, the disk is at rest before each, and the median
-counts. Latency is measured with each system at half of its own greatest rate.
+raft-chat and etcd acknowledge after fsync on a majority. JetStream, with its defaults, acknowledges what a majority has
+received and syncs every two minutes. raft-chat and etcd are loaded by the same wrk with 64 connections, JetStream by 64
+publishes in flight on one connection. Rounds alternate, the disk is idle before each, and the median is reported.
+Latency is measured with each system at half of its own maximum rate.
 
-As the others are Debian's builds, the Python should be one, too, or another that was built with optimizations:
-`make PYTHON=/usr/bin/python3 bench-peers`, where there is no virtual environment yet.
+etcd and NATS are Debian's builds, so use Debian's Python or another optimized build. If there is no virtual environment
+yet, run `make PYTHON=/usr/bin/python3 bench-peers`.
 """
 
 from __future__ import annotations

@@ -1,9 +1,8 @@
-"""What it costs that peers prove themselves: posts to three nodes as they are, with a key, and with TLS, in one run.
+"""Measures the cost of peer authentication: posts to three nodes without it, with a key, and with TLS, in one run.
 
     python -m bench.peers.secured
 
-The clusters run side by side, and are loaded one after the other, in turns; each turn is compared with the plain one
-of the same round.
+The clusters run side by side and are loaded in turn. Each result is compared with the plain cluster's in that round.
 """
 
 from __future__ import annotations

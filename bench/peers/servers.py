@@ -1,6 +1,6 @@
-"""etcd and NATS from Debian, as three-node clusters on loopback: unpacked, never installed, never a service.
+"""Runs Debian's etcd and NATS as three-node clusters on loopback. They are unpacked, not installed or run as services.
 
-Knows their flags and how to see that they are ready. Does not know what is measured.
+Knows their flags and readiness checks. Does not know what is measured.
 """
 
 from __future__ import annotations

@@ -1,1 +1,1 @@
-"""One batch of posts, followed through all processes of three nodes: `make trace`."""
+"""Traces a batch of posts through all processes of three nodes: `make trace`."""

@@ -1,8 +1,8 @@
-"""Where the time of a post goes: `python -m bench.trace`.
+"""Breaks down the latency of a post by step: `python -m bench.trace`.
 
-Starts three nodes whose processes write down each step (`sitecustomize.py`), posts to the leader for a few seconds, and
-prints for every step the time since the one before: the median and the 99th percentile over all batches, and one batch
-in full. All nodes are on one machine, so their clocks are one.
+Starts three nodes whose processes record each step (`sitecustomize.py`), and posts to the leader for a few seconds.
+Prints the time from each step to the next: the median and the 99th percentile over all batches, and one batch in full.
+All nodes run on one machine, so they share a clock.
 """
 
 from __future__ import annotations

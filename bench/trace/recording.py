@@ -1,4 +1,4 @@
-"""Makes nodes write down their steps (`sitecustomize.py`), and reads what they wrote."""
+"""Turns on step recording in nodes (`sitecustomize.py`), and reads the recorded events."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from tests.faults.cluster import Cluster
 
 
 class Event(NamedTuple):
-    """`first` and `last` say which entries, or which batch. For a step that has a duration, `last` is that, in ns."""
+    """One recorded step. `first` and `last` identify the entries or the batch. For a timed step, `last` is its ns."""
 
     ns: int
     first: int

@@ -1,8 +1,8 @@
-"""Where the time of a removal goes: `python -m bench.trace.removal`.
+"""Breaks down the time of removing messages by step: `python -m bench.trace.removal`.
 
-A node with a long history in ten rooms loses half of it to a policy, then one room, then five more. After that, a
-leader's tail is cut. Each table has the steps, when they began and how long they took, and the bare file operations on
-the same disk. Pauses that protect posts (`unlink_rate_max_bytes_per_s`, `compaction_rate_max_bytes_per_s`) count.
+A node has a long history in ten rooms. A policy removes half of it, then one room is removed, then five more. Last, a
+leader's tail is truncated. Each table lists the steps with their start and duration, and the bare file operations on
+the same disk. Times include throttling (`unlink_rate_max_bytes_per_s`, `compaction_rate_max_bytes_per_s`).
 """
 
 from __future__ import annotations

@@ -1,8 +1,8 @@
-"""Writes down when a process of a node does a step of a post or a removal. Python imports this at its start.
+"""Records the time of each step of a post or a removal in a node's process. Python imports this module at startup.
 
-The program under trace is not changed: its methods are wrapped as soon as their module is there. Each line is the
-monotonic time in ns, the step, and two numbers that say which entries, or which batch, it is about. For a
-step of a removal, the second number is its duration in ns.
+The traced program is not edited: its methods are wrapped as soon as their module is imported. Each line holds the
+monotonic time in ns, the step, and two numbers that identify the entries or the batch. For a step of a removal, the
+second number is its duration in ns.
 """
 
 from __future__ import annotations

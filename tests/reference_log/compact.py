@@ -1,7 +1,7 @@
-"""Compaction in plain Python: what lives of adjacent sealed segments, in one file (docs/log-format.md).
+"""Compaction of the reference log: copies the live records of adjacent sealed segments to one file.
 
-Works beside the owner of the log: it opens what it reads itself. Does not know which segments are worth it, nor puts
-the new file in their place (`Log.install`).
+Implements docs/log-format.md. Runs alongside the log's owner, and opens its input files itself. It neither chooses the
+segments nor replaces them with the new file (`Log.install` does that).
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
-"""Segments of a reference log: which are live, made, replaced, unlinked ("The directory" of docs/log-format.md).
+"""The segment directory of the reference log: creates, replaces and unlinks segments, and tracks which are live.
 
-Knows files and how they follow each other. Does not know what is appended, nor how far the log reaches.
+Implements "The directory" of docs/log-format.md. Knows the files and their order, not the entries or the log's end.
 """
 
 from __future__ import annotations
@@ -32,9 +32,9 @@ class Spare(NamedTuple):
 
 
 class Directory:
-    """`live` segments in order, the last of which is active. `failure`: nothing may be written any more.
+    """`live` holds the segments in order; the last one is active. Once `failure` is set, nothing may be written.
 
-    `retired`: those that compacted ones stand for, or that were dropped, with the last entry that counted there.
+    `retired` holds the segments that compaction replaced or that were dropped, each with its last valid entry.
     """
 
     def __init__(self, path: str, disk: Disk, new_segment_id: Callable[[], int], segment_size_bytes: int) -> None:
@@ -349,7 +349,10 @@ def _live_chain(files: list[SegmentFile]) -> list[SegmentFile]:
 
 
 class _WriteGuard:
-    """A class, as generators for context managers cost a simulated write more than the write does."""
+    """Holds the sync lock during a write, and refuses writes after a failure.
+
+    A class, because a generator-based context manager costs more than a simulated write.
+    """
 
     __slots__ = ("_directory",)
 

@@ -1,15 +1,15 @@
-"""What the reference log needs of a disk, and the real one.
+"""The disk interface of the reference log, and its implementation on the operating system's files.
 
-The simulator runs the same log on a disk that loses, tears and flips what was not synced. Knows nothing of segments.
+The simulator runs the same log on a disk that loses, tears and flips unsynced data. Does not know segments.
 
-What a `Disk` may do on a crash is what docs/log-format.md ("What is relied on") leaves open:
+On a crash, a `Disk` may do anything that docs/log-format.md ("What is relied on") leaves open:
 
 - `File.write` since the last `File.sync` of that file: any subset of its pages may survive, each old, new or torn.
 - `create`, `rename` and `unlink` since the last `sync_directory`: each may or may not have happened. A created file
   that survives without its `sync` has its size and zeros, or less.
 - `File.read` before the crash always sees what was written (the page cache).
 
-Paths are whole, as the log was given its directory: `directory + "/" + name`.
+Paths include the directory as it was given to the log: `directory + "/" + name`.
 """
 
 from __future__ import annotations
@@ -47,7 +47,7 @@ class File(Protocol):
 
 
 class Disk(Protocol):
-    """Every method raises OSError as the system call of its name would."""
+    """The file system operations of the log. Every method raises OSError like the system call of the same name."""
 
     def make_directory(self, path: str) -> None:
         """Make the last component if it is missing, durably."""

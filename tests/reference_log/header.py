@@ -1,6 +1,6 @@
-"""Names and headers of segment files, and what may be wrong with a log (docs/log-format.md, "Segment" and the next).
+"""Names and headers of segment files, and the log's error types (docs/log-format.md, "Segment" and the next section).
 
-Knows nothing of records, nor of the segments around one.
+Does not know records or neighbouring segments.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ _NAME = re.compile(r"(\d{8,10})-(\d{20})(?:-(\d{4,10}))?\.log")
 
 
 class LogError(Exception):
-    """What is wrong with a log, and where: `path`, `offset` (bytes, None if the whole file) and `reason`."""
+    """A defect in a log: `path`, `offset` (in bytes; None for the whole file) and `reason`."""
 
     def __init__(self, path: str, offset: int | None, reason: str) -> None:
         self.path = path

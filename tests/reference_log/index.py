@@ -1,7 +1,7 @@
-"""Where the posts of each room lie in one segment, in plain Python: notes in memory, and the index file made of them.
+"""The segment index of the reference log: the positions of each room's posts, in memory and as an index file.
 
-Implements docs/log-format.md, "Index of a sealed segment". Nothing in a file is believed before its checksum, and no
-bound of it is followed unchecked even then. Does not know who is asked when an index is bad.
+Implements docs/log-format.md, "Index of a sealed segment". No data in a file is used before its checksum is verified,
+and bounds are checked even then. Does not know the fallback for a corrupt index.
 """
 
 from __future__ import annotations
@@ -31,11 +31,11 @@ _POSTING_BYTES: Final = 8
 
 
 class CorruptIndex(Exception):
-    """An index is not what was written."""
+    """An index file is damaged, missing, or belongs to another segment."""
 
 
 class SegmentOnDisk(Protocol):
-    """The part of `log_reference.Segment` that is needed."""
+    """The attributes of a `Segment` that indexing needs."""
 
     @property
     def path(self) -> str: ...
@@ -88,7 +88,7 @@ def records_of(segment: SegmentFile, offset: int, index: int, last_index: int) -
 
 
 class MemoryPostings:
-    """MemoryPostings of one segment from its beginning up to `next_index`, in memory."""
+    """The postings of one segment from its start up to `next_index`, in memory."""
 
     def __init__(self, segment: SegmentFile) -> None:
         self._segment = segment
@@ -189,7 +189,7 @@ class Index:
 
 
 def open_index(disk: Disk, segment: SegmentFile, last_index: int) -> Index:
-    """The index of a segment that is sealed at that entry. Raises CorruptIndex if it cannot be used, or is not there."""
+    """The index of a segment that is sealed at that entry. Raises CorruptIndex if it is unusable or missing."""
     try:
         return Index(disk.open(index_path(segment.path), False), segment, last_index)
     except OSError as error:

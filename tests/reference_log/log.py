@@ -1,8 +1,7 @@
-"""The segmented log in plain Python: docs/log-format.md as code, and the twin that `_log` is tested against.
+"""The segmented log in plain Python: implements docs/log-format.md, as the model that `_log` is tested against.
 
-It has the API of `_log.pyi`, with one more argument: `disk` (see `log_disk`), so that the simulator runs this very
-class on a disk that loses what was not synced. It reads a file whenever it needs something and keeps nothing but
-offsets.
+It has the API of `_log.pyi` with one more argument, `disk` (see `disk.py`). That lets the simulator run this class on a
+disk that loses unsynced data. It keeps only offsets in memory, and reads everything else from the files.
 Does not know Raft's rules, rooms, processes or clocks.
 """
 

@@ -1,6 +1,6 @@
-"""What retention asks of the posts of a log, in plain Python: how many, how large, and where enough of them lie below.
+"""Retention queries on the reference log: counts and sizes a room's posts, and finds a floor that trims enough.
 
-Knows floors as bounds of a room's posts. Does not know policies, nor who asks. Every record that is read is checked.
+A floor is the lower bound of a room's posts. Does not know policies or callers. Every record that is read is checked.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from tests.reference_log.records import KIND_POST, Header, key_at
 
 
 class Trim(NamedTuple):
-    """What comes before a new floor of a room."""
+    """A room's new floor, and the messages and bytes below it."""
 
     floor: int
     """First message that stays, or the bound if none does."""

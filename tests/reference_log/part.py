@@ -1,7 +1,7 @@
-"""Segments as a reader knows them, in plain Python: each with its index, or with notes of its own in place of one.
+"""A reader's view of the reference log's segments: each has an index file or postings in memory.
 
-An index that turns out to be rotten is let go and never asked again, until its owner makes a new one. Does not know
-what records say, nor what is committed.
+A corrupt index is dropped and not used again until the log's owner writes a new one. Does not know the content of
+records, or what is committed.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ _UNBOUNDED = 2**64
 
 
 class Part:
-    """One segment."""
+    """A reader's view of one segment."""
 
     def __init__(self, disk: Disk, directory: str, sequence: int, base_index: int, revision: int) -> None:
         """One that is gone already is not an error until it is read. Raises as `SegmentFile.open`."""
@@ -108,7 +108,7 @@ class Part:
 
 
 class Parts:
-    """What a reader knows of a log: its segments in order, without those that others took the place of."""
+    """A reader's view of a log: its segments in order, without those that were replaced."""
 
     def __init__(self) -> None:
         self.known: list[Part] = []

@@ -1,6 +1,6 @@
-"""Committed entries for other processes, in plain Python: the reading half of the reference log.
+"""The reader of the reference log: gives other processes access to committed entries.
 
-Never looks beyond what its caller says is committed. Knows segments and the shape of a post, not rooms or sockets.
+Never reads past the commit index that its caller passes. Knows segments and the format of a post, not rooms or sockets.
 """
 
 from __future__ import annotations
@@ -43,7 +43,7 @@ class Mapped(NamedTuple):
 
 
 class LogReader:
-    """Committed entries for other processes. Every record read is checked."""
+    """Reads committed entries in another process. Every record that is read is checked."""
 
     def __init__(self, directory: str, *, disk: Disk | None = None) -> None:
         self._directory = directory

@@ -1,6 +1,6 @@
-"""Records of the log in plain Python, as docs/log-format.md ("Record") tells: packed, checked, taken apart, rendered.
+"""The record format of the reference log: packs, checks, parses and renders records (docs/log-format.md, "Record").
 
-Knows bytes only: no files, no segments beyond their id, no Raft.
+Works on bytes only. Does not know files or Raft, and of a segment only its ID.
 """
 
 from __future__ import annotations
@@ -37,11 +37,11 @@ _ZEROS: Final = bytes(8)
 
 
 class BadBatch(ValueError):
-    """Records from outside (a peer, a worker) that are not what they claim to be."""
+    """Records from a peer or a worker failed validation."""
 
 
 class BadRecord(ValueError):
-    """Why bytes at one place are not the record expected there."""
+    """The bytes at an offset are not the expected record."""
 
 
 class Entry(NamedTuple):

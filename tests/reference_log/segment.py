@@ -1,7 +1,7 @@
-"""One segment file of the reference log: its records, and what is found when it is opened.
+"""One segment file of the reference log: reads its records, and validates it when it is opened.
 
 Implements docs/log-format.md, "Segment", "Compacted segment" and steps 3 and 4 of "Opening".
-Knows nothing of the segments around it.
+Does not know neighbouring segments.
 """
 
 from __future__ import annotations
@@ -49,7 +49,7 @@ class Tail(NamedTuple):
 
 
 class SegmentFile:
-    """An open segment. `indexes[i]` is the entry that lies at `offsets[i]`; the last offset ends what was walked."""
+    """An open segment. Entry `indexes[i]` is at `offsets[i]`; the last offset is the end of the part scanned so far."""
 
     __slots__ = ("base_index", "file", "header", "indexes", "offsets", "path", "reserved")
 

@@ -1,6 +1,6 @@
-"""How a reference log was found, and what is flushed for it in other threads.
+"""The reference log's recovery report (`Recovery`), and syncs that run in other threads (`SyncPoint`).
 
-Knows files and who is told of a failure. Does not know what is in them.
+Knows the files and where to report a failure. Does not know the files' content.
 """
 
 from __future__ import annotations
@@ -12,7 +12,7 @@ from tests.reference_log.disk import File
 
 
 class Recovery(NamedTuple):
-    """What opening found. `torn` = a tail that never became durable was cut at `offset` of `path`."""
+    """The result of opening a log. `torn`: a tail that never became durable was cut at `offset` of `path`."""
 
     torn: bool
     path: str
@@ -21,7 +21,7 @@ class Recovery(NamedTuple):
 
 
 class SyncPoint:
-    """An fdatasync to be made: begun by `Log.begin_sync`, waited for in any thread, ended by `Log.end_sync`."""
+    """A pending fdatasync: begun by `Log.begin_sync`, waited for in any thread, ended by `Log.end_sync`."""
 
     __slots__ = ("_directory", "_done", "_file", "generation", "last_index")
 

@@ -1,11 +1,11 @@
-"""Run the simulator: `python -m tests.sim`.
+"""Command line of the deterministic simulator: `python -m tests.sim`.
 
---seeds 1000 --jobs 2        seeds 0 to 999
-(neither seeds nor seed)     fresh seeds for a minute
---seed 17 --trace            one seed, told as a story
---seed 17 --shrink           which faults it needs to fail
---mutant ack-before-fsync    with a planted bug; stops at the first seed that finds it
---mutants                    all planted bugs: how many seeds each takes, from several starts
+--seeds 1000 --jobs 2        run seeds 0 to 999
+(neither seeds nor seed)     run random seeds for a minute
+--seed 17 --trace            run one seed and print its events
+--seed 17 --shrink           find the faults that the seed needs to fail
+--mutant ack-before-fsync    plant a bug, and stop at the first seed that finds it
+--mutants                    count the seeds needed to find each planted bug, from several starting seeds
 """
 
 from __future__ import annotations
@@ -27,10 +27,10 @@ from .run import CHECKERS, FAULTS, OUTSIDE, replay_command, run_seed
 from .simulation import Result
 
 COVERAGE_FROM_SEEDS = 300
-"""A run of so many seeds must have reached every branch that is counted."""
+"""A run of this many seeds must have reached every branch that is counted."""
 
 FAILURES_MAX = 20
-"""Then the run ends: more would say nothing new."""
+"""The run stops after this many failed seeds."""
 
 
 PROGRESS_INTERVAL_S = 30
@@ -42,32 +42,34 @@ class Job(NamedTuple):
     outside: bool
     trace: bool
     faults: tuple[str, ...] | None
-    """By name; None: all there are."""
+    """Fault names; None means all faults."""
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(prog="python -m tests.sim", description=__doc__.partition("\n")[0])
     parser.add_argument("--seeds", type=int, metavar="N", help="run N seeds")
-    parser.add_argument("--first", type=int, metavar="SEED", help="the first of them; default 0")
-    parser.add_argument("--seconds", type=float, default=60, help="without --seeds: how long to run fresh ones")
-    parser.add_argument("--jobs", type=int, default=os.cpu_count() or 1, help="processes")
-    parser.add_argument("--seed", type=int, help="run this one alone")
-    parser.add_argument("--trace", action="store_true", help="tell it as a story")
-    parser.add_argument("--shrink", action="store_true", help="leave out every fault that it does not need to fail")
-    parser.add_argument("--faults", metavar="A,B", help="these alone may happen")
     parser.add_argument(
-        "--mutants", action="store_true", help="print how many seeds find each planted bug, or that of --mutant"
+        "--first", type=int, metavar="SEED", help="the first seed (default: 0 with --seeds, else random)"
     )
-    parser.add_argument("--starts", type=int, default=STARTS, help="with --mutants: so many starting seeds")
-    parser.add_argument("--within", type=int, default=WITHIN, help="with --mutants: at most so many seeds from each")
+    parser.add_argument("--seconds", type=float, default=60, help="without --seeds: how long to run random seeds")
+    parser.add_argument("--jobs", type=int, default=os.cpu_count() or 1, help="number of processes")
+    parser.add_argument("--seed", type=int, help="run only this seed")
+    parser.add_argument("--trace", action="store_true", help="with --seed: print its events")
+    parser.add_argument("--shrink", action="store_true", help="with --seed: find the faults that it needs to fail")
+    parser.add_argument("--faults", metavar="A,B", help="allow only these faults")
+    parser.add_argument(
+        "--mutants", action="store_true", help="count the seeds needed to find each planted bug, or only --mutant"
+    )
+    parser.add_argument("--starts", type=int, default=STARTS, help="with --mutants: number of starting seeds")
+    parser.add_argument("--within", type=int, default=WITHIN, help="with --mutants: maximum seeds from each start")
     parser.add_argument("--mutant", choices=MUTANTS, help="plant this bug")
-    parser.add_argument("--outside", action="store_true", help="only the checkers that know nothing of disks")
+    parser.add_argument("--outside", action="store_true", help="run only the checkers that ignore disk state")
     options = parser.parse_args()
     if options.mutants:
         names = [options.mutant] if options.mutant else [name for name in MUTANTS if name not in RARE]
         missed = print_table(names, options.starts, options.within, options.jobs)
         if not options.mutant:
-            print(f"not looked for, as it may take thousands of seeds (--mutant NAME does): {', '.join(sorted(RARE))}")
+            print(f"skipped, as they may take thousands of seeds (use --mutant NAME): {', '.join(sorted(RARE))}")
         return 1 if missed else 0
     if options.seed is not None:
         return _shrink(options) if options.shrink else _one(options)
@@ -88,7 +90,7 @@ def _job(options: argparse.Namespace, seed: int) -> Job:
 
 
 def _shrink(options: argparse.Namespace) -> int:
-    """Each fault draws from a stream of its own, so leaving one out leaves the others what they were."""
+    """Each fault draws from a stream of its own, so leaving one out does not change the others."""
     job = _job(options, options.seed)._replace(trace=False)
     result = _run(job)
     if not result.violation:

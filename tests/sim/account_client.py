@@ -1,7 +1,7 @@
-"""Who registers accounts and makes rooms private, lets accounts in and out, and opens rooms again.
+"""A simulated client that registers accounts, makes rooms private or public, and adds and removes their members.
 
-It may ask for what nobody may do: that is decided when it is applied. Nobody is kept from posting to a private room
-here, as that is for workers to refuse.
+It may send forbidden commands: permissions are checked when a command is applied. The simulator does not block posts to
+private rooms, because in production the workers refuse those.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
-"""What all clients have in common: they ask some node, wait for the answer or give up, think, and ask again.
+"""Base class of the simulated clients: send a request to a node, wait for the answer or time out, pause, and repeat.
 
-Each kind of client draws from a stream of its own. Knows neither what is asked for nor who leads.
+Each kind of client has its own random stream. The base class knows neither the requests' content nor the leader.
 """
 
 from __future__ import annotations

@@ -1,6 +1,7 @@
-"""Who posts numbered messages, reads, removes rooms and sets policies, at random nodes, one request at a time.
+"""Simulated clients that post numbered messages, read, remove rooms and set retention policies.
 
-What they were told is kept for the checkers. What becomes of a message once it is posted is for others (`editor`).
+Each sends one request at a time to a random node. The answers are recorded for the checkers. Edits and deletions of
+messages are in `editor`.
 """
 
 from __future__ import annotations
@@ -25,7 +26,7 @@ FILLER = "lorem ipsum " * 20
 
 
 class Clients(Client):
-    """All of one run that post, read and remove rooms. `posts[number - 1]` is the post with that number."""
+    """All clients of a run that post, read and remove rooms. `posts[number - 1]` is the post with that number."""
 
     def __init__(self, simulation: Simulation, random: Random) -> None:
         super().__init__(simulation, random, simulation.plan.think_us)

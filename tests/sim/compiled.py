@@ -1,8 +1,8 @@
-"""The code under test, compiled: the same sources, checks and traces, and more seeds a minute.
+"""Compiles the code under test with mypyc, so that the simulator runs more seeds a minute with the same traces.
 
-`python -m tests.sim.compiled DIRECTORY` copies `raftchat` there, has mypyc compile what a run spends its time in, and
-compares the traces of a few seeds with those of the plain sources. Whoever then has that directory first in PYTHONPATH
-runs the compiled code; `make sim SEEDS=…` does. Bugs cannot be planted in it: `mutants` says so.
+`python -m tests.sim.compiled DIRECTORY` copies `raftchat` there and compiles the modules that a run spends its time in.
+It then compares the traces of a few seeds with those of the plain sources. To run the compiled code, put that directory
+first in PYTHONPATH, as `make sim SEEDS=…` does. Bugs cannot be planted in compiled code: `mutants` raises an error.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
-"""Who replies, reacts and pins with the owner's accounts: also where messages, rooms or rights are gone.
+"""A simulated client that replies, reacts and pins, also where the message, the room or the permission is gone.
 
-Each node's pages and resumed stream must always show what a model makes of the one history. It takes part as a
-fault, so the other seeds stay as they are.
+It uses the accounts of `AccountClient`. Each node's pages and resumed stream must always match a model built from the
+committed history. The client runs as an optional fault, so runs without it are unchanged.
 """
 
 from __future__ import annotations

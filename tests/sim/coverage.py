@@ -1,6 +1,6 @@
-"""Counts how often the rare branches were reached. `EXPECTED` names those that no run of many seeds may miss.
+"""Coverage counters: how often a run reached each rare branch. A run of many seeds must reach all in `EXPECTED`.
 
-Looks on as a checker does, and never objects.
+Observes events like a checker, but never reports a violation.
 """
 
 from __future__ import annotations

@@ -1,11 +1,11 @@
-"""A directory of files on a disk that loses power: what was not synced may be there, in any order, torn at any byte.
+"""A simulated disk that loses power: unsynced writes may or may not survive, in any order, torn at any byte.
 
-Follows "What is relied on" of docs/log-format.md and nothing more. Knows nothing of segments, records or hard state.
-`SimDisk` and `SimFile` are the log's `Disk` and `File`; `SimSlotFile` is the hard state's.
+It guarantees only what "What is relied on" in docs/log-format.md lists. It does not know segments, records or hard
+state. `SimDisk` and `SimFile` implement the log's `Disk` and `File`; `SimSlotFile` is the file of the hard state.
 
-A file has what programs see (`data`) and what is certain to survive (`durable`). A sync that takes time is begun with
-`begin_flush`: only what was written by then becomes durable when it ends. Names behave alike: a create, rename or
-unlink is certain once its directory was synced.
+A file has the bytes that programs see (`data`) and the bytes that are certain to survive (`durable`). A sync that takes
+time starts with `begin_flush`: only bytes written before that call are durable when it ends. Names behave the same way:
+a create, rename or unlink is durable once its directory has been synced.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ from raftchat.datadir.ballast import SPENT_BYTES
 
 
 class PowerLoss(Exception):
-    """Raised out of a disk operation: the machine stopped there."""
+    """Raised by the disk operation during which the machine lost power."""
 
 
 class SimFile:
@@ -82,7 +82,7 @@ class SimFile:
 
 
 class SimDisk:
-    """One node's disk. A path is a plain string; what is before its last slash is its directory."""
+    """One node's disk. A path is a plain string; the part before its last slash is its directory."""
 
     def __init__(self, random: Random) -> None:
         self._random = random
@@ -289,7 +289,7 @@ def _apply(names: dict[str, SimFile], change: dict[str, SimFile | None]) -> None
 
 
 class SimSlotFile:
-    """A `storage.hard_state.SlotFile`. If it is missing, it comes into being whole, as `storage.files` does it."""
+    """Implements `datadir.hard_state.SlotFile`. A missing file is created atomically, as in production."""
 
     def __init__(self, disk: SimDisk, path: str, initial: bytes) -> None:
         self.path = path

@@ -1,6 +1,6 @@
-"""Who edits and deletes messages that were acknowledged, mostly late ones, also such as are changed or gone already.
+"""A simulated client that edits and deletes acknowledged messages: mostly recent ones, also edited or deleted ones.
 
-The text of each change is its own, so that whoever finds it knows whose it is. Does not judge what comes of it.
+Each edit has a unique text, so a checker can tell which edit it has found. The client does not check the outcome.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ _BURST_MAX = 5
 
 
 class Editor(Client):
-    """The only one of a run."""
+    """Edits and deletes messages. A run has one."""
 
     def __init__(self, simulation: Simulation, random: Random) -> None:
         super().__init__(simulation, random, simulation.plan.editor_us)

@@ -1,7 +1,7 @@
-"""How a node gets the state that its leader's log no longer holds: file by file over links that may be cut meanwhile.
+"""Simulated snapshot transfer: a node fetches, file by file, the state that its leader's log no longer holds.
 
-Stands where `peers.snapshot_receiver` and the sender are; what is asked for and when it counts is production's
-(`node.catch_up`). What was received whole stays good when the connection breaks, or the node starts anew.
+Replaces `peers.snapshot_receiver` and the sender, over links that may be cut meanwhile. The production code
+(`node.catch_up`) decides what to request and when it counts. Complete files survive a broken connection or a restart.
 """
 
 from __future__ import annotations
@@ -51,7 +51,7 @@ def _described(segment: Segment) -> SegmentFile:
 
 
 class Receiver:
-    """One attempt: `on_received(manifest)` when all is there and durable. It runs as long as its node does."""
+    """One transfer attempt. Calls `on_received(manifest)` once all files are durable. It ends when its node does."""
 
     def __init__(
         self,

@@ -1,7 +1,7 @@
-"""One node's maintenance on the simulated disk: the production code, round by round, in the node's own clock.
+"""Runs a node's production maintenance code on the simulated disk, round by round, on the node's own clock.
 
 Implements `LogOwner`, `Files` and `Clock` of `maintenance/ports.py`. A round is one event: there is no thread, and the
-loop runs only before and after it. Knows neither what a round does nor why.
+loop runs only before and after it. Does not know what a round does.
 """
 
 from __future__ import annotations
@@ -45,7 +45,7 @@ IDENTITY = ("simulated", 1)
 
 
 class SimMaintenance:
-    """One life of one node."""
+    """The maintenance of one node, from one start of the node until its next crash."""
 
     faults: tuple[type[Exception], ...] = (LogError,)
 

@@ -1,6 +1,6 @@
-"""Links between nodes, each way on its own: they lose, double, delay, reorder, and are cut.
+"""The simulated network: one-way links between nodes that drop, duplicate, delay and reorder messages, and can be cut.
 
-Knows neither what a message is nor what a node does with it.
+Does not know what a message contains or what a node does with it.
 """
 
 from __future__ import annotations

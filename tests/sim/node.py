@@ -1,7 +1,7 @@
-"""One simulated node: the production driver and core on a simulated disk, restarted through the real recovery.
+"""A simulated node: the production driver and Raft core on a simulated disk, restarted through the real recovery.
 
-Stands where the Raft process's event loop and transport stand. Knows neither why it is paused or crashed
-(`faults/`) nor what is looked at (`checkers/`).
+Replaces the event loop and the transport of the Raft process. Does not know why it is paused or crashed (`faults/`), or
+what is checked (`checkers/`).
 """
 
 from __future__ import annotations
@@ -39,7 +39,7 @@ FREQUENT = frozenset({AppendEntries, AppendReply})
 
 
 class SimNode:
-    """It is the driver's `Network`; `storage` is its `Disk`, `worker` its `Clients` and only `Client`."""
+    """Implements the driver's `Network`. `storage` is the driver's `Disk`, `worker` its `Clients` and only `Client`."""
 
     def __init__(self, simulation: Simulation, node_id: int, clock: NodeClock) -> None:
         self.id = node_id

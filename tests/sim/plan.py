@@ -1,7 +1,7 @@
-"""What one seed draws before anything happens: the cluster's size, its limits, its network and its clients.
+"""The plan of a run: the cluster size, limits, network and clients that a seed draws before the run starts.
 
-Faults draw for themselves, and so does what was added later, each from a stream of its own (`stream`), so that a new
-kind of fault, or of client, leaves the other draws of a seed as they were. Knows nothing of how any of it is done.
+Faults and later additions each draw from their own random stream (`stream`). So a new kind of fault or client leaves
+the other draws of a seed unchanged. Does not know how the plan is carried out.
 """
 
 from __future__ import annotations

@@ -1,9 +1,8 @@
-"""Records that were found good are neither hashed nor read again, as long as their bytes stay what they are.
+"""A cache of verified log records: the simulator neither reads nor hashes a record again while its bytes are unchanged.
 
-The same record is read many times in a run: after the append, by maintenance, for an index, for each follower. What
-was found is kept with the simulated file, by offset, and forgotten when something is written there; the answers of
-`check_record` and `salt`, which ask nothing but their arguments, are kept by these. Errors are not remembered. Knows
-nothing of the run.
+A run reads the same record many times: after the append, in maintenance, for an index, and for each follower. Results
+are stored with the simulated file, by offset, and a write there invalidates them. `check_record` and `salt` are pure
+functions, so they are cached by their arguments. Errors are not cached. Does not know the run.
 """
 
 from __future__ import annotations

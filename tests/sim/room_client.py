@@ -1,4 +1,7 @@
-"""Who logs in to the owner's accounts, creates rooms, and changes records and topics: also of gone or hidden rooms."""
+"""A simulated client that logs in, creates rooms, and changes topics and per-account room settings such as read marks.
+
+It uses the accounts of `AccountClient`. It also targets rooms that were removed or that the account cannot see.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Which checkers and which faults take part, and a run of one seed. New ones are added to these lists."""
+"""Runs one seed, and lists the checkers and faults that take part. Add new ones to these lists."""
 
 from __future__ import annotations
 
@@ -57,9 +57,9 @@ OUTSIDE: tuple[type[Checker], ...] = (
     ChatStates,
     Messages,
 )
-"""What a user of the cluster could come to feel."""
+"""Checkers of properties that a user of the cluster could observe."""
 CHECKERS: tuple[type[Checker], ...] = (*OUTSIDE, HardStates, Durability, Promises, Memberships)
-"""These also know what each node must have on its disk before it speaks."""
+"""All checkers, including those of what a node must have on disk before it sends a message."""
 FAULTS: tuple[type[Fault], ...] = (
     Noise,
     Cut,
@@ -88,14 +88,14 @@ def run_seed(
     checkers: tuple[type[Checker], ...] = CHECKERS,
     faults: tuple[type[Fault], ...] = FAULTS,
 ) -> Result:
-    """`tell` gets the lines of the story. The same seed gives the same `Result`."""
+    """`tell` receives the lines of the readable trace. The same seed gives the same `Result`."""
     with _undisturbed(), remembered_checks():
         return Simulation(seed, tell).run((*checkers, Coverage), faults)
 
 
 @contextmanager
 def _undisturbed() -> Iterator[None]:
-    """What goes wrong here is meant to, so nobody is told. A run is short: its garbage is collected behind it."""
+    """Disables logging, as failures are intended here, and defers garbage collection until the short run ends."""
     disabled, collecting = logging.root.manager.disable, gc.isenabled()
     logging.disable(logging.CRITICAL)
     gc.disable()
@@ -108,5 +108,5 @@ def _undisturbed() -> Iterator[None]:
 
 
 def replay_command(seed: int, mutant: str | None = None) -> str:
-    """What to type to see a failing seed again, told as a story."""
+    """The command that replays a failing seed and prints its events."""
     return f"python -m tests.sim --seed {seed} --trace" + (f" --mutant {mutant}" if mutant else "")

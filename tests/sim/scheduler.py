@@ -1,7 +1,7 @@
-"""Virtual time: one heap of events, and for each node a clock that runs at its own rate.
+"""The simulator's virtual time: one heap of events, and for each node a clock that runs at its own rate.
 
-Knows nothing of nodes, messages or faults. Times are integers in microseconds, so that no rounding differs between
-machines; what is due at the same time runs in the order in which it was asked for.
+Does not know nodes, messages or faults. Times are integer microseconds, so rounding is the same on every machine.
+Events that are due at the same time run in the order in which they were scheduled.
 """
 
 from __future__ import annotations
@@ -42,7 +42,7 @@ class Scheduler:
 
 
 class NodeClock:
-    """A monotonic clock at `rate_ppm` millionths of true speed, and a wall clock that may besides be set."""
+    """A monotonic clock at `rate_ppm` millionths of true speed, and a wall clock that can also be set."""
 
     def __init__(self, scheduler: Scheduler, monotonic_us: int, wall_ms: int) -> None:
         self._scheduler = scheduler

@@ -1,7 +1,7 @@
-"""Who searches on some node now and then, page by page, and compares with a plain scan of the one history.
+"""A simulated client that searches on a random node, page by page, and compares with a scan of the committed history.
 
-It runs the real search over the node's segments, with the real indexes. Those are kept in memory, lag behind, and are
-sometimes torn. They outlive crashes and rolled-back disks. Nothing here changes the course of a run.
+It runs the real search over the node's segments, with the real indexes. The indexes are kept in memory, lag behind, and
+are sometimes torn. They survive crashes and rolled-back disks. Searching never changes the course of a run.
 """
 
 from __future__ import annotations

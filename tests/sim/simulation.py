@@ -1,6 +1,6 @@
-"""One run: everything that a seed makes, put together; faults until `heal_us`, then what must come of it.
+"""One simulation run: builds all parts from a seed, injects faults until `heal_us`, then checks the outcome.
 
-The only place that knows all parts.
+This is the only module that knows all parts.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
-"""One node's disk with its log and hard state, and what of them is durable, as the simulated disk has it.
+"""A simulated node's storage: its log and hard state, and how much of them is durable on the simulated disk.
 
-Outlives the node's crashes. Knows nothing of Raft, nor when something is to be written: it is the driver's `Disk`.
+Implements the driver's `Disk`, and survives the node's crashes. Does not know Raft, or when to write.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""What of the compiled simulator can be told without compiling: that takes minutes."""
+"""Tests of the compiled simulator that need no compilation, which takes minutes."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Replies, reactions and pins in the simulator, with all faults and checkers. TALK_SEEDS sets the number of runs."""
+"""Simulates replies, reactions and pins with all faults and checkers. TALK_SEEDS sets the number of runs."""
 
 from __future__ import annotations
 

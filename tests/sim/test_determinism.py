@@ -1,4 +1,4 @@
-"""The same seed is the same run, in this process and in any other."""
+"""Tests that the same seed gives the same run, in this process and in any other."""
 
 from __future__ import annotations
 

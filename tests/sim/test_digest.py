@@ -1,4 +1,4 @@
-"""What a snapshot leaves out of a state is seen, whatever it is."""
+"""Tests that the state digest detects anything that a snapshot leaves out of a chat state."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The simulated disk does what docs/log-format.md relies on, and everything that it leaves open."""
+"""Tests that the simulated disk keeps the guarantees of docs/log-format.md, and does everything else it allows."""
 
 from __future__ import annotations
 

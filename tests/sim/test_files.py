@@ -1,4 +1,4 @@
-"""Files in the simulator: through crashes, pauses, partitions, full and wiped disks. `uploader.py` has the checks."""
+"""Simulates file uploads under crashes, pauses, partitions, and full and wiped disks. `uploader.py` has the checks."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What was received whole stays good when a transfer begins again, but only if it is what the new sender has."""
+"""Tests that a restarted snapshot transfer reuses complete files, but only those that match the new sender's."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What the checker of messages searches for old text: what counts of a segment, not what was cut off behind it."""
+"""Tests that the message checker searches only the valid part of a segment for old text, not a truncated tail."""
 
 from __future__ import annotations
 

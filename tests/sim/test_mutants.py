@@ -1,6 +1,6 @@
-"""Each planted bug is found.
+"""Tests that the simulator finds each planted bug.
 
-Those in `RARE` are left to `SIM_MUTANTS=all`, and to `python -m tests.sim --mutants --mutant NAME`.
+Those in `RARE` run only with `SIM_MUTANTS=all`, or with `python -m tests.sim --mutants --mutant NAME`.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""What is remembered of records is given up as soon as their bytes change."""
+"""Tests that the record cache drops a record as soon as its bytes change."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ RECORD = pack(KIND_POST, b"room", b'"User":"u","Message":"m"')
 
 
 class Reads:
-    """A log of five posts, each read twice, and how often its file was read meanwhile."""
+    """A log of five posts, each read twice, and a count of the reads of its file."""
 
     def __init__(self, monkeypatch: pytest.MonkeyPatch, seed: int = 0) -> None:
         ids = count(1)

@@ -1,4 +1,4 @@
-"""Disks that are put back to an earlier state where they lie, in clusters in which nothing else goes wrong."""
+"""Simulates disks that are rolled back in place to an earlier state, in clusters with no other fault."""
 
 from __future__ import annotations
 

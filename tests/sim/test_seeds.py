@@ -1,4 +1,4 @@
-"""A few of the simulator's seeds, with the plain sources. `make test` runs 2,000 more with them compiled."""
+"""Runs a few simulator seeds on the plain sources. `make test-deep` runs 2,000 more on the compiled ones."""
 
 from __future__ import annotations
 

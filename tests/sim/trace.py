@@ -1,6 +1,6 @@
-"""What happened in a run: a hash that tells two runs apart, the rare branches reached, and on demand a readable story.
+"""The trace of a run: a hash of its events, counters of the rare branches reached, and an optional readable event log.
 
-Knows nothing of what the events mean.
+Does not know what the events mean.
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ TURN, DELIVER, DROP, DISK, FAULT, CLIENT, BOOT = range(1, 8)
 
 
 class Trace:
-    """`hash` covers every event. Made of integers alone: Python's hash of those is the same in every process."""
+    """`hash` covers every event. It hashes only integers, because Python hashes those the same way in every process."""
 
     def __init__(self, tell: Callable[[str], None] | None = None) -> None:
         self.hash = 0
@@ -25,7 +25,7 @@ class Trace:
         self.hash = hash((self.hash, now_us, kind, node, a, b, c))
 
     def say(self, now_us: int, node: int, text: str) -> None:
-        """A line of the story. Callers ask `readable` first, so that nothing is formatted in vain."""
+        """Adds a line to the readable trace. Callers check `readable` first, to avoid needless formatting."""
         if self._tell is not None:
             who = f"node {node}" if node else "      "
             self._tell(f"{now_us / 1e6:10.6f}  {who}  {text}")

@@ -1,7 +1,7 @@
-"""Who uploads, posts and deletes files, beside the production `Inventory` and `Majority` of every node.
+"""A simulated client that uploads, posts and deletes files, against each node's real `Inventory` and `Majority`.
 
-A disk is a set of digests, and a transfer is a delay over a link that may be cut. Raft, its read index and the chat
-state are the simulator's. It takes part as a fault, so the other seeds stay as they are.
+A disk is a set of digests, and a transfer is a delay over a link that may be cut. Raft, the read index and the chat
+state come from the simulator. The client runs as an optional fault, so runs without it are unchanged.
 """
 
 from __future__ import annotations

@@ -1,7 +1,6 @@
-"""The reference log under observation, and what it holds as chained digests: one comparison tells of a whole history.
+"""Observes a node's log and keeps its entries as chained digests, so that one comparison covers a whole history.
 
-Knows nothing of Raft's rules. The digests are of what lies in the log, read back after each append, not of what was
-asked to be written.
+Does not know Raft's rules. The digests come from reading the log back after each append, not from the append's input.
 """
 
 from __future__ import annotations
@@ -26,7 +25,7 @@ _ANY = 1 << 40
 
 @dataclass(slots=True)
 class Committed:
-    """The one history, as far as any node knew it to be committed: kept by the checker that makes sure it is one."""
+    """The cluster's committed history, as far as any node has known it. `StateMachineSafety` maintains it."""
 
     terms: list[int] = field(default_factory=lambda: [0])
     digests: list[int] = field(default_factory=lambda: [0])
@@ -39,9 +38,9 @@ class Committed:
 
 
 class View:
-    """`terms[i]` and `digests[i]` of entry i; a digest covers all entries up to its own. Entry 0 is none.
+    """`terms[i]` and `digests[i]` describe entry i; a digest covers all entries up to its own. There is no entry 0.
 
-    What comes before the log's first entry is committed, so it is taken from the one history of the cluster.
+    Entries before the log's first one are committed, so they are taken from the cluster's committed history.
     """
 
     def __init__(self, terms: Sequence[int] = (0,), digests: Sequence[int] = (0,)) -> None:
@@ -70,7 +69,7 @@ class View:
 
 
 class ObservedLog(Log):
-    """The log that the core gets."""
+    """The reference log as the Raft core gets it, with its changes observed."""
 
     def __init__(
         self,

@@ -1,7 +1,7 @@
-"""Where a node's clients are answered: what became of each post and read. It stands for all workers of the node.
+"""A stand-in for all HTTP workers of a node: answers the node's clients with the outcome of each post and read.
 
-A post is *ok* once its entry is committed at its index in its term, *failed* once another one is there or nobody took
-it, *unknown* if the way to the leader broke. Knows nothing of how entries get committed.
+A post is *ok* once its entry is committed at its index in its term. It has *failed* if another entry is committed there
+or no node accepted it. It is *unknown* if the connection to the leader broke. Does not know how entries get committed.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ if TYPE_CHECKING:
 
 @dataclass(slots=True, eq=False)
 class Pending:
-    """What a client waits for."""
+    """An operation whose outcome a client is waiting for."""
 
     number: int
     outcome: str = ""
@@ -42,7 +42,7 @@ class Pending:
 
 @dataclass(slots=True, eq=False)
 class Post(Pending):
-    """One try to have something committed: to post the message of that number, or to change one."""
+    """One attempt to commit an entry: to post the message with that number, or to change a message."""
 
     index: int = 0
     record: bytes = field(default=b"", repr=False)
@@ -79,7 +79,7 @@ class Reading(Pending):
 
 
 class SimWorker:
-    """One life of one node."""
+    """Answers the clients of one node, from one start of the node until its next crash."""
 
     def __init__(self, node: SimNode, simulation: Simulation) -> None:
         self._node = node

@@ -1,1 +1,1 @@
-"""Three real nodes under steady posts while one fault follows the other: `python -m tests.soak`."""
+"""Soak test: three real nodes under a steady load of posts, with one fault after another (`python -m tests.soak`)."""

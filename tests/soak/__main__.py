@@ -1,4 +1,4 @@
-"""`python -m tests.soak --minutes 60`: see `--help`. Exit code 1 if anything was found."""
+"""Command line of the soak test: `python -m tests.soak --minutes 60`. Exits with code 1 if the run found a problem."""
 
 from __future__ import annotations
 
@@ -15,13 +15,15 @@ from tests.soak.run import soak
 def main() -> int:
     parser = argparse.ArgumentParser(
         "python -m tests.soak",
-        description="Three real nodes under posts, reads and streams while one fault follows the other; then all"
-        " that was seen is compared. Writes a report and a plot; Ctrl-C ends it early, with both.",
+        description="Runs posts, reads and streams on three real nodes under one fault after another, then checks the"
+        " recorded history. Writes a report and a plot, also when Ctrl-C ends the run early.",
         epilog="example: python -m tests.soak --minutes 60 --seed 1",
     )
-    parser.add_argument("--minutes", type=float, default=10)
-    parser.add_argument("--seed", type=int, default=secrets.randbelow(10**6), help="of posts and faults")
-    parser.add_argument("--output", type=Path, default=Path("test-output"), help="directory (default: test-output)")
+    parser.add_argument("--minutes", type=float, default=10, help="length of the run (default: 10)")
+    parser.add_argument("--seed", type=int, default=secrets.randbelow(10**6), help="seed for posts and faults")
+    parser.add_argument(
+        "--output", type=Path, default=Path("test-output"), help="where to write (default: test-output)"
+    )
     arguments = parser.parse_args()
     if not AVAILABLE:
         print("network namespaces need root and iproute2", file=sys.stderr)

@@ -1,6 +1,6 @@
-"""What happens to nodes, one fault at a time: each heals what it broke, and proves that it has broken something.
+"""The soak test's faults, injected one at a time. Each verifies that it had an effect, then repairs what it broke.
 
-Knows processes, disks, links and clocks of a `NetworkCluster`; does not know who posts, nor what is right.
+Knows the processes, disks, links and clocks of a `NetworkCluster`. Does not know the clients or the expected results.
 """
 
 from __future__ import annotations
@@ -29,7 +29,7 @@ LOOK_S = 0.05
 
 
 class NoEffect(Exception):
-    """Nothing came of a fault: it does not count."""
+    """A fault had no observable effect, so it does not count."""
 
 
 async def until(what: str, probe: Callable[[], object], timeout_s: float) -> None:
@@ -41,9 +41,9 @@ async def until(what: str, probe: Callable[[], object], timeout_s: float) -> Non
 
 
 class Faults:
-    """`names` are the kinds. Node 1 is `spared`: its processes are never ended, so that their memory can be watched.
+    """`names` lists the faults. Node 1 is `spared`: its processes are never killed, to track their memory.
 
-    The clock of the last node can be set; it has to be started with `clock_environment`.
+    The last node's clock can be set, if that node was started with `clock_environment`.
     """
 
     def __init__(self, cluster: NetworkCluster, random: Random) -> None:
@@ -132,7 +132,7 @@ class Faults:
                 process.send_signal(signal.SIGSTOP)
             await asyncio.sleep(self._random.uniform(0.5, 4))
             if any(process.status() != psutil.STATUS_STOPPED for process in stopped):
-                raise NoEffect("it did not stand still")
+                raise NoEffect("it did not pause")
         finally:
             for process in reversed(stopped):
                 process.send_signal(signal.SIGCONT)
@@ -170,7 +170,7 @@ class Faults:
                 await until("room was asked for", lambda: "ENOSPC" in trace.read_text(), 60)
             await asyncio.sleep(2)
             if "ENOSPC" not in trace.read_text():
-                raise NoEffect("no room was asked for")
+                raise NoEffect("the node did not try to allocate disk space")
 
     @contextlib.contextmanager
     def _refused(self, node: Node, what: str) -> Iterator[Path]:
@@ -217,7 +217,7 @@ class Faults:
             await asyncio.to_thread(cut)
             await asyncio.sleep(self._random.uniform(1, 6))
             if any(self._cluster.lost_packets(node) <= lost for node, lost in zip(senders, before, strict=True)):
-                raise NoEffect("nothing was lost on the way")
+                raise NoEffect("no traffic was dropped")
         finally:
             await asyncio.to_thread(self._cluster.heal)
 

@@ -1,4 +1,4 @@
-"""Memory and descriptors of every process of a cluster over time, and how steeply they rise."""
+"""Samples the memory and file descriptors of every process of a cluster, and computes how fast they grow."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ INTERVAL_S = 10.0
 
 @dataclass(slots=True)
 class Meter:
-    """One process: (seconds since the start of the run, own memory in bytes, descriptors)."""
+    """The samples of one process: (seconds since the start of the run, own memory in bytes, descriptors)."""
 
     node: int
     role: str

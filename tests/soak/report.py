@@ -1,4 +1,4 @@
-"""What a run came to, as text and as a picture. Knows numbers, not nodes."""
+"""Reports the results of a soak run as text and as a plot. Works on recorded numbers, not on nodes."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ class Fault:
 
 @dataclass(slots=True)
 class Run:
-    """Times are those of the monotonic clock; `began` to `ended` is when posts were sent."""
+    """The results of one run. Times are from the monotonic clock; posts were sent from `began` to `ended`."""
 
     seed: int
     began: float = 0.0
@@ -70,11 +70,11 @@ class Run:
 
 
 def faults_of(run: Run) -> list[str]:
-    """Why a run counts as failed; nothing if it does not."""
+    """The reasons why a run failed; empty if it passed."""
     found = [f"anomaly: {anomaly.kind}: {anomaly.detail}" for anomaly in run.anomalies]
     rate = len(run.quiet()) / max(run.quiet_s(), 1e-9)
     if rate < ACKS_PER_S_MIN:
-        found.append(f"only {rate:.0f} acknowledged posts a second outside faults: the run says little")
+        found.append(f"only {rate:.0f} acknowledged posts a second outside faults: the run is inconclusive")
     if run.ended - run.began >= 2 * WARM_S:
         found += [
             f"memory of node {meter.node}, {meter.role} (pid {meter.pid}) rises by {bytes_h / 2**20:.2f} MiB an hour"
@@ -96,7 +96,7 @@ def text(run: Run) -> str:
     ]
     for name in sorted({fault.name for fault in run.faults} | set(run.without_proof)):
         waits = [fault.resumed_s for fault in run.faults if fault.name == name]
-        vain = f"   ({run.without_proof[name]} times nothing came of it)" if run.without_proof[name] else ""
+        vain = f"   ({run.without_proof[name]} times without effect)" if run.without_proof[name] else ""
         lines.append(f"{name:<25} {len(waits):>5}   {max(waits, default=0.0):.1f} s{vain}")
     lines += ["", "time to 201             " + "".join(f"{f'{share:.1%}':>10}" for share in SHARES)]
     whole = [post for post in run.history.posts if post.outcome is Outcome.OK]

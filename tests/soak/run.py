@@ -1,4 +1,4 @@
-"""Posts, reads and streams, and one fault after the other, until the time is over; then everything is compared."""
+"""Runs the soak test: posts, reads and streams under one fault after another, then checks the recorded history."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The soak itself, for a moment; and that its report says what it should."""
+"""Tests the soak test's report, and runs a short soak."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
-"""What must hold, one property per file. Checkers look on: they see what a node sends, stores and publishes.
+"""The simulator's invariant checkers, one property per file. They observe what a node sends, stores and publishes.
 
-A new property is a new file and a line in `run.py`. Each event costs a checker O(1), whatever the history's length.
+A new property needs a new file and a line in `run.py`. Each event costs a checker O(1), however long the history is.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ if TYPE_CHECKING:
 
 
 class Violation(Exception):
-    """A property does not hold. The first argument is its name."""
+    """A property does not hold. The first argument is the property's name."""
 
     def __init__(self, checker: str, text: str) -> None:
         super().__init__(f"{checker}: {text}")
@@ -25,12 +25,12 @@ class Violation(Exception):
 
 
 def file_of(kind: type) -> str:
-    """The name of the file that a class is in, as it is told to people."""
+    """The name of the file that defines a class. It is the name of that checker or fault."""
     return kind.__module__.rpartition(".")[2]
 
 
 class Checker:
-    """Base of all: overrides what it wants to see. Everything else costs nothing."""
+    """Base class of the checkers. A subclass overrides the events that it needs; the other events cost nothing."""
 
     def __init__(self, simulation: Simulation) -> None:
         self.simulation = simulation
@@ -87,7 +87,7 @@ EVENTS = tuple(
 
 
 class Observers:
-    """For each event the methods that want it: `for see in observers.turned: see(node)`."""
+    """For each event, the checker methods that subscribe to it: `for see in observers.turned: see(node)`."""
 
     booted: list[Callable[..., Any]]
     crashed: list[Callable[..., Any]]

@@ -1,8 +1,8 @@
-"""The chat is the same function of the same entries everywhere, whatever was dropped, compacted or installed meanwhile.
+"""Checks that the same entries give the same chat state on every node, despite drops, compaction and snapshots.
 
-A second state is led along the one history, entry by entry from the first on, and every node's is compared with it
-after each maintenance round, field by field: what a snapshot leaves out cannot hide behind the snapshot's own bytes.
-At the end each room is read as a reader would: what is left of it are the messages from its floor on, and no others.
+A reference state applies the committed history from its first entry on. After each maintenance round, the node's state
+is compared with it field by field, because comparing snapshot bytes would miss a field that snapshots leave out.
+At the end, each room is read as a reader would read it. It must hold exactly the messages from its floor on.
 """
 
 from __future__ import annotations

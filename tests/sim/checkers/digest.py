@@ -1,6 +1,6 @@
-"""All that a chat state holds, as plain values that are equal if the states are.
+"""Converts a chat state to plain values that are equal if the states are equal.
 
-Taken from the objects themselves, so that what their encoding leaves out is found, also of what is added to them later.
+The values come from the objects' attributes. So they include fields that the encoding leaves out, even new ones.
 """
 
 from __future__ import annotations
@@ -32,7 +32,7 @@ _LISTS = (deque, array, list)
 
 
 class Digest(NamedTuple):
-    """One for each attribute of a state; `rest` for those that only commands and new rooms change."""
+    """One digest for each attribute of a state; `rest` covers those that only commands and new rooms change."""
 
     applied: tuple[int, int]
     totals: tuple[int, int]

@@ -1,6 +1,6 @@
-"""Nothing is committed that is not durable on a majority, and what was durable once is there after any crash.
+"""Checks that every committed entry is durable on a majority, and that durable entries survive every crash.
 
-What is durable, the simulated disk says: a node's own belief is not asked.
+The simulated disk decides what is durable. The node's own view is not used.
 """
 
 from __future__ import annotations

@@ -1,4 +1,7 @@
-"""Term, vote and commit never go back on disk, and at most one vote is cast in a term (dissertation, figure 3.1)."""
+"""Checks that term, vote and commit never go back on disk, and that a node votes at most once in a term.
+
+See the dissertation, figure 3.1.
+"""
 
 from __future__ import annotations
 

@@ -1,8 +1,10 @@
-"""At the end every node tells one history, as clients were told it: ok exactly once, at its index, and failed never. A
-message that went with its room may be there once more behind the removal.
+"""Checks at the end that every node has the same history, and that it matches the answers that clients got.
 
-Reads each node's log back as a reader would, entry by entry: the one check that does not trust digests. What a log no
-longer holds was compared when it was committed; what is left of it is looked at by `chat_state`.
+An ok post appears exactly once, at its index; a failed post never appears. A message that was removed with its room may
+appear once more after the removal.
+
+This is the only check that does not rely on digests: it reads each node's log back, entry by entry. Entries that a log
+no longer holds were compared when they were committed, and `chat_state` checks what remains of them.
 """
 
 from __future__ import annotations

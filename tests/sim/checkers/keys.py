@@ -1,8 +1,9 @@
-"""Each idempotency key once: no two committed entries have the same, and whoever asks is told of the first. Unless that
-message went with its room, which somebody removed: then of the one that was posted in its place.
+"""Checks idempotency keys: no two committed entries share one, and a retry is answered with the first entry.
 
-Which keys a node knows is not asked: only what was committed, and what clients were told. Nor what its state says of
-rooms that were removed: here that follows from the commands.
+If that message was removed with its room, the retry is answered with the message that was posted in its place.
+
+The checker uses only the committed entries and the clients' answers. It asks no node for its keys or its removed rooms:
+it derives removals from the commands.
 """
 
 from __future__ import annotations

@@ -1,8 +1,8 @@
 """Leader Completeness (dissertation, figure 3.2): an entry committed in a term is in the logs of all later leaders.
 
-An entry counts as committed in the term of the leader whose commit index passed it first. That may be noticed after a
-later leader was elected, so both are compared with what was known of the other: commits with the logs of later leaders
-as they were when elected, and new leaders with what earlier terms committed.
+An entry counts as committed in the term of the first leader whose commit index passed it. That may be observed after a
+later leader was elected, so the check runs both ways. New commits are compared with the logs that later leaders had
+when they were elected, and new leaders with the commits of earlier terms.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""A linearizable read (dissertation 6.4) sees all that was acknowledged, or read by anybody, before it began."""
+"""Checks that a linearizable read (dissertation 6.4) sees everything that was acknowledged or read before it began."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Membership changes (dissertation 4.1): one at a time, none before an entry of the leader's own term is committed."""
+"""Checks membership changes (dissertation 4.1): one at a time, and only after a commit in the leader's own term."""
 
 from __future__ import annotations
 

@@ -1,8 +1,8 @@
-"""At the end every node shows each message as it was last edited, and none that was deleted; and has lost the old text.
+"""Checks edits and deletions at the end: every node shows the last edits, hides deleted messages, and drops old text.
 
-What is to be shown follows from the one history, without what a state keeps of changes. It is read as a worker reads,
-from the log and its indexes as compaction and snapshots have left them. Where a node's compaction has nothing left to
-do, the text that it owes nobody any more is in none of its files (docs/guide.md, "Edit and delete messages").
+The expected messages come from the committed history, not from the state's record of edits. Messages are read as a
+worker reads them: from the log and its indexes, after compaction and snapshots. Once a node's compaction has finished,
+text that it no longer needs must be in none of its files (docs/guide.md, "Edit and delete messages").
 """
 
 from __future__ import annotations

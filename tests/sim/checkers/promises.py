@@ -1,6 +1,6 @@
-"""A node says nothing that it could forget: votes, terms and entries are durable before the reply that tells of them.
+"""Checks that votes, terms and entries are durable before a node sends the reply that reports them.
 
-The four safety properties follow from this only after a crash at the right moment; here it is seen at once.
+The four safety checkers see such a bug only after a crash at the right moment. This one sees it immediately.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
 """State Machine Safety (dissertation, figure 3.2): no two nodes apply different entries at the same index.
 
-Keeps the one committed history of the cluster as chained digests, which other checkers compare with.
+Maintains the cluster's committed history as chained digests, which other checkers compare with.
 """
 
 from __future__ import annotations

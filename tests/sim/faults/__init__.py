@@ -1,6 +1,7 @@
-"""What goes wrong: one nemesis per file. Each draws from its own stream whether and how it takes part in a seed.
+"""The simulator's faults, one kind per file. Each draws from its own random stream whether and how it affects a seed.
 
-A new kind of fault is a new file and a line in `run.py`. Knows when things go wrong, not what must hold nevertheless.
+A new kind needs a new file and a line in `run.py`. The file's name is the fault's name in `--faults` and seeds its
+stream, so renaming a file changes the runs. Faults decide when things go wrong; they do not know the invariants.
 """
 
 from __future__ import annotations
@@ -15,7 +16,7 @@ if TYPE_CHECKING:
 
 
 class Fault:
-    """Base of all. `share`: the part of the seeds that has it."""
+    """Base class of the faults. `share` is the fraction of seeds that have the fault."""
 
     share: ClassVar[float] = 0.5
 

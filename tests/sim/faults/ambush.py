@@ -1,6 +1,6 @@
-"""Power is lost at the moments that matter: just after a vote, a promise or an election, or within a disk operation.
+"""Fault: a node loses power just after a vote, an append reply or an election, or in the middle of a disk operation.
 
-It looks on as a checker does, and now and then strikes.
+It observes events like a checker, and cuts the power at a random share of them.
 """
 
 from __future__ import annotations

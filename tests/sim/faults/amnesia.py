@@ -1,11 +1,11 @@
-"""A member promises something, and just then loses its disk: a vote under way, or an entry that it helped to commit.
+"""Fault: a member loses its disk just after it has cast a vote or helped to commit an entry.
 
-    vote    The cluster falls into two that only the member still reaches. A rival on the other side campaigns and gets
-            its vote, which is late; meanwhile the member is back and follows the leader that was there before.
-    entry   The leader has the member and just enough others to commit something. Then they are all gone but the
-            member, and it finds itself among those that never had the entry.
+    vote    The cluster splits in two, and only the member reaches both sides. A rival of the leader campaigns and gets
+            the member's vote, which is delayed. Meanwhile the member restarts and follows the old leader.
+    entry   The leader commits an entry with the member and just enough others. Then all of those but the member are
+            cut off, and the member is left with nodes that never had the entry.
 
-A member that counted before it has recovered would have two leaders commit, or forget an entry. Knows nothing of that.
+If the member counted before it had recovered, two leaders would commit or an entry would be lost. Checkers detect that.
 """
 
 from __future__ import annotations

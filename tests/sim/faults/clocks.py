@@ -1,4 +1,4 @@
-"""Clocks that run too fast or too slow, and wall clocks that are set, forwards and back."""
+"""Fault: clocks run too fast or too slow, and wall clocks jump forwards and backwards."""
 
 from __future__ import annotations
 

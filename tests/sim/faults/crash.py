@@ -1,4 +1,4 @@
-"""Nodes are killed or lose power, alone or all at once, and start again later."""
+"""Fault: nodes are killed or lose power, alone or all at once, and restart later."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Single links are cut, one way or both, for a while."""
+"""Fault: single links are cut for a while, in one direction or both."""
 
 from __future__ import annotations
 

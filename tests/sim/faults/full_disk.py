@@ -1,4 +1,4 @@
-"""Disks on which no new file of the log finds room, the leader's first of all, now and then those of all nodes."""
+"""Fault: a disk has no space for new log files. It mostly hits the leader, and sometimes all nodes."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
-"""Votes arrive when their candidate has campaigned again: in the middle of an election that they are not of.
+"""Fault: votes are delayed until their candidate campaigns again, so they arrive during a later election.
 
-Two rivals reach the same voters, but not each other. They lose patience together, again and again; what is voted for
-one of them may be set aside until it asks for the votes of a later term. Meanwhile the other one is voted for.
+Two rivals reach the same voters, but not each other. Their election timeouts expire together, repeatedly. Votes for one
+rival may be held back until it requests votes for a later term. Meanwhile the other rival gets votes.
 """
 
 from __future__ import annotations

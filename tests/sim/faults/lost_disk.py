@@ -1,6 +1,6 @@
-"""Disks are lost for good, one at a time: the member comes up with an empty one or with an old copy, recovering.
+"""Fault: a member loses its disk for good, and restarts in recovery with an empty disk or an old copy.
 
-Never while another one recovers, as what is durable on a majority would be lost with the second.
+It never happens while another member recovers: a second lost disk could lose entries that were durable on a majority.
 """
 
 from __future__ import annotations

@@ -1,6 +1,6 @@
-"""Somebody keeps changing the members: adds, removes, promotes and demotes, whoever it is and whatever else goes wrong.
+"""Fault: random members are added, removed, promoted and demoted, regardless of other faults.
 
-Who was removed keeps running with the configuration it knew, and may be added again. Knows nothing of what is allowed.
+A removed node keeps running with its last configuration, and may be added again. Does not know which changes are valid.
 """
 
 from __future__ import annotations

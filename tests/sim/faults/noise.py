@@ -1,4 +1,4 @@
-"""Links that lose, double, delay and reorder, each on its own and differently from time to time."""
+"""Fault: links drop, duplicate, delay and reorder messages, at rates that differ by link and change over time."""
 
 from __future__ import annotations
 

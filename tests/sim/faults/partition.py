@@ -1,4 +1,4 @@
-"""The cluster falls into two: at random, the leader from the rest, or with one node that both sides still reach."""
+"""Fault: the network splits in two: at random, with the leader isolated, or with one node that both sides reach."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
-"""Processes that stand still for a while (SIGSTOP, a slow machine) while the clock goes on.
+"""Fault: a process is paused for a while (SIGSTOP, a slow machine) while the clock keeps running.
 
-What arrives meanwhile waits, or is lost: a peer's connection may be given up, a client's request is there when the
-process goes on.
+Input that arrives meanwhile waits or is lost: a peer's connection may be dropped, but a client's request is still there
+when the process resumes.
 """
 
 from __future__ import annotations

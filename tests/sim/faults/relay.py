@@ -1,7 +1,7 @@
-"""Leaders that get their entries to few others before they are cut off or crash, one after the other (3.6.2, figure 8).
+"""Fault: successive leaders replicate to few followers, then are cut off or crash (dissertation 3.6.2, figure 8).
 
-A leader is left with some of its followers, the others are kept away from it. Before long, or just when it commits
-something, it goes, and who was kept away comes back. Knows nothing of what the entries are.
+A leader stays connected to some followers and is cut off from the rest. Soon after, or just as it commits an entry, it
+is taken away and the other followers reconnect. Does not know what the entries contain.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
-"""Several nodes lose patience at the same moment and campaign against each other: split votes, term after term.
+"""Fault: several nodes start elections at the same moment, which splits the vote term after term.
 
-The leader is cut off or not, and the clocks of the others leap over their election timeouts, as after machines were
-suspended. Votes may be late, until their term is over.
+The leader may be cut off. The other nodes' clocks jump past their election timeouts, as after a machine was suspended.
+Votes may be delayed until their term is over.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
-"""A follower's disk is put back to an earlier state where it lies. Nothing about it tells: its leader has to notice.
+"""Fault: a follower's disk is rolled back in place to an earlier state. Only its leader can detect that.
 
-Until it has, the member may give a vote twice. So this is only for runs in which nothing else goes wrong: it is not in
-the list of `run.py`, but has a test of its own.
+Until the leader does, the member may vote twice. So this fault is only for runs without other faults: it has its own
+test and is not listed in `run.py`.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Disks with room for one more segment, and ballasts that somebody deletes, or that cannot be given up for a while."""
+"""Fault: a disk has space for only one more segment, or its ballast is deleted or cannot be released for a while."""
 
 from __future__ import annotations
 

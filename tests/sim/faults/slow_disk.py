@@ -1,4 +1,4 @@
-"""Disks that take up to seconds for a sync, one at a time or all."""
+"""Fault: a sync takes up to several seconds, on one disk or on all."""
 
 from __future__ import annotations
 

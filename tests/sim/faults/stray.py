@@ -1,7 +1,7 @@
-"""A leader is cut off with more in its log than the others will have for a while, and comes back when they are ahead.
+"""Fault: a leader is cut off with a long uncommitted tail, and reconnects once the other nodes have moved on.
 
-Meanwhile rooms are removed, so that the others' logs begin anew behind what the stray one shares with them: it is to
-take a snapshot of a past that its own entries contradict. Often it is let back as soon as that is so.
+Meanwhile rooms are removed, so the others' logs start after the last entry that they share with the old leader. It must
+then install a snapshot that conflicts with its own entries. Often it is reconnected as soon as such a snapshot exists.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Somebody keeps asking leaders to hand over, to anybody, also to nodes that are cut off or down."""
+"""Fault: leaders are repeatedly asked to transfer leadership to a random node, even one that is cut off or down."""
 
 from __future__ import annotations
 

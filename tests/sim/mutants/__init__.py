@@ -1,8 +1,7 @@
-"""Bugs planted in the code under test, each of which the checkers must find.
+"""Mutation testing: plants bugs in the code under test, each of which the checkers must find.
 
-A mutant replaces pieces of functions' source texts. A piece that is not there exactly once any more is an error
-(`StaleMutant`), so that a mutant cannot silently plant nothing. `planted.py` has the list. Knows neither what a bug does
-nor who finds it.
+A mutant replaces pieces of a function's source text. A piece that does not occur exactly once raises `StaleMutant`, so
+a mutant cannot silently plant nothing. `planted.py` has the list. Does not know what a bug does or what detects it.
 """
 
 from __future__ import annotations
@@ -17,7 +16,7 @@ from types import FunctionType
 
 
 class StaleMutant(Exception):
-    """The code is not what it was when the mutant was written: bring the mutant up to date."""
+    """The code has changed since the mutant was written: update the mutant."""
 
 
 @dataclass(frozen=True)

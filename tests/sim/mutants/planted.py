@@ -1,4 +1,4 @@
-"""The planted bugs: what Raft implementations have really got wrong, one at a time. `MUTANTS` by name."""
+"""The list of planted bugs, each a mistake that real Raft implementations have made. `MUTANTS` maps names to them."""
 
 from __future__ import annotations
 

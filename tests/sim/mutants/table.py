@@ -1,4 +1,4 @@
-"""How many seeds it takes to find each planted bug, from several starting seeds: a table, one row for each bug."""
+"""Prints a table of how many seeds it takes to find each planted bug, from several starting seeds."""
 
 from __future__ import annotations
 
