@@ -1,5 +1,4 @@
-"""What a restore must not leave out, however the directory came to be, and that reading a copy costs no more than it
-has files."""
+"""A restore leaves nothing out, however the copy was made. The cost of reading a copy is bounded by its file count."""
 
 from __future__ import annotations
 

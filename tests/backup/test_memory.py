@@ -1,4 +1,4 @@
-"""Who reads a whole directory holds one snapshot in memory at a time, however many there are, and little of the log."""
+"""Reading a whole directory keeps only one snapshot in memory at a time, and little of the log."""
 
 from __future__ import annotations
 

@@ -1,5 +1,4 @@
-"""Verify tells a directory that lacks something from one that holds all there was, and from a copy that was made while
-the node wrote."""
+"""Verify distinguishes an incomplete directory from a complete one, and from a copy made while the node was writing."""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""Restore: from every kind of copy what it holds, as a new cluster; never over something; never half."""
+"""Restore turns every kind of copy into a new cluster. It never overwrites anything and never leaves a
+partial result.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A copy whose newest state holds nothing any more."""
+"""Restoring a copy whose newest state is empty."""
 
 from __future__ import annotations
 

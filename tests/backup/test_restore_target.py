@@ -1,4 +1,4 @@
-"""Where a restore may go, how much room it takes there, and what it says if it cannot."""
+"""The target of a restore: allowed locations, the space needed, and the error messages."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""`backup --keep`: an old backup goes only for a sound new one of the same cluster."""
+"""`backup --keep` deletes an old backup only after a valid new one of the same cluster exists."""
 
 from __future__ import annotations
 

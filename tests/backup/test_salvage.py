@@ -1,4 +1,4 @@
-"""Restore with --up-to-fault: what cannot be read is left out, all else is kept, and nothing comes back."""
+"""Restore with `--up-to-fault`: unreadable data is left out, the rest is kept, and no removed data returns."""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""Verify names each fault with file, offset and reason; what power loss, a running node or a copy leaves is none."""
+"""Verify reports each fault with file, offset and reason. Traces of power loss, a running node or copying are no
+faults.
+"""
 
 from __future__ import annotations
 

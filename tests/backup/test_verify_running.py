@@ -1,4 +1,4 @@
-"""`verify` of a directory whose node goes on."""
+"""`verify` on the directory of a running node."""
 
 from __future__ import annotations
 

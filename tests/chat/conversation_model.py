@@ -1,4 +1,4 @@
-"""What readers must see of reactions, pins and threads, kept in plain dicts without any rows."""
+"""A model of reactions, pins and threads as readers must see them, in plain dicts instead of rows."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A log in memory, with the look-ups of `_log.LogReader` done in the plainest way. Knows not what entries mean."""
+"""An in-memory log with the simplest implementation of `_log.LogReader`'s look-ups. It does not interpret entries."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Wrong passwords are counted for a name, an address, and both together."""
+"""Failed logins are counted by name, by address, and by both together."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What may be said: every rule has its code, and what is accepted is encoded exactly once."""
+"""Command validation: every rule has its error code, and an accepted command is encoded exactly once."""
 
 import orjson
 import pytest

@@ -1,4 +1,4 @@
-"""Names that look alike and are not, or that turn what stands beside them, are refused; no script is, and no emoji."""
+"""Names with invisible or direction-changing characters are refused. No writing system or emoji is."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""In slices comes out what comes out in one piece."""
+"""Long JSON processed in slices gives the same result as in one piece."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Changed messages by the thousand: what has gone is gone wherever one looks, and nothing is looked at in vain."""
+"""Thousands of edited and deleted messages: removed ones are gone from every view, and no look-up is wasted."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Which messages were edited or deleted, as the state tells: by committed entries alone, no longer than they live."""
+"""The state's record of edits and deletions: it follows from committed entries alone, and ends with the message."""
 
 from __future__ import annotations
 

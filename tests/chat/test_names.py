@@ -1,4 +1,4 @@
-"""Names that could be taken for one another share a skeleton; those that could not, do not."""
+"""Confusable names share a skeleton; distinct names do not."""
 
 import pytest
 from hypothesis import given

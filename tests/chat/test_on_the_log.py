@@ -1,4 +1,4 @@
-"""The same on the log itself as on the one in memory: states, plans, pages, with and without indexes, compacted too."""
+"""States, plans and pages are the same on the real log as on the in-memory one: indexed or not, and compacted."""
 
 import itertools
 from random import Random

@@ -1,4 +1,4 @@
-"""Pages are defined by order: walking either way finds every ID once, whatever the cursor and wherever the floor is."""
+"""Pagination: walking in either direction finds every ID once, for any cursor and any floor."""
 
 from array import array
 

@@ -1,4 +1,4 @@
-"""What a policy may say, in all the ways that users write it, and that it survives being written down."""
+"""Retention policies: valid values in every spelling that users write, and their round trip through encoding."""
 
 from dataclasses import replace
 

@@ -1,4 +1,4 @@
-"""Token buckets, held to their promise: never more than a burst and what flowed in, never less for who waits."""
+"""Token buckets allow no more than a burst plus the refill, and no less to a client that waits."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Which messages went with their rooms, as the state tells: through snapshots, for a day, and never without a bound."""
+"""The state's record of messages removed with their rooms: it survives snapshots, lasts a day, and is bounded."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What a plan is made of: commands of bounded size, in a sound order, no more often than they have to be."""
+"""Retention plans: commands of bounded size, in a safe order, and no more often than needed."""
 
 from dataclasses import replace
 from random import Random

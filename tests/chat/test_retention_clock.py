@@ -1,4 +1,4 @@
-"""A wrong clock neither removes too much nor stops retention unseen."""
+"""A wrong clock neither makes retention remove too much nor stops it unnoticed."""
 
 import pytest
 

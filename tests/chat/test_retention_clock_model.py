@@ -1,4 +1,4 @@
-"""Random lives of three nodes, one of whose clocks is ahead at times, and what the design promises them.
+"""Model test of the retention clock: random histories of three nodes, one of whose clocks is sometimes ahead.
 
 - A node whose clock is right never removes a message that is too young by the true time.
 - Nor does the other one while something it knows speaks against its clock: the log that it started with, what others

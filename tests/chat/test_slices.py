@@ -1,4 +1,6 @@
-"""However the committed range is sliced, and wherever it was encoded and decoded on the way, the state is the same."""
+"""The chat state is the same however the committed range is sliced, and wherever it is encoded and
+decoded in between.
+"""
 
 from random import Random
 

@@ -1,4 +1,4 @@
-"""`raft-chat user` and `raft-chat token`, beside a worker: what they say, and that no secret is on their line."""
+"""`raft-chat user` and `raft-chat token` against a worker: their output, and no secret on their command line."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The commands that ask a running node: what they send, and what they make of the answer."""
+"""Commands that call a running node: the requests they send, and how they handle the response."""
 
 from __future__ import annotations
 

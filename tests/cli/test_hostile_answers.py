@@ -1,4 +1,4 @@
-"""Whatever a server answers, and whatever a name or a file is called, no command lets a terminal obey it."""
+"""No command passes control codes to the terminal, whether from a server's response, a name or a file name."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Who names no URL asks the node on this machine, and is told which one that is."""
+"""Without a URL, commands use the node on this machine and say which one that is."""
 
 from __future__ import annotations
 

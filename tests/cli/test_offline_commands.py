@@ -1,4 +1,4 @@
-"""The commands of an operator: what they say, where, and with which exit code."""
+"""An operator's offline commands: their output, its stream, and their exit codes."""
 
 from __future__ import annotations
 

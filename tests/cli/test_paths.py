@@ -1,4 +1,4 @@
-"""Paths that users name: `~` is the home, and an empty one, most often a variable that is not set, no directory."""
+"""Path arguments: `~` is the home directory, and an empty path (usually an unset variable) names no directory."""
 
 from __future__ import annotations
 

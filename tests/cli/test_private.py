@@ -1,4 +1,4 @@
-"""`raft-chat room private …` and the client's part of private rooms, beside a worker."""
+"""`raft-chat room private …` and the client's support for private rooms, against a worker."""
 
 from __future__ import annotations
 

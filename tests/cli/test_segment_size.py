@@ -1,4 +1,4 @@
-"""A segment size that the log cannot have is refused before anything is made."""
+"""An invalid segment size is refused before anything is created."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The file of --config as people write it: the same settings for each spelling, or an error that names the line."""
+"""The `--config` file: every spelling gives the same settings, or an error that names the line."""
 
 from __future__ import annotations
 

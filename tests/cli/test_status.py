@@ -1,4 +1,4 @@
-"""What `raft-chat status` shows of what `GET /raft` answers."""
+"""How `raft-chat status` shows the response of `GET /raft`."""
 
 from __future__ import annotations
 

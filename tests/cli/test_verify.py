@@ -1,4 +1,4 @@
-"""What `verify` says, and with which exit code, of a directory that lacks something."""
+"""The output and exit code of `verify` for an incomplete directory."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The file that is a node's ballast: made whole or not at all, and what a copy of it is worth."""
+"""A node's ballast file: created whole or not at all, and whether a copy of it counts."""
 
 from __future__ import annotations
 

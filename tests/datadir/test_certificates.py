@@ -1,4 +1,4 @@
-"""Certificate files: what is wrong with them is said, and when they end is read right."""
+"""Certificate files: problems are reported, and expiry dates are read correctly."""
 
 from __future__ import annotations
 

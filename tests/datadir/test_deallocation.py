@@ -1,4 +1,4 @@
-"""A large file is freed in steps, but never one that can still be read: by another name, a descriptor, a mapping."""
+"""A large file is freed in steps, unless it can still be read through another name, a descriptor or a mapping."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A directory knows whether it is where its life was begun."""
+"""Incarnations: a directory detects whether it is still where its incarnation began."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A snapshot on its way in: nothing counts until all is there, and then all of it does, wherever power was lost."""
+"""An incoming snapshot is installed atomically once it is complete, whenever power is lost."""
 
 from __future__ import annotations
 

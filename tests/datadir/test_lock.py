@@ -1,4 +1,4 @@
-"""One owner per directory."""
+"""The directory lock allows one owner at a time."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A history so long that the kernel allows no more mappings is told of before, and told from a lack of memory."""
+"""The kernel's limit on mappings: a long history is warned of beforehand, and not mistaken for a lack of memory."""
 
 from __future__ import annotations
 

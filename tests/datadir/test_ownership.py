@@ -1,4 +1,4 @@
-"""Whose a directory is, and what opening it makes of a commit hint that its log does not reach."""
+"""Ownership of a directory, and how opening handles a commit hint beyond the end of the log."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A snapshot is there whole or not at all, and nothing that happened to its bytes goes unnoticed."""
+"""Snapshot files are written whole or not at all, and any damage to their bytes is detected."""
 
 import errno
 import os

@@ -1,4 +1,4 @@
-"""Small exports, and what comes out of their import."""
+"""Helpers that build small exports and read the result of importing them."""
 
 import json
 import zipfile

@@ -1,4 +1,7 @@
-"""The shapes are those of Mattermost's `import_types.go`, and of the sample exports in Zulip's tests."""
+"""Importing Mattermost exports.
+
+The shapes are those of Mattermost's `import_types.go`, and of the sample exports in Zulip's tests.
+"""
 
 import shutil
 

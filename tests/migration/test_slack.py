@@ -1,4 +1,7 @@
-"""The shapes are those of Slack's "How to read Slack data exports", and of the sample export in Mattermost's tests."""
+"""Importing Slack exports.
+
+The shapes are those of Slack's "How to read Slack data exports", and of the sample export in Mattermost's tests.
+"""
 
 import threading
 from http.server import BaseHTTPRequestHandler, HTTPServer
