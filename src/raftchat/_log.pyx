@@ -41,9 +41,10 @@ Recovery = namedtuple("Recovery", "torn path offset dropped_bytes")
 cdef uint64_t UNLIMITED = 1ULL << 62
 
 
-cdef object described(SegmentFile segment, last_index):
+cdef object info_of(SegmentFile segment, last_index):
     return Segment(
-        segment.sequence, segment.base_index, segment.segment_id, segment.path, segment.revision, last_index, segment.size
+        segment.sequence, segment.base_index, segment.segment_id, segment.path, segment.revision, last_index,
+        segment.size
     )
 
 
@@ -144,12 +145,12 @@ cdef class Log:
         self._require_open()
         live = self.directory.live
         lasts = [known.base_index - 1 for known in live[1:]] + [self.last_index]
-        return [described(known, last) for known, last in zip(live, lasts)]
+        return [info_of(known, last) for known, last in zip(live, lasts)]
 
     def retired(self):
         """Files that were found at open or left by `install` and `drop_prefix`, and not unlinked yet."""
         self._require_open()
-        return [described(known, last) for known, last in self.directory.retired]
+        return [info_of(known, last) for known, last in self.directory.retired]
 
     # Appending
 
@@ -262,7 +263,7 @@ cdef class Log:
     cdef int _write_here(self, Source *source, size_t count) except -1:
         """Append records that fit into the active segment."""
         cdef SegmentFile active = self.directory.active
-        active.make_room(self.last_index + count - active.base_index + 1)
+        active.reserve_offsets(self.last_index + count - active.base_index + 1)
         if source.size >= GIL_FREE_BYTES:
             with nogil:
                 copy_records(active, source, &self.salt, self.synced_index)
@@ -397,7 +398,7 @@ cdef class Log:
         self._require_usable()
         dropped = self.directory.drop_prefix(first_index)
         self.first_index = self.directory.first.base_index
-        return [described(known, last) for known, last in dropped]
+        return [info_of(known, last) for known, last in dropped]
 
     def reset(self, uint64_t last_index, uint64_t last_term, uint64_t last_time_ms):
         """Forget everything and continue after `last_index` (an installed snapshot)."""
@@ -428,7 +429,7 @@ cdef class Log:
         self._require_usable()
         replaced = self.directory.install(compacted)
         self.first_index = self.directory.first.base_index
-        return [described(known, last) for known, last in replaced]
+        return [info_of(known, last) for known, last in replaced]
 
     def unlink(self, retired):
         """Remove retired files and their indexes, the oldest first, each durably. In any thread, one at a time.

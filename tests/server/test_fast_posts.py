@@ -87,7 +87,7 @@ class Connection(FastConnection):
         self.pipeline: list[object] = []
         self.went_on = 0
 
-    def go_on(self) -> None:
+    def start_next(self) -> None:
         self.went_on += 1
 
 
@@ -214,7 +214,7 @@ def test_posts_are_answered_in_one_go_and_others_told_as_ever() -> None:
     told: list[Outcome] = []
     connections[1].cycle.disconnected = True
     connections[2].cycle.keep_alive = False
-    desk.posts.tell([told.append, *(resolve for _, resolve in desk.proposed)], 41, POSTED_AT)
+    desk.posts.resolve_posts([told.append, *(resolve for _, resolve in desk.proposed)], 41, POSTED_AT)
     assert told == [Posted(41, POSTED_AT)]
     assert [connection.idle_since_s for connection in connections] == [3, 0, 0]
     (answer,) = connections[0].transport.written
@@ -269,5 +269,5 @@ def test_a_connection_with_more_to_do_goes_on() -> None:
     paused.flow.read_paused = True
     for connection in (piped, paused):
         assert desk.take(b'{"Message":"m","User":"u"}', connection)
-    desk.posts.tell([resolve for _, resolve in desk.proposed], 1, POSTED_AT)
+    desk.posts.resolve_posts([resolve for _, resolve in desk.proposed], 1, POSTED_AT)
     assert (piped.went_on, paused.went_on) == (1, 1)

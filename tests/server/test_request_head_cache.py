@@ -92,7 +92,7 @@ class Side:
         server._link.leader = Leader(1, 1, True)
         server._server.config.load()
         self._server = server._server
-        self._tell = server._link.pending.tell
+        self._tell = server._link.pending.resolve_posts
         self._undecided: list[Callable[[Outcome], None]] = []
         self._waiting: list[_fast_reads.Read] = []
         self.records: list[bytes] = []
@@ -143,7 +143,7 @@ class Side:
                 else:
                     self._tell([resolve], number, b"2024-01-01T00:00:00.000Z")
             waiting, self._waiting = self._waiting, []
-            _fast_reads.tell(waiting, 0 if len(self.records) % 4 == 0 else 7)
+            _fast_reads.resolve_reads(waiting, 0 if len(self.records) % 4 == 0 else 7)
             self._read()
 
     def hang_up(self) -> None:

@@ -36,7 +36,7 @@ GUEST = cast("Any", SimpleNamespace(session=None))
 class Client:
     """Reads as much as the test lets it; what is written beyond that waits for it."""
 
-    over = False
+    is_closing = False
     conversation = False
 
     def __init__(self) -> None:

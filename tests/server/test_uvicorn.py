@@ -23,7 +23,7 @@ from raftchat.server import http_server
 from raftchat.server.fast_path import http_protocol
 from raftchat.server.fast_path.cycle import FastCycle
 from raftchat.server.services._fast_posts import FastPost
-from raftchat.server.services._fast_reads import UsualRead
+from raftchat.server.services._fast_reads import FastRead
 from raftchat.server.websocket import protocol
 
 TAKEN: dict[type, str] = {
@@ -98,7 +98,7 @@ def test_all_that_is_taken_elsewhere_is_named_here(name: str) -> None:
     assert not unnamed, unnamed
 
 
-@pytest.mark.parametrize("ours", [FastCycle, FastPost, UsualRead], ids=lambda ours: ours.__name__)
+@pytest.mark.parametrize("ours", [FastCycle, FastPost, FastRead], ids=lambda ours: ours.__name__)
 def test_our_cycles_have_what_uvicorn_looks_at(ours: type) -> None:
     """They take the place of its own, so whatever its protocol asks of that they are asked, too."""
     asked = set(re.findall(r"\bself\.cycle\.(\w+)", source(HttpToolsProtocol)))

@@ -8,8 +8,8 @@ from cpython.buffer cimport PyBUF_SIMPLE, PyBuffer_Release, PyObject_GetBuffer
 from libc.stdint cimport uint64_t
 
 from raftchat.log.record cimport (
-    FINE, HEADER_BYTES, INDEX, KIND_EDIT_, KIND_POST_, NOT_A_COMMAND, Fault, Record, Salt, hash_function, reason_of, record_fault,
-    record_size, salt_start
+    FINE, HEADER_BYTES, INDEX, KIND_EDIT_, KIND_POST_, NOT_A_COMMAND, Fault, Record, Salt, hash_function, reason_of,
+    record_fault, record_size, salt_start
 )
 
 from collections import namedtuple
@@ -55,7 +55,7 @@ def walk(data, place, uint64_t segment_id, uint64_t last_index, bint gaps=False)
 
 
 def find(data, size_t offset, uint64_t segment_id, uint64_t index, uint64_t last_index):
-    """The first valid record beyond `offset` of an entry in (index, last_index], at any multiple of 8: (offset, index, synced).
+    """(offset, index, synced) of the next valid record in (index, last_index], at any multiple of 8 beyond `offset`.
 
     None: there is none.
     """

@@ -58,7 +58,8 @@ Compacted = namedtuple(
     "Compacted", "path sequence base_index revision last_index segment_id records size_bytes", module="raftchat._log"
 )
 
-cdef const char *BLANK = b'"User":"","Message":""'      # what is left of a post's value, before the spaces that keep its size
+# What is left of a post's value, before the spaces that keep its size.
+cdef const char *BLANK = b'"User":"","Message":""'
 cdef size_t BLANK_BYTES = 22
 # The size of each write to the disk. A concurrent flush waits for it. With 1 MiB, one flush in twenty took over 20 ms;
 # with 128 KiB one in a hundred, the same as without compaction.
@@ -107,7 +108,7 @@ cdef class Floors:
         self.slots[at] = Floor(data, size, index)
         return 0
 
-    cdef bint lives(self, const Record *record) noexcept nogil:
+    cdef bint is_live(self, const Record *record) noexcept nogil:
         """Whether a post is at or above its room's floor."""
         cdef const char *key = <const char *>record + HEADER_BYTES
         cdef size_t size = record.key_size, at
@@ -135,7 +136,7 @@ cdef class Indexes:
         self.indexes = array.array("Q", indexes)
         self.at = 0
 
-    cdef bint have(self, uint64_t index) noexcept nogil:
+    cdef bint contains(self, uint64_t index) noexcept nogil:
         cdef const uint64_t *indexes = <const uint64_t *>self.indexes.data.as_voidptr
         while self.at < <size_t>self.indexes.ob_size and indexes[self.at] < index:
             self.at += 1
@@ -230,7 +231,7 @@ cdef class Writer:
         return 0
 
 
-cdef int copy_living(
+cdef int copy_live(
     Segment source, uint64_t last_index, Floors floors, Indexes blanked, Indexes edits, Writer writer, on_progress
 ) except -1:
     """Check a segment's records up to `last_index`, and copy the live ones. `on_progress(bytes)`."""
@@ -252,13 +253,15 @@ cdef int copy_living(
                     break
                 size = record_size(record)
                 if record.kind == KIND_POST_:
-                    if floors.lives(record):
+                    if floors.is_live(record):
                         if not writer.take(record, size, &salt):
                             full = True
                             break
-                        if blanked.have(record.index):
+                        if blanked.contains(record.index):
                             writer.blank_last(size)
-                elif record.kind == KIND_EDIT_ and edits.have(record.index) and not writer.take(record, size, &salt):
+                elif (
+                    record.kind == KIND_EDIT_ and edits.contains(record.index) and not writer.take(record, size, &salt)
+                ):
                     full = True
                     break
                 term = record.term
@@ -304,9 +307,9 @@ def compact(str directory, segments, floors, *, new_segment_id, blanked=(), edit
     writer.file = hold(os.open(path, os.O_RDWR | os.O_CREAT | os.O_EXCL | os.O_CLOEXEC, 0o600))
     try:
         done, total = 0, sum([source.size for source in sources])
-        for source, described in zip(sources, segments):
+        for source, info in zip(sources, segments):
             progress = None if on_progress is None else lambda part: on_progress(done + part, total)
-            copy_living(source, described.last_index, known, without_text, kept, writer, progress)
+            copy_live(source, info.last_index, known, without_text, kept, writer, progress)
             done += source.size
         writer.flush(0)
         header = header_of(sources, segments, segment_id, writer.offset, writer.records, writer.edits)
@@ -348,17 +351,17 @@ cdef list open_sources(list segments):
     """Raises ValueError unless the segments are adjacent, CorruptLog if a file does not match its description."""
     cdef Segment source
     sources = []
-    for described in segments:
-        source = open_file(described.path, False)
+    for info in segments:
+        source = open_file(info.path, False)
         its = (source.sequence, source.base_index, source.revision, source.segment_id)
-        if its != (described.sequence, described.base_index, described.revision, described.segment_id) or (
-            source.revision and source.last_index != described.last_index
+        if its != (info.sequence, info.base_index, info.revision, info.segment_id) or (
+            source.revision and source.last_index != info.last_index
         ):
-            raise CorruptLog(described.path, 0, "it is another segment than it was")
+            raise CorruptLog(info.path, 0, "it is another segment than it was")
         if sources and (source.prev_sequence, source.base_index) != (
             (<Segment>sources[-1]).sequence, segments[len(sources) - 1].last_index + 1
         ):
-            raise ValueError(f"{described.path} does not follow the one before it")
+            raise ValueError(f"{info.path} does not follow the one before it")
         sources.append(source)
     if not sources:
         raise ValueError("no segments")
@@ -376,6 +379,6 @@ cdef object header_of(list sources, list segments, segment_id, size_bytes, recor
         last_term = record.term
         last_time_ms = record.time_ms
     return Header(
-        segment_id, last.sequence, first.prev_sequence, first.base_index, first.prev_term, first.prev_time_ms, size_bytes,
-        last_index, last_term, last_time_ms, max([(<Segment>known).revision for known in sources]) + 1, records, edits,
+        segment_id, last.sequence, first.prev_sequence, first.base_index, first.prev_term, first.prev_time_ms,
+        size_bytes, last_index, last_term, last_time_ms, max([(<Segment>known).revision for known in sources]) + 1, records, edits,
     )

@@ -117,7 +117,8 @@ cdef class Directory:
             self.prepared = None
         try:
             for number in range(len(spares), count):
-                spares.append(make_spare(f"{self.path}/spare{f'-{number}' if number else ''}.tmp", self.segment_size_bytes))
+                name = f"spare-{number}.tmp" if number else "spare.tmp"
+                spares.append(make_spare(f"{self.path}/{name}", self.segment_size_bytes))
         except OSError:
             self.discard(spares, 0)
             raise
@@ -179,13 +180,13 @@ cdef class Directory:
             segment = make_segment(path, file, header)
             os.fdatasync(file.fd)
             if self.active is not None and self.active.file is not None:
-                with self.no_return():
+                with self.errors_are_fatal():
                     os.fdatasync(self.active.file.fd)
             os.rename(spare, path)
         except (OSError, ValueError):
             self.discard(spares, number)
             raise
-        with self.no_return():
+        with self.errors_are_fatal():
             sync_directory(self.path)
         self.dead += self.live[len(live):]
         if not keep:
@@ -198,7 +199,7 @@ cdef class Directory:
         return 0
 
     @contextlib.contextmanager
-    def no_return(self):
+    def errors_are_fatal(self):
         """An OSError in this block leaves the disk's state unknown, so the log refuses all later writes.
 
         Holds the sync lock, because the kernel reports a failed write only once per open file. Of two concurrent syncs
@@ -240,7 +241,7 @@ cdef class Directory:
                 unlink(self.path, compacted.path)
             raise
         if compacted.path != path:
-            with self.no_return():
+            with self.errors_are_fatal():
                 sync_directory(self.path)
         segment.path = path
         replaced = []
@@ -279,7 +280,7 @@ cdef class Directory:
         return dropped
 
     cdef int unlink_retired(self, list paths) except -1:
-        """Remove retired files, the oldest first. Raises ValueError if one is not retired, or would revive an older one."""
+        """Remove retired files, oldest first. Raises ValueError if one is not retired, or would revive an older one."""
         going = sorted([pair for pair in self.retired if pair[0].path in paths], key=lambda pair: _order_of(pair[0]))
         if len(going) != len(set(paths)):
             raise ValueError("not all of these files are retired")

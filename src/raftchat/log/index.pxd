@@ -58,10 +58,10 @@ cdef class Index(Postings):
     cdef size_t keys_end                # once the tables were checked
     cdef size_t tables_end
     cdef bint looked_at                 # the tables were checked ...
-    cdef bint sound                     # ... and are right
+    cdef bint valid                     # ... and are right
     cdef uint8_t *checked               # one bit per room: its postings were checked
 
-    cdef bint tables_sound(self) except -1
+    cdef bint tables_valid(self) except -1
     cdef bint check_tables(self) noexcept nogil
     cdef const char *key_of(self, uint32_t number) noexcept nogil
 

@@ -47,17 +47,17 @@ cdef class Index(Postings):
     def __dealloc__(self):
         free(self.checked)
 
-    cdef bint tables_sound(self) except -1:
+    cdef bint tables_valid(self) except -1:
         """Whether header and tables are intact. The first call reads them."""
         if not self.looked_at:
             with nogil:
-                self.sound = self.check_tables()
+                self.valid = self.check_tables()
             self.looked_at = True
-            if self.sound:
+            if self.valid:
                 self.checked = <uint8_t *>calloc(self.rooms // 8 + 1, 1)
                 if self.checked == NULL:
                     raise MemoryError
-        return self.sound
+        return self.valid
 
     cdef bint check_tables(self) noexcept nogil:
         cdef const RoomEntry *last
@@ -205,4 +205,4 @@ def has_index(segment):
     except (OSError, LogError):
         return False
     index = open_index(file, segment.last_index)
-    return index is not None and index.tables_sound()
+    return index is not None and index.tables_valid()

@@ -13,8 +13,8 @@ from libc.string cimport memcmp
 from raftchat.log.part cimport Part, Parts
 from raftchat.log.postings cimport Posting, Postings, Posts, lower_bound
 from raftchat.log.record cimport (
-    FINE, HEADER_BYTES, HEADER_CUT, INDEX, KIND_POST_, Fault, HashFunction, Record, Salt, hash_function, reason_of, record_fault,
-    record_size
+    FINE, HEADER_BYTES, HEADER_CUT, INDEX, KIND_POST_, Fault, HashFunction, Record, Salt, hash_function, reason_of,
+    record_fault, record_size
 )
 from raftchat.log.segment cimport Segment
 
@@ -94,7 +94,7 @@ cdef inline const Record *post_at(
     return record if fault[0] == FINE else NULL
 
 
-cdef uint64_t first_that_stays(
+cdef uint64_t first_kept(
     Part part, Posts *posts, uint64_t floor, uint64_t last_index, Amount *most, uint64_t before_ms, uint64_t below,
     Amount *gone
 ) except? 0:
@@ -152,7 +152,7 @@ cdef int count_live(Part part, Floors floors, uint64_t last_index, bint with_byt
             )
         if believed:
             break
-        part.distrust()
+        part.reject_index()
     if fault != FINE:
         raise CorruptLog(part.segment.path, offset, reason_of(fault))
     live.messages += found.messages
@@ -246,7 +246,7 @@ cdef object trim(
         if part.base_index > last_index:
             break
         if last >= floor and part.look_up(PyBytes_AS_STRING(key), PyBytes_GET_SIZE(key), last, &posts):
-            stays = first_that_stays(part, &posts, floor, last, &most, before_ms, below, &gone)
+            stays = first_kept(part, &posts, floor, last, &most, before_ms, below, &gone)
     return Trim(stays or last_index + 1, gone.messages, gone.bytes, stays)
 
 

@@ -3,7 +3,7 @@
 from libc.stdint cimport int64_t, uint64_t
 
 from raftchat.log.index cimport Index
-from raftchat.log.postings cimport Notes, Postings, Posts
+from raftchat.log.postings cimport MemoryPostings, Postings, Posts
 from raftchat.log.record cimport Record
 from raftchat.log.segment cimport Segment
 
@@ -18,12 +18,12 @@ cdef class Part:
     cdef Segment segment                # None: it was unlinked before it could be opened
     cdef Index index                    # None: there is none that can be used
     cdef bint lent                      # the segment uses its table of steps
-    cdef Notes notes                    # postings in memory; None: none yet
+    cdef MemoryPostings in_memory                    # postings in memory; None: none yet
 
     cdef Segment file(self)
     cdef int64_t prev_sequence(self) noexcept
     cdef bint use_index(self) except -1
-    cdef int distrust(self) except -1
+    cdef int reject_index(self) except -1
     cdef Postings postings(self, uint64_t last_index)
     cdef bint look_up(self, const char *key, size_t key_size, uint64_t last_index, Posts *posts) except -1
     cdef uint64_t above_base(self, uint64_t index) noexcept

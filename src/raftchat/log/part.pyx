@@ -1,4 +1,4 @@
-"""A reader's view of the segments: each is mapped, and has an index file or postings in memory (`Notes`).
+"""A reader's view of the segments: each is mapped, and has an index file or postings in memory (`MemoryPostings`).
 
 A corrupt index is not used again until the log's owner writes a new one. Does not know what records mean, nor what is
 committed.
@@ -8,7 +8,7 @@ cimport cython
 
 from raftchat.log.header cimport segment_path
 from raftchat.log.index cimport open_index
-from raftchat.log.postings cimport NOT_THERE, ROTTEN, new_notes, note_up_to
+from raftchat.log.postings cimport NOT_THERE, ROTTEN, new_memory_postings, collect_up_to
 from raftchat.log.record cimport Record
 from raftchat.log.segment cimport open_segment
 
@@ -37,11 +37,11 @@ cdef class Part:
         if self.segment is None:
             raise FileNotFoundError(2, "the segment is gone", self.path)
         if index is not None and not self.lent:
-            if index.tables_sound():
+            if index.tables_valid():
                 self.segment.lend_steps(index, index.steps, index.step_count, index.last_index)
                 self.lent = True
             else:
-                self.distrust()
+                self.reject_index()
         return self.segment
 
     cdef int64_t prev_sequence(self) noexcept:
@@ -54,13 +54,13 @@ cdef class Part:
         self.lent = self.bad_index = False
         if self.segment is not None:
             self.index = open_index(self.segment, self.last_index)
-        if self.index is None or (self.notes is not None and not self.index.tables_sound()):
-            self.distrust()
+        if self.index is None or (self.in_memory is not None and not self.index.tables_valid()):
+            self.reject_index()
             return False
-        self.notes = None
+        self.in_memory = None
         return True
 
-    cdef int distrust(self) except -1:
+    cdef int reject_index(self) except -1:
         self.index = None
         self.bad_index = True
         return 0
@@ -70,10 +70,10 @@ cdef class Part:
         cdef Segment segment = self.file()
         if self.index is not None:
             return self.index
-        if self.notes is None:
-            self.notes = new_notes(self.base_index, segment.start)
-        note_up_to(self.notes, segment, last_index)
-        return self.notes
+        if self.in_memory is None:
+            self.in_memory = new_memory_postings(self.base_index, segment.start)
+        collect_up_to(self.in_memory, segment, last_index)
+        return self.in_memory
 
     cdef bint look_up(self, const char *key, size_t key_size, uint64_t last_index, Posts *posts) except -1:
         """Where the posts of a room lie, at least those up to that entry. False: there are none."""
@@ -86,7 +86,7 @@ cdef class Part:
                 return False
             if number != ROTTEN and postings.check(number) and postings.room(number, posts):
                 return True
-            self.distrust()
+            self.reject_index()
 
     cdef uint64_t above_base(self, uint64_t index) noexcept:
         """`index` relative to the base index, as in postings; 0 if it is lower."""
@@ -154,7 +154,7 @@ cdef class Parts:
             if part.segment is not None and part.segment.revision:
                 part.last_index = min(part.last_index, part.segment.last_index)
             if part.index is not None and part.index.last_index != part.last_index:
-                part.distrust()
+                part.reject_index()
         return 0
 
     cdef Py_ssize_t at(self, uint64_t index) except -2:

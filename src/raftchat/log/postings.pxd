@@ -25,7 +25,7 @@ cdef struct Posts:
     uint64_t first_time_ms
     uint64_t last_time_ms
 
-cdef struct NotedRoom:
+cdef struct RoomPostings:
     const char *key                     # in the mapping
     uint16_t key_size
     uint32_t count
@@ -48,12 +48,12 @@ cdef class Postings:
     cdef bint check(self, uint32_t number) noexcept nogil
 
 
-cdef class Notes(Postings):
-    cdef uint64_t next_index            # of the first entry that is not noted ...
+cdef class MemoryPostings(Postings):
+    cdef uint64_t next_index            # of the first entry that is not added ...
     cdef size_t end                     # ... and where it lies
     cdef uint64_t records
     cdef HashFunction hash
-    cdef NotedRoom *noted
+    cdef RoomPostings *by_number
     cdef uint32_t *table                # room number + 1; open addressing
     cdef uint32_t table_size            # power of two, at least twice `rooms`
     cdef uint32_t *own_steps
@@ -62,12 +62,12 @@ cdef class Notes(Postings):
     cdef bint add(self, const Record *record, size_t offset, int *number) noexcept nogil
     cdef bint grow(self) noexcept nogil
     cdef int slot(self, const char *key, size_t key_size, uint32_t *slot) noexcept nogil
-    cdef int make_room(self, const Record *record) noexcept nogil
+    cdef int add_room(self, const Record *record) noexcept nogil
     cdef Fault read(
         self, const char *data, size_t size, Salt *salt, uint64_t last_index, bint gaps, bint *no_memory
     ) noexcept nogil
 
 
-cdef Notes new_notes(uint64_t base_index, size_t start)
-cdef int note_up_to(Notes notes, Segment segment, uint64_t last_index) except -1
+cdef MemoryPostings new_memory_postings(uint64_t base_index, size_t start)
+cdef int collect_up_to(MemoryPostings in_memory, Segment segment, uint64_t last_index) except -1
 cdef size_t lower_bound(const Posting *at, size_t count, uint64_t index) noexcept nogil

@@ -1,4 +1,4 @@
-"""Postings: the positions of each room's posts in one segment. `Postings` is the interface, `Notes` its in-memory form.
+"""Postings: the positions of each room's posts in one segment, from an index file or in memory.
 
 The segment must stay mapped. Does not know index files, nor the log's last index.
 """
@@ -43,14 +43,14 @@ cdef class Postings:
 
 
 @cython.final
-cdef class Notes(Postings):
+cdef class MemoryPostings(Postings):
     """In-memory postings of one segment, from its start up to `next_index`. Keys point into the mapping."""
 
     def __dealloc__(self):
         cdef uint32_t number
         for number in range(self.rooms):
-            free(self.noted[number].at)
-        free(self.noted)
+            free(self.by_number[number].at)
+        free(self.by_number)
         free(self.table)
         free(self.own_steps)
 
@@ -59,25 +59,25 @@ cdef class Notes(Postings):
         return self.slot(key, key_size, &slot)
 
     cdef bint room(self, uint32_t number, Posts *posts) noexcept nogil:
-        cdef NotedRoom *noted = &self.noted[number]
-        posts.key = noted.key
-        posts.key_size = noted.key_size
-        posts.at = noted.at
-        posts.count = noted.count
-        posts.bytes = noted.bytes
-        posts.first_time_ms = noted.first_time_ms
-        posts.last_time_ms = noted.last_time_ms
+        cdef RoomPostings *entry = &self.by_number[number]
+        posts.key = entry.key
+        posts.key_size = entry.key_size
+        posts.at = entry.at
+        posts.count = entry.count
+        posts.bytes = entry.bytes
+        posts.first_time_ms = entry.first_time_ms
+        posts.last_time_ms = entry.last_time_ms
         return True
 
     cdef int slot(self, const char *key, size_t key_size, uint32_t *slot) noexcept nogil:
         """Number of a room or NOT_THERE. `slot`: where it is in the table, or belongs."""
-        cdef NotedRoom *noted
+        cdef RoomPostings *entry
         if self.table_size == 0:
             return NOT_THERE
         slot[0] = <uint32_t>self.hash(key, key_size) & (self.table_size - 1)
         while self.table[slot[0]] != 0:
-            noted = &self.noted[self.table[slot[0]] - 1]
-            if noted.key_size == key_size and memcmp(noted.key, key, key_size) == 0:
+            entry = &self.by_number[self.table[slot[0]] - 1]
+            if entry.key_size == key_size and memcmp(entry.key, key, key_size) == 0:
                 return self.table[slot[0]] - 1
             slot[0] = (slot[0] + 1) & (self.table_size - 1)
         return NOT_THERE
@@ -85,15 +85,15 @@ cdef class Notes(Postings):
     cdef bint grow(self) noexcept nogil:
         cdef uint32_t size = self.table_size * 2 if self.table_size else 64
         cdef uint32_t *table = <uint32_t *>calloc(size, sizeof(uint32_t))
-        cdef NotedRoom *noted = <NotedRoom *>realloc(self.noted, (size // 2) * sizeof(NotedRoom))
+        cdef RoomPostings *rooms = <RoomPostings *>realloc(self.by_number, (size // 2) * sizeof(RoomPostings))
         cdef uint32_t number, at
-        if noted != NULL:
-            self.noted = noted
-        if table == NULL or noted == NULL:
+        if rooms != NULL:
+            self.by_number = rooms
+        if table == NULL or rooms == NULL:
             free(table)
             return False
         for number in range(self.rooms):
-            at = <uint32_t>self.hash(noted[number].key, noted[number].key_size) & (size - 1)
+            at = <uint32_t>self.hash(rooms[number].key, rooms[number].key_size) & (size - 1)
             while table[at] != 0:
                 at = (at + 1) & (size - 1)
             table[at] = number + 1
@@ -102,7 +102,7 @@ cdef class Notes(Postings):
         self.table_size = size
         return True
 
-    cdef int make_room(self, const Record *record) noexcept nogil:
+    cdef int add_room(self, const Record *record) noexcept nogil:
         """The number of a post's room, which is added if it is new. NOT_THERE: out of memory."""
         cdef const char *key = <const char *>record + HEADER_BYTES
         cdef uint32_t slot
@@ -112,17 +112,17 @@ cdef class Notes(Postings):
         number = self.slot(key, record.key_size, &slot)
         if number == NOT_THERE:
             number = self.rooms
-            self.noted[number] = NotedRoom(key, record.key_size, 0, 0, NULL, 0, record.time_ms, 0)
+            self.by_number[number] = RoomPostings(key, record.key_size, 0, 0, NULL, 0, record.time_ms, 0)
             self.rooms += 1
             self.table[slot] = self.rooms
         return number
 
     cdef bint add(self, const Record *record, size_t offset, int *number) noexcept nogil:
-        """Note the next record, which was checked. False: no memory, and it is not noted.
+        """Add the next record, which was checked. False: no memory, and it is not added.
 
         `number`: the room's number from an earlier call, or NOT_THERE. Set on return.
         """
-        cdef NotedRoom *noted
+        cdef RoomPostings *entry
         cdef void *grown
         cdef uint32_t places
         if self.records // STEP == self.step_places:
@@ -133,21 +133,21 @@ cdef class Notes(Postings):
             self.step_places = self.step_places * 2 + 64
         if record.kind == KIND_POST_:
             if number[0] == NOT_THERE:
-                number[0] = self.make_room(record)
+                number[0] = self.add_room(record)
                 if number[0] == NOT_THERE:
                     return False
-            noted = &self.noted[number[0]]
-            if noted.count == noted.places:
-                places = noted.places + noted.places // 2 + 2
-                grown = realloc(noted.at, places * sizeof(Posting))
+            entry = &self.by_number[number[0]]
+            if entry.count == entry.places:
+                places = entry.places + entry.places // 2 + 2
+                grown = realloc(entry.at, places * sizeof(Posting))
                 if grown == NULL:
                     return False
-                noted.at = <Posting *>grown
-                noted.places = places
-            noted.at[noted.count] = Posting(<uint32_t>(record.index - self.base_index), <uint32_t>(offset >> 3))
-            noted.count += 1
-            noted.bytes += record_size(record)
-            noted.last_time_ms = record.time_ms
+                entry.at = <Posting *>grown
+                entry.places = places
+            entry.at[entry.count] = Posting(<uint32_t>(record.index - self.base_index), <uint32_t>(offset >> 3))
+            entry.count += 1
+            entry.bytes += record_size(record)
+            entry.last_time_ms = record.time_ms
             self.bytes += record_size(record)
         if self.records % STEP == 0:
             self.own_steps[self.records // STEP] = <uint32_t>(offset >> 3)
@@ -160,7 +160,7 @@ cdef class Notes(Postings):
     cdef Fault read(
         self, const char *data, size_t size, Salt *salt, uint64_t last_index, bint gaps, bint *no_memory
     ) noexcept nogil:
-        """Check and note everything up to that entry; a fault is at `end`. `gaps`: entries may be missing."""
+        """Check and add everything up to that entry; a fault is at `end`. `gaps`: entries may be missing."""
         cdef const Record *record
         cdef Fault fault
         cdef int number
@@ -184,24 +184,24 @@ cdef class Notes(Postings):
         return FINE
 
 
-cdef Notes new_notes(uint64_t base_index, size_t start):
+cdef MemoryPostings new_memory_postings(uint64_t base_index, size_t start):
     """Empty postings for a segment whose first record is at offset `start`."""
-    cdef Notes notes = Notes.__new__(Notes)
-    notes.base_index = notes.next_index = base_index
-    notes.end = start
-    notes.hash = hash_function()
-    return notes
+    cdef MemoryPostings in_memory = MemoryPostings.__new__(MemoryPostings)
+    in_memory.base_index = in_memory.next_index = base_index
+    in_memory.end = start
+    in_memory.hash = hash_function()
+    return in_memory
 
 
-cdef int note_up_to(Notes notes, Segment segment, uint64_t last_index) except -1:
+cdef int collect_up_to(MemoryPostings in_memory, Segment segment, uint64_t last_index) except -1:
     """Extend the postings up to `last_index`, checking each record. Raises CorruptLog."""
     cdef Fault fault
     cdef Salt salt = segment.salt
     cdef bint no_memory = False, gaps = segment.revision != 0
     with nogil:
-        fault = notes.read(segment.data, segment.size, &salt, last_index, gaps, &no_memory)
+        fault = in_memory.read(segment.data, segment.size, &salt, last_index, gaps, &no_memory)
     if no_memory:
         raise MemoryError
     if fault != FINE:
-        raise CorruptLog(segment.path, notes.end, reason_of(fault))
+        raise CorruptLog(segment.path, in_memory.end, reason_of(fault))
     return 0

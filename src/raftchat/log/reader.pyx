@@ -12,11 +12,11 @@ from libc.string cimport memcmp
 
 from raftchat.log.lookup cimport Amount, live_bytes, nth_oldest, trim
 from raftchat.log.part cimport Part, Parts
-from raftchat.log.postings cimport Notes, Posts, lower_bound, new_notes
+from raftchat.log.postings cimport MemoryPostings, Posts, lower_bound, new_memory_postings
 from raftchat.log.record cimport (
     FINE, HEADER_BYTES, INDEX_MAX, KIND_POST_, Fault, Record, Salt, entry_of, reason_of, record_size
 )
-from raftchat.log.render cimport Output, output_room, output_start, put, put_post
+from raftchat.log.render cimport Output, output_reserve, output_start, put, put_post
 from raftchat.log.scan cimport Groups, collect, free_groups, group, reserve, start_groups
 from raftchat.log.segment cimport Segment
 
@@ -106,7 +106,7 @@ cdef class LogReader:
         cdef Groups groups
         cdef Part part
         cdef Segment segment
-        cdef Notes notes
+        cdef MemoryPostings in_memory
         cdef uint64_t index = first_index, last
         cdef size_t offset
         cdef Fault fault
@@ -132,12 +132,12 @@ cdef class LogReader:
                 reserve(&groups, last - first_index + 1)
                 offset = segment.offset_of(index)
                 salt = segment.salt
-                if part.index is None and part.notes is None and index == part.base_index:
-                    part.notes = new_notes(part.base_index, segment.start)
-                notes = part.notes
+                if part.index is None and part.in_memory is None and index == part.base_index:
+                    part.in_memory = new_memory_postings(part.base_index, segment.start)
+                in_memory = part.in_memory
                 with nogil:
                     fault = group(
-                        &groups, segment.data, segment.size, &salt, &offset, index, last, notes, &no_memory
+                        &groups, segment.data, segment.size, &salt, &offset, index, last, in_memory, &no_memory
                     )
                 if no_memory:
                     raise MemoryError
@@ -183,16 +183,16 @@ cdef class LogReader:
         self._require_open()
         output_start(&output)
         try:
-            output_room(&output, 2)
+            output_reserve(&output, 2)
             put(&output, b"[", 1)
             for index in indexes:
                 record = self._post(index)
-                output_room(&output, 2)
+                output_reserve(&output, 2)
                 if not first:
                     put(&output, b",", 1)
                 first = False
                 put_post(&output, record)
-            output_room(&output, 1)
+            output_reserve(&output, 1)
             put(&output, b"]", 1)
             return PyBytes_FromStringAndSize(output.data, output.size)
         finally:
@@ -243,12 +243,12 @@ cdef class LogReader:
                 if name is None or record.index < floor:
                     continue
                 output.size = 0
-                output_room(&output, PyBytes_GET_SIZE(name) + 30)
+                output_reserve(&output, PyBytes_GET_SIZE(name) + 30)
                 put(&output, b'{"RoomName":', 12)
                 put(&output, PyBytes_AS_STRING(name), PyBytes_GET_SIZE(name))
                 put(&output, b',"Post":', 8)
                 put_post(&output, record)
-                output_room(&output, 1)
+                output_reserve(&output, 1)
                 put(&output, b"}", 1)
                 found.append((key, PyBytes_FromStringAndSize(output.data, output.size)))
         finally:

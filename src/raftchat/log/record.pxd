@@ -149,7 +149,7 @@ cdef Batch new_batch(
 )
 
 
-cdef inline bint follow_each_other(const char *data, size_t offset, size_t end, Salt *salt) noexcept nogil:
+cdef inline bint are_consecutive(const char *data, size_t offset, size_t end, Salt *salt) noexcept nogil:
     """Whether there are valid records from one offset to exactly the other."""
     while offset < end:
         if record_fault(<const Record *>(data + offset), end - offset, salt, 0, 0, 0) != FINE:

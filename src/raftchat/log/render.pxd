@@ -20,7 +20,7 @@ cdef inline void output_start(Output *output) noexcept nogil:
     output.size = output.room = output.second = 0
 
 
-cdef inline int output_room(Output *output, size_t size) except -1:
+cdef inline int output_reserve(Output *output, size_t size) except -1:
     """Make sure that so many bytes can be written."""
     cdef void *grown
     cdef size_t room
@@ -91,7 +91,7 @@ cdef inline int put_post(Output *output, const Record *record) except -1:
     """`{"ID":…,"PostedAt":"…",<value>}`"""
     cdef size_t skipped = <size_t>record.key_size + record.meta_size
     cdef size_t value_size = record.body_size - skipped
-    output_room(output, value_size + 100)
+    output_reserve(output, value_size + 100)
     put(output, b'{"ID":', 6)
     put_number(output, record.index)
     put(output, b',"PostedAt":"', 13)

@@ -2,7 +2,7 @@
 
 from libc.stdint cimport uint8_t, uint16_t, uint32_t, uint64_t
 
-from raftchat.log.postings cimport Notes
+from raftchat.log.postings cimport MemoryPostings
 from raftchat.log.record cimport Fault, Salt
 
 # Entries of one kind and key.
@@ -10,7 +10,7 @@ cdef struct Run:
     const char *key                     # in the mapping
     uint16_t key_size
     uint8_t kind
-    int room                            # number in the notes of the segment that is being read; NOT_THERE: not known
+    int room                            # number in the postings of the segment that is being read; NOT_THERE: not known
     uint64_t count
     uint64_t bytes
     uint64_t last_time_ms
@@ -30,7 +30,7 @@ cdef void start_groups(Groups *groups) noexcept
 cdef int reserve(Groups *groups, uint64_t entries) except -1
 cdef Fault group(
     Groups *groups, const char *data, size_t size, Salt *salt, size_t *offset, uint64_t index, uint64_t last_index,
-    Notes notes, bint *no_memory
+    MemoryPostings in_memory, bint *no_memory
 ) noexcept nogil
 cdef list collect(Groups *groups, uint64_t first_index)
 cdef void free_groups(Groups *groups) noexcept

@@ -107,9 +107,9 @@ cdef int run_number(Groups *groups, const Record *record, HashFunction hash) noe
 
 cdef Fault group(
     Groups *groups, const char *data, size_t size, Salt *salt, size_t *offset, uint64_t index, uint64_t last_index,
-    Notes notes, bint *no_memory
+    MemoryPostings in_memory, bint *no_memory
 ) noexcept nogil:
-    """Check and group one segment's entries from `offset` on. Entries that continue `notes` are added to it."""
+    """Check and group one segment's entries from `offset` on. Entries that continue `in_memory` are added to it."""
     cdef const Record *record
     cdef Run *run
     cdef Fault fault
@@ -130,7 +130,7 @@ cdef Fault group(
                 no_memory[0] = True
                 return FINE
         run = &groups.runs[number]
-        if notes is not None and notes.next_index == index and not notes.add(record, offset[0], &run.room):
+        if in_memory is not None and in_memory.next_index == index and not in_memory.add(record, offset[0], &run.room):
             no_memory[0] = True
             return FINE
         run.count += 1

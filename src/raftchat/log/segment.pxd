@@ -45,9 +45,9 @@ cdef class Segment:
 
     cdef int map_file(self, bint writable) except -1
     cdef void write_ahead(self) noexcept
-    cdef int make_room(self, uint64_t count) except -1
+    cdef int reserve_offsets(self, uint64_t count) except -1
     cdef int lend_steps(self, object lender, const uint32_t *steps, size_t count, uint64_t last_index) except -1
-    cdef void note(self, uint64_t position, size_t offset) noexcept nogil
+    cdef void set_offset(self, uint64_t position, size_t offset) noexcept nogil
     cdef size_t step(self, size_t offset, uint64_t index) noexcept nogil
     cdef size_t step_above(self, size_t offset, uint64_t index) noexcept nogil
     cdef int walk(self, uint64_t last_index) except -1

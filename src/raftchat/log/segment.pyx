@@ -10,8 +10,8 @@ from libc.string cimport memcpy
 from raftchat.log.header cimport COMPACTED_HEADER_SIZE, SEGMENT_HEADER_SIZE, pack_header, read_header, segment_path
 from raftchat.log.mapping cimport Descriptor, hold, map_file
 from raftchat.log.record cimport (
-    FINE, HEADER_BYTES, HEADER_CUT, INDEX, KIND_EDIT_, KIND_POST_, NOT_A_COMMAND, Fault, entry_of, follow_each_other, hash_function,
-    reason_of, record_fault, record_size, salt_start
+    FINE, HEADER_BYTES, HEADER_CUT, INDEX, KIND_EDIT_, KIND_POST_, NOT_A_COMMAND, Fault, are_consecutive, entry_of,
+    hash_function, reason_of, record_fault, record_size, salt_start
 )
 
 import os
@@ -114,7 +114,7 @@ cdef class Segment:
 
     # Index → offset
 
-    cdef int make_room(self, uint64_t count) except -1:
+    cdef int reserve_offsets(self, uint64_t count) except -1:
         """Grow the offset table for `count` records, or for as many as the file can hold."""
         cdef uint64_t steps
         cdef void *grown
@@ -145,7 +145,7 @@ cdef class Segment:
         self.near_index = self.near_offset = 0
         return 0
 
-    cdef void note(self, uint64_t position, size_t offset) noexcept nogil:
+    cdef void set_offset(self, uint64_t position, size_t offset) noexcept nogil:
         if position % SPARSE == 0:
             self.sparse[position // SPARSE] = <uint32_t>(offset >> 3)
 
@@ -179,13 +179,13 @@ cdef class Segment:
             return self._walk_compacted()
         if self.end == 0:
             self._find_end()
-        self.make_room(last_index - self.base_index + 1)
+        self.reserve_offsets(last_index - self.base_index + 1)
         with nogil:
             while self.walked <= last_index:
                 size = self.step(self.end, self.walked)
                 if size == 0:
                     break
-                self.note(self.walked - self.base_index, self.end)
+                self.set_offset(self.walked - self.base_index, self.end)
                 self.walked += 1
                 self.end += size
         return size != 0
@@ -193,13 +193,13 @@ cdef class Segment:
     cdef bint _walk_compacted(self) except -1:
         cdef uint64_t position = 0, index = self.base_index - 1
         cdef size_t offset = self.start, size
-        self.make_room(self.records)
+        self.reserve_offsets(self.records)
         with nogil:
             while offset < self.size and position < self.records:
                 size = self.step_above(offset, index)
                 if size == 0:
                     break
-                self.note(position, offset)
+                self.set_offset(position, offset)
                 index = (<const Record *>(self.data + offset)).index
                 position += 1
                 offset += size
@@ -259,7 +259,7 @@ cdef class Segment:
                 break
             offset += size
         # The entry is absent: either compaction removed it, or a corrupt size skipped it.
-        if found != index and not follow_each_other(self.data, begin, offset, &self.salt):
+        if found != index and not are_consecutive(self.data, begin, offset, &self.salt):
             raise self.first_fault(self.last_index)
         if offset < self.size:
             self.near_index, self.near_offset = found, offset
@@ -413,7 +413,7 @@ cdef class Segment:
                 reason = f"entry {durable_hint} was committed here, but the log ends before it"
                 raise CorruptLog(self.path, None, reason)
             return self.last_index, self.last_term, self.last_time_ms, self.size, True, 0
-        self.make_room(self.size // HEADER_BYTES + 1)
+        self.reserve_offsets(self.size // HEADER_BYTES + 1)
         with nogil:
             while self.end + HEADER_BYTES <= self.size:
                 record = <const Record *>(self.data + self.end)
@@ -422,7 +422,7 @@ cdef class Segment:
                     break
                 term = record.term
                 time_ms = record.time_ms
-                self.note(self.walked - self.base_index, self.end)
+                self.set_offset(self.walked - self.base_index, self.end)
                 self.walked += 1
                 self.end += record_size(record)
             if fault == FINE and not self.short:

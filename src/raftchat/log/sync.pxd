@@ -22,4 +22,4 @@ cdef class SyncPoint:
     cdef object directory               # is told of a failure
     cdef bint done
 
-    cdef int over(self, int failure) except -1
+    cdef int complete(self, int failure) except -1

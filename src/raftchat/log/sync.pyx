@@ -80,10 +80,10 @@ cdef class SyncPoint:
             fd = self.file.fd
             with nogil:
                 failure = flush(lock, fd)
-            self.over(failure)
+            self.complete(failure)
         self.done = True
 
-    cdef int over(self, int failure) except -1:
+    cdef int complete(self, int failure) except -1:
         if failure:
             error = OSError(failure, os.strerror(failure))
             self.directory.fail(error)
@@ -144,7 +144,7 @@ cdef class SyncThread:
         assert point is not None, "none was started"
         os.read(self.told[0], 1)
         self.point = None
-        point.over(self.failure)
+        point.complete(self.failure)
         point.done = True
         return point
 

@@ -134,7 +134,7 @@ cdef inline size_t slot_of(Key key) noexcept nogil:
     return (key.halves[0] + key.halves[1] * 0xC2B2AE3D27D4EB4FULL) * 0x9E3779B97F4A7C15ULL >> 64 - SLOT_BITS
 
 
-cdef inline bint note(Build *build, Key key) noexcept nogil:
+cdef inline bint add_term(Build *build, Key key) noexcept nogil:
     """The current record has this term. False: there is no space for it."""
     cdef size_t slot = slot_of(key)
     cdef Term *term
@@ -157,7 +157,7 @@ cdef inline bint note(Build *build, Key key) noexcept nogil:
     return True
 
 
-cdef bint note_all(Build *build) noexcept nogil:
+cdef bint add_terms(Build *build) noexcept nogil:
     """The terms in `text`. False: there is no space for them."""
     cdef const char *at = build.text.data + 1
     cdef const char *end = build.text.data + build.text.size
@@ -174,13 +174,13 @@ cdef bint note_all(Build *build) noexcept nogil:
         for number in range(count):
             prefetch(&build.terms[max(1u, build.slots[slot_of(keys[number])]) - 1])
         for number in range(count):
-            if not note(build, keys[number]):
+            if not add_term(build, keys[number]):
                 return False
     return True
 
 
 cdef bint collect(Build *build) noexcept nogil:
-    """Note the terms of the record at `offset`, and advance. False: see `fault` and `no_memory`."""
+    """Add the terms of the record at `offset`, and advance. False: see `fault` and `no_memory`."""
     cdef const Record *record = <const Record *>(build.data + build.offset)
     build.fault = record_fault(record, build.end - build.offset, &build.salt, 0, 0, 0)
     if build.fault != FINE:
@@ -189,7 +189,7 @@ cdef bint collect(Build *build) noexcept nogil:
         if not read_terms(&build.text, record, True):
             build.no_memory = True
             return False
-        if not note_all(build):
+        if not add_terms(build):
             build.fault = TOO_LARGE
             return False
     if build.records % STEP == 0:
@@ -205,7 +205,8 @@ cdef int compare(const void *one, const void *other) noexcept nogil:
     cdef const uint64_t *left = (<Term **>one)[0].key.halves
     cdef const uint64_t *right = (<Term **>other)[0].key.halves
     cdef int half = left[0] == right[0]
-    return (byte_swapped(left[half]) > byte_swapped(right[half])) - (byte_swapped(left[half]) < byte_swapped(right[half]))
+    cdef uint64_t first = byte_swapped(left[half]), second = byte_swapped(right[half])
+    return (first > second) - (first < second)
 
 
 cdef inline size_t pile_of(const Term *term) noexcept nogil:

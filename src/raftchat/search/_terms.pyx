@@ -45,7 +45,7 @@ cdef Folded FOLDED[CHARACTERS]
 
 # Folding
 
-cdef void learn(uint32_t character) noexcept with gil:
+cdef void fill_folded(uint32_t character) noexcept with gil:
     cdef Folded *folded = &FOLDED[character]
     text = fold(chr(character))
     if len(text.encode()) > FOLDED_MAX:
@@ -59,7 +59,7 @@ cdef void learn(uint32_t character) noexcept with gil:
 
 cdef uint32_t ascii_character
 for ascii_character in range(128):
-    learn(ascii_character)
+    fill_folded(ascii_character)
 
 
 cdef inline const Folded *next_folded(Text text, size_t *at) noexcept nogil:
@@ -80,7 +80,7 @@ cdef inline const Folded *next_folded(Text text, size_t *at) noexcept nogil:
     if character >= CHARACTERS:
         return &FOLDED[32]
     if load_acquire(&FOLDED[character].kind) == UNKNOWN:
-        learn(character)
+        fill_folded(character)
     return &FOLDED[character]
 
 

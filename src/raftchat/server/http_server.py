@@ -87,7 +87,7 @@ def _settings(services: Services, app: App) -> uvicorn.Config:
     connections = Connections(config)
     head_cache = RequestHeadCache(config)
     fast = fast_posts(services, head_cache)
-    services.link.pending.tell = fast.tell
+    services.link.pending.resolve_posts = fast.resolve_posts
     return uvicorn.Config(
         app,
         http=type(

@@ -250,9 +250,9 @@ class HttpProtocol(FastConnection, HttpToolsProtocol):
     def on_response_complete(self) -> None:
         # Like the base class, but without a keep-alive timer per request: `expire` closes idle connections.
         self.server_state.total_requests += 1
-        self.go_on()
+        self.start_next()
 
-    def go_on(self) -> None:
+    def start_next(self) -> None:
         """After a response, start the next pipelined request, if there is one."""
         if self.transport.is_closing():
             return

@@ -4,7 +4,7 @@ from collections.abc import Callable
 from typing import Any
 
 class FastConnection:
-    """A subclass provides `parse(data)` for all other requests, and `go_on()` for pipelined ones."""
+    """A subclass provides `parse(data)` for all other requests, and `start_next()` for pipelined ones."""
 
     cycle: Any
     transport: Any

@@ -14,7 +14,7 @@ cdef class FastConnection:
         """Write a whole response, and go on with the next request. `now_s`: the loop's time."""
         self.transport.write(response)
         if self.pipeline or self.flow.read_paused:
-            self.go_on()
+            self.start_next()
         else:
             self.idle_since_s = now_s
         return 0

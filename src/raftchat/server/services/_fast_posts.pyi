@@ -90,5 +90,5 @@ class FastPosts:
     def begin(self, protocol: FastConnection, data: bytes) -> bool:
         """Handle `data` if it is exactly one request with a cached head. False: the caller must parse it."""
 
-    def tell(self, waiting: list[Resolve], index: int, posted_at: bytes) -> None:
+    def resolve_posts(self, waiting: list[Resolve], index: int, posted_at: bytes) -> None:
         """Answer the waiters of consecutive committed entries, starting at `index`."""

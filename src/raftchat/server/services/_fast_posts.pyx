@@ -95,7 +95,7 @@ cdef bint _plain(const char *at, const char *end, Text *message, Text *user) noe
             return False
 
 
-cdef bint _may_be_said(const Text *text, size_t size_max):
+cdef bint _is_valid_text(const Text *text, size_t size_max):
     """The rule of `check_text`."""
     cdef size_t at
     if not 0 < text.size <= size_max:
@@ -308,7 +308,7 @@ cdef class FastPosts:
             return False
         if not _plain(start + body_at, start + PyBytes_GET_SIZE(data), &message, &user):
             return False
-        if not _may_be_said(&message, self.text_max) or _may_mention(&message):
+        if not _is_valid_text(&message, self.text_max) or _may_mention(&message):
             return False
         if head.credential is not None:
             session = self.identify(head.credential)
@@ -348,7 +348,7 @@ cdef class FastPosts:
             self.link.propose(record, post)
         return True
 
-    def tell(self, list waiting, uint64_t index, bytes posted_at not None):
+    def resolve_posts(self, list waiting, uint64_t index, bytes posted_at not None):
         """Answer the waiters of consecutive committed entries, starting at `index`."""
         assert PyBytes_GET_SIZE(posted_at) <= POSTED_AT_MAX
         cdef FastPost post = None

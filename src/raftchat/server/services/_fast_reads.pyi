@@ -36,7 +36,7 @@ class PageHead:
     def __call__(self, protocol: Connection) -> PageCycle: ...
 
 @final
-class UsualRead:
+class FastRead:
     """One request that waits for its round: to the protocol, a cycle whose body has arrived."""
 
     keep_alive: bool
@@ -45,5 +45,5 @@ class UsualRead:
     response_complete: bool
     def __call__(self, index: int) -> None: ...
 
-def tell(reads: list[Read], index: int) -> None:
+def resolve_reads(reads: list[Read], index: int) -> None:
     """Answer the reads of a round. `index` must be applied first; 0 means that no leader confirmed one."""

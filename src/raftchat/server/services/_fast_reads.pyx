@@ -32,10 +32,10 @@ cdef class PageHead:
 
     cdef bint join(self, FastConnection protocol) except -1:
         """Add a complete request to the next round. False: it needs a `PageCycle`, and nothing was done."""
-        cdef UsualRead read
+        cdef FastRead read
         if self.may_ask is not None and not self.may_ask():
             return False
-        read = UsualRead.__new__(UsualRead)
+        read = FastRead.__new__(FastRead)
         read.message_event = self.message_event
         read.keep_alive = True
         read.head = self
@@ -48,13 +48,13 @@ cdef class PageHead:
         return True
 
     cdef int answer_all(self, list asking, index) except -1:
-        cdef UsualRead read = asking[0]
+        cdef FastRead read = asking[0]
         cdef double loop_s
         cdef size_t answered = 0
         answer = self.answer(read.protocol.default_lines, index, len(asking))
         if answer is None:
             for read in asking:
-                read.alone(index)
+                read.fall_back(index)
             return 0
         server_state, loop_s = read.protocol.server_state, read.protocol.loop.time()
         for read in asking:
@@ -68,7 +68,7 @@ cdef class PageHead:
 
 @cython.final
 @cython.freelist(64)
-cdef class UsualRead:
+cdef class FastRead:
     """One request that waits for its round: to the protocol, a cycle whose body has arrived."""
     cdef readonly object message_event
     cdef public bint keep_alive
@@ -82,9 +82,9 @@ cdef class UsualRead:
     body = b""
 
     def __call__(self, index):
-        self.alone(index)
+        self.fall_back(index)
 
-    cdef int alone(self, index) except -1:
+    cdef int fall_back(self, index) except -1:
         """Hand the request to a `PageCycle`, together with this round's index."""
         if self.disconnected:
             return 0
@@ -98,13 +98,13 @@ cdef class UsualRead:
         return 0
 
 
-def tell(list reads not None, index):
+def resolve_reads(list reads not None, index):
     """Answer the reads of a round. `index` must be applied first; 0 means that no leader confirmed one."""
     cdef dict asking = {}
     for _, resolve in reads:
-        if index and type(resolve) is UsualRead and (<UsualRead>resolve).keep_alive:
-            if not (<UsualRead>resolve).disconnected:
-                asking.setdefault((<UsualRead>resolve).head, []).append(resolve)
+        if index and type(resolve) is FastRead and (<FastRead>resolve).keep_alive:
+            if not (<FastRead>resolve).disconnected:
+                asking.setdefault((<FastRead>resolve).head, []).append(resolve)
         else:
             resolve(index)
     for head, those in asking.items():

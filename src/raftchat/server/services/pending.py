@@ -48,7 +48,7 @@ class _Batch:
 
 class PendingPosts:
     def __init__(self) -> None:
-        self.tell = resolve_each
+        self.resolve_posts = resolve_each
         self.size_bytes = 0
         """Records proposed and not decided."""
         self.posts = 0
@@ -113,7 +113,7 @@ class PendingPosts:
                 self.posts -= decided
                 if term_at(first) == term_at(first + decided - 1) == batch.term:
                     # Terms never fall along a log, so all between are of this term as well.
-                    self.tell(waiting, first, batch.posted_at)
+                    self.resolve_posts(waiting, first, batch.posted_at)
                 else:
                     for index, resolve in enumerate(waiting, first):
                         if term_at(index) == batch.term:

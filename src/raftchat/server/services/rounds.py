@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Protocol
 
-from raftchat.server.services._fast_reads import Waiting, tell
+from raftchat.server.services._fast_reads import Waiting, resolve_reads
 
 if TYPE_CHECKING:
     from raftchat.server.services._fast_reads import Read
@@ -75,7 +75,7 @@ class ReadRounds:
 
     def _end(self, index: int) -> None:
         answered, self._in_flight = self._in_flight, []
-        tell(answered, index)
+        resolve_reads(answered, index)
         # Most of these clients ask again soon, so the next round briefly waits for them.
         self._batch_timer.decided(len(answered) + len(self.waiting.reads))
         self.begin()

@@ -89,7 +89,7 @@ class SocketProtocol(WebSocketsSansIOProtocol):
             self.handshake_complete = True
 
     @property
-    def over(self) -> bool:
+    def is_closing(self) -> bool:
         """Whether the socket is closed or closing."""
         return self.close_sent or self.disconnected or self.transport.is_closing()
 
@@ -103,7 +103,7 @@ class SocketProtocol(WebSocketsSansIOProtocol):
         An empty backlog accepts any size, because a burst does not indicate a slow reader. Closing drops the backlog:
         the client resumes after the last ID that it received.
         """
-        if self.over:
+        if self.is_closing:
             return
         waiting_bytes = self.transport.get_write_buffer_size() + self._backlog_bytes
         if waiting_bytes and waiting_bytes + len(data) > self.limits.socket_queue_max_bytes:
@@ -123,7 +123,7 @@ class SocketProtocol(WebSocketsSansIOProtocol):
     def resume_writing(self) -> None:
         self._paused = False
         while self._backlog and not self._paused:
-            if self.over:
+            if self.is_closing:
                 self._drop_backlog()
                 break
             data = self._backlog.popleft()
@@ -180,7 +180,7 @@ class SocketProtocol(WebSocketsSansIOProtocol):
     def shutdown(self) -> None:
         if not self.may_restart and self.handshake_complete:
             self.end(GOING_AWAY, "this node was removed from the cluster")
-        if not self.over:
+        if not self.is_closing:
             self._flush_backlog()
         with contextlib.suppress(InvalidState):  # the closing handshake is under way already
             super().shutdown()
@@ -188,7 +188,7 @@ class SocketProtocol(WebSocketsSansIOProtocol):
 
     def end(self, code: int, reason: str) -> None:
         """Start the closing handshake, unless it is under way. Abort if the peer does not complete it."""
-        if self.over:
+        if self.is_closing:
             return
         self.stop_keepalive()
         self.queue.put_nowait({"type": "websocket.disconnect", "code": code, "reason": reason})

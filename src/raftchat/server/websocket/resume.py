@@ -57,7 +57,7 @@ class Resume:
         unreadable_until_s: float | None = None
         while True:
             await self._socket.drained()
-            if self._socket.over:
+            if self._socket.is_closing:
                 return
             self._check_removed()
             if self._position >= self._replica.applied_index:

@@ -145,7 +145,7 @@ class Stream:
             pass
         if login.session is None:
             socket.end(POLICY_VIOLATION, "login_required")
-        return login.session is not None and not socket.over
+        return login.session is not None and not socket.is_closing
 
     async def _log_in(
         self, socket: SocketProtocol, login: SocketLogin, payload: str | bytes, options: _StreamOptions
