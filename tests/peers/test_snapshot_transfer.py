@@ -32,7 +32,7 @@ from raftchat.peers.snapshot_files import SnapshotFiles
 from raftchat.peers.snapshot_protocol import Manifest
 from raftchat.peers.snapshot_receiver import SnapshotReceiver
 from raftchat.peers.tls import peer_contexts
-from raftchat.peers.transport import Peers
+from raftchat.peers.transport import LocalNode, PeerEvents, Peers
 from raftchat.raft.messages import InstallSnapshot
 from tests.certificates import Authority
 
@@ -98,15 +98,11 @@ class Leader:
     async def serve(self) -> Peers:
         peers = Peers(
             CONFIG,
-            CLUSTER,
-            1,
-            lambda: {1: self.url, 2: f"{self.scheme}://127.0.0.1:9"},
+            LocalNode(CLUSTER, 1, lambda: {1: self.url, 2: f"{self.scheme}://127.0.0.1:9"}),
+            PeerEvents(lambda sender, message: None, lambda peer: None, lambda peer, fits: self.asked.append(peer)),
             Random(1),
             _log.parse_batch,
-            lambda sender, message: None,
-            lambda peer: None,
             self.files,
-            lambda peer, fits: self.asked.append(peer),
             security=self.security,
         )
         await peers.start([self.sock.dup()])

@@ -23,7 +23,7 @@ from raftchat.peers.codec import Forward, WireMessage, encode
 from raftchat.peers.handshake import Dialled
 from raftchat.peers.security import PeerSecurity
 from raftchat.peers.snapshot_protocol import Manifest
-from raftchat.peers.transport import Peers
+from raftchat.peers.transport import LocalNode, PeerEvents, Peers
 from raftchat.raft.messages import AppendReply, TimeoutNow
 
 CONFIG = Config(peer_redial_min_ms=5, peer_redial_max_ms=20, peer_handshake_timeout_ms=300, peer_handshakes_max=4)
@@ -58,15 +58,13 @@ class Node:
         self.members = members
         self.peers = Peers(
             config,
-            cluster,
-            number,
-            lambda: self.members,
+            LocalNode(cluster, number, lambda: self.members),
+            PeerEvents(
+                lambda sender, message: self.got.append((sender, message)), self.broken.append, lambda *_: False
+            ),
             Random(number),
             _log.parse_batch,
-            lambda sender, message: self.got.append((sender, message)),
-            self.broken.append,
             NoSnapshots(),
-            lambda peer: None,
             security=security,
         )
 
@@ -329,9 +327,9 @@ def test_one_peer_alone_sends_nobody_away() -> None:
         sockets = {number: listen() for number in (1, 2, 3)}
         one, two, three = (Node(number, urls(sockets)) for number in sockets)
         told: list[tuple[int, int]] = []
-        one.peers._on_not_member = lambda peer, index: told.append((peer, index))
+        one.peers._events.on_not_member = lambda peer, index: told.append((peer, index))
         three.members = {number: url for number, url in three.members.items() if number != 1}
-        three.peers._members_at = lambda: 57
+        three.peers._node.members_at = lambda: 57
         refusals = 0
         not_member = one.peers.not_member
 

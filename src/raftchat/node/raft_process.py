@@ -15,6 +15,7 @@ import socket
 import sys
 import time
 from collections.abc import Coroutine, Mapping
+from functools import partial
 from random import Random
 from typing import Any, cast
 
@@ -59,7 +60,7 @@ from raftchat.peers.codec import AnyMessage, Attempt, AttemptAnswer, Signal
 from raftchat.peers.security import PeerFiles
 from raftchat.peers.signal_relay import SignalRelay
 from raftchat.peers.snapshot_files import SnapshotFiles
-from raftchat.peers.transport import Peers
+from raftchat.peers.transport import LocalNode, PeerEvents, Peers
 from raftchat.raft import FollowerStatus, Persisted, Raft
 
 log = logging.getLogger("raftchat.node.raft_process")  # __name__ is "__main__"
@@ -159,26 +160,20 @@ class RaftProcess:
             lambda index: self._send_control({"Type": "removed", "Index": index}),
             lambda: self._raft.is_new,
         )
-        self._peers = Peers(
-            self._config,
+        node = LocalNode(
             opened.identity.cluster_id,
             child.node_id,
-            lambda: self._raft.possible_members,
-            random,
-            _log.parse_batch,
-            self._received,
-            self._broken,
-            snapshot_files,
-            self._snapshot_asked,
-            removal.members_at,
-            removal.describe,
-            removal.on_not_member,
-            opened.identity.own_url,
-            lambda: transfer_throttle(self._config, self._flushes),
-            opened.identity.epoch,
-            lambda: self._raft.is_new,
-            self._heard,
-            self._security,
+            members=lambda: self._raft.possible_members,
+            url=opened.identity.own_url,
+            epoch=opened.identity.epoch,
+            members_at=removal.members_at,
+            describe=removal.describe,
+            is_new=lambda: self._raft.is_new,
+        )
+        events = PeerEvents(self._received, self._broken, self._snapshot_asked, self._heard, removal.on_not_member)
+        new_throttle = partial(transfer_throttle, self._config, self._flushes)
+        self._peers = Peers(
+            self._config, node, events, random, _log.parse_batch, snapshot_files, new_throttle, self._security
         )
         self._leader_view = LeaderView(
             self._config, child.node_id, self._status, lambda: self._raft.leader, self._peers, self._loop.call_later

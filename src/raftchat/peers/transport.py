@@ -11,6 +11,7 @@ import logging
 import socket
 from collections import Counter
 from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass
 from random import Random
 from urllib.parse import urlsplit
 
@@ -36,56 +37,64 @@ REFUSAL_LOG_INTERVAL_S = 60.0
 REFUSALS_REMEMBERED = 256
 
 
+@dataclass(slots=True)
+class LocalNode:
+    """What this node says about itself in handshakes."""
+
+    cluster_id: str
+    id: int
+    members: Callable[[], Mapping[int, str]]
+    """The URLs of the nodes of every configuration that may be in force."""
+    url: str = ""
+    epoch: int = 0
+    members_at: Callable[[], int] = lambda: 0
+    """The index of the last membership that is known to be committed."""
+    describe: Callable[[], bytes] = lambda: b"{}"
+    """The answer to `GET /raft/cluster`."""
+    is_new: Callable[[], bool] = lambda: False
+    """Whether it has no term and no entry."""
+
+
+@dataclass(slots=True)
+class PeerEvents:
+    """What `Peers` reports. The first argument is the peer's id."""
+
+    on_message: Callable[[int, AnyMessage], None]
+    on_broken: Callable[[int], None]
+    """Messages to or from the peer may have been lost."""
+    on_snapshot_asked: Callable[[int, bool], bool]
+    """As `SnapshotSender` calls it."""
+    on_handshake: Callable[[int, bool], None] = lambda peer, is_new: None
+    on_not_member: Callable[[int, int], None] = lambda peer, index: None
+    """The peer says that this node is not a member as of that entry."""
+
+
 class Peers:
-    """All other members of the cluster. `on_broken(peer)`: messages to or from that peer may have been lost."""
+    """All other members of the cluster."""
 
     def __init__(
         self,
         config: Config,
-        cluster_id: str,
-        node_id: int,
-        members: Callable[[], Mapping[int, str]],
+        node: LocalNode,
+        events: PeerEvents,
         random: Random,
         parse_batch: ParseBatch,
-        on_message: Callable[[int, AnyMessage], None],
-        on_broken: Callable[[int], None],
         snapshots: Source,
-        on_snapshot_asked: Callable[[int, bool], bool],
-        members_at: Callable[[], int] = lambda: 0,
-        describe: Callable[[], bytes] = lambda: b"{}",
-        on_not_member: Callable[[int, int], None] = lambda peer, index: None,
-        url: str = "",
         new_throttle: Callable[[], IoThrottle] | None = None,
-        epoch: int = 0,
-        is_new: Callable[[], bool] = lambda: False,
-        on_heard: Callable[[int, bool], None] = lambda peer, is_new: None,
         security: PeerSecurity | None = None,
     ) -> None:
-        """`members`, `members_at`, `describe`, `url`, `epoch` and `is_new` describe this node in handshakes.
-        `on_heard(peer, is_new)` reports a completed handshake. `on_not_member(peer, index)`: the peer says that this
-        node is not a member as of that entry. `new_throttle()` creates the rate limiter of a snapshot transfer."""
-        self._security = security or PeerSecurity()
-        self._epoch = epoch
-        self._is_new = is_new
-        self._on_heard = on_heard
-        self._members_at = members_at
-        self._describe = describe
-        self._on_not_member = on_not_member
-        self._url = url
+        """`new_throttle()` creates the rate limiter of a snapshot transfer."""
+        self._config = config
+        self._node = node
+        self._events = events
+        self._random = random
+        self._parse_batch = parse_batch
+        self._snapshots = snapshots
         self._new_throttle = new_throttle or (lambda: transfer_throttle(config, FlushTimes()))
+        self._security = security or PeerSecurity()
+        self._process = random.getrandbits(59) | 1
         self._guests: dict[int, str] = {}
         """Nodes of the cluster that know of a later membership than this one: node id → URL."""
-        self._config = config
-        self._cluster_id = cluster_id
-        self._node_id = node_id
-        self._members = members
-        self._random = random
-        self._process = random.getrandbits(59) | 1
-        self._parse_batch = parse_batch
-        self._on_message = on_message
-        self._on_broken = on_broken
-        self._snapshots = snapshots
-        self._on_snapshot_asked = on_snapshot_asked
         self._senders: set[SnapshotSender] = set()
         self._loop = asyncio.get_running_loop()
         self._servers: list[asyncio.Server] = []
@@ -97,7 +106,7 @@ class Peers:
         self._encoded: dict[int, tuple[AppendEntries, list[Buffer]]] = {}
         """This turn's frames by `id(message)`: followers at the same index are sent the same object."""
         self._refusals = LogThrottle(REFUSAL_LOG_INTERVAL_S, REFUSALS_REMEMBERED)
-        self._loopback_warning = LoopbackWarning(url, [], authenticates=False)
+        self._loopback_warning = LoopbackWarning(node.url, [], authenticates=False)
         self._levels: dict[int, int] = {}
         """Highest feature level that each peer understands, by its last handshake."""
         self.file_server: FileServer | None = None
@@ -108,7 +117,7 @@ class Peers:
     async def start(self, listening: list[socket.socket]) -> None:
         """Accept on these sockets, and dial all members."""
         self._loopback_warning = LoopbackWarning(
-            self._url,
+            self._node.url,
             [str(sock.getsockname()[0]) for sock in listening],
             authenticates=self._security.authenticates,
         )
@@ -118,9 +127,9 @@ class Peers:
 
     def refresh(self) -> None:
         """Follow the membership: dial new members, and disconnect those that have left or moved."""
-        known = self._members()
+        known = self._node.members()
         self._guests = {peer: url for peer, url in self._guests.items() if peer not in known and peer in self._incoming}
-        members = {peer: url for peer, url in {**self._guests, **known}.items() if peer != self._node_id}
+        members = {peer: url for peer, url in {**self._guests, **known}.items() if peer != self._node.id}
         for peer, dialler in list(self._diallers.items()):
             if members.get(peer) != dialler.url:
                 dialler.stop()
@@ -197,7 +206,7 @@ class Peers:
 
     def url(self, peer: int) -> str | None:
         """The URL of a member or guest, if known."""
-        return self._members().get(peer) or self._guests.get(peer)
+        return self._node.members().get(peer) or self._guests.get(peer)
 
     async def close(self) -> None:
         """Write what is queued, and hang up."""
@@ -218,13 +227,13 @@ class Peers:
 
     def _accept(self) -> asyncio.Protocol:
         accepted = handshake.Accepted(
-            self._cluster_id,
-            self._node_id,
-            self._members,
-            self._members_at,
-            self._describe,
-            self._epoch,
-            self._is_new,
+            self._node.cluster_id,
+            self._node.id,
+            self._node.members,
+            self._node.members_at,
+            self._node.describe,
+            self._node.epoch,
+            self._node.is_new,
             self._security.keys,
             self._security.nonce(),
             self._process,
@@ -235,7 +244,7 @@ class Peers:
             accepted,
             self._parse_batch,
             self._welcome,
-            self._on_message,
+            self._events.on_message,
             self._lost,
             self._refused,
             self._take_over,
@@ -265,7 +274,7 @@ class Peers:
     def _welcome(self, connection: Incoming) -> None:
         self._handshaking.pop(connection, None)
         self._levels[connection.peer] = connection.peer_level
-        self._on_heard(connection.peer, connection.peer_is_new)
+        self._events.on_handshake(connection.peer, connection.peer_is_new)
         before = self._incoming.get(connection.peer)
         self._incoming[connection.peer] = connection
         if before is not None:
@@ -278,7 +287,7 @@ class Peers:
             self._guests[connection.peer] = connection.guest_url
             self.refresh()
         # Even without an earlier connection: the peer may have dropped answers meanwhile.
-        self._on_broken(connection.peer)
+        self._events.on_broken(connection.peer)
         if dialler := self._diallers.get(connection.peer):
             dialler.hurry()
 
@@ -287,7 +296,7 @@ class Peers:
         self._all_incoming.discard(connection)
         if self._incoming.get(connection.peer) is connection:
             del self._incoming[connection.peer]
-            self._on_broken(connection.peer)
+            self._events.on_broken(connection.peer)
 
     def _take_over(self, welcome: handshake.Welcome, transport: asyncio.Transport, tls: Tls | None) -> None:
         if welcome.target == handshake.SNAPSHOT:
@@ -301,7 +310,12 @@ class Peers:
             if other.peer == welcome.peer:
                 other.abort()  # The peer has abandoned its earlier request.
         sender = SnapshotSender(
-            self._config, self._snapshots, welcome, self._new_throttle, self._on_snapshot_asked, self._senders.discard
+            self._config,
+            self._snapshots,
+            welcome,
+            self._new_throttle,
+            self._events.on_snapshot_asked,
+            self._senders.discard,
         )
         self._senders.add(sender)
         sender.begin(transport, tls)
@@ -331,14 +345,14 @@ class Peers:
             assert self._security.tls is not None
             tls = Tls(self._security.tls.dials, parts.hostname)
         dialled = handshake.Dialled(
-            self._cluster_id,
-            self._node_id,
+            self._node.cluster_id,
+            self._node.id,
             peer,
             parts.netloc,
-            url=self._url,
-            members_at=self._members_at(),
-            epoch=self._epoch,
-            is_new=self._is_new(),
+            url=self._node.url,
+            members_at=self._node.members_at(),
+            epoch=self._node.epoch,
+            is_new=self._node.is_new(),
             keys=self._security.keys,
             nonce=self._security.nonce(),
             process=self._process,
@@ -358,17 +372,17 @@ class Peers:
                 transport.abort()
                 raise
         self._levels[peer] = connection.peer_level
-        self._on_heard(peer, connection.peer_is_new)
+        self._events.on_handshake(peer, connection.peer_is_new)
         return connection
 
     def broken(self, peer: int) -> None:
-        self._on_broken(peer)
+        self._events.on_broken(peer)
 
     def not_member(self, peer: int, index: int) -> None:
         """Report a peer's claim that this node was removed, unless another member still accepts this node."""
         others = [dialler for other, dialler in self._diallers.items() if other != peer]
         if all(dialler.connection is None for dialler in others):
-            self._on_not_member(peer, index)
+            self._events.on_not_member(peer, index)
 
     def redial_delay_s(self, attempt: int) -> float:
         """Doubles with each attempt, up to the maximum; the jitter keeps nodes from dialling in step."""
