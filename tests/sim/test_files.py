@@ -12,6 +12,7 @@ from raftchat.ipc.file_requests import Holding
 from raftchat.node.files.inventory import Inventory
 from raftchat.node.files.majority import Majority
 
+from .checkers.chat_state import ChatStates
 from .checkers.state_machine_safety import StateMachineSafety
 from .faults.crash import Crash
 from .faults.cut import Cut
@@ -26,7 +27,9 @@ SEEDS = int(os.environ.get("FILES_SEEDS", "6"))
 
 
 def run(seed: int) -> Result:
-    return run_seed(seed, checkers=(StateMachineSafety,), faults=(Noise, Cut, Partition, Crash, Pause, Uploader))
+    return run_seed(
+        seed, checkers=(StateMachineSafety, ChatStates), faults=(Noise, Cut, Partition, Crash, Pause, Uploader)
+    )
 
 
 def test_acknowledged_files_stay_and_all_others_go(figure: Callable[[str], None]) -> None:
