@@ -77,7 +77,7 @@ class Config:
     """Records in one frame from a worker, or in one forward to the leader."""
     post_gather_max_ms: int = 4
     """While posts are in flight, a worker holds a new post at most this long to batch it with others."""
-    post_return_max_ms: int = 2
+    post_return_max_ms: int = 3
     """After an answer to many posts, a batch waits this long for the next posts of the same clients."""
     post_return_min_posts: int = 8
     """This many posts answered together count as many for `post_return_max_ms`."""
