@@ -135,8 +135,8 @@ def administrator(services: Services, scope: Scope) -> By:
 
 async def settled_administrator(services: Services, scope: Scope, query: Query) -> By:
     """`administrator` for a read. Catches up first, so that outdated rights never reveal newer data. Raises Problem as
-    `administrator` and `settle` do."""
-    await services.settle(query.local(), query.min_index())
+    `administrator` and `wait_current` do."""
+    await services.wait_readable(query.local(), query.min_index())
     return administrator(services, scope)
 
 
@@ -184,7 +184,7 @@ async def room_manager(services: Services, scope: Scope, key: bytes) -> Manager:
     if session is not None and session.rooms is None:
         if services.visibility.role(session, key) is not RoomRole.OWNER and not session.account.is_admin:
             # The account may just have got the role through another node.
-            await services.settle(local=False, min_index=0)
+            await services.wait_current()
         if services.visibility.role(session, key) is RoomRole.OWNER and not session.account.is_admin:
             return Manager(by_of(scope, session.account.id), key, session)
     try:

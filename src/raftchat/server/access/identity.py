@@ -140,14 +140,14 @@ def _stored_sessions(services: Services, credential: Credential) -> Iterator[Ses
 
 
 async def identify(services: Services, credential: Credential, *, to_change: bool = False) -> Session:
-    """The session of a credential. Raises Problem `token_invalid`, and those of `settle`.
+    """The session of a credential. Raises Problem `token_invalid`, and those of `wait_current`.
 
     An unknown token may just have been created through another node, so this worker catches up first. It also does so
     for a write (`to_change`), unless `Replica.caught_up`. Reads check again when they are answered (`is_current`).
     """
     session = live_session(services, credential)
     if session is None or (to_change and not services.replica.caught_up):
-        await services.settle(local=False, min_index=0)
+        await services.wait_current()
         session = live_session(services, credential)
     if session is None:
         raise token_invalid(credential, next(_stored_sessions(services, credential), None))

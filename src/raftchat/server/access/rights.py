@@ -65,10 +65,10 @@ def require_visible(services: Services, session: Session | None, key: bytes) -> 
 async def settle_if_hidden(services: Services, session: Session | None, key: bytes) -> None:
     """Catch up before a post to a private room is refused: the poster may just have become a member.
 
-    Raises Problem `token_invalid`, and those of `settle`.
+    Raises Problem `token_invalid`, and those of `wait_current`.
     """
     if services.visibility.is_hidden(session, key):
-        await services.settle(local=False, min_index=0)
+        await services.wait_current()
         require_current(services, session)
 
 

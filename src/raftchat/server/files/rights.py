@@ -51,7 +51,7 @@ def _in_messages(services: Services, session: Session | None, digest: str) -> It
     for key in references.rooms_of(digest):
         for message_id in references.messages_of(key, digest) if services.visibility.sees(session, key) else ():
             try:
-                fields = services.replica.said(key, message_id) or {}
+                fields = services.replica.stored_fields(key, message_id) or {}
             except Exception as error:
                 raise unreadable() from error
             for file in fields.get("Files", ()):

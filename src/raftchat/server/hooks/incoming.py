@@ -65,7 +65,7 @@ async def _post_to_hook(services: Services, request: Request) -> Response:
     key = idempotency_key(request.scope["headers"], config.key_size_max_bytes)
     payload = _payload(await read_body(request.scope, request.receive, config.body_size_max_bytes))
     # The hook may just have been created or removed through another node.
-    await services.settle(local=False, min_index=0)
+    await services.wait_current()
     hook = services.replica.state.hooks.by_id.get(whole_number(request.path_params["id"]) or 0)
     digest = digest_of(request.path_params["secret"].encode("latin-1")).hex()
     if hook is None or hook.url or not hmac.compare_digest(hook.secret, digest):

@@ -60,7 +60,7 @@ async def _put_hook_policy(services: Services, request: Request) -> Response:
         allowed = allow_list(body.get("Allowed", []))
     except Refused as refused:
         raise refused_body(refused) from None
-    await services.settle(local=False, min_index=0)
+    await services.wait_current()
     await services.require_level(LEVEL)
     hooks, by = services.replica.state.hooks, manager.by.account
     epoch = services.replica.epoch if enabled else OFF

@@ -87,7 +87,7 @@ async def _create_hook(services: Services, request: Request) -> Response:
     label, target, word = _new_hook_members(
         await read_object(request, services.config, "Target", "Word"), services.config
     )
-    await services.settle(local=False, min_index=0)
+    await services.wait_current()
     await services.require_level(LEVEL)
     require_visible(services, session, key)
     if target and (origin := target_of(target).origin) not in services.replica.state.hooks.allowed:
@@ -164,7 +164,7 @@ async def _managed(services: Services, request: Request, what: str) -> Hook:
     if (hook_id := whole_number(request.path_params["id"])) is None:
         raise Problem("invalid_path", "The ID of a hook is a number.")
     services.post_limit.check(request.scope.get("client"), session)
-    await services.settle(local=False, min_index=0)
+    await services.wait_current()
     hook = services.replica.state.hooks.by_id.get(hook_id)
     if hook is None or hook.key != key or services.visibility.is_hidden(session, key):
         raise Problem("hook_not_found")

@@ -139,7 +139,7 @@ class Sender:
         run.cursor = max(run.cursor, run.hook.cursor, room.floor - 1)
         ids = replica.reader.above(key, run.cursor, _SEARCHED_MAX, room.last_id)
         for message in ids:
-            fields = replica.said(key, message)
+            fields = replica.stored_fields(key, message)
             if fields is not None and begins_with(fields["Message"], run.hook.word):
                 return message
             run.cursor = message

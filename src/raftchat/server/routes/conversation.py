@@ -98,7 +98,7 @@ async def _get_pins(services: Services, request: Request) -> Response:
     query = query_of(services, request)
     key = room_of(services, request)
     require_room(session, key)
-    await services.settle(query.local(), query.min_index())
+    await services.wait_readable(query.local(), query.min_index())
     require_current(services, session)
     ids = services.replica.state.conversation.pins(key) if services.visibility.sees(session, key) else ()
     try:
@@ -116,7 +116,7 @@ def _admit(services: Services, request: Request) -> tuple[Session, bytes, int]:
 
 async def _toggle(services: Services, session: Session, command: Command) -> Response:
     key, toggle = command.key, parse_toggle(command.kind, command.value)
-    await services.settle(local=False, min_index=0)
+    await services.wait_current()
     await services.require_level(LEVEL)
     require_current(services, session)
     refusal = None

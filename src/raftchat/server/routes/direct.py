@@ -42,7 +42,7 @@ async def _open_direct(services: Services, request: Request) -> Response:
         raise auth_open()
     services.post_limit.check(request.scope.get("client"), session)
     names = (await read_object(request, services.config)).get("Users")
-    await services.settle(local=False, min_index=0)
+    await services.wait_current()
     await services.require_level(LEVEL)
     state, people = services.replica.state, _people(services, session.account, names)
     key = state.directs.key_of(people)

@@ -95,7 +95,7 @@ async def _get_file(services: Services, request: Request) -> Response:
     query, digest = query_of(services, request), request.path_params["hash"]
     name = unquote_to_bytes(request.path_params["name"].encode("latin-1")).decode(errors="replace")
     as_attachment = query.flag("download")
-    await services.settle(query.local(), query.min_index())
+    await services.wait_readable(query.local(), query.min_index())
     is_valid = is_digest(digest) and len(name) <= NAME_MAX_BYTES
     if not is_valid or (file := readable_file(services, session_of(request.scope), digest, name)) is None:
         raise Problem("file_not_found")

@@ -74,7 +74,7 @@ async def final_outcome(
     while isinstance(outcome, Posted) and not is_final(services, room, outcome):
         with suppress(Problem):
             # The post, or the removal of its room, may just have happened through another node.
-            await services.settle(local=False, min_index=outcome.id)
+            await services.wait_readable(local=False, min_index=outcome.id)
         if not services.replica.state.removed_rooms.had(room, outcome.id):
             break
         require_current(services, session)

@@ -67,7 +67,7 @@ class _Found(NamedTuple):
 async def _get_message(services: Services, request: Request) -> Response:
     query = query_of(services, request)
     key, message_id = message_in_path(services, request)
-    await services.settle(query.local(), query.min_index())
+    await services.wait_readable(query.local(), query.min_index())
     found = _find_visible(services, session_of(request.scope), key, message_id)
     if found is None:
         raise _not_found(key, message_id)
@@ -99,7 +99,7 @@ async def _edit_message(services: Services, request: Request) -> Response:
     if session is None:
         raise login_required()
     body = await read_object(request, services.config)
-    await services.settle(local=False, min_index=0)
+    await services.wait_current()
     found = _find_visible(services, session, key, message_id)
     if found is None:
         raise _not_found(key, message_id)
@@ -140,7 +140,7 @@ async def _delete_message(services: Services, request: Request) -> Response:
     key, message_id = message_in_path(services, request)
     session = session_of(request.scope)
     # The message may just have been posted or changed through another node.
-    await services.settle(local=False, min_index=0)
+    await services.wait_current()
     found = _find_visible(services, session, key, message_id)
     if session is not None and found is not None and _is_author(services, session, found):
         by = session.account.id

@@ -112,8 +112,8 @@ def _mentions(state: ChatState, key: bytes, text: str) -> list[str]:
 
 
 def find_message(services: Services, key: bytes, message_id: int) -> dict[str, Any] | None:
-    """`Replica.said`. Raises Problem `unreadable`."""
+    """`Replica.stored_fields`. Raises Problem `unreadable`."""
     try:
-        return services.replica.said(key, message_id)
+        return services.replica.stored_fields(key, message_id)
     except Exception as error:
         raise unreadable() from error

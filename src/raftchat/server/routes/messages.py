@@ -94,7 +94,7 @@ class Pages:
         request = self.request(segment, scope["query_string"])
         session = session_of(scope)
         require_room(session, request.key)
-        await self._services.settle(request.local, request.min_index)
+        await self._services.wait_readable(request.local, request.min_index)
         try:
             body, link = self.render(request, session)
         except Exception as error:
@@ -172,7 +172,7 @@ class Pages:
         if root < room.floor:
             root = message_id  # Retention has ended that thread.
         replies = replica.state.conversation.replies(key, root)
-        return replies if replica.said(key, root) is None else [root, *replies]
+        return replies if replica.stored_fields(key, root) is None else [root, *replies]
 
     def _render(self, request: PageRequest, page: Page) -> tuple[bytes, bytes]:
         body = b"[]"

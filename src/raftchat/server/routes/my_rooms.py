@@ -77,7 +77,7 @@ async def _get_my_rooms(services: Services, request: Request) -> Response:
     query = query_of(services, request)
     limit = query.limit(services.config.rooms_limit_default, services.config.rooms_limit_max)
     after, prefix = query.text("after", strict=True), query.text("prefix") or ""
-    await services.settle(query.local(), query.min_index())
+    await services.wait_readable(query.local(), query.min_index())
     await services.require_level(LEVEL, _LIST_LEVEL_WAIT_MS)
     index, slices = services.replica.applied_index, TimeSlices(services.clock_s)
     commands = services.replica.state.commands
@@ -125,7 +125,7 @@ async def _put_my_room(services: Services, request: Request) -> Response:
     mark = _mark_of(session, key, await read_object(request, services.config), back=back)
     if not mark.only_reads:
         services.post_limit.check(request.scope.get("client"), session)
-    await services.settle(local=False, min_index=0)
+    await services.wait_current()
     await services.require_level(LEVEL)
     await _commit(services, session, key, mark)
     shown = await my_room_json(services, session, key, TimeSlices(services.clock_s))

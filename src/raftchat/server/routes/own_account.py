@@ -190,7 +190,7 @@ async def _login(services: Services, request: Request) -> Response:
     body = await read_object(request, config)
     name, password = text_of(body, "User"), password_of(body, "Password", config)
     # The account may just have been created through another node.
-    await services.settle(local=False, min_index=0)
+    await services.wait_current()
     attempt = await begin_attempt(services, name, request.scope)
     account = services.replica.state.accounts.resolve_for_login(name)
     password_id = 0 if account is None else account.password_id

@@ -39,7 +39,7 @@ async def _find_people(services: Services, request: Request) -> Response:
     require_all_rooms(own_session(request))
     query = query_of(services, request)
     limit = query.limit(services.config.users_limit_default, services.config.users_limit_max)
-    await services.settle(query.local(), query.min_index())
+    await services.wait_readable(query.local(), query.min_index())
     found, _ = await find_accounts(services, query.text("contains") or "", None, limit, disabled=False)
     return json_response(services, [{"User": account.name} for account in found])
 

@@ -103,7 +103,7 @@ async def command_of_post(services: Services, key: bytes, body: Any, session: Se
     """Like `value_of_post`, but first waits for all that the post depends on. Raises Problem."""
     members = None
     if needs_preparing(body):
-        await services.settle(local=False, min_index=0)
+        await services.wait_current()
         members = await prepare_members(services, key, body, session)
     else:
         await settle_if_hidden(services, session, key)
@@ -122,7 +122,7 @@ async def _command_of_form(services: Services, scope: Scope, receive: Receive, k
         if session is None:
             body.setdefault("User", _NAMELESS)
         members = {"Files": [file.attachment() for file in upload.files]}
-        await services.settle(local=False, min_index=0)
+        await services.wait_current()
         require_file_limits(services, key, members["Files"])
         if upload.files:
             value_of_post(services, key, body, session, members)  # A post that is refused must store nothing.

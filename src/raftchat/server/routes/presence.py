@@ -74,7 +74,7 @@ async def _claim_notification(services: Services, request: Request) -> Response:
         raise Problem("notification_invalid", "RoomName and ID must name a message.", kind="invalid_body")
     key = name.encode()
     require_room(session, key)
-    await services.settle(local=False, min_index=0)
+    await services.wait_current()
     await services.require_level(SIGNAL_LEVEL)
     state, account = services.replica.state, session.account.id
     room = state.room(key) if services.visibility.sees(session, key) else None

@@ -78,7 +78,7 @@ async def _put_room(services: Services, scope: Scope, receive: Receive, send: Se
     require_room(session, key)
     if services.config.auth == "open" and (private or create is not True):
         raise auth_open()
-    await services.settle(local=False, min_index=0)
+    await services.wait_current()
     if private:
         response = await _make_private(services, scope, key, session)
     elif create is True and (private is None or key not in services.replica.state.access.rooms):
@@ -240,7 +240,7 @@ async def _prepare_change(services: Services, request: Request) -> tuple[bytes, 
     require_room(session, key)
     if services.config.auth == "open":
         raise auth_open()
-    await services.settle(local=False, min_index=0)
+    await services.wait_current()
     return key, session
 
 
@@ -250,7 +250,7 @@ async def _visible_room(services: Services, request: Request) -> bytes:
     key = room_of(services, request)
     session = session_of(request.scope)
     require_room(session, key)
-    await services.settle(query.local(), query.min_index())
+    await services.wait_readable(query.local(), query.min_index())
     if key not in services.replica.state.access.rooms:
         raise Problem("room_not_found")
     if services.visibility.role(session, key) is None:

@@ -34,4 +34,4 @@ def own_session(request: Request, *, login: bool = False) -> Session:
 async def settle_read(services: Services, request: Request) -> None:
     """Wait until this worker may answer with the query's `consistency` and `min_index`. Raises Problem."""
     query = query_of(services, request)
-    await services.settle(query.local(), query.min_index())
+    await services.wait_readable(query.local(), query.min_index())

@@ -102,7 +102,7 @@ async def _manager(services: Services, request: Request, key: bytes) -> Manager:
 )
 async def _get(services: Services, request: Request) -> Response:
     query, key = query_of(services, request), _key_of(services, request)
-    await services.settle(query.local(), query.min_index())
+    await services.wait_readable(query.local(), query.min_index())
     await _manager(services, request, key)
     return json_response(services, _policy_json(services, key))
 
@@ -147,7 +147,7 @@ async def _put(services: Services, request: Request) -> Response:
 
 async def _dry_run(services: Services, key: bytes, policy: Policy | None, manager: Manager) -> Response:
     """Answer what would be removed under this policy, or without one (None)."""
-    await services.settle(local=False, min_index=0)
+    await services.wait_current()
     try:
         plan = _plan(services, key, policy, alone=manager.owner_of is not None)
     except (_log.LogError, OSError) as error:
@@ -207,7 +207,7 @@ async def _delete(services: Services, request: Request) -> Response:
         return await _dry_run(services, key, None, manager)
     if _stored(services, key) is None:
         # This worker may be behind. A linearizable read confirms that there is no policy, without a log entry.
-        await services.settle(local=False, min_index=0)
+        await services.wait_current()
     if _stored(services, key) is not None:
         await manager.audit(services, "remove retention", key.decode())
         await commit_change(services, set_retention(key, None))

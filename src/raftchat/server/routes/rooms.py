@@ -150,7 +150,7 @@ async def _get_rooms(services: Services, request: Request) -> Response:
     if everything:
         await settled_administrator(services, request.scope, query)
     else:
-        await services.settle(query.local(), query.min_index())
+        await services.wait_readable(query.local(), query.min_index())
     rooms, more = page_of_rooms(services, session, limit, after, prefix, everything=everything)
     headers: Headers = []
     if more:
@@ -186,7 +186,7 @@ async def _find_room(services: Services, request: Request) -> Response:
     if not services.visibility.sees(session, key):
         # This worker may be behind. Only the absence of a room needs confirming.
         query = query_of(services, request)
-        await services.settle(query.local(), query.min_index())
+        await services.wait_readable(query.local(), query.min_index())
     if not services.visibility.sees(session, key):
         raise Problem("room_not_found", f"There is no room {key.decode()!r}.")
     return redirect_to_room(services, request, segment)
@@ -224,12 +224,12 @@ async def _remove_room(services: Services, scope: Scope, receive: Receive, send:
     key = services.room_of_segment(segment)
     manager = await room_manager(services, scope, key)
     if Query(scope["query_string"], services.config).flag("dry_run", strict=True):
-        await services.settle(local=False, min_index=0)
+        await services.wait_current()
         await json_response(services, plan_json(_losses(services, key)))(scope, receive, send)
         return
     if not _exists(services, key):
         # This worker may be behind. A linearizable read confirms that there is no such room, without a log entry.
-        await services.settle(local=False, min_index=0)
+        await services.wait_current()
     if _exists(services, key):
         await manager.audit(services, "remove room", key.decode())
         await commit_change(services, commands.remove_room(key))

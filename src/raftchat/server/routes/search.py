@@ -76,7 +76,7 @@ async def _search(services: Services, request: Request) -> Response:
     session = session_of(request.scope)
     given = query_of(services, request)
     text, offset = given.text("q", strict=True), _utc_offset(given)
-    await services.settle(given.local(), given.min_index())
+    await services.wait_readable(given.local(), given.min_index())
     if text is None and services.visibility.sees(session, b"search"):
         return redirect_to_room(services, request, b"search")
     try:
@@ -98,7 +98,7 @@ async def _search(services: Services, request: Request) -> Response:
 async def _get_my_mentions(services: Services, request: Request) -> Response:
     session = own_session(request)
     given = query_of(services, request)
-    await services.settle(given.local(), given.min_index())
+    await services.wait_readable(given.local(), given.min_index())
     return await _results(services, request, given, language.mentions_of(session.account), "/me/mentions")
 
 
@@ -137,7 +137,7 @@ async def _get_message_at(services: Services, request: Request) -> Response:
     require_room(session, key)
     given = query_of(services, request)
     time_ms = _time_ms(given)
-    await services.settle(given.local(), given.min_index())
+    await services.wait_readable(given.local(), given.min_index())
     reader, state = services.replica.reader, services.replica.state
     room = state.room(key)
     if room is None or not services.visibility.sees(session, key):

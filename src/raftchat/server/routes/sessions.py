@@ -63,7 +63,7 @@ async def _account(
         # The list reveals all sessions of the account.
         require_all_rooms(session)
         query = query_of(services, request)
-        await services.settle(query.local(), query.min_index())
+        await services.wait_readable(query.local(), query.min_index())
         return session.account, None
     by, account = await admin_and_account(services, request)
     if always or (login and account.id == by.account):

@@ -32,7 +32,7 @@ async def _get_topic(services: Services, request: Request) -> Response:
     session, query = session_of(request.scope), query_of(services, request)
     key = room_of(services, request)
     require_room(session, key)
-    await services.settle(query.local(), query.min_index())
+    await services.wait_readable(query.local(), query.min_index())
     if not services.visibility.sees(session, key):
         raise Problem("room_not_found")
     return json_response(services, {"Topic": services.replica.state.topics.text(key)})
@@ -60,7 +60,7 @@ async def _put_topic(services: Services, request: Request) -> Response:
         command = set_topic(key, text)
     except Refused as refused:
         raise refused_body(refused) from None
-    await services.settle(local=False, min_index=0)
+    await services.wait_current()
     await services.require_level(LEVEL)
     if not services.visibility.sees(session, key):
         raise Problem("room_not_found")

@@ -90,7 +90,7 @@ class Replica:
         """All entries that the node knew to be committed when this worker started are applied."""
         self.caught_up = False
         """A leader's commit index is applied too, and the node has had a leader since. Otherwise names, rights and
-        sessions may be long out of date. Set by `Services.settle`."""
+        sessions may be long out of date. Set by `Services.wait_readable`."""
         self.level_overdue = False
         """A post has waited in vain for a feature level. An upgrade can take days, so later posts do not wait."""
         self.failed = False
@@ -295,9 +295,9 @@ class Replica:
 
     def message(self, key: bytes, message_id: int) -> bytes | None:
         """One of `messages`; None if the room has no such live message."""
-        return None if self.said(key, message_id) is None else self.messages(key, [message_id])[1:-1]
+        return None if self.stored_fields(key, message_id) is None else self.messages(key, [message_id])[1:-1]
 
-    def said(self, key: bytes, message_id: int) -> dict[str, Any] | None:
+    def stored_fields(self, key: bytes, message_id: int) -> dict[str, Any] | None:
         """A message's stored members after its last edit; None if the room has no such live message.
 
         Raises the log's read errors.

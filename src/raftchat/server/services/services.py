@@ -95,7 +95,7 @@ class Services:
                 "not_applied", f"This node has applied entry {replica.applied_index}, not {index} yet. {why}".rstrip()
             ) from None
 
-    async def settle(self, local: bool, min_index: int) -> None:
+    async def wait_readable(self, local: bool, min_index: int) -> None:
         """Wait until this worker may answer a read of the consistency that was asked for.
 
         Raises Problem: `no_leader`, and those of `wait_applied`.
@@ -111,6 +111,10 @@ class Services:
         if not local:
             self.replica.caught_up = self.link.leader.ready
 
+    async def wait_current(self) -> None:
+        """Wait until this worker has applied all that was committed before now. Raises as `wait_readable`."""
+        await self.wait_readable(local=False, min_index=0)
+
     @property
     def is_ready(self) -> bool:
         """Whether this node has a leader and follows it, as far as it knows."""
@@ -119,7 +123,7 @@ class Services:
     async def keeps_up(self) -> bool:
         """Whether a leader confirms that this worker has everything."""
         try:
-            await self.settle(local=False, min_index=0)
+            await self.wait_current()
         except Problem:
             return False
         # A failed slice may be partly applied, and that part was not sent to any socket.
@@ -140,9 +144,9 @@ class Services:
     async def wait_started(self, *, to_change: bool) -> None:
         """Wait until the log is replayed, so that names, rooms and rights are known.
 
-        `to_change`: the request writes, so the worker must also catch up with a leader. Raises Problem as `settle`.
+        `to_change`: the request writes, so the worker must also catch up with a leader. Raises as `wait_current`.
         """
         if not self.replica.replayed:
             await self.wait_applied(0)
         if to_change and not self.replica.caught_up:
-            await self.settle(local=False, min_index=0)
+            await self.wait_current()

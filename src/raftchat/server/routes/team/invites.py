@@ -50,7 +50,7 @@ _STATES = {None: "valid", "invite_expired": "expired", "invite_used_up": "used u
 async def _get_invites(services: Services, request: Request) -> Response:
     query = query_of(services, request)
     wants_list = query.flag("list", strict=True)
-    await services.settle(query.local(), query.min_index())
+    await services.wait_readable(query.local(), query.min_index())
     if not wants_list and services.visibility.sees(session_of(request.scope), b"invites"):
         return redirect_to_room(services, request, b"invites")
     administrator(services, request.scope)
@@ -102,7 +102,7 @@ async def _create_invite(services: Services, request: Request) -> Response:
 )
 async def _revoke_invite(services: Services, request: Request) -> Response:
     by, wanted = administrator(services, request.scope), whole_number(request.path_params["id"])
-    await services.settle(local=False, min_index=0)
+    await services.wait_current()
     if wanted is None or all(invite.id != wanted for invite in services.replica.state.team.invites.values()):
         raise Problem("invite_not_found")
     await commit_account_change(services, session_of(request.scope), commands.revoke(wanted, by))
@@ -111,7 +111,7 @@ async def _revoke_invite(services: Services, request: Request) -> Response:
 
 async def _rooms(services: Services, body: dict[str, Any]) -> list[str]:
     rooms = [] if body.get("Rooms") == [] else rooms_of(body, services.config) or []
-    await services.settle(local=False, min_index=0)
+    await services.wait_current()
     state = services.replica.state
     for room in rooms:
         if state.access.is_vacant(room.encode()) or room.encode() in state.directs.people:

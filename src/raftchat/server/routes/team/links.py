@@ -67,7 +67,7 @@ async def _require_valid(services: Services, body: dict[str, Any]) -> Invite | N
     is_setup = body.get("Setup") is not None
     code = text_of(body, "Setup" if is_setup else "Invite")
     # The link may just have been created through another node.
-    await services.settle(local=False, min_index=0)
+    await services.wait_current()
     state = services.replica.state
     if is_setup:
         if state.accounts.admins:
