@@ -36,7 +36,7 @@ FULL = {
     ),
     "import": Full(
         "a Slack export of a million messages, 1,000 files and 500 people: imported, exported, imported again",
-        ("tests/migration/test_round_trip.py::test_a_generated_workspace_comes_in_and_out_unchanged",),
+        ("tests/import_export/test_round_trip.py::test_a_generated_workspace_comes_in_and_out_unchanged",),
         {"IMPORT_MESSAGES": 1_000_000},
     ),
     "keys": Full(

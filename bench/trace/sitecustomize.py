@@ -156,7 +156,7 @@ _MODULES = {
     "raftchat.maintenance.reclaim": _trace_reclaim,
     "raftchat.node.maintenance_thread": lambda module: _timed(module.LogOwnerProxy, "unlink", "unlinked"),
     "raftchat.raft.append": lambda module: _timed(module, "_truncate", "truncated"),
-    "raftchat.server.services.link": _trace_link,
+    "raftchat.server.services.raft_link": _trace_link,
     "raftchat.server.services.replica": _trace_replica,
     "raftchat.node.driver": _trace_driver,
     "raftchat.raft.core": _trace_core,

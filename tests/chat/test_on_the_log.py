@@ -6,7 +6,7 @@ from random import Random
 import pytest
 
 from raftchat import _log
-from raftchat.chat import commands, pages
+from raftchat.chat import commands, pagination
 from raftchat.chat.apply import advance
 from raftchat.chat.commands import remove_room
 from raftchat.chat.policy import Policy
@@ -84,7 +84,7 @@ class BothLogs:
             for how in ("newest", "before", "after", "around"):
                 cursor, limit = self.random.randrange(self.memory.last_index + 5), self.random.randrange(1, 9)
                 expected, found = (
-                    pages.select(source, room, key, self.memory.last_index, how, cursor, limit)
+                    pagination.select(source, room, key, self.memory.last_index, how, cursor, limit)
                     for source in (self.memory, self.reader)
                 )
                 assert list(found.ids) == list(expected.ids)

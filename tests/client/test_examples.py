@@ -16,7 +16,7 @@ import httpx2
 import pytest
 
 from tests.faults.cluster import Cluster, Node, wait_for
-from tests.migration.support import Outcome
+from tests.import_export.support import Outcome
 from tests.plain import NO_TLS
 
 pytestmark = pytest.mark.process

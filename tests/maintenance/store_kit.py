@@ -20,8 +20,8 @@ from raftchat.datadir import ownership
 from raftchat.datadir.deallocation import free_unused_tail
 from raftchat.datadir.hard_state import OsFile
 from raftchat.maintenance.files import StoreFiles
+from raftchat.maintenance.interfaces import LogView, StoredSnapshot
 from raftchat.maintenance.maintenance import Maintenance
-from raftchat.maintenance.ports import LogView, StoredSnapshot
 from raftchat.node.open_directory import OpenDirectory, open_directory
 
 URLS = ["http://127.0.0.1:1"]

@@ -12,7 +12,7 @@ from raftchat import _log
 from raftchat.chat.commands import remove_room
 from raftchat.chat.policy import Policy
 from raftchat.config import KIB, Config
-from raftchat.maintenance.ports import Counters
+from raftchat.maintenance.interfaces import Counters
 from raftchat.maintenance.recent_segments import RecentSegments
 from raftchat.maintenance.retry_tracker import RetryTracker
 from tests.maintenance.store_kit import Clock, Store, open_store, small_config

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import math
 
-from raftchat.maintenance.ports import Counters
+from raftchat.maintenance.interfaces import Counters
 from raftchat.maintenance.retry_tracker import RetryTracker
 
 

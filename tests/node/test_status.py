@@ -11,7 +11,7 @@ import orjson
 import pytest
 
 from raftchat.datadir.identity import Identity
-from raftchat.maintenance.ports import Counters, HeldBack
+from raftchat.maintenance.interfaces import Counters, HeldBack
 from raftchat.node.status import status_of
 from tests.node.test_driver import Node, post
 

@@ -18,8 +18,8 @@ from raftchat.chat.accounts import Account, Session
 from raftchat.config import Config
 from raftchat.ipc.frames import Refusal
 from raftchat.server import http_server, server
-from raftchat.server.http import limits
-from raftchat.server.http.limits import Connections, PostLimit, RegistrationLimit, address_key, is_local_address
+from raftchat.server.http import rate_limits
+from raftchat.server.http.rate_limits import Connections, PostLimit, RegistrationLimit, address_key, is_local_address
 from tests.certificates import Authority
 from tests.server.support import Worker, read_answer, running, wait_for
 from tests.server.test_login import bearer, login, member, register
@@ -158,7 +158,7 @@ def a_session(account: int) -> Session:
 def is_taken(limit: PostLimit, client: tuple[str, int] | None, session: Session | None = None) -> bool:
     try:
         limit.check(client, session)
-    except limits.Problem as refused:
+    except rate_limits.Problem as refused:
         return (refused.status, refused.code, refused.retryable) != (429, "too_many_posts", True)
     return True
 
@@ -205,7 +205,7 @@ def test_who_posts_too_much_is_told_when_both_may_go_on_and_whose_limit_it_is() 
     for client, session, whose in ((AWAY, None, "this address"), (HERE, alice, "this account")):
         limit = two_at_once()
         assert [is_taken(limit, client, session) for _ in range(2)] == [True] * 2
-        with pytest.raises(limits.Problem, match=f"{whose}; try again in 1 s") as refused:
+        with pytest.raises(rate_limits.Problem, match=f"{whose}; try again in 1 s") as refused:
             limit.check(client, session)
         assert (b"retry-after", b"1") in refused.value.headers()
     now_s = [1000.0]
@@ -214,7 +214,7 @@ def test_who_posts_too_much_is_told_when_both_may_go_on_and_whose_limit_it_is() 
     now_s[0] += 3
     assert [is_taken(limit, HERE, alice) for _ in range(2)] == [True] * 2
     # The address may go on in 1 s.
-    with pytest.raises(limits.Problem, match="this account; try again in 4 s"):
+    with pytest.raises(rate_limits.Problem, match="this account; try again in 4 s"):
         limit.check(AWAY, alice)
 
 
@@ -258,7 +258,7 @@ def test_this_machine_makes_any_number_of_accounts_and_so_does_everybody_without
     for client in (AWAY, ELSEWHERE):
         with limit.one(client):
             pass
-        with pytest.raises(limits.Problem, match="in 3600 s"), limit.one(client):
+        with pytest.raises(rate_limits.Problem, match="in 3600 s"), limit.one(client):
             pass
 
 

@@ -8,8 +8,8 @@ from pathlib import Path
 
 import pytest
 
-from raftchat.server.page.bundle import bundle
-from raftchat.server.page.linker import LinkError, link
+from raftchat.server.web_bundle.bundle import bundle
+from raftchat.server.web_bundle.linker import LinkError, link
 
 MODULES = {
     "main.js": rb"""console.log("main", two, this); // import { x } from "./none.js"; `

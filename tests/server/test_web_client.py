@@ -13,8 +13,8 @@ import pytest
 
 from raftchat.cli.param_types import PublicUrls
 from raftchat.config import Config
-from raftchat.server.page.bundle import bundle
 from raftchat.server.routes import static
+from raftchat.server.web_bundle.bundle import bundle
 from tests.server.support import Worker, running
 
 

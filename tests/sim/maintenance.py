@@ -1,7 +1,7 @@
 """Runs a node's production maintenance code on the simulated disk, round by round, on the node's own clock.
 
-Implements `LogOwner`, `Files` and `Clock` of `maintenance/ports.py`. A round is one event: there is no thread, and the
-loop runs only before and after it. Does not know what a round does.
+Implements `LogOwner`, `Files` and `Clock` of `maintenance/interfaces.py`. A round is one event: there is no thread, and
+the loop runs only before and after it. Does not know what a round does.
 """
 
 from __future__ import annotations
@@ -18,8 +18,8 @@ from raftchat.chat.snapshot_references import SnapshotReferences, references_of
 from raftchat.chat.state import ChatState
 from raftchat.datadir import snapshot as snapshots
 from raftchat.maintenance import old_text
+from raftchat.maintenance.interfaces import LogView, StoredSnapshot
 from raftchat.maintenance.maintenance import Maintenance
-from raftchat.maintenance.ports import LogView, StoredSnapshot
 from raftchat.node.maintenance_thread import better_below
 from raftchat.raft import NotLeader, Overloaded
 from tests.reference_log.log import (

@@ -12,7 +12,7 @@ from raftchat.chat.snapshot_references import references_of
 from raftchat.chat.state import ChatState
 from raftchat.datadir import snapshot as snapshots
 from raftchat.datadir.hard_state import HardStateFile, initial
-from raftchat.maintenance.ports import InitialState, StoredSnapshot
+from raftchat.maintenance.interfaces import InitialState, StoredSnapshot
 from raftchat.raft import HardState, Membership, Persisted
 from tests.reference_log.log import KIND_MEMBERSHIP, SyncPoint
 

@@ -1,4 +1,4 @@
-"""`raft-chat export FILE`: writes a team's history as JSON Lines. See `migration/exporting.py`."""
+"""`raft-chat export FILE`: writes a team's history as JSON Lines. See `import_export/exporting.py`."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from raftchat.cli.node_options import existing_data_dir, source_id_option
 from raftchat.cli.param_types import GivenPath
 from raftchat.cli.settings import option
 from raftchat.console.exits import CORRUPT
-from raftchat.migration import exporting
+from raftchat.import_export import exporting
 
 EPILOG = """
 \b

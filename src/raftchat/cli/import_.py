@@ -1,4 +1,4 @@
-"""`raft-chat import FORMAT FILE…`: creates a new cluster from exports. See `migration/importing.py`."""
+"""`raft-chat import FORMAT FILE…`: creates a new cluster from exports. See `import_export/importing.py`."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from raftchat.cli import output
 from raftchat.cli.node_options import check_new_cluster, data_dir_of, new_cluster_option, new_id_option
 from raftchat.cli.param_types import GivenPath, Number
 from raftchat.cli.settings import option
-from raftchat.migration.importing import FORMATS, REPORT, Plan, import_exports
+from raftchat.import_export.importing import FORMATS, REPORT, Plan, import_exports
 
 EPILOG = """
 \b

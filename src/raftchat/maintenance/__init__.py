@@ -1,5 +1,5 @@
 """Background maintenance of a running node: snapshots, indexes, retention, compaction and free disk space.
 
-Decides what is due and does it through `ports.py`, so a simulator can run it. Does not know sockets, processes or
+Decides what is due and does it through `interfaces.py`, so a simulator can run it. Does not know sockets, processes or
 peers.
 """

@@ -12,7 +12,7 @@ from math import inf
 
 from raftchat.config import Config
 from raftchat.datadir.ballast import SPENT_BYTES
-from raftchat.maintenance.ports import Clock, Files, LogOwner, LogView
+from raftchat.maintenance.interfaces import Clock, Files, LogOwner, LogView
 from raftchat.maintenance.retry_tracker import RetryTracker
 
 log = logging.getLogger(__name__)

@@ -20,7 +20,7 @@ from raftchat.console.exits import CORRUPT, NodeFailed
 from raftchat.datadir import file_rescue, hard_state, lock, snapshot
 from raftchat.datadir.errors import DISK_FULL
 from raftchat.datadir.files import make_directory_durably, sync_directory
-from raftchat.maintenance.ports import Segment
+from raftchat.maintenance.interfaces import Segment
 
 log = logging.getLogger(__name__)
 

@@ -8,7 +8,7 @@ from math import inf
 from raftchat.chat.feature_level import FIRST, raise_level
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
-from raftchat.maintenance.ports import Clock, LogOwner, LogView
+from raftchat.maintenance.interfaces import Clock, LogOwner, LogView
 
 log = logging.getLogger(__name__)
 

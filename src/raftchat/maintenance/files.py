@@ -17,8 +17,8 @@ from raftchat.datadir.files import free_bytes, make_directory_durably
 from raftchat.datadir.segment_files import new_segment_id
 from raftchat.datadir.snapshot import Snapshot
 from raftchat.maintenance import old_text
+from raftchat.maintenance.interfaces import Segment, Stopping, Unreadable
 from raftchat.maintenance.io_throttle import FlushTimes, IoThrottle
-from raftchat.maintenance.ports import Segment, Stopping, Unreadable
 
 
 def used_bytes(segment: Segment) -> int:

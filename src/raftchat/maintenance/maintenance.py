@@ -1,7 +1,8 @@
 """The maintenance round: applies committed entries, writes snapshots and indexes, and deletes retired files.
 
 Nothing relies on a file before it is durable, so a failed step is logged once and retried later. All I/O goes through
-`ports.py`. `reclaim.py` frees disk space, and `retention.py` removes messages. See docs/architecture.md, "Decisions".
+`interfaces.py`. `reclaim.py` frees disk space, and `retention.py` removes messages. See docs/architecture.md,
+"Decisions".
 """
 
 from __future__ import annotations
@@ -19,7 +20,7 @@ from raftchat.datadir.segment_files import INDEX_MAX
 from raftchat.datadir.snapshot import SegmentName, Snapshot
 from raftchat.maintenance.ballast import Ballast
 from raftchat.maintenance.feature_level import FeatureLevel
-from raftchat.maintenance.ports import (
+from raftchat.maintenance.interfaces import (
     Clock,
     Counters,
     Files,

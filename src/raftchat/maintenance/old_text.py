@@ -13,7 +13,7 @@ from typing import Protocol
 from raftchat.chat.commands import KIND_POST
 from raftchat.chat.entries import Entry
 from raftchat.chat.message_edits import Changes
-from raftchat.maintenance.ports import Files, Segment
+from raftchat.maintenance.interfaces import Files, Segment
 
 RECORD_HEADER_BYTES = 48
 BLANK = b'"User":"","Message":""'

@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from math import inf
 
-from raftchat.maintenance.ports import Clock, Files, Segment
+from raftchat.maintenance.interfaces import Clock, Files, Segment
 from raftchat.maintenance.retry_tracker import RetryTracker
 
 

@@ -24,8 +24,8 @@ from raftchat.config import Config
 from raftchat.datadir.segment_files import INDEX_MAX
 from raftchat.maintenance import compaction
 from raftchat.maintenance.compaction import Drop, Rewrite, Sealed
+from raftchat.maintenance.interfaces import Clock, Counters, Files, LogOwner, LogView, Segment, StoredSnapshot
 from raftchat.maintenance.old_text import OldTextFinder
-from raftchat.maintenance.ports import Clock, Counters, Files, LogOwner, LogView, Segment, StoredSnapshot
 from raftchat.maintenance.recent_segments import RecentSegments
 from raftchat.maintenance.retry_tracker import RetryTracker
 

@@ -17,7 +17,7 @@ from raftchat.chat.policy import Policy
 from raftchat.chat.retention_clock import Doubt, RetentionClock
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
-from raftchat.maintenance.ports import Clock, Counters, Files, HeldBack, LogOwner, LogView, Reader
+from raftchat.maintenance.interfaces import Clock, Counters, Files, HeldBack, LogOwner, LogView, Reader
 
 log = logging.getLogger(__name__)
 

@@ -8,7 +8,7 @@ from math import inf
 from typing import Any
 
 from raftchat.datadir.errors import DISK_FULL
-from raftchat.maintenance.ports import Counters, Unreadable
+from raftchat.maintenance.interfaces import Counters, Unreadable
 
 log = logging.getLogger(__name__)
 

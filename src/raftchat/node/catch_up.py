@@ -30,8 +30,8 @@ from raftchat.config import Config
 from raftchat.datadir import incarnation
 from raftchat.datadir.incoming import Incoming
 from raftchat.ipc.transfer_progress import OnProgress
+from raftchat.maintenance.interfaces import Segment, Stopping
 from raftchat.maintenance.io_throttle import IoThrottle
-from raftchat.maintenance.ports import Segment, Stopping
 from raftchat.node.open_directory import OpenDirectory
 from raftchat.peers.security import PeerSecurity
 from raftchat.peers.snapshot_files import SnapshotFiles

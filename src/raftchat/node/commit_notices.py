@@ -9,7 +9,7 @@ from __future__ import annotations
 from math import inf
 
 from raftchat.config import Config
-from raftchat.node.driver_ports import Network
+from raftchat.node.driver_interfaces import Network
 from raftchat.raft.messages import AppendEntries, PeerMessage, ReadIndexReply
 
 

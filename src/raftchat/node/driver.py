@@ -4,8 +4,8 @@
     driver.turn(now_ms, wall_ms, boot_ms)                             processes the queued input
     driver.deadline_ms                                                when the next turn is due without input
 
-All I/O is behind the interfaces of `driver_ports.py`, and the clocks are arguments. So the simulator runs the same code
-as production.
+All I/O is behind the interfaces of `driver_interfaces.py`, and the clocks are arguments. So the simulator runs the same
+code as production.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from raftchat.config import Config
 from raftchat.ipc.frames import Buffer, Leader
 from raftchat.ipc.membership_requests import Change
 from raftchat.node.commit_notices import CommitNotices
-from raftchat.node.driver_ports import Clients, Disk, IncarnationStore, Network, NodeLog, Snapshots
+from raftchat.node.driver_interfaces import Clients, Disk, IncarnationStore, Network, NodeLog, Snapshots
 from raftchat.node.forward import Forwards
 from raftchat.node.full_disk import FullDisk
 from raftchat.node.idempotency_keys import KeyTable

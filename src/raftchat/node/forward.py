@@ -12,7 +12,7 @@ from typing import Protocol
 
 from raftchat.config import Config
 from raftchat.ipc.frames import Accepted, Buffer, Refusal
-from raftchat.node.driver_ports import Network
+from raftchat.node.driver_interfaces import Network
 from raftchat.peers.codec import Forward, ForwardAccepted
 
 

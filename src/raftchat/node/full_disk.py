@@ -12,7 +12,7 @@ import logging
 
 from raftchat.config import KIB, Config
 from raftchat.datadir.errors import DISK_FULL
-from raftchat.node.driver_ports import NodeLog
+from raftchat.node.driver_interfaces import NodeLog
 from raftchat.node.leader_contact import LeaderContact
 
 log = logging.getLogger(__name__)

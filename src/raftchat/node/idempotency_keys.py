@@ -15,7 +15,7 @@ from raftchat.chat.keys import KEY_SIZE_BYTES, META_SIZE_BYTES, Keys
 from raftchat.chat.state import COMMANDS
 from raftchat.config import Config
 from raftchat.ipc.frames import Accepted, Buffer, Refusal
-from raftchat.maintenance.ports import InitialState
+from raftchat.maintenance.interfaces import InitialState
 from raftchat.raft.messages import Batch
 
 log = logging.getLogger(__name__)

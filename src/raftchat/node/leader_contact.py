@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from raftchat.config import Config
-from raftchat.node.driver_ports import Network
+from raftchat.node.driver_interfaces import Network
 from raftchat.raft import Raft
 
 

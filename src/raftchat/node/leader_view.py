@@ -12,7 +12,7 @@ from typing import Any
 import orjson
 
 from raftchat.config import Config
-from raftchat.node.driver_ports import Network
+from raftchat.node.driver_interfaces import Network
 from raftchat.peers.codec import ViewAnswer, ViewRequest, WireMessage
 
 PROGRESS = frozenset(

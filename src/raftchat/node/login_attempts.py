@@ -14,7 +14,7 @@ from collections.abc import Callable
 
 from raftchat.chat.attempts import Attempts, LoginSource
 from raftchat.config import Config
-from raftchat.node.driver_ports import Network
+from raftchat.node.driver_interfaces import Network
 from raftchat.peers.codec import Attempt, AttemptAnswer, AttemptEvent
 from raftchat.raft import Raft
 

@@ -27,9 +27,9 @@ from raftchat.ipc.event_loop import call_on_loop
 from raftchat.ipc.frames import Accepted, Refusal
 from raftchat.maintenance.deleted_files import DeletedFileWatch
 from raftchat.maintenance.files import StoreFiles, used_bytes
+from raftchat.maintenance.interfaces import Counters, InitialState, LogView, Segment, Stopping, StoredSnapshot
 from raftchat.maintenance.io_throttle import FlushTimes
 from raftchat.maintenance.maintenance import Maintenance
-from raftchat.maintenance.ports import Counters, InitialState, LogView, Segment, Stopping, StoredSnapshot
 from raftchat.node.catch_up import better_below
 from raftchat.node.driver import Driver
 from raftchat.node.idempotency_keys import KeyTable

@@ -29,7 +29,7 @@ from raftchat.datadir.incarnation import Incarnation
 from raftchat.datadir.ownership import as_node_failure, hard_state_path, log_directory, snapshots_directory
 from raftchat.datadir.reconcile import drop_cut_off, reconcile
 from raftchat.datadir.segment_files import INDEX_MAX, new_segment_id
-from raftchat.maintenance.ports import InitialState, StoredSnapshot
+from raftchat.maintenance.interfaces import InitialState, StoredSnapshot
 from raftchat.node.missing_segments import first_message, require_oldest
 from raftchat.raft import HardState, Membership
 

@@ -11,7 +11,7 @@ from collections.abc import Callable
 
 from raftchat.config import Config
 from raftchat.ipc.frames import Accepted, Buffer, Refusal
-from raftchat.node.driver_ports import Network, NodeLog
+from raftchat.node.driver_interfaces import Network, NodeLog
 from raftchat.node.forward import Forwards
 from raftchat.node.full_disk import FullDisk
 from raftchat.node.group_commit import GroupCommit

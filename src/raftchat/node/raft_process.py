@@ -36,7 +36,7 @@ from raftchat.maintenance.slow_disk import SlowDisk
 from raftchat.node.catch_up import CatchUp, FailedTransfers, MemberDiskSpace, SnapshotFetcher
 from raftchat.node.disk import Disk
 from raftchat.node.driver import Driver
-from raftchat.node.driver_ports import NodeLog
+from raftchat.node.driver_interfaces import NodeLog
 from raftchat.node.event_logger import EventLogger
 from raftchat.node.files.members import Members
 from raftchat.node.files.service import FileService

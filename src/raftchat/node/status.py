@@ -21,7 +21,7 @@ from typing import Any
 from raftchat import _log
 from raftchat.chat.feature_level import KNOWN
 from raftchat.datadir.identity import Identity
-from raftchat.maintenance.ports import Counters
+from raftchat.maintenance.interfaces import Counters
 from raftchat.node.driver import Driver
 from raftchat.node.membership import rules
 from raftchat.node.recovery import Recovery

@@ -19,7 +19,7 @@ from raftchat.server.fast_path.http_protocol import HttpProtocol
 from raftchat.server.fast_path.posts import fast_posts
 from raftchat.server.fast_path.request_head_cache import RequestHeadCache
 from raftchat.server.fast_path.selection import cycle_selector
-from raftchat.server.http.limits import Connections
+from raftchat.server.http.rate_limits import Connections
 from raftchat.server.services.services import Services
 from raftchat.server.websocket.protocol import SocketProtocol, socket_protocol
 

@@ -24,9 +24,9 @@ from raftchat.ipc.frames import Hello
 from raftchat.server.app import App
 from raftchat.server.fast_path.http_protocol import HttpProtocol
 from raftchat.server.hooks.sender import Sender
-from raftchat.server.http.limits import PostLimit, RegistrationLimit
 from raftchat.server.http.passwords import Passwords
 from raftchat.server.http.query import segment_decoder
+from raftchat.server.http.rate_limits import PostLimit, RegistrationLimit
 from raftchat.server.http.slow_clients import SlowClients
 from raftchat.server.http_server import HttpServer
 from raftchat.server.routes.team.links import announce_setup
@@ -35,10 +35,10 @@ from raftchat.server.services.audit_log import AuditLog
 from raftchat.server.services.counters import Counters, Sums
 from raftchat.server.services.files import WorkerFiles
 from raftchat.server.services.hub import Hub
-from raftchat.server.services.link import RaftLink
 from raftchat.server.services.own_rooms import OwnRooms
 from raftchat.server.services.page_cache import PageCache
 from raftchat.server.services.pending import PendingPosts
+from raftchat.server.services.raft_link import RaftLink
 from raftchat.server.services.replica import Reader, Replica
 from raftchat.server.services.search import Searches
 from raftchat.server.services.services import Services

@@ -16,7 +16,7 @@ from typing import NamedTuple, TypeGuard
 import orjson
 
 from raftchat.chat.commands import KIND_DELETE, KIND_EDIT, KIND_POST, parse_change
-from raftchat.chat.pages import Undeleted, select
+from raftchat.chat.pagination import Undeleted, select
 from raftchat.chat.rendering import render_messages
 from raftchat.chat.rooms.room import Room
 from raftchat.chat.state import ChatState

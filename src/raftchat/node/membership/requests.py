@@ -18,7 +18,7 @@ from typing import Protocol
 from raftchat.config import Config
 from raftchat.datadir.errors import DISK_FULL
 from raftchat.ipc.membership_requests import DONE, IN_PROGRESS, RETRY, Action, Change, ChangeResult
-from raftchat.node.driver_ports import Network, NodeLog
+from raftchat.node.driver_interfaces import Network, NodeLog
 from raftchat.node.membership import rules
 from raftchat.peers.codec import ChangeAnswer, ChangeRequest
 from raftchat.raft import ChangeRefused, Membership, Raft, Role

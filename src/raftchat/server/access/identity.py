@@ -28,8 +28,8 @@ from raftchat.server.http.cookies import (
 from raftchat.server.http.host_and_tls import uses_tls
 from raftchat.server.http.problems import Problem
 from raftchat.server.http.security import Headers
-from raftchat.server.services.page_logins import is_alive
 from raftchat.server.services.services import Services
+from raftchat.server.services.web_sessions import is_alive
 
 TOKEN_SIZE_BYTES = 32
 TOKEN_PREFIX = "rct_"

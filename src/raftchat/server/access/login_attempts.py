@@ -15,8 +15,8 @@ from starlette.types import Scope
 from raftchat.chat.errors import Refused
 from raftchat.chat.names import alike
 from raftchat.ipc.frames import WHO_SIZE_BYTES
-from raftchat.server.http.limits import address_key, is_local_address
 from raftchat.server.http.problems import Problem, no_leader
+from raftchat.server.http.rate_limits import address_key, is_local_address
 from raftchat.server.services.services import Services
 
 

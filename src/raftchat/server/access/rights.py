@@ -6,8 +6,8 @@ from raftchat.chat.account_commands import SessionKind
 from raftchat.chat.accounts import Session
 from raftchat.server.access.identity import require_current
 from raftchat.server.http.problems import Problem
-from raftchat.server.services.page_logins import login_of
 from raftchat.server.services.services import Services
+from raftchat.server.services.web_sessions import login_of
 
 
 def is_api_token(session: Session | None) -> bool:

@@ -20,8 +20,8 @@ from raftchat.server.fast_path.cycle import CycleSelector, FastCycle, MakeCycle,
 from raftchat.server.fast_path.request_head_cache import RequestHeadCache
 from raftchat.server.http.body import IS_UPLOAD, TRANSPORT
 from raftchat.server.http.host_and_tls import require_host
-from raftchat.server.http.limits import Connections
 from raftchat.server.http.problems import Problem
+from raftchat.server.http.rate_limits import Connections
 from raftchat.server.http.security import API_HEADERS, Headers
 from raftchat.server.http.slow_clients import Progress, SlowClients
 from raftchat.server.services._fast_connection import FastConnection

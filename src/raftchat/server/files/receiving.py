@@ -18,9 +18,9 @@ from raftchat.datadir.file_store import STEP_BYTES, NewFile
 from raftchat.server.access.identity import session_of
 from raftchat.server.access.origins import header_of
 from raftchat.server.http.body import IS_UPLOAD, ClientGone, closing_headers, require_unencoded
-from raftchat.server.http.limits import address_key
 from raftchat.server.http.problems import Problem, refused_body
 from raftchat.server.http.query import whole_number
+from raftchat.server.http.rate_limits import address_key
 from raftchat.server.services.services import Services
 from raftchat.units import format_size
 

@@ -13,8 +13,8 @@ from collections.abc import Iterable
 from starlette.types import Scope
 
 from raftchat.config import Config
-from raftchat.server.http.limits import is_local_address
 from raftchat.server.http.problems import Problem
+from raftchat.server.http.rate_limits import is_local_address
 
 _BY_TLS = frozenset(("https", "wss"))
 _NOT_IN_HOST = re.compile(rb"[\s,/?#@\\]")

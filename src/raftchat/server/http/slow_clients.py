@@ -15,7 +15,7 @@ from collections import Counter
 from typing import Protocol
 
 from raftchat.config import Config
-from raftchat.server.http.limits import address_key
+from raftchat.server.http.rate_limits import address_key
 
 _EVICT_TO = 3 / 4
 """Eviction goes down to this fraction of the limit, so that not every response causes a scan of all connections."""

@@ -1,4 +1,4 @@
-"""Reactions and pins. Replies are posts (`message_members.py`), and threads are pages (`messages.py`)."""
+"""Reactions and pins. Replies are posts (`message_fields.py`), and threads are pages (`messages.py`)."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from raftchat.server.access.rights import require_room
 from raftchat.server.http import api
 from raftchat.server.http.problems import Problem, failed_change, refused_command, unreadable
 from raftchat.server.routes.message_by_id import MESSAGE_ID, message_in_path
-from raftchat.server.routes.message_members import find_message
+from raftchat.server.routes.message_fields import find_message
 from raftchat.server.routes.request import own_session, query_of, room_of
 from raftchat.server.services.services import Services
 

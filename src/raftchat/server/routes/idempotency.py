@@ -22,7 +22,7 @@ from raftchat.server.access.identity import require_current
 from raftchat.server.access.rights import require_name, require_visible
 from raftchat.server.http.api import Json
 from raftchat.server.http.problems import Problem
-from raftchat.server.services.link import KeyedRecord
+from raftchat.server.services.raft_link import KeyedRecord
 from raftchat.server.services.services import Services
 
 

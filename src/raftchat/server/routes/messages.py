@@ -15,11 +15,11 @@ from urllib.parse import quote
 
 from starlette.types import Receive, Scope, Send
 
-from raftchat.chat import pages
+from raftchat.chat import pagination
 from raftchat.chat.accounts import Session
 from raftchat.chat.conversation.store import ROWS_MAX
 from raftchat.chat.conversation.threads import page_of_thread
-from raftchat.chat.pages import Page
+from raftchat.chat.pagination import Page
 from raftchat.chat.rooms.room import Room
 from raftchat.config import MIB, Config
 from raftchat.server.access.identity import session_of
@@ -30,7 +30,7 @@ from raftchat.server.http.api import Json
 from raftchat.server.http.problems import Problem, unreadable
 from raftchat.server.http.query import INDEX_MAX, Query
 from raftchat.server.http.security import API_HEADERS, Headers
-from raftchat.server.routes.message_members import served_schemas
+from raftchat.server.routes.message_fields import served_schemas
 from raftchat.server.services.services import Services
 
 log = logging.getLogger(__name__)
@@ -156,10 +156,10 @@ class Pages:
         if request.thread is not None:
             ids = self._thread(request.key, room, request.thread)
             return page_of_thread(ids, request.how, request.cursor, request.limit)
-        source: pages.Source = replica.reader
+        source: pagination.Source = replica.reader
         if replica.state.changes.deleted_in(request.key):
-            source = pages.Undeleted(source, replica.state.changes)
-        return pages.select(
+            source = pagination.Undeleted(source, replica.state.changes)
+        return pagination.select(
             source, room, request.key, replica.applied_index, request.how, request.cursor, request.limit
         )
 
@@ -212,7 +212,7 @@ class Pages:
                 blocks.appendleft(self._page(request.key, block)[1:-1])
                 size_bytes += len(blocks[0])
             newer = not newer
-        return b"[" + b",".join(blocks) + b"]", pages.part(page, start, stop)
+        return b"[" + b",".join(blocks) + b"]", pagination.part(page, start, stop)
 
 
 @lru_cache(maxsize=4096)

@@ -42,9 +42,9 @@ from raftchat.server.http.problems import Problem, refused_name
 from raftchat.server.http.security import Headers
 from raftchat.server.routes.request import own_session, settle_read
 from raftchat.server.routes.team.links import CODES, has_code, register_by_link
-from raftchat.server.services.page_logins import login_of, together
 from raftchat.server.services.pending import rfc3339
 from raftchat.server.services.services import Services
+from raftchat.server.services.web_sessions import login_of, together
 
 ROLE: Json = {"enum": ["admin", "member"]}
 TOKEN: Json = {"type": "string", "description": "For `Authorization: Bearer`. It is shown only once."}

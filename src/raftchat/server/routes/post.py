@@ -33,7 +33,7 @@ from raftchat.server.http.problems import Problem, failed_post, refused_body
 from raftchat.server.http.query import whole_number
 from raftchat.server.http.security import API_HEADERS, Headers
 from raftchat.server.routes.idempotency import check_key, final_outcome, key_parameter, keyed_record
-from raftchat.server.routes.message_members import (
+from raftchat.server.routes.message_fields import (
     conversation_members,
     needs_preparing,
     posted_schemas,

@@ -15,7 +15,7 @@ import orjson
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.chat.pages import Undeleted
+from raftchat.chat.pagination import Undeleted
 from raftchat.config import Config
 from raftchat.search import query as language
 from raftchat.search.find import Found, Search, index_at

@@ -38,9 +38,9 @@ from raftchat.server.http.query import whole_number
 from raftchat.server.routes.own_account import TOKEN, session_json
 from raftchat.server.routes.request import own_session, query_of
 from raftchat.server.routes.user_admin import admin_and_account
-from raftchat.server.services.page_logins import label_of, listed, login_of, together
 from raftchat.server.services.pending import rfc3339
 from raftchat.server.services.services import Services
+from raftchat.server.services.web_sessions import label_of, listed, login_of, together
 from raftchat.units import parse_duration_ms
 
 _DAY_MS = 86_400_000

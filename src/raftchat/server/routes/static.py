@@ -1,7 +1,7 @@
 """Serves the web client from memory: the page at `/`, its assets at `/web/assets/…`, and each source file at `/web/…`.
 
-Adds `web/settings.json`, which tells the client the other nodes and `--auth`. `server/page/` makes the page and its
-assets at first use. The client's URLs are relative, so it also works behind a proxy that adds a path prefix.
+Adds `web/settings.json`, which tells the client the other nodes and `--auth`. `server/web_bundle/` makes the page and
+its assets at first use. The client's URLs are relative, so it also works behind a proxy that adds a path prefix.
 """
 
 from __future__ import annotations
@@ -25,8 +25,8 @@ from raftchat.server.access.respond import text_headers
 from raftchat.server.http import api
 from raftchat.server.http.problems import Problem
 from raftchat.server.http.security import PAGE_HEADERS, content_security_policy
-from raftchat.server.page.bundle import ASSETS, PAGE, bundle
-from raftchat.server.page.linker import LinkError
+from raftchat.server.web_bundle.bundle import ASSETS, PAGE, bundle
+from raftchat.server.web_bundle.linker import LinkError
 
 _TYPES = {
     ".css": "text/css",

@@ -31,9 +31,9 @@ from raftchat.server.http.security import Headers
 from raftchat.server.routes.own_account import ROLE, account_json, account_members, password_shape, role_of
 from raftchat.server.routes.people import CONTAINS, find_accounts
 from raftchat.server.routes.request import query_of
-from raftchat.server.services.page_logins import listed
 from raftchat.server.services.pending import rfc3339
 from raftchat.server.services.services import Services
+from raftchat.server.services.web_sessions import listed
 
 _ACT_ERRORS = (400, 401, 403, 404, 409, 503, 507)
 _NEEDS_LOGIN = "An API token cannot do this to an administrator."

@@ -74,7 +74,7 @@ def render(
     status: Mapping[str, Any] | None, counters: Mapping[str, float], state: ChatState, vitals: Mapping[str, Any]
 ) -> bytes:
     """`status`: the Raft process's report (`GET /raft`), None if it does not answer. `counters`: its counters, and the
-    sums over all workers. `vitals`: see `server/vitals.py`. Adds the `process_*` metrics."""
+    sums over all workers. `vitals`: see `server/resource_gauges.py`. Adds the `process_*` metrics."""
     registry = CollectorRegistry()
     registry.register(_NodeCollector(status, counters, state))
     registry.register(_VitalsCollector(vitals))

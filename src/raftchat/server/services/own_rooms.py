@@ -7,7 +7,7 @@ from collections.abc import Callable
 
 from raftchat.chat.accounts import Session
 from raftchat.chat.rooms.my_rooms import Mark, set_marks
-from raftchat.server.services.link import RaftLink
+from raftchat.server.services.raft_link import RaftLink
 from raftchat.server.services.replica import Replica
 
 

@@ -8,17 +8,17 @@ from dataclasses import dataclass
 from typing import Any
 
 from raftchat.config import Config
-from raftchat.server.http.limits import PostLimit, RegistrationLimit
 from raftchat.server.http.passwords import Passwords
 from raftchat.server.http.problems import Problem, no_leader, unreadable
+from raftchat.server.http.rate_limits import PostLimit, RegistrationLimit
 from raftchat.server.http.slow_clients import SlowClients
 from raftchat.server.services.audience import Audience
 from raftchat.server.services.counters import Counters, Sums
 from raftchat.server.services.files import WorkerFiles
 from raftchat.server.services.hub import Hub
-from raftchat.server.services.link import RaftLink
 from raftchat.server.services.own_rooms import OwnRooms
 from raftchat.server.services.page_cache import PageCache
+from raftchat.server.services.raft_link import RaftLink
 from raftchat.server.services.replica import NotApplied, Replica
 from raftchat.server.services.search import Searches
 from raftchat.server.services.social.social import Social
@@ -45,7 +45,7 @@ class Services:
     counters: Counters
     sums: Sums
     read_vitals: Callable[[], dict[str, Any]]
-    """Disk space and certificates (`server/vitals.py`). Blocks."""
+    """Disk space and certificates (`server/resource_gauges.py`). Blocks."""
     page_cache: PageCache
     passwords: Passwords
     logins: SocketLogins

@@ -18,7 +18,7 @@ from websockets.exceptions import InvalidState
 from websockets.http11 import Request
 
 from raftchat.config import Config
-from raftchat.server.http.limits import Connections
+from raftchat.server.http.rate_limits import Connections
 
 EXTENSION = "raftchat.socket"
 """Key in the scope's extensions under which a connection's own SocketProtocol is found."""

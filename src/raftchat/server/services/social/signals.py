@@ -8,7 +8,7 @@ from collections.abc import Callable
 import orjson
 
 from raftchat.ipc.frames import SIGNAL_LEVEL
-from raftchat.server.services.link import RaftLink
+from raftchat.server.services.raft_link import RaftLink
 from raftchat.server.services.replica import Replica
 
 log = logging.getLogger(__name__)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from uuid import uuid4
 
-from raftchat.server.services.link import RaftLink
+from raftchat.server.services.raft_link import RaftLink
 from raftchat.server.services.replica import Replica
 from raftchat.server.services.social.notifications import Notifications
 from raftchat.server.services.social.presence import Presence

@@ -10,8 +10,8 @@ from typing import IO, Any
 from raftchat.chat.hooks.addresses import URL_SIZE_MAX
 from raftchat.chat.policy import Policy
 from raftchat.chat.rooms.my_rooms import NOTIFY
-from raftchat.migration.archive import Archive
-from raftchat.migration.model import MALFORMED, BadExport, Item, Member, Message, Part, Person, Room, Team, text
+from raftchat.import_export.archive import Archive
+from raftchat.import_export.model import MALFORMED, BadExport, Item, Member, Message, Part, Person, Room, Team, text
 
 VERSION = 1
 _EPOCH = datetime(1970, 1, 1, tzinfo=UTC)

@@ -26,9 +26,9 @@ from raftchat.chat.rooms import access_commands, direct, my_rooms, topics
 from raftchat.chat.rooms.access_commands import RoomRole
 from raftchat.chat.team.commands import set_name
 from raftchat.config import NAME_SIZE_MAX_BYTES
-from raftchat.migration.model import Member, Person, Room, Team
-from raftchat.migration.new_log import NewLog
-from raftchat.migration.staging import Staging
+from raftchat.import_export.model import Member, Person, Room, Team
+from raftchat.import_export.new_log import NewLog
+from raftchat.import_export.staging import Staging
 
 Lose = Callable[[str, str], None]
 """Takes the members of a `Loss`."""

@@ -5,8 +5,8 @@ import zipfile
 from contextlib import nullcontext
 from pathlib import Path
 
-from raftchat.migration.exporting import export
-from raftchat.migration.importing import REPORT, Plan, import_exports
+from raftchat.import_export.exporting import export
+from raftchat.import_export.importing import REPORT, Plan, import_exports
 
 USERS = [
     {"id": "U1", "name": "zoe", "is_admin": True},

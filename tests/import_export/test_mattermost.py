@@ -7,7 +7,7 @@ import shutil
 
 import pytest
 
-from tests.migration.support import Outcome, lines
+from tests.import_export.support import Outcome, lines
 
 
 def line(kind, **members):

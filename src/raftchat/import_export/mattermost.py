@@ -12,8 +12,8 @@ from typing import IO, Any
 
 from raftchat.chat.hooks.emoji_names import emoji_of, with_emoji
 from raftchat.chat.hooks.slack import markdown_of
-from raftchat.migration.archive import Archive
-from raftchat.migration.model import Item, Loss, Member, Message, Part, Person, Room, Team, text
+from raftchat.import_export.archive import Archive
+from raftchat.import_export.model import Item, Loss, Member, Message, Part, Person, Room, Team, text
 
 _CODE = re.compile(r"(```.*?(?:```|\Z)|~~~.*?(?:~~~|\Z)|`[^`\n]+`)", re.DOTALL)
 _RANDOM_NAME = re.compile("[a-z0-9]{26}|[a-f0-9]{32}")

@@ -12,11 +12,11 @@ import pytest
 
 from raftchat.datadir import identity
 from raftchat.datadir.errors import StorageError
-from raftchat.migration import staging
-from raftchat.migration.archive import Archive
-from raftchat.migration.exporting import export
+from raftchat.import_export import staging
+from raftchat.import_export.archive import Archive
+from raftchat.import_export.exporting import export
 from tests.faults.cluster import Cluster, command, wait_for
-from tests.migration.support import Outcome, exported, imported, lines, said, slack, ts, write_zip
+from tests.import_export.support import Outcome, exported, imported, lines, said, slack, ts, write_zip
 
 MESSAGES = int(os.environ.get("IMPORT_MESSAGES", "2000"))
 PEOPLE, ROOMS, BLOCK = min(500, MESSAGES // 100), 20, 100

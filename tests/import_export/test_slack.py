@@ -8,9 +8,9 @@ from http.server import BaseHTTPRequestHandler, HTTPServer
 
 import pytest
 
-from raftchat.migration import slack as reader
-from raftchat.migration.model import BadExport
-from tests.migration.support import GENERAL, USERS, Outcome, imported, said, slack, ts, write_zip
+from raftchat.import_export import slack as reader
+from raftchat.import_export.model import BadExport
+from tests.import_export.support import GENERAL, USERS, Outcome, imported, said, slack, ts, write_zip
 
 
 def test_texts_authors_and_times(tmp_path):

@@ -1,6 +1,6 @@
 """The worker's end of the IPC socket: sends requests to the Raft process and dispatches its answers.
 
-Proposals are sent in batches (`batch_timer.py`), and reads share rounds (`rounds.py`).
+Proposals are sent in batches (`batch_timer.py`), and reads share rounds (`read_rounds.py`).
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ from raftchat.ipc.outcome import Failure, Outcome
 from raftchat.server.services._fast_posts import Outbox
 from raftchat.server.services.batch_timer import BatchTimer
 from raftchat.server.services.pending import PendingPosts
-from raftchat.server.services.rounds import ReadRounds
+from raftchat.server.services.read_rounds import ReadRounds
 
 log = logging.getLogger(__name__)
 

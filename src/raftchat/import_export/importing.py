@@ -30,16 +30,16 @@ from raftchat.datadir.errors import StorageError
 from raftchat.datadir.file_store import FileStore
 from raftchat.datadir.files import make_directory_durably
 from raftchat.datadir.segment_files import new_segment_id
-from raftchat.migration.archive import DAMAGED, Archive
-from raftchat.migration.history import History
-from raftchat.migration.jsonl import JsonlReader
-from raftchat.migration.mattermost import MattermostReader
-from raftchat.migration.model import BadExport, Counts, Loss, Person, Reader, Room, Team
-from raftchat.migration.new_log import NewLog
-from raftchat.migration.passwords import FirstPasswords, private_opener
-from raftchat.migration.roster import Roster
-from raftchat.migration.slack import SlackReader
-from raftchat.migration.staging import Staging
+from raftchat.import_export.archive import DAMAGED, Archive
+from raftchat.import_export.history import History
+from raftchat.import_export.jsonl import JsonlReader
+from raftchat.import_export.mattermost import MattermostReader
+from raftchat.import_export.model import BadExport, Counts, Loss, Person, Reader, Room, Team
+from raftchat.import_export.new_log import NewLog
+from raftchat.import_export.passwords import FirstPasswords, private_opener
+from raftchat.import_export.roster import Roster
+from raftchat.import_export.slack import SlackReader
+from raftchat.import_export.staging import Staging
 
 log = logging.getLogger(__name__)
 

@@ -23,8 +23,20 @@ from typing import IO, Any
 
 from raftchat.chat.hooks.emoji_names import emoji_of
 from raftchat.chat.hooks.slack import markdown_of
-from raftchat.migration.archive import Archive
-from raftchat.migration.model import BadExport, Deletion, Item, Loss, Member, Message, Part, Person, Room, checked, text
+from raftchat.import_export.archive import Archive
+from raftchat.import_export.model import (
+    BadExport,
+    Deletion,
+    Item,
+    Loss,
+    Member,
+    Message,
+    Part,
+    Person,
+    Room,
+    checked,
+    text,
+)
 
 FILES_URL = "https://files.slack.com/"
 """Links to other places are not downloaded."""

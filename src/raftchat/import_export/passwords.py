@@ -12,7 +12,7 @@ from argon2 import PasswordHasher
 
 from raftchat import text_files
 from raftchat.config import Config
-from raftchat.migration.model import BadExport
+from raftchat.import_export.model import BadExport
 
 
 def private_opener(path: str, flags: int) -> int:

@@ -6,8 +6,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from raftchat.chat import pages
-from raftchat.chat.pages import Page
+from raftchat.chat import pagination
+from raftchat.chat.pagination import Page
 from raftchat.chat.rooms.room import Room
 
 KEY = b"a"
@@ -42,7 +42,7 @@ def room_of(ids, floor=1):
 
 
 def page(ids, how, cursor=0, limit=100, floor=1):
-    found = pages.select(Ids(ids), room_of(ids, floor), KEY, LAST_INDEX, how, cursor, limit)
+    found = pagination.select(Ids(ids), room_of(ids, floor), KEY, LAST_INDEX, how, cursor, limit)
     return list(found.ids), found.older, found.newer
 
 
@@ -98,7 +98,7 @@ def test_what_lies_beyond_the_state_is_not_there():
     """Entries that are committed but not applied must not show: their page would say that nothing newer is there."""
     room = room_of(IDS)
     for how, cursor in (("newest", 0), ("before", 99), ("after", 0), ("around", 30)):
-        found = pages.select(Ids([*IDS, 30, 31]), room, KEY, 29, how, cursor, 100)
+        found = pagination.select(Ids([*IDS, 30, 31]), room, KEY, 29, how, cursor, 100)
         assert found == Page(found.ids, None, None)
         assert list(found.ids) == IDS
 
@@ -183,8 +183,8 @@ class Deleted:
 )
 def test_a_page_names_no_neighbour_of_which_everything_was_deleted(ids, deleted, how, cursor, limit, floor):
     """As if what was deleted had never been there."""
-    source = pages.Undeleted(Ids(ids), Deleted(deleted))
-    found = pages.select(source, room_of(ids, floor), KEY, LAST_INDEX, how, cursor, limit)
+    source = pagination.Undeleted(Ids(ids), Deleted(deleted))
+    found = pagination.select(source, room_of(ids, floor), KEY, LAST_INDEX, how, cursor, limit)
     assert (list(found.ids), found.older, found.newer) == page(ids - deleted, how, cursor, limit, floor)
 
 
@@ -211,21 +211,23 @@ class CountedIds(Ids):
 def test_a_page_looks_up_no_deleted_messages_that_are_far_from_it(deleted, how, cursor):
     """Of rooms with deleted messages no page is remembered: each costs this again, on the loop."""
     ids = CountedIds(range(1, 10_001))
-    found = pages.select(pages.Undeleted(ids, Deleted(deleted)), room_of(ids.ids), KEY, 10_000, how, cursor, 50)
+    found = pagination.select(
+        pagination.Undeleted(ids, Deleted(deleted)), room_of(ids.ids), KEY, 10_000, how, cursor, 50
+    )
     assert found.older is not None
     assert ids.found <= 400
 
 
 def test_deleted_messages_beside_a_page_are_looked_up_once():
     ids = CountedIds(range(1, 10_001))
-    source = pages.Undeleted(ids, Deleted(range(1, 9_991)))
-    found = pages.select(source, room_of(ids.ids), KEY, 10_000, "newest", 0, 50)
+    source = pagination.Undeleted(ids, Deleted(range(1, 9_991)))
+    found = pagination.select(source, room_of(ids.ids), KEY, 10_000, "newest", 0, 50)
     assert found == Page(list(range(9_991, 10_001)), None, None)
     assert ids.found <= 10_000
 
 
 def test_part_of_a_page_leads_to_the_rest_and_to_what_the_page_led_to():
     whole = Page([5, 8, 13], None, 13)
-    assert pages.part(whole, 0, 3) == whole
-    assert pages.part(whole, 0, 2) == Page([5, 8], None, 8)
-    assert pages.part(whole, 1, 3) == Page([8, 13], 8, 13)
+    assert pagination.part(whole, 0, 3) == whole
+    assert pagination.part(whole, 0, 2) == Page([5, 8], None, 8)
+    assert pagination.part(whole, 1, 3) == Page([8, 13], 8, 13)

@@ -17,7 +17,7 @@ from typing import IO, Any
 
 import orjson
 
-from raftchat.migration.model import BadExport, Item, Part, checked
+from raftchat.import_export.model import BadExport, Item, Part, checked
 
 DOCUMENT_MAX_BYTES = 256 << 20
 """Of one line or one JSON file, which is held in memory."""

@@ -18,7 +18,7 @@ import orjson
 from raftchat.chat.errors import Refused
 from raftchat.chat.files.attachments import attachment, chosen_by_client
 from raftchat.datadir.file_store import FileStore
-from raftchat.migration.model import Deletion, Item, Loss, Message, Person, Reader, Team
+from raftchat.import_export.model import Deletion, Item, Loss, Message, Person, Reader, Team
 
 _COMMIT_EVERY_S = 2.0
 _SCHEMA = """

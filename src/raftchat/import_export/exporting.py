@@ -26,9 +26,9 @@ from raftchat.datadir import snapshot
 from raftchat.datadir.errors import CorruptFile, StorageError
 from raftchat.datadir.file_store import STEP_BYTES, FileStore
 from raftchat.datadir.files import sync_directory
-from raftchat.migration.jsonl import VERSION
-from raftchat.migration.model import Counts
-from raftchat.migration.passwords import private_opener
+from raftchat.import_export.jsonl import VERSION
+from raftchat.import_export.model import Counts
+from raftchat.import_export.passwords import private_opener
 
 _IDS_AT_ONCE = 256
 

@@ -13,10 +13,10 @@ from raftchat.chat.conversation.mentions import EVERYBODY, MENTIONS_MAX, mention
 from raftchat.chat.files.attachments import ATTACHMENTS_MAX
 from raftchat.chat.hooks.emoji_names import usual_form
 from raftchat.chat.message import encode_post
-from raftchat.migration.model import Message
-from raftchat.migration.new_log import NewLog
-from raftchat.migration.roster import Lose, Roster
-from raftchat.migration.staging import Ref
+from raftchat.import_export.model import Message
+from raftchat.import_export.new_log import NewLog
+from raftchat.import_export.roster import Lose, Roster
+from raftchat.import_export.staging import Ref
 from raftchat.units import rfc3339
 
 

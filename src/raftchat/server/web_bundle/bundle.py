@@ -12,7 +12,7 @@ import re
 from collections.abc import Mapping
 from hashlib import sha256
 
-from raftchat.server.page.linker import LinkError, link, resolve
+from raftchat.server.web_bundle.linker import LinkError, link, resolve
 
 PAGE = "index.html"
 ASSETS = "assets/"
