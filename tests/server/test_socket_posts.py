@@ -45,14 +45,14 @@ class Worker:
             clock_s=lambda: 0.0,
             pack=lambda kind, key, value: key,
             link=SimpleNamespace(propose=self._propose),
-            settle=self._settle,
+            wait_current=self._wait_current,
         )
 
     def _propose(self, record: bytes, decide: Callable[[Outcome], None]) -> None:
         self.proposed.append(record.decode())
         self.decide.append(decide)
 
-    async def _settle(self, local: bool, min_index: int) -> None:
+    async def _wait_current(self) -> None:
         await self._answered.wait()
         if self.replica.caught_up:
             self.hidden.clear()
