@@ -64,7 +64,7 @@ $(VENV)/.installed: $(VENV)/.created $(SOURCES)
 $(VENV)/.installed-%: $(VENV)/.installed
 	@$(BIN)/python -c 'import tomllib; project = tomllib.load(open("pyproject.toml", "rb"))["project"]; \
 		print(*project["dependencies"], *project["optional-dependencies"]["$*"], sep="\n")' >$(VENV)/$*.txt
-	$(BIN)/pip install -q --disable-pip-version-check -r $(VENV)/$*.txt
+	$(BIN)/pip install -q --disable-pip-version-check --no-compile -r $(VENV)/$*.txt
 	@touch $@
 
 install: $(VENV)/.installed

@@ -354,6 +354,7 @@ class Broken(Exception):
     pass
 
 
+@pytest.mark.deep
 def test_a_broken_off_restore_is_no_node_and_can_be_repeated(
     filled: DataDir, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

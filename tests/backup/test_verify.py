@@ -271,6 +271,7 @@ def test_rot_in_a_copy_is_rot(filled: DataDir, tmp_path: Path) -> None:
     assert sorted(Path(finding.path).name for finding in verify(str(copy)).corrupt) == sorted(segments)
 
 
+@pytest.mark.deep
 def test_any_flipped_bit_is_found_or_lies_where_nothing_is(filled: DataDir) -> None:
     """In every file: what verify does not find does not change what the directory holds."""
     live = {Path(segment.path).name for segment in filled.log.segments()}

@@ -103,6 +103,7 @@ class Chat:
             self.do(delete_message(key, random.choice(self.log.posts(key)[-20:]).index, by))
 
 
+@pytest.mark.deep
 @pytest.mark.parametrize("seed", range(2))
 def test_random_talk_agrees_with_the_model_through_snapshots_and_removals(seed: int) -> None:
     chat, random, before = Chat(), Random(seed), {}

@@ -91,6 +91,7 @@ class BothLogs:
                 assert (found.older, found.newer) == (expected.older, expected.newer)
 
 
+@pytest.mark.deep
 @pytest.mark.parametrize("compacting", [False, True])
 @pytest.mark.parametrize(
     ("module", "seed"), [*((_log, seed) for seed in range(12)), *((log, seed) for seed in range(12, 14))]

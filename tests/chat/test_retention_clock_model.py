@@ -122,6 +122,7 @@ class World:
             wrong.offset_ms = random.choice([HOUR_MS, 365 * DAY_MS])
 
 
+@pytest.mark.deep
 @pytest.mark.parametrize("block", range(5))
 def test_one_wrong_clock_of_three_removes_nothing_too_early_and_right_ones_are_believed_in_the_end(block):
     spared = 0

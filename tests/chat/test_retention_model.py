@@ -103,6 +103,7 @@ def run(log, state, now_ms, cluster, policies, **limits):
     return made
 
 
+@pytest.mark.deep
 @pytest.mark.parametrize("block", range(20))
 def test_plan_and_apply_do_what_the_policies_say(block):
     for seed in range(block * 150, block * 150 + 150):

@@ -54,6 +54,7 @@ def random_history(random: Random, length: int) -> MemoryLog:
     return log
 
 
+@pytest.mark.deep
 @pytest.mark.parametrize("seed", range(150))
 def test_slices_do_not_matter(seed):
     random = Random(seed)

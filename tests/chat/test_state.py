@@ -302,6 +302,7 @@ def test_what_a_newer_version_wrote_is_told_from_nonsense():
             ChatState.decode(data)
 
 
+@pytest.mark.deep
 def test_a_hundred_thousand_rooms_are_encoded_and_decoded_quickly():
     log = MemoryLog()
     for number in range(100_000):

@@ -79,7 +79,6 @@ class Client:
         return None
 
 
-@pytest.mark.smoke
 def test_each_post_under_a_key_is_there_once_with_the_id_it_was_first_answered_with(
     new_cluster: Callable[..., Cluster],
 ) -> None:

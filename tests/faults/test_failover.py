@@ -40,6 +40,17 @@ def time_to_next_201(node: Node, began: float, text: str) -> float:
 
 
 @pytest.mark.smoke
+def test_posts_go_on_after_the_leader_is_killed(three_nodes: Cluster) -> None:
+    leader, follower = three_nodes.leader(), three_nodes.followers()[0]
+    follower.must_post("failover", "before")
+    leader.kill()
+    time_to_next_201(follower, time.monotonic(), "after")
+    leader.start()
+    leader.wait_ready()
+    # A post of unknown outcome was repeated, so it may be there twice.
+    assert list(dict.fromkeys(leader.texts("failover"))) == ["before", "after"]
+
+
 @pytest.mark.calm
 @pytest.mark.timeout(300)
 def test_a_killed_leader_is_replaced_within_two_election_timeouts(

@@ -77,6 +77,7 @@ def everything(kit: Kit, hint: int) -> Any:
     return said
 
 
+@pytest.mark.deep
 @pytest.mark.parametrize("seed", range(8))
 def test_garbled_segments_are_judged_alike(seed: int, fast_directory: Path) -> None:
     random_ = random.Random(seed)

@@ -135,6 +135,7 @@ def test_a_page_is_found_without_walking(history: Path) -> None:
     assert time.process_time() - begun < 1.0
 
 
+@pytest.mark.deep
 def test_opening_costs_as_much_for_each_segment_however_many_there_are(tmp_path: Path) -> None:
     """A reader opens the same files and maps them as well; opening took four times as long as that."""
     count = 10_000

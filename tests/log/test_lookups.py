@@ -232,6 +232,7 @@ def replace(path: Path, data: bytes) -> None:
     path.with_suffix(".tmp").rename(path)
 
 
+@pytest.mark.deep
 @pytest.mark.parametrize("seed", range(8))
 def test_look_ups_are_right_whatever_happens(log_module: ModuleType, fast_directory: Path, seed: int) -> None:
     World(log_module, fast_directory, seed).run(120)

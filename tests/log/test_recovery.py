@@ -70,6 +70,7 @@ def test_a_reopened_log_goes_on(kit: Kit) -> None:
     assert len(log.segments()) == 1
 
 
+@pytest.mark.deep
 @pytest.mark.parametrize("shortened", [False, True], ids=["zeros", "short file"])
 def test_the_last_segment_cut_at_every_byte(kit: Kit, shortened: bool) -> None:
     """Exactly the whole records before the cut, and the log can be written to."""

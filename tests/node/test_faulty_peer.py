@@ -193,6 +193,7 @@ def each(block: int, tell: Callable[[RecoveryCandidate], None]) -> None:
                     node.log.close()
 
 
+@pytest.mark.deep
 @pytest.mark.parametrize("block", range(4))
 def test_no_healthy_member_ends_or_changes_what_is_committed(block: int) -> None:
     def tell(story: RecoveryCandidate) -> None:

@@ -68,6 +68,7 @@ def lose_the_oldest_segment(store: Store, path: Path) -> bool:
     return True
 
 
+@pytest.mark.deep
 @pytest.mark.parametrize("seed", range(4))
 def test_only_a_log_that_lost_a_message_is_refused(tmp_path: Path, seed: int) -> None:
     rng, ids = Random(seed), list[tuple[bytes, int]]()

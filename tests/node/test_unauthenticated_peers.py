@@ -266,6 +266,7 @@ def test_a_session_that_was_recorded_cannot_be_had_again(caplog: pytest.LogCaptu
     assert any("made for another connection" in text for text in refusals(caplog))
 
 
+@pytest.mark.deep
 def test_a_thousand_strangers_leave_nothing_behind(caplog: pytest.LogCaptureFixture) -> None:
     """Neither memory nor log lines grow with them."""
     rng = random.Random(9)

@@ -327,6 +327,7 @@ def survives(body: bytearray, then: Callable[[WireMessage], Any] = lambda messag
     then(message)
 
 
+@pytest.mark.deep
 @given(st.data())
 @settings(max_examples=500)
 def test_a_mutated_frame_is_refused_or_within_the_ranges(entries: AppendEntries, data: st.DataObject) -> None:

@@ -313,6 +313,7 @@ class Relay:
         return data
 
 
+@pytest.mark.deep
 def test_a_connection_that_breaks_again_and_again_costs_no_byte_twice(leader: Leader, tmp_path: Path) -> None:
     """Row 20: whatever chunk it broke in, the next connection goes on behind it."""
 

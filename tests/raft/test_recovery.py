@@ -423,6 +423,7 @@ def run(seeds: range) -> int:
     return lost
 
 
+@pytest.mark.deep
 @pytest.mark.parametrize("start", range(0, 120, 20))
 def test_safety_and_healing_of_lost_disks(start: int) -> None:
     assert run(range(start, start + 20)) > 20

@@ -154,6 +154,7 @@ class Chaos:
         assert not self.asked, "reads left hanging"
 
 
+@pytest.mark.deep
 @pytest.mark.parametrize("start", range(0, 200, 20))
 def test_safety_and_healing(start: int) -> None:
     for seed in range(start, start + 20):

@@ -30,6 +30,7 @@ def compare(history: History, random: Random, said: dict[int, tuple[str, str]]) 
     return len(found)
 
 
+@pytest.mark.deep
 @pytest.mark.parametrize("seed", range(4))
 def test_pages_are_those_of_a_plain_scan(history: History, seed: int) -> None:
     random, found = Random(seed), 0

@@ -192,6 +192,7 @@ def test_a_client_that_closed_its_half_still_gets_its_answer(worker: Worker) -> 
         assert connection.recv(1) == b""
 
 
+@pytest.mark.deep
 @pytest.mark.parametrize(
     "sent", [b"", b"GET / HT", b"GET / HTTP/1.1\r\nHost: x\r\nX-Slow", post(GOOD)[:-5], chunked(GOOD)[:-9]]
 )
@@ -337,6 +338,7 @@ def test_a_client_that_vanishes_with_posts_under_way_does_not_end_the_worker(wor
     assert worker.server.error is None
 
 
+@pytest.mark.deep
 def test_pipelined_requests_do_not_heap_up(worker: Worker) -> None:
     """uvicorn reads on whenever one of them is answered; a client that only sends would fill the memory."""
     worker.raft.commit_at_once = False
@@ -355,6 +357,7 @@ def test_pipelined_requests_do_not_heap_up(worker: Worker) -> None:
         assert 0 < highest < 8000
 
 
+@pytest.mark.deep
 def test_answers_that_are_not_read_do_not_heap_up(worker: Worker) -> None:
     one = post(GOOD)
     highest = 0

@@ -297,6 +297,7 @@ def test_what_is_in_the_log_is_of_no_use_to_a_thief(worker: Worker) -> None:
     assert b"$argon2id$v=19$m=64,t=1,p=1$" in entries[1].value
 
 
+@pytest.mark.deep
 def test_unknown_names_cost_what_wrong_passwords_do(tmp_path: Path) -> None:
     """Medians of a run in which they take turns."""
     with running(tmp_path, config=Config(password_memory_kib=2048, password_passes=2)) as worker:

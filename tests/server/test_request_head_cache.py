@@ -186,6 +186,7 @@ def chunks(random: Random, requests: list[bytes]) -> list[bytes]:
     return pieces
 
 
+@pytest.mark.deep
 @pytest.mark.parametrize("seed", range(10))
 def test_known_heads_answer_as_parsed_ones(seed: int) -> None:
     random = Random(seed)

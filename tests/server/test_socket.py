@@ -315,6 +315,7 @@ def wait_applied(worker: Worker) -> None:
     wait_for("applied", lambda: worker.call(lambda: worker.server._replica.applied_index) == worker.raft.log.last_index)
 
 
+@pytest.mark.deep
 def test_a_slow_reader_is_closed_with_1013_and_others_get_everything(worker: Worker) -> None:
     silent = silent_reader(worker)
     with watching(worker, max_queue=None) as stream:

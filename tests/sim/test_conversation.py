@@ -17,6 +17,7 @@ SEEDS = range(9, 10 * int(os.environ.get("TALK_SEEDS", "8")), 10)
 """Those that also have accounts, read marks, direct rooms and topics."""
 
 
+@pytest.mark.deep
 def test_all_nodes_show_what_the_model_does(figure: Callable[[str], None]) -> None:
     results = [run_seed(seed, faults=(*FAULTS, ConversationClient)) for seed in SEEDS]
     assert {result.seed: result.violation for result in results if result.violation} == {}

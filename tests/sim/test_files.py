@@ -32,6 +32,7 @@ def run(seed: int) -> Result:
     )
 
 
+@pytest.mark.deep
 def test_acknowledged_files_stay_and_all_others_go(figure: Callable[[str], None]) -> None:
     results = [run(seed) for seed in range(SEEDS)]
     assert {result.seed: result.violation for result in results if result.violation} == {}

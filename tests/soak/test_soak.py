@@ -30,6 +30,7 @@ def a_run(minutes: int, acks_per_s: int, bytes_h: float = 0.0) -> Run:
     return run
 
 
+@pytest.mark.deep
 def test_a_good_run_is_none_to_complain_of() -> None:
     run = a_run(30, 120)
     assert not faults_of(run)
@@ -39,6 +40,7 @@ def test_a_good_run_is_none_to_complain_of() -> None:
     assert text(run).endswith("nothing found")
 
 
+@pytest.mark.deep
 def test_what_a_run_fails_by() -> None:
     slow = a_run(30, 90)
     assert ["a second outside faults" in each for each in faults_of(slow)] == [True]
