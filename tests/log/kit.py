@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import contextlib
 import itertools
+import os
 import struct
 from pathlib import Path
 from types import ModuleType
@@ -82,3 +84,12 @@ def describe(error: BaseException) -> tuple[Any, ...]:
 def described(segment: Any) -> tuple[Any, ...]:
     """A segment without what differs between two directories."""
     return (*segment[:3], Path(segment.path).name, *segment[4:])
+
+
+def descriptors_in(directory: Path) -> list[str]:
+    """What this process has open there. Other descriptors belong to earlier tests, and may be collected at any time."""
+    paths = []
+    for fd in os.listdir("/proc/self/fd"):
+        with contextlib.suppress(FileNotFoundError):
+            paths.append(os.readlink(f"/proc/self/fd/{fd}"))
+    return [path for path in paths if path.startswith(str(directory))]

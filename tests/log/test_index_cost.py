@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import itertools
-import os
 import subprocess
 import sys
 import time
@@ -13,6 +12,7 @@ from typing import Any
 import pytest
 
 from raftchat import _log
+from tests.log.kit import descriptors_in
 from tests.reference_log.header import SegmentHeader, segment_path
 
 MESSAGES, ROOMS, SEGMENT_SIZE_BYTES = 200_000, 100, 1 << 20
@@ -87,11 +87,10 @@ def test_nothing_stays_in_memory_for_each_message(history: Path) -> None:
 
 
 def test_segments_and_indexes_hold_no_descriptor(history: Path) -> None:
-    before = os.listdir("/proc/self/fd")
     reader = _log.LogReader(str(history))
     tell(reader, history)
     assert len(reader.below(b"room-1", MESSAGES // 2, 100, 0)) == 100
-    assert os.listdir("/proc/self/fd") == before
+    assert descriptors_in(history) == []
     maps = Path("/proc/self/maps").read_text()
     assert maps.count(str(history)) > 20
     reader.close()

@@ -16,7 +16,7 @@ from typing import Any
 import pytest
 
 from raftchat import _log
-from tests.log.kit import Kit, sync
+from tests.log.kit import Kit, descriptors_in, sync
 
 READERS = 8
 SECONDS = 1.5
@@ -51,7 +51,7 @@ def test_descriptors_and_mappings_are_given_back(fast_directory: Path) -> None:
     def held() -> tuple[int, int]:
         gc.collect()
         maps = Path("/proc/self/maps").read_text().count(str(fast_directory))
-        return len(os.listdir("/proc/self/fd")), maps
+        return len(descriptors_in(fast_directory)), maps
 
     before = held()
     kit = Kit(_log, fast_directory)
