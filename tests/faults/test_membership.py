@@ -20,6 +20,7 @@ from websockets.sync.client import connect
 from raftchat.config import Config
 from tests.faults.checker import check
 from tests.faults.cluster import HOST, Cluster, Node, free_port, raft_chat, tell_the_same, wait_for
+from tests.faults.frames import next_frame
 from tests.faults.load import Load, until
 from tests.faults.steady_load import Machine
 from tests.plain import NO_TLS
@@ -216,7 +217,7 @@ def test_a_learner_serves_reads_sockets_and_posts_and_survives_restarts(new_clus
         with connect(learner.url.replace("http", "ws", 1) + "/ws?room=general") as socket:
             first = voter.must_post("general", f"{life} to the voter")
             second = learner.must_post("general", f"{life} to the learner")
-            frames = [json.loads(socket.recv(timeout=10)) for _ in range(2)]
+            frames = [next_frame(socket, 10) for _ in range(2)]
         assert [frame["Post"]["ID"] for frame in frames] == [first, second]
         assert learner.history("general") == voter.history("general")
         learner.kill()

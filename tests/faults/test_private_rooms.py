@@ -6,7 +6,6 @@ A removed member is cut off within a second, also when the leader dies in betwee
 from __future__ import annotations
 
 import contextlib
-import json
 import time
 from typing import Any
 from urllib.parse import urlsplit
@@ -17,6 +16,7 @@ from websockets.exceptions import ConnectionClosed
 from websockets.sync.client import ClientConnection, connect
 
 from tests.faults.cluster import Cluster, Node, wait_for
+from tests.faults.frames import next_frame
 from tests.faults.test_tokens import PASSWORD, bearer
 
 pytestmark = pytest.mark.process
@@ -50,7 +50,7 @@ def told(stream: ClientConnection, wait_s: float) -> list[dict[str, Any]]:
     found: list[dict[str, Any]] = []
     with contextlib.suppress(TimeoutError, ConnectionClosed):
         while True:
-            found.append(json.loads(stream.recv(timeout=wait_s)))
+            found.append(next_frame(stream, wait_s))
     return found
 
 
@@ -84,7 +84,7 @@ def test_members_come_and_go_on_all_nodes(three_nodes: Cluster) -> None:
             assert asked(way, "DELETE", "/rooms/board/members/yan", zoe).status_code == 204
             began_s = time.monotonic()
             for stream in theirs:
-                assert json.loads(stream.recv(timeout=CUT_OFF_WITHIN_S)) == {"RoomName": "board", "Role": None}
+                assert next_frame(stream, CUT_OFF_WITHIN_S) == {"RoomName": "board", "Role": None}
             assert time.monotonic() - began_s < CUT_OFF_WITHIN_S
             for node in three_nodes:
                 assert asked(node, "GET", "/rooms/board?consistency=local", yan).json() == []

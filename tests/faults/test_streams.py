@@ -12,6 +12,7 @@ from websockets.sync.client import connect
 
 from tests.faults.checker import check
 from tests.faults.cluster import Cluster
+from tests.faults.frames import next_frame
 from tests.faults.history import Outcome
 from tests.faults.load import Load
 from tests.plain import NO_TLS
@@ -57,6 +58,6 @@ def test_a_node_that_is_removed_says_that_it_does_not_come_back(three_nodes: Clu
     with connect(f"{goes.url.replace('http', 'ws', 1)}/ws", compression=None) as stream:
         assert httpx2.delete(f"{leader.url}/raft/{goes.id}", timeout=30, verify=NO_TLS).status_code == 204
         with pytest.raises(ConnectionClosed) as closed:
-            stream.recv(timeout=30)
+            next_frame(stream, 30)
     assert closed.value.rcvd is not None
     assert closed.value.rcvd.code == 1001
