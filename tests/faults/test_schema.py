@@ -108,12 +108,20 @@ def test_every_answer_is_as_the_document_says(case: schemathesis.Case, node: Nod
     wait_for_nothing(case)
     make_no_administrator(case)
     response = case.call(base_url=node.url, session=session, timeout=DEADLINE_S, allow_redirects=False)
+    if case.method == "PUT" and case.path.endswith("/retention") and response.status_code == 200:
+        # All operations share the node: a policy that stayed would refuse the uploads of later ones.
+        session.delete(node.url + case.formatted_path, timeout=DEADLINE_S).raise_for_status()
     excluded = [positive_data_acceptance]
     # What is too large to be read (413) is refused, too, which that check does not know.
     # In a form or a file, every value is bytes, whatever its type was.
     is_upload = case.media_type in ("multipart/form-data", "application/octet-stream")
     if is_upload or says_nothing(case, response) or response.status_code == 413:
         excluded.append(negative_data_rejection)
+    elif case.meta.generation.mode.is_negative and response.status_code == 307:
+        # The short URL of an existing room passes its query on unread. Its target must refuse that.
+        excluded.append(negative_data_rejection)
+        followed = case.call(base_url=node.url, session=session, timeout=DEADLINE_S, allow_redirects=True)
+        case.validate_response(followed, checks=[negative_data_rejection])
     case.validate_response(response, excluded_checks=excluded)
     if case.meta.generation.mode.is_positive and 400 <= response.status_code < 500:
         # 401 and 403 are about who asks, 429 about how often.
