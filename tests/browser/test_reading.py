@@ -9,7 +9,7 @@ from collections.abc import Callable
 
 import httpx2
 import pytest
-from playwright.sync_api import Page, WebSocketRoute, expect
+from playwright.sync_api import Page, Route, WebSocketRoute, expect
 
 from tests.browser.conftest import NewContext, enter, open_main_menu, open_room, post_all, room_link, visit
 from tests.faults.cluster import Node, wait_for
@@ -109,6 +109,72 @@ def test_news_do_not_move_whoever_reads_above(new_context: NewContext, node: Nod
     expect(page.locator("#newest")).to_be_hidden()
     node.must_post("long", "even more")
     expect(page.get_by_text("even more", exact=True)).to_be_in_viewport()
+
+
+# The browser reports a scroll with its next frame. This scrolls just before the page receives a message with that text.
+SCROLL_AS_IT_ARRIVES = """
+window.WebSocket = class extends WebSocket {
+  constructor(...all) {
+    super(...all);
+    this.addEventListener("message", ({ data }) => {
+      if (data.includes("just now")) document.getElementById("scroll").scrollTop = 0;
+    });
+  }
+};"""
+
+
+def test_a_message_that_arrives_in_the_frame_of_a_scroll_is_counted(new_context: NewContext, node: Node) -> None:
+    fill(node, "long", 40)
+    context = new_context()
+    context.add_init_script(SCROLL_AS_IT_ARRIVES)
+    page = visit(context.pages[0], node, "/#/long")
+    expect(page.locator(".message")).to_have_count(40)
+    node.must_post("long", "seen at the end")
+    expect(page.get_by_text("seen at the end", exact=True)).to_be_in_viewport()
+    node.must_post("long", "just now")
+    expect(page.locator("#newest")).to_have_text("1 new ↓")
+    expect(page.locator(".message").first).to_be_in_viewport()
+
+
+def test_a_scroll_while_older_messages_load_is_not_undone(new_context: NewContext, node: Node) -> None:
+    post_all(node, [("long", "ada", f"number {n}") for n in range(100)])
+    # So high that the first page ends near its start: older messages are requested without a scroll.
+    page = new_context(viewport={"width": 900, "height": 1200}).pages[0]
+    held: list[Route] = []
+    page.route(re.compile(r"/rooms/long\?.*before="), lambda route: held.append(route))
+    visit(page, node, "/#/long")
+    wait_for("older messages are requested", lambda: page.title() and held, 20)
+    oldest = page.locator(".message").first.get_attribute("data-id")
+    page.locator("#scroll").evaluate("element => element.scrollTop = 0")
+    expect(page.get_by_role("button", name="Jump to latest")).to_be_visible()
+    held[0].continue_()
+    expect(page.locator(".message")).to_have_count(100)
+    expect(page.locator(f'.message[data-id="{oldest}"]')).to_be_in_viewport()
+
+
+# As from a finger that keeps moving: a scroll is reported in every frame, before anything is drawn.
+KEEP_SCROLLING = """(element) => {
+  element.scrollTop = element.scrollHeight;
+  const report = () => element.dispatchEvent(new Event("scroll")) && requestAnimationFrame(report);
+  report();
+}"""
+
+
+def test_a_scroll_does_not_skip_the_last_page_as_it_arrives(new_context: NewContext, node: Node) -> None:
+    fill(node, "long", 120)
+    ids = [message["ID"] for message in node.history("long")]
+    page = new_context().pages[0]
+    held: list[Route] = []
+    page.route(re.compile(r"/rooms/long\?.*after="), lambda route: held.append(route))
+    visit(page, node, f"/#/long/{ids[0]}")
+    expect(page.locator(".message").first).to_contain_class("marked")
+    page.locator("#scroll").evaluate(KEEP_SCROLLING)
+    wait_for("newer messages are requested", lambda: page.title() and held, 20)
+    newest = page.locator(".message").last.get_attribute("data-id")
+    for route in held:
+        route.continue_()
+    expect(page.locator(".message")).to_have_count(120)
+    expect(page.locator(f'.message[data-id="{newest}"]')).to_be_in_viewport()
 
 
 def test_a_room_opens_at_the_first_unread_message(page: Page, node: Node) -> None:

@@ -39,6 +39,7 @@ export class RoomView {
   #hiddenAfter = 0; // the last ID when the room was hidden with nothing unread
   #isCovered = false;
   #isFar = false;
+  #isEndDrawn = true; // the window may be a frame ahead of the rows
   #roomCount = 0;
   #openedRoom = null;
   #isPartial = false; // only the rows in view are laid out
@@ -148,6 +149,8 @@ export class RoomView {
     const fromEnd = this.#fromEnd;
     const { clientHeight } = this.#scroll;
     if (show?.mark) this.#mark(show.id);
+    if (timeline.following) timeline.below = 0;
+    this.#isEndDrawn = !timeline.window.hasNewer;
     keepingFocus(this.#scroll, () => render(this.#view(), this.#root));
     if (show && timeline.room !== this.#openedRoom) {
       this.#openedRoom = timeline.room;
@@ -267,7 +270,7 @@ export class RoomView {
 
   #updateFollowing() {
     const timeline = this.#timeline;
-    const following = !timeline.window.hasNewer && this.#fromEnd < END_PX;
+    const following = this.#isEndDrawn && !timeline.window.hasNewer && this.#fromEnd < END_PX;
     const isFar = this.#fromEnd > FAR_PX;
     if (following) timeline.below = 0;
     if (following !== timeline.following || isFar !== this.#isFar) this.#drawSoon();
@@ -311,7 +314,7 @@ export class RoomView {
 
   #onScroll() {
     // Until the next draw, the position belongs to rows that are being replaced.
-    if (this.#timeline.show || this.#timeline.loading) return;
+    if (this.#timeline.show || this.#timeline.history.isReplacing) return;
     this.#updateFollowing();
     this.#reportRead();
     this.#loadMore();

@@ -68,6 +68,11 @@ export class History {
     return wanted.done;
   }
 
+  // A page is on its way that takes the place of all messages.
+  get isReplacing() {
+    return this.#timeline.loading && (this.#wanted !== null || !this.#timeline.window.messages.length);
+  }
+
   get #isLive() {
     return this.#store.state === "live";
   }
@@ -107,6 +112,7 @@ export class History {
       // There is nothing to look at.
       if (!timeline.window.messages.length) this.read(timeline.window.end);
       const next = seen === null ? null : this.#divide(seen);
+      if (timeline.following) timeline.below = 0;
       timeline.following = !target && !next && !timeline.window.hasNewer;
       const shown = target || next?.ID;
       timeline.show = shown ? { id: shown, mark: Boolean(target) } : "end";
@@ -218,7 +224,8 @@ export class History {
       timeline.divider = this.#left;
       this.#left = 0;
     }
-    if (!timeline.following) timeline.below += 1;
+    // Also while following: the view learns of a scroll only with the next frame, and resets the count at the end.
+    timeline.below += 1;
     timeline.changed({ history: false });
   }
 
