@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import sys
 from collections.abc import Callable, Iterator
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -14,6 +15,7 @@ from raftchat.server.http import api
 from raftchat.server.openapi import document
 from raftchat.server.routing import Resource, declared_routes
 from tests.server.support import Worker, running
+from tests.server.test_login import FAST, member
 from tests.server.test_posts import problem
 
 MODULE = """
@@ -36,6 +38,24 @@ async def _zoo(services, request):
 @api.schemas
 def _schemas(config):
     return {"Zoo": api.shape({"Open": {"type": "boolean"}})}
+"""
+
+CHANGES = """
+from raftchat.chat.rooms.topics import set_topic
+from raftchat.server.access.commits import commit_change
+from raftchat.server.access.respond import no_content
+from raftchat.server.files.shapes import RAW_BODY
+from raftchat.server.http import api
+
+@api.Route("PUT /zoo/map", body=RAW_BODY)
+@api.Route("PUT /zoo/name", body=api.json_body("Team"))
+async def _take(services, request):
+    return no_content(services)
+
+@api.Route("PUT /zoo/topic")
+async def _set_topic(services, request):
+    await commit_change(services, set_topic(b"zoo", "Animals"))
+    return no_content(services)
 """
 
 
@@ -84,6 +104,26 @@ def test_a_wrong_declaration_is_named(add_module: Callable[[str], object], old: 
     add_module(MODULE.replace(old, new))
     with pytest.raises(ValueError, match=message):
         document(Config())
+
+
+def test_a_cookie_may_send_the_body_that_a_route_declares(add_module: Callable[[str], object], tmp_path: Path) -> None:
+    add_module(CHANGES)
+    with running(tmp_path, config=FAST) as worker:
+        cookie = {"Cookie": f"raftchat={member(worker, 'alice')}", "Sec-Fetch-Site": "same-origin"}
+
+        def put(path: str, media_type: str) -> int:
+            return worker.client.put(path, content=b"x", headers=cookie | {"Content-Type": media_type}).status_code
+
+        assert put("/zoo/map", "image/png") == put("/zoo/name", "application/json") == 204
+        assert put("/zoo/name", "image/png") == put("/zoo/name", "multipart/form-data") == 415
+
+
+def test_a_command_waits_for_the_level_of_its_kind(add_module: Callable[[str], object], tmp_path: Path) -> None:
+    """An old member would halt at its entry. The handler does not ask for the level."""
+    add_module(CHANGES)
+    with running(tmp_path, config=replace(FAST, leader_wait_max_ms=50)) as worker:
+        assert worker.client.put("/zoo/topic").json()["code"] == "upgrade_pending"
+        assert not worker.raft.proposals
 
 
 def test_the_methods_of_a_path_have_one_access_rule() -> None:

@@ -558,7 +558,7 @@ class CommandKind(NamedTuple):
     apply: Callable[[ChatState, Entry], str | None]
     """Returns the error code that tells why the command had no effect, or None. Raises ValueError if malformed."""
     since_level: int = feature_level.FIRST
-    """The feature level that the cluster needs before this kind may be proposed (`feature_level.py`)."""
+    """The feature level that the cluster needs for this kind (`feature_level.py`). `commit_change` waits for it."""
     posts_matter: bool = False
     """Its effect depends on earlier posts, so a restore rechecks it if posts are missing (`backup/recount.py`)."""
     may_change_rights: bool = True

@@ -54,6 +54,7 @@ class Resource:
             raise ValueError(f"The methods of {self.path} differ in `access`")
         self.routes = {route.method: route for route in routes}
         self.handlers = handlers | ({"HEAD": handlers["GET"]} if "GET" in handlers else {})
+        self.body_types = {name.encode() for route in routes if route.body for name in route.body["content"]}
         self.extra_slashes = any(route.extra_slashes for route in routes)
         methods = api.METHODS if any(route.exclusive for route in routes) else handlers
         self.starlette_route = routing.Route(self.path, self._handle, methods=methods)
@@ -100,6 +101,11 @@ class Router:
             return self.room
         text = path.decode("latin-1")
         return next((each for each in self.others if each.starlette_route.path_regex.match(text)), None)
+
+    def takes_body(self, path: bytes, media_type: bytes) -> bool:
+        """Whether a route of this raw path declares that media type, or raw bytes, which can have any."""
+        resource = self.find(path)
+        return resource is not None and not resource.body_types.isdisjoint((media_type, b"application/octet-stream"))
 
     def access(self, path: bytes) -> Access:
         """The access rule of a raw path. Every request asks, so this does not try all routes as `find` does."""

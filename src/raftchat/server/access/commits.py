@@ -9,6 +9,7 @@ from typing import TypeVar
 from raftchat.chat.account_commands import bind_to_session
 from raftchat.chat.accounts import Session
 from raftchat.chat.commands import Command
+from raftchat.chat.state import COMMANDS
 from raftchat.ipc.outcome import Failure, Outcome, Posted
 from raftchat.server.http.problems import failed_change, refused_command
 from raftchat.server.services.services import Services
@@ -34,7 +35,8 @@ def outcome_of(
 
 
 async def commit_change(services: Services, command: Command, on_commit: _OnCommit = None) -> Posted:
-    """Commit a command. On return this worker has applied it. Raises Problem as a post does."""
+    """Commit a command. On return this worker has applied it. Raises Problem as a post does, or `upgrade_pending`."""
+    await services.require_level(COMMANDS[command.kind].since_level)
     outcome = await outcome_of(services.link.propose_alone, services.pack(*command), on_commit)
     if isinstance(outcome, Failure):
         raise failed_change(outcome)

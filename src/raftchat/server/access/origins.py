@@ -10,7 +10,7 @@ page, and as JSON, which no form can send (OWASP, Cross-Site Request Forgery Pre
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 
 from starlette.types import Message, Scope, Send
 
@@ -22,8 +22,6 @@ from raftchat.server.services.services import Services
 
 SAFE_METHODS = frozenset(("GET", "HEAD", "OPTIONS"))
 """RFC 9110 section 9.2.1."""
-_UPLOADS = frozenset((b"/files", b"/me/avatar", b"/team/logo"))
-"""These cannot be JSON. With a cookie, they are taken from the node's own origin only."""
 _PORTS = {b"http": b":80", b"https": b":443"}
 _ALLOW = b"access-control-allow-origin"
 _CROSS_ORIGIN = frozenset((_ALLOW, b"access-control-expose-headers"))
@@ -58,8 +56,12 @@ def is_allowed(services: Services, scope: Scope, origin: bytes) -> bool:
     return is_own(scope, origin) or origin.decode("latin-1") in (*config.public_urls, *config.allow_origins)
 
 
-def require_origin(services: Services, scope: Scope) -> None:
-    """Check the origin of a write or a WebSocket handshake. Raises Problem `origin_forbidden`, `json_required`."""
+def require_origin(services: Services, scope: Scope, takes: Callable[[bytes, bytes], bool] | None = None) -> None:
+    """Check the origin of a write or a WebSocket handshake. Raises Problem `origin_forbidden`, `json_required`.
+
+    `takes(path, media type)`: whether a route declares such a body. With a cookie, one that is not JSON must come from
+    the node's own origin.
+    """
     origin = header_of(scope, b"origin")
     with_cookie = False
     if scope["type"] == "http":
@@ -81,12 +83,10 @@ def require_origin(services: Services, scope: Scope) -> None:
     if header_of(scope, b"content-length") in (None, b"0") and header_of(scope, b"transfer-encoding") is None:
         return
     media_type = (header_of(scope, b"content-type") or b"").partition(b";")[0].strip().lower()
-    if media_type != b"application/json" and not (_is_upload(scope["raw_path"], media_type) and is_own_page(scope)):
+    if media_type == b"application/json":
+        return
+    if not (takes and takes(scope["raw_path"], media_type) and is_own_page(scope)):
         raise Problem("json_required", "With a cookie the body has to be sent as application/json.")
-
-
-def _is_upload(path: bytes, media_type: bytes) -> bool:
-    return path in _UPLOADS or (is_room(path) and media_type == b"multipart/form-data")
 
 
 def preflight_headers(services: Services, scope: Scope) -> Headers:

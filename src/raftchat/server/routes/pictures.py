@@ -6,7 +6,7 @@ from starlette.requests import Request
 from starlette.responses import Response
 
 from raftchat.chat.files.attachments import UNNAMED, picture_type
-from raftchat.chat.files.commands import LEVEL, LOGO, remove_picture, set_picture
+from raftchat.chat.files.commands import LOGO, remove_picture, set_picture
 from raftchat.config import Config
 from raftchat.server.access.administration import Manager, cluster_manager
 from raftchat.server.access.commits import commit_account_change
@@ -155,7 +155,6 @@ async def _put(services: Services, request: Request, owner: int, manager: Manage
 
 
 async def _delete(services: Services, request: Request, owner: int) -> Response:
-    await services.require_level(LEVEL)
     await commit_account_change(services, session_of(request.scope), remove_picture(owner))
     return no_content(services)
 

@@ -82,7 +82,6 @@ async def _create_invite(services: Services, request: Request) -> Response:
     url = f"{_address(request, body, config)}/#//invite/{code}"
     lifetime_ms = lifetime_of(body, config, _LIFETIME_DAYS * 86_400_000)
     command = commands.invite(code, lifetime_ms, _uses(body), await _rooms(services, body), by)
-    await services.require_level(commands.LEVEL)
     await commit_account_change(services, session_of(request.scope), command)
     invite = services.replica.state.team.invites.get(commands.code_digest(code))
     if invite is None:

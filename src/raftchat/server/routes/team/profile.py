@@ -8,7 +8,7 @@ from starlette.requests import Request
 from starlette.responses import Response
 
 from raftchat.chat.errors import Refused
-from raftchat.chat.team.commands import LEVEL, set_name
+from raftchat.chat.team.commands import set_name
 from raftchat.chat.text import check_team_name
 from raftchat.config import Config
 from raftchat.server.access.administration import administrator
@@ -60,7 +60,6 @@ async def _name_team(services: Services, request: Request) -> Response:
         check_team_name(name, services.config)
     except Refused as refused:
         raise refused_body(refused) from None
-    await services.require_level(LEVEL)
     await commit_account_change(services, session_of(request.scope), set_name(name.strip(), by))
     return json_response(services, _team_json(services))
 
