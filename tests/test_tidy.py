@@ -284,8 +284,9 @@ def test_the_manual_is_short() -> None:
     """In words, without the generated reference. Bars of tables and lines of drawings are none."""
     pages = [page for page in tracked("*.md") if page.name != "reference.md"]
     words = {page.name: sum(bool(re.search(r"\w", word)) for word in page.read_text().split()) for page in pages}
-    assert words["README.md"] <= 600
-    assert words["architecture.md"] <= 1500
+    most = {"README": 600, "guide": 1500, "deploy": 2500, "architecture": 1500, "log-format": 2000}
+    most |= {"clients": 800, "reliability": 800}
+    assert not {name: words[f"{name}.md"] for name in most if words[f"{name}.md"] > most[name]}
     assert sum(words.values()) <= 12_000, words
 
 
