@@ -75,7 +75,7 @@ LOADS = {
 @pytest.mark.parametrize("name", LOADS)
 def test_beside_the_released_program(benchmark: Any, name: str) -> None:
     size, load = LOADS[name]
-    with Cluster(size) as ours, Cluster(size, command=released.command()) as theirs:
+    with Cluster(size) as ours, Cluster(size, command=released.command(optimized=True)) as theirs:
         for cluster in (ours, theirs):
             cluster.start()
             for n in range(50):

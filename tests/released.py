@@ -16,9 +16,12 @@ COMMIT = "2bee769"
 ROOT = Path(__file__).resolve().parents[1]
 
 
-def build() -> Path:
-    """The folder that has `raftchat` in it. Takes a minute the first time; other processes wait for it."""
-    home = ROOT / "build" / "released" / COMMIT
+def build(*, optimized: bool = False) -> Path:
+    """The folder that has `raftchat` in it. Other processes wait for the first build.
+
+    That takes half a minute, or several if `optimized`, which only benchmarks need.
+    """
+    home = ROOT / "build" / "released" / (COMMIT if optimized else f"{COMMIT}-unoptimized")
     home.mkdir(parents=True, exist_ok=True)
     with (home / "lock").open("w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
@@ -34,18 +37,17 @@ def build() -> Path:
             assert archive.wait() == 0, f"this checkout has no commit {COMMIT}: fetch its whole history"
             # Not `pip install`: it would take the place of the program under test.
             command = [sys.executable, "setup.py", "-q", "build_ext", "--inplace"]
-            subprocess.run(
-                command, cwd=home / "source", check=True, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL
-            )
+            flags = {} if optimized else {"CFLAGS": "-O0 -g0"}
+            subprocess.run(command, cwd=home / "source", env=os.environ | flags, check=True, capture_output=True)
             (home / "built").touch()
     return home / "source" / "src"
 
 
-def command() -> list[str]:
+def command(*, optimized: bool = False) -> list[str]:
     """`raft-chat` of that release."""
     return [
         "env",
-        f"PYTHONPATH={build()}{os.pathsep}{os.environ.get('PYTHONPATH', '')}",
+        f"PYTHONPATH={build(optimized=optimized)}{os.pathsep}{os.environ.get('PYTHONPATH', '')}",
         sys.executable,
         "-m",
         "raftchat",

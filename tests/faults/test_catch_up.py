@@ -24,9 +24,9 @@ from tests.node.test_disk_full import mounted
 from tests.plain import NO_TLS
 
 pytestmark = pytest.mark.process
-KEPT = 1_500
+KEPT = 300
 FLAGS = ("--segment-size", "512KiB", "--max-messages", str(KEPT), "--delete-grace", "0s")
-TEXT = "x" * 400
+TEXT = "x" * 2_400
 ROOM_BYTES = 2 << 20
 """Left on a small disk: enough for the next segments."""
 ON_A_TERMINAL = (sys.executable, "-c", "import pty, sys; pty.spawn(sys.argv[1:])")
@@ -49,6 +49,17 @@ def fill(node: Node, count: int, numbers: Iterator[int]) -> None:
 
 def status(node: Node) -> dict[str, Any]:
     return dict(node.get("/raft").json())
+
+
+def leave_behind(others: list[Node], numbers: Iterator[int]) -> None:
+    """Post until their logs lack what a node needs that has just stopped."""
+    end = status(others[0])["LastIndex"]
+
+    def compacted() -> bool:
+        fill(others[0], 160, numbers)
+        return all(status(node)["FirstIndex"] > end + 1 for node in others)
+
+    wait_for("the others' logs begin behind its end", compacted, 120, interval_s=0.5)
 
 
 @contextmanager
@@ -78,17 +89,11 @@ def test_a_node_that_missed_what_was_compacted_gets_a_snapshot_while_posts_go_on
 ) -> None:
     cluster = new_cluster(3, *FLAGS).start()
     numbers = itertools.count()
-    fill(cluster[1], 400, numbers)
+    fill(cluster[1], 80, numbers)
     away = cluster.followers()[0]
     others = [node for node in cluster if node is not away]
     assert away.stop() == 0
-    end = status(others[0])["LastIndex"]
-
-    def compacted() -> bool:
-        fill(others[0], 800, numbers)
-        return all(status(node)["FirstIndex"] > end + 1 for node in others)
-
-    wait_for("the others' logs begin behind its end", compacted, 120, interval_s=0.5)
+    leave_behind(others, numbers)
     with posting(others[0], numbers) as ids:
         away.start()
         away.wait_ready(60)
@@ -157,15 +162,9 @@ def test_a_node_without_room_for_a_second_copy_waits_for_it_and_leaves_the_disk_
     with mounted(tmp_path / "small", 24 << 20) as disk:
         away.command = [*away.command, "--data-dir", str(disk / "node")]
         cluster.start()
-        fill(others[0], 400, numbers)
+        fill(others[0], 80, numbers)
         away.stop()
-        end = status(others[0])["LastIndex"]
-
-        def compacted() -> bool:
-            fill(others[0], 800, numbers)
-            return all(status(node)["FirstIndex"] > end + 1 for node in others)
-
-        wait_for("the others' logs begin behind its end", compacted, 120, interval_s=0.5)
+        leave_behind(others, numbers)
         filler = disk / "filler"
         filler.write_bytes(bytes(free_bytes(str(disk)) - ROOM_BYTES))
         away.start()
@@ -189,13 +188,7 @@ def test_a_node_that_dies_again_and_again_while_it_catches_up_needs_no_hand(
     away = cluster.followers()[0]
     others = [node for node in cluster if node is not away]
     away.kill()
-    end = status(others[0])["LastIndex"]
-
-    def compacted() -> bool:
-        fill(others[0], 800, numbers)
-        return all(status(node)["FirstIndex"] > end + 1 for node in others)
-
-    wait_for("the others' logs begin behind its end", compacted, 120, interval_s=0.5)
+    leave_behind(others, numbers)
     for hundredths in (30, 45, 55, 65, 75, 90, 120):
         away.start()
         with pytest.raises(TimeoutError):
