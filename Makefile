@@ -21,7 +21,7 @@ PYTEST := $(BIN)/python -m pytest -q -ra --durations=10
 NO_SCHEMA := --ignore=tests/faults/test_schema.py
 
 .DEFAULT_GOAL := help
-.PHONY: wheels wheels-test help install run test test-deep checks prerequisites lint types unit smoke deep package-test process beside browser calm alone full bench bench-peers sim mutants soak clean bench-released trace reference
+.PHONY: wheels wheels-test help install run test test-deep prerequisites lint types unit smoke deep package-test process beside browser calm alone full bench bench-peers sim mutants soak clean bench-released trace reference
 
 help:
 	@echo "make install      virtual environment in $(VENV) with raft-chat built into it"
@@ -81,22 +81,21 @@ types: $(VENV)/.installed-test
 	$(BIN)/mypy
 
 # What anybody runs before a commit. All steps run, whatever becomes of one, and each can fail the target.
-test: $(VENV)/.installed-test
-	@$(call steps,"-k -j3 -O checks" "sim SEEDS=$(QUICK_SEEDS) PLAIN=1" unit smoke)
+test: $(VENV)/.created
+	@$(MAKE) --no-print-directory -j2 $(VENV)/.installed-test prerequisites
+	@$(call steps,"-k -j3 -O lint types sim SEEDS=$(QUICK_SEEDS) PLAIN=1" unit smoke)
 
 # The rest, some of which finds what nothing else does: nothing lands without it. Lanes of tests come one after the
 # other: what only computes shares both cores, and so does most of what starts real nodes and browsers; what measures
 # time has the machine for itself, or, where it waits most of the time, with one other such.
 test-deep: $(VENV)/.installed-test prerequisites
-	@$(call steps,"-k -j2 -O deep $(SIM)/.compiled" "sim SEEDS=$(DEEP_SEEDS)" package-test beside browser calm alone)
+	@$(call steps,"-k -j2 -O sim deep package-test SEEDS=$(DEEP_SEEDS)" beside browser calm alone)
 
 define steps
 failed=; for step in $(1); do \
 	$(MAKE) --no-print-directory $$step || failed="$$failed, $${step##*-O }"; \
 done; [ -z "$$failed" ] || { echo "failed:$${failed#,}"; exit 1; }
 endef
-
-checks: prerequisites lint types
 
 prerequisites:
 	@sh scripts/prerequisites test
@@ -144,8 +143,9 @@ $(SIM)/.compiled: $(VENV)/.installed-test $(shell find src -name "*.py") tests/s
 	$(BIN)/python -m tests.sim.compiled $(SIM)
 	@touch $@
 
+# Nice, because it runs beside tests that wait for timers.
 sim: $(VENV)/.installed-test $(if $(SEEDS),$(if $(PLAIN),,$(SIM)/.compiled))
-	$(if $(SEEDS),$(if $(PLAIN),,PYTHONPATH=$(SIM))) $(BIN)/python -m tests.sim $(if $(SEEDS),--seeds $(SEEDS)) $(SIM_ARGS)
+	$(if $(SEEDS),$(if $(PLAIN),,PYTHONPATH=$(SIM))) nice $(BIN)/python -m tests.sim $(if $(SEEDS),--seeds $(SEEDS)) $(SIM_ARGS)
 
 mutants: $(VENV)/.installed-test
 	$(BIN)/python -m tests.sim --mutants $(SIM_ARGS)
