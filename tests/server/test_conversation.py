@@ -17,7 +17,7 @@ from raftchat.chat import account_commands
 from raftchat.chat.conversation import store
 from raftchat.chat.conversation.commands import react
 from raftchat.chat.feature_level import raise_level
-from raftchat.server.routes.messages import Pages
+from raftchat.server.routes.history import Pages
 from raftchat.server.services import conversation_frames
 from raftchat.server.services.services import Services
 from tests.server.support import running

@@ -3,11 +3,11 @@
 // A page is a class. `new Page(app, draw)` keeps its state and calls `draw()` after changing it; `view()` returns its
 // template. `enter()` and `leave()` are called when it appears and disappears, and both when the account changes.
 
-import { InvitePage, SetupPage } from "../team/entrance.js";
-import { TeamPage } from "../team/page.js";
 import { html, render } from "../ui/render.js";
 import { AccountPage } from "./account.js";
 import { ClusterPage } from "./cluster.js";
+import { InvitePage, SetupPage } from "./entrance.js";
+import { TeamPage } from "./team.js";
 import { UsersPage } from "./users.js";
 
 // icon: of the menu entry, a gear by default. admin: the entry is for administrators. unlisted: there is no entry.

@@ -1,4 +1,4 @@
-"""The fast path for `GET /rooms/{room}`. `server/routes/messages.py` renders the page."""
+"""The fast path for `GET /rooms/{room}`. `server/routes/history.py` renders the page."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from raftchat.server.access.identity import Credential, is_current, live_session
 from raftchat.server.access.rights import require_room
 from raftchat.server.fast_path.cycle import ANSWER, NO_EVENT, Connection, FastCycle, MakeCycle, lines
 from raftchat.server.http.problems import Problem, no_leader
-from raftchat.server.routes.messages import PAGE, PageRequest, Pages
+from raftchat.server.routes.history import PAGE, PageRequest, Pages
 from raftchat.server.services._fast_reads import PageHead
 from raftchat.server.services.services import Services
 

@@ -1,4 +1,4 @@
-"""The fast path for `POST /rooms/{room}`. `server/routes/post.py` validates and encodes the post."""
+"""The fast path for `POST /rooms/{room}`. `server/routes/new_message.py` validates and encodes the post."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from raftchat.server.fast_path.request_head_cache import RequestHeadCache
 from raftchat.server.http.json_body import json_of
 from raftchat.server.http.problems import Problem
 from raftchat.server.routes.message_fields import needs_preparing
-from raftchat.server.routes.post import CREATED, command_of_post, created, failed, value_of_post
+from raftchat.server.routes.new_message import CREATED, command_of_post, created, failed, value_of_post
 from raftchat.server.services._fast_posts import FastPosts, PostHead
 from raftchat.server.services.services import Services
 

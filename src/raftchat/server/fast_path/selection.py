@@ -10,7 +10,7 @@ from raftchat.server.fast_path.pages import page_head
 from raftchat.server.fast_path.posts import post_head
 from raftchat.server.http.host_and_tls import is_tls, is_tls_at_proxy
 from raftchat.server.http.query import whole_number
-from raftchat.server.routes.messages import Pages
+from raftchat.server.routes.history import Pages
 from raftchat.server.services.services import Services
 
 _ROOM = b"/rooms/"

@@ -31,7 +31,7 @@ from raftchat.server.http.problems import Problem, refused_body
 from raftchat.server.http.query import whole_number
 from raftchat.server.routes.idempotency import key_parameter
 from raftchat.server.routes.message_fields import conversation_members
-from raftchat.server.routes.post import commit_post, idempotency_key
+from raftchat.server.routes.new_message import commit_post, idempotency_key
 from raftchat.server.services.services import Services
 
 HOOK_ID = api.path("id", api.INDEX | api.ID)

@@ -1,4 +1,4 @@
-"""Reactions and pins. Replies are posts (`message_fields.py`), and threads are pages (`messages.py`)."""
+"""Reactions and pins. Replies are posts (`message_fields.py`), and threads are pages (`history.py`)."""
 
 from __future__ import annotations
 

@@ -32,7 +32,7 @@ from raftchat.server.http.problems import Problem, refused_body, refused_command
 from raftchat.server.http.query import INDEX_MAX, whole_number
 from raftchat.server.routes.idempotency import key_parameter, keyed_record
 from raftchat.server.routes.message_fields import conversation_members, find_message
-from raftchat.server.routes.post import failed, idempotency_key, text_shape
+from raftchat.server.routes.new_message import failed, idempotency_key, text_shape
 from raftchat.server.routes.request import query_of, room_of
 from raftchat.server.services.services import Services
 

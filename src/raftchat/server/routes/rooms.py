@@ -1,6 +1,6 @@
 """Rooms: their list (`GET /rooms`), the short URL of one (`GET /{room}`), and its removal (`DELETE /rooms/{room}`).
 
-Does not know messages (`messages.py`, `post.py`).
+Does not know messages (`history.py`, `new_message.py`).
 """
 
 from __future__ import annotations

@@ -20,7 +20,7 @@ from raftchat.ipc.outcome import Failure, Outcome, Posted
 from raftchat.server.http.problems import Problem, refused_name
 from raftchat.server.routes.idempotency import check_key, final_outcome, is_final, keyed_record
 from raftchat.server.routes.message_fields import needs_preparing, prepare_members
-from raftchat.server.routes.post import failed, value_of_post
+from raftchat.server.routes.new_message import failed, value_of_post
 from raftchat.server.services.hub import Sink
 from raftchat.server.services.services import Services
 from raftchat.server.services.socket_login import SocketLogin

@@ -7,7 +7,7 @@ import { refusalView } from "../ui/controls.js";
 import { momentText } from "../ui/element.js";
 import { Form } from "../ui/form.js";
 import { html, keyed } from "../ui/render.js";
-import { logo, teamName } from "./brand.js";
+import { logo, teamName } from "../team/brand.js";
 
 const ENDED = { expired: "Expired", "used up": "Used up", void: "Its creator is no longer an administrator" };
 

@@ -5,7 +5,7 @@ import { errorText } from "../text/words.js";
 import { hasMouse, permalink } from "../ui/element.js";
 import { Form, NAME, NEW_PASSWORD, passwordMismatch, REPEAT_PASSWORD } from "../ui/form.js";
 import { html } from "../ui/render.js";
-import { logo, teamName } from "./brand.js";
+import { logo, teamName } from "../team/brand.js";
 
 const TEAM = { name: "team", label: "Team name", maxlength: 60, autocomplete: "organization" };
 const OWN_NAME = { ...NAME, label: "Your name", autocomplete: "username", hint: "Others see it, and you log in with it." };
