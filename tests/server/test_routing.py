@@ -48,6 +48,7 @@ from raftchat.server.files.shapes import RAW_BODY
 from raftchat.server.http import api
 
 @api.Route("PUT /zoo/map", body=RAW_BODY)
+@api.Route("PUT /zoo/sign", body={"content": {"text/plain": {"schema": {"type": "string"}}}})
 @api.Route("PUT /zoo/name", body=api.json_body("Team"))
 async def _take(services, request):
     return no_content(services)
@@ -106,7 +107,9 @@ def test_a_wrong_declaration_is_named(add_module: Callable[[str], object], old: 
         document(Config())
 
 
-def test_a_cookie_may_send_the_body_that_a_route_declares(add_module: Callable[[str], object], tmp_path: Path) -> None:
+def test_a_cookie_may_send_the_upload_that_a_route_declares(
+    add_module: Callable[[str], object], tmp_path: Path
+) -> None:
     add_module(CHANGES)
     with running(tmp_path, config=FAST) as worker:
         cookie = {"Cookie": f"raftchat={member(worker, 'alice')}", "Sec-Fetch-Site": "same-origin"}
@@ -116,6 +119,7 @@ def test_a_cookie_may_send_the_body_that_a_route_declares(add_module: Callable[[
 
         assert put("/zoo/map", "image/png") == put("/zoo/name", "application/json") == 204
         assert put("/zoo/name", "image/png") == put("/zoo/name", "multipart/form-data") == 415
+        assert put("/zoo/sign", "text/plain") == 415, "any form can send that, and it is no upload"
 
 
 def test_a_command_waits_for_the_level_of_its_kind(add_module: Callable[[str], object], tmp_path: Path) -> None:

@@ -101,7 +101,7 @@ class App:
         if access is Access.SECRET_URL:
             return None
         if to_change:
-            require_origin(services, scope, self._router.takes_body)
+            require_origin(services, scope, self._router.is_upload)
         if access is Access.LOGIN or scope["method"] == "OPTIONS":
             return None
         credential = credential_in(services, scope)

@@ -26,6 +26,7 @@ PACKAGES = ("raftchat.server.routes", "raftchat.server.hooks", "raftchat.server.
 """Every module in these is imported at a worker's start."""
 ROOM_PATH = "/rooms/{room}"
 """The busiest path. Its handlers bypass Starlette: they take `scope, receive, send, segment` instead of a request."""
+_FORM = b"multipart/form-data"
 
 
 def declared_routes() -> list[tuple[api.Route, Handler]]:
@@ -102,10 +103,10 @@ class Router:
         text = path.decode("latin-1")
         return next((each for each in self.others if each.starlette_route.path_regex.match(text)), None)
 
-    def takes_body(self, path: bytes, media_type: bytes) -> bool:
-        """Whether a route of this raw path declares that media type, or raw bytes, which can have any."""
-        resource = self.find(path)
-        return resource is not None and not resource.body_types.isdisjoint((media_type, b"application/octet-stream"))
+    def is_upload(self, path: bytes, media_type: bytes) -> bool:
+        """Whether a route of this raw path takes files so: as raw bytes, which can have any type, or in a form."""
+        declared = resource.body_types if (resource := self.find(path)) is not None else set()
+        return b"application/octet-stream" in declared or (media_type == _FORM and _FORM in declared)
 
     def access(self, path: bytes) -> Access:
         """The access rule of a raw path. Every request asks, so this does not try all routes as `find` does."""

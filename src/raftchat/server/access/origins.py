@@ -56,11 +56,11 @@ def is_allowed(services: Services, scope: Scope, origin: bytes) -> bool:
     return is_own(scope, origin) or origin.decode("latin-1") in (*config.public_urls, *config.allow_origins)
 
 
-def require_origin(services: Services, scope: Scope, takes: Callable[[bytes, bytes], bool] | None = None) -> None:
+def require_origin(services: Services, scope: Scope, is_upload: Callable[[bytes, bytes], bool] | None = None) -> None:
     """Check the origin of a write or a WebSocket handshake. Raises Problem `origin_forbidden`, `json_required`.
 
-    `takes(path, media type)`: whether a route declares such a body. With a cookie, one that is not JSON must come from
-    the node's own origin.
+    `is_upload(path, media type)`: see `Router`. Uploads cannot be JSON. With a cookie, they must come from the node's
+    own origin.
     """
     origin = header_of(scope, b"origin")
     with_cookie = False
@@ -85,7 +85,7 @@ def require_origin(services: Services, scope: Scope, takes: Callable[[bytes, byt
     media_type = (header_of(scope, b"content-type") or b"").partition(b";")[0].strip().lower()
     if media_type == b"application/json":
         return
-    if not (takes and takes(scope["raw_path"], media_type) and is_own_page(scope)):
+    if not (is_upload and is_upload(scope["raw_path"], media_type) and is_own_page(scope)):
         raise Problem("json_required", "With a cookie the body has to be sent as application/json.")
 
 
