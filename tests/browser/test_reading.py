@@ -165,16 +165,14 @@ def test_a_scroll_does_not_skip_the_last_page_as_it_arrives(new_context: NewCont
     ids = [message["ID"] for message in node.history("long")]
     page = new_context().pages[0]
     held: list[Route] = []
-    page.route(re.compile(r"/rooms/long\?.*after="), lambda route: held.append(route))
+    page.route(re.compile(rf"/rooms/long\?.*after={ids[59]}\b"), lambda route: held.append(route))
     visit(page, node, f"/#/long/{ids[0]}")
     expect(page.locator(".message").first).to_contain_class("marked")
     page.locator("#scroll").evaluate(KEEP_SCROLLING)
     wait_for("newer messages are requested", lambda: page.title() and held, 20)
-    newest = page.locator(".message").last.get_attribute("data-id")
-    for route in held:
-        route.continue_()
+    held[0].continue_()
     expect(page.locator(".message")).to_have_count(120)
-    expect(page.locator(f'.message[data-id="{newest}"]')).to_be_in_viewport()
+    expect(page.locator(f'.message[data-id="{ids[59]}"]')).to_be_in_viewport()
 
 
 def test_a_room_opens_at_the_first_unread_message(page: Page, node: Node) -> None:

@@ -193,6 +193,7 @@ test("whoever is too far behind to catch up finds what follows when he scrolls t
   await settled();
   hasNoHole(store, 510);
   assert.deepEqual([store.timeline.window.hasNewer, store.timeline.following], [true, false]);
+  assert.equal(store.timeline.below, 0, "how many follow is unknown");
   for (let n = 0; n < 4; n++) await store.timeline.loadNewer();
   hasNoHole(store, 811);
 });

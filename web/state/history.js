@@ -70,7 +70,7 @@ export class History {
 
   // A page is on its way that takes the place of all messages.
   get isReplacing() {
-    return this.#timeline.loading && (this.#wanted !== null || !this.#timeline.window.messages.length);
+    return this.#timeline.loading && (Boolean(this.#wanted?.done) || !this.#timeline.window.messages.length);
   }
 
   get #isLive() {
@@ -195,6 +195,7 @@ export class History {
       window.cut(after);
       this.#left = this.#gap = 0;
       if (isLive) this.#isOld = false;
+      if (timeline.following) timeline.below = 0;
       timeline.following = false;
       return timeline.loaded();
     } catch (problem) {
