@@ -94,6 +94,8 @@ def test_a_node_that_missed_what_was_compacted_gets_a_snapshot_while_posts_go_on
     others = [node for node in cluster if node is not away]
     assert away.stop() == 0
     leave_behind(others, numbers)
+    # Otherwise new posts would push out all that comes with the snapshot, before it is compared.
+    httpx2.put(f"{others[0].url}/retention", json={"MaxMessages": 10**6}, timeout=20, verify=NO_TLS).raise_for_status()
     with posting(others[0], numbers) as ids:
         away.start()
         away.wait_ready(60)
@@ -103,9 +105,8 @@ def test_a_node_that_missed_what_was_compacted_gets_a_snapshot_while_posts_go_on
     last = away.must_post("meanwhile", "posted by the one that came back")
     assert last > max(ids)
     found = [message["ID"] for message in away.history("meanwhile")]
-    assert found == sorted(set(found))
-    # The newest of all rooms are kept, and after these nothing was posted but `last`.
-    assert set(ids[-KEPT + 1 :]) <= set(found)
+    assert found == [*ids, last]
+    assert sum(len(away.history(f"room-{number}")) for number in range(5)) >= KEPT
     tell_the_same([*others, away])
     figure(f"snapshot installed; {len(ids)} posts acknowledged meanwhile")
     # It is a full member: with one of the others gone, it makes the majority.
