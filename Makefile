@@ -27,7 +27,7 @@ help:
 	@echo "make install      virtual environment in $(VENV) with raft-chat built into it"
 	@echo "make run          one node with its web client on http://127.0.0.1:12380, data in ./raft-chat-1"
 	@echo "make test         lint, types, quick tests, and a dozen with real nodes"
-	@echo "make test-deep    all other tests: about half an hour on two cores"
+	@echo "make test-deep    all other tests: 30 to 45 minutes on two cores"
 	@echo "make unit         quick tests without real nodes;   make process: those with real nodes and a browser"
 	@echo "make package-test each way to install it, and a worker's tests on the oldest and newest versions of what it needs"
 	@echo "make wheels       dist/: wheels for x86-64 and aarch64, glibc 2.28 (PYTHONS=\"python3.11 python3.13\")"
