@@ -136,6 +136,24 @@ def test_a_message_that_arrives_in_the_frame_of_a_scroll_is_counted(new_context:
     expect(page.locator(".message").first).to_be_in_viewport()
 
 
+# The page's own scroll to the end is reported a frame later. A header or a keyboard can take space in between.
+SHRINK_BEFORE_THE_REPORT = """(element) => {
+  document.querySelector(".composer").style.minHeight = "300px";
+  element.dispatchEvent(new Event("scroll"));
+}"""
+
+
+def test_a_view_that_shrinks_after_a_scroll_stays_at_the_end(new_context: NewContext, node: Node) -> None:
+    fill(node, "long", 40)
+    node.must_post("long", "the last one")
+    page = visit(new_context().pages[0], node, "/#/long")
+    expect(page.locator(".message:visible")).to_have_count(41)
+    expect(page.get_by_text("the last one", exact=True)).to_be_in_viewport()
+    page.locator("#scroll").evaluate(SHRINK_BEFORE_THE_REPORT)
+    node.must_post("long", "news")
+    expect(page.get_by_text("news", exact=True)).to_be_in_viewport()
+
+
 def test_a_scroll_while_older_messages_load_is_not_undone(new_context: NewContext, node: Node) -> None:
     post_all(node, [("long", "ada", f"number {n}") for n in range(100)])
     # So high that the first page ends near its start: older messages are requested without a scroll.

@@ -39,6 +39,7 @@ export class RoomView {
   #hiddenAfter = 0; // the last ID when the room was hidden with nothing unread
   #isCovered = false;
   #isFar = false;
+  #endTop = 0; // scrollTop when the view was last at the end
   #isEndDrawn = true; // the window may be a frame ahead of the rows
   #roomCount = 0;
   #openedRoom = null;
@@ -242,6 +243,7 @@ export class RoomView {
 
   #scrollToEnd() {
     this.#scroll.scrollTop = this.#scroll.scrollHeight;
+    this.#endTop = this.#scroll.scrollTop;
   }
 
   // The row of that message, or else of the next one, or else the last row.
@@ -270,7 +272,12 @@ export class RoomView {
 
   #updateFollowing() {
     const timeline = this.#timeline;
-    const following = this.#isEndDrawn && !timeline.window.hasNewer && this.#fromEnd < END_PX;
+    const { scrollTop } = this.#scroll;
+    const isAtEnd = this.#fromEnd < END_PX;
+    if (isAtEnd) this.#endTop = scrollTop;
+    // Only a scroll upwards leaves the end. A view that shrinks, or a row that grows, does not.
+    const stays = timeline.following && scrollTop >= this.#endTop;
+    const following = this.#isEndDrawn && !timeline.window.hasNewer && (isAtEnd || stays);
     const isFar = this.#fromEnd > FAR_PX;
     if (following) timeline.below = 0;
     if (following !== timeline.following || isFar !== this.#isFar) this.#drawSoon();
