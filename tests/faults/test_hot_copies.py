@@ -1,6 +1,6 @@
 """Hot copies: a plain copy of a busy node's directory, made file by file in any order, is a valid backup.
 
-`HOT_COPIES` sets the number of copies (25). Every fifth is made by `backup` instead.
+`HOT_COPIES` sets the number of copies (50). Every fifth is made by `backup` instead.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ from tests.plain import NO_TLS
 
 pytestmark = pytest.mark.process
 
-COPIES = int(os.environ.get("HOT_COPIES", "25"))
+COPIES = int(os.environ.get("HOT_COPIES", "50"))
 SEGMENT_SIZE = "260KiB"
 FLAGS = (
     "--segment-size", SEGMENT_SIZE, "--delete-grace", "8s", "--max-messages", "400", "--empty-room-age", "2s"

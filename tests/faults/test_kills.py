@@ -17,7 +17,7 @@ from tests.faults.cluster import Cluster, Node
 from tests.faults.load import Load, until
 
 pytestmark = pytest.mark.process
-KILLS = int(os.environ.get("RANDOM_KILLS", "50"))
+KILLS = int(os.environ.get("RANDOM_KILLS", "100"))
 SEED = 20
 RESUME_TIMEOUT_S = 60.0
 ACKS_PER_S = 100
