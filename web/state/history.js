@@ -68,7 +68,7 @@ export class History {
     return wanted.done;
   }
 
-  // A page is on its way that takes the place of all messages.
+  // Whether the page that is loading will replace all messages.
   get isReplacing() {
     return this.#timeline.loading && (Boolean(this.#wanted?.done) || !this.#timeline.window.messages.length);
   }

@@ -104,7 +104,7 @@ class Router:
         return next((each for each in self.others if each.starlette_route.path_regex.match(text)), None)
 
     def is_upload(self, path: bytes, media_type: bytes) -> bool:
-        """Whether a route of this raw path takes files so: as raw bytes, which can have any type, or in a form."""
+        """Whether the path accepts a file in a body of this media type: raw bytes of any type, or a form."""
         declared = resource.body_types if (resource := self.find(path)) is not None else set()
         return b"application/octet-stream" in declared or (media_type == _FORM and _FORM in declared)
 
