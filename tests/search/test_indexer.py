@@ -5,13 +5,15 @@ from __future__ import annotations
 import errno
 import mmap
 from pathlib import Path
+from random import Random
 
 import pytest
+from xxhash import xxh3_64_hexdigest
 
 from raftchat import _log
 from raftchat.chat.message import encode_post
 from raftchat.search import index_file, indexer
-from raftchat.search._runs import Damaged
+from raftchat.search._runs import Damaged, build_tables
 from raftchat.search.index_file import IndexFile
 from raftchat.search.indexer import Indexer
 from tests.search.history import History
@@ -156,3 +158,16 @@ def test_a_run_ends_early_if_every_word_is_new(tmp_path: Path) -> None:
     for word in range(0, 300_000, 997):
         assert history.find(str(word)) == [ids[word // 4000]]
     assert history.find("29*") == [*ids[:71:-1], ids[7], ids[0]]
+
+
+def test_the_tables_of_version_2_never_change(tmp_path: Path) -> None:
+    """Stored indexes stay in use after an upgrade. Other bytes need a new `index_file.VERSION`."""
+    random, history = Random(1), History(tmp_path, 1 << 22, 1 << 22)
+    words = [f"{stem}{number}," for number in range(1000) for stem in ("A", "Слово", "averyveryverylongword")]
+    for number in range(1000):
+        text = " ".join(random.choices(words, [1 / rank for rank in range(1, len(words) + 1)], k=number % 50))
+        history.post(text, f"room {number % 3}", f"Zoë {number % 7}")
+    (segment,) = history.reader.mapped(1000)
+    tables = build_tables(segment, segment.start, history.log.active_used_bytes)
+    digest = xxh3_64_hexdigest(tables.directory + tables.steps + tables.blocks)
+    assert (index_file.VERSION, digest) == (2, "9aa9c4b6f1c892b2")

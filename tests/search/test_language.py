@@ -11,6 +11,8 @@ from raftchat import _log
 from raftchat.chat.commands import KIND_POST, Command
 from raftchat.chat.state import ChatState
 from raftchat.search._match import Matcher
+from raftchat.search._terms import words_of
+from raftchat.search.folding import fold
 from raftchat.search.query import MARKS_MAX, BadQuery, marks, parse
 from tests.search.history import History
 
@@ -134,3 +136,12 @@ def test_a_malformed_value_has_no_terms_but_its_own() -> None:
     pieces += [bytes([byte]) for byte in b'"\\{}:1a \0\xf4\xff\x80']
     for _ in range(5000):
         assert matcher.matches(_log.pack(KIND_POST, b"hall", b"".join(random.choices(pieces, k=random.randrange(30)))))
+
+
+def test_a_text_is_folded_as_its_characters_are() -> None:
+    """ASCII is folded eight characters at a time, without `fold`."""
+    random = Random(1)
+    characters = [*map(chr, range(128)), *"   ,,..éЖß上😀"]
+    for _ in range(20_000):
+        text = "".join(random.choices(characters, k=random.randrange(40)))
+        assert words_of(text).decode().split(" ") == ["", *"".join(map(fold, text)).split(), ""], text

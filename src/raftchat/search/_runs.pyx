@@ -14,7 +14,7 @@ from raftchat.log.record cimport (
     FINE, KIND_EDIT_, KIND_POST_, TOO_LARGE, Fault, HashFunction, Record, Salt, hash_function, reason_of, record_fault,
     record_size, salt_start
 )
-from raftchat.search._terms cimport Terms, read_terms
+from raftchat.search._terms cimport EACH_BYTE, TOP_BITS, Terms, read_terms, trailing_zeros
 
 import os
 from collections import namedtuple
@@ -29,7 +29,6 @@ cdef extern from "<pthread.h>" nogil:
 cdef extern from * nogil:
     uint64_t byte_swapped "__builtin_bswap64"(uint64_t value)
     int leading_zeros "__builtin_clz"(unsigned int value)
-    int trailing_zeros "__builtin_ctz"(unsigned int value)
     void prefetch "__builtin_prefetch"(const void *place)
 
 cdef enum:
@@ -38,6 +37,7 @@ cdef enum:
     BLOCK_TERMS = 128
     STEP = 8
     AHEAD = 32                          # terms whose cache misses overlap
+    CACHED_TERMS = 1024                 # so few stay in the cache
     RECORDS_MAX = 1 << 17
     # A run ends early at half of these two, which bounds the memory. The other half is enough for any one record.
     TERMS_MAX = 1 << 18
@@ -65,8 +65,12 @@ cdef struct Term:
     Key key
     uint32_t count
     uint32_t last_record                # + 1
-    uint32_t offset                     # of its postings in `blocks`
-    uint32_t written
+
+# Where the next posting of a term goes: bits in `blocks`.
+cdef struct Cursor:
+    uint32_t low_at
+    uint32_t high_at
+    uint32_t low_bits
 
 cdef packed struct Block:
     char first_key[16]
@@ -83,6 +87,7 @@ cdef struct Build:
     uint32_t records, term_count, posting_count, block_count, blocks_bytes
     uint32_t slots[SLOTS]               # open addressing: number of a term + 1
     Term terms[TERMS_MAX]
+    Cursor cursors[TERMS_MAX]
     uint32_t piles[PILES]
     Term *ordered[TERMS_MAX]
     uint32_t postings[POSTINGS_MAX]     # numbers of terms, record after record
@@ -134,48 +139,66 @@ cdef inline size_t slot_of(Key key) noexcept nogil:
     return (key.halves[0] + key.halves[1] * 0xC2B2AE3D27D4EB4FULL) * 0x9E3779B97F4A7C15ULL >> 64 - SLOT_BITS
 
 
-cdef inline bint add_term(Build *build, Key key) noexcept nogil:
-    """The current record has this term. False: there is no space for it."""
-    cdef size_t slot = slot_of(key)
-    cdef Term *term
-    if build.term_count == TERMS_MAX or build.posting_count == POSTINGS_MAX:
-        return False
-    while True:
-        if build.slots[slot] == 0:
-            build.terms[build.term_count].key = key
-            build.term_count += 1
-            build.slots[slot] = build.term_count
-        term = &build.terms[build.slots[slot] - 1]
-        if term.key.halves[0] == key.halves[0] and term.key.halves[1] == key.halves[1]:
-            break
+cdef inline uint32_t number_of(Build *build, Key key, size_t slot) noexcept nogil:
+    """Of a term, which is added if it is new."""
+    cdef const Key *known
+    while build.slots[slot]:
+        known = &build.terms[build.slots[slot] - 1].key
+        if known.halves[0] == key.halves[0] and known.halves[1] == key.halves[1]:
+            return build.slots[slot] - 1
         slot = (slot + 1) % SLOTS
-    if term.last_record != build.records + 1:
-        term.last_record = build.records + 1
-        term.count += 1
-        build.postings[build.posting_count] = build.slots[slot] - 1
-        build.posting_count += 1
-    return True
+    build.terms[build.term_count].key = key
+    build.term_count += 1
+    build.slots[slot] = build.term_count
+    return build.term_count - 1
+
+
+cdef inline size_t term_size(const char *term) noexcept nogil:
+    """The distance to the next space. May read seven bytes beyond it."""
+    cdef uint64_t eight, spaces
+    cdef size_t size = 0
+    while True:
+        memcpy(&eight, term + size, 8)
+        eight ^= EACH_BYTE * c' '
+        spaces = (eight - EACH_BYTE) & ~eight & TOP_BITS    # Its lowest bit marks the first byte that is now zero.
+        if spaces:
+            return size + <size_t>trailing_zeros(spaces) // 8
+        size += 8
 
 
 cdef bint add_terms(Build *build) noexcept nogil:
-    """The terms in `text`. False: there is no space for them."""
+    """The current record has the terms in `text`. False: there is no space for them."""
     cdef const char *at = build.text.data + 1
     cdef const char *end = build.text.data + build.text.size
     cdef Key keys[AHEAD]
-    cdef size_t count, number, size
+    cdef uint32_t slots[AHEAD]
+    cdef size_t count, position, size, postings = build.posting_count
+    cdef uint32_t number, mark = build.records + 1
+    cdef Term *term
     while at < end:
+        if build.term_count + AHEAD > TERMS_MAX or postings + AHEAD > POSTINGS_MAX:
+            return False
         count = 0
         while at < end and count < AHEAD:
-            size = <const char *>memchr(at, c' ', end - at) - at
-            keys[count] = key_of(at, size)
-            prefetch(&build.slots[slot_of(keys[count])])
-            count += size > 1 or at[0] != c':'
+            size = term_size(at)
+            if size > 1 or at[0] != c':':
+                keys[count] = key_of(at, size)
+                slots[count] = slot_of(keys[count])
+                prefetch(&build.slots[slots[count]])
+                count += 1
             at += size + 1
-        for number in range(count):
-            prefetch(&build.terms[max(1u, build.slots[slot_of(keys[number])]) - 1])
-        for number in range(count):
-            if not add_term(build, keys[number]):
-                return False
+        if build.term_count > CACHED_TERMS:
+            for position in range(count):
+                prefetch(&build.terms[max(1u, build.slots[slots[position]]) - 1])
+        for position in range(count):
+            number = number_of(build, keys[position], slots[position])
+            term = &build.terms[number]
+            if term.last_record != mark:
+                term.last_record = mark
+                term.count += 1
+                build.postings[postings] = number
+                postings += 1
+    build.posting_count = postings
     return True
 
 
@@ -232,7 +255,7 @@ cdef void sort_terms(Build *build) noexcept nogil:
 
 cdef void write_terms(Build *build) noexcept nogil:
     """Write the terms in order, each with space for its postings."""
-    cdef size_t number, at = 0, shared, size
+    cdef size_t number, at = 0, shared, size, low
     cdef uint32_t count
     cdef Term *term
     sort_terms(build)
@@ -254,23 +277,28 @@ cdef void write_terms(Build *build) noexcept nogil:
             build.blocks[at] = (count & 127) | (128 if count > 127 else 0)
             count >>= 7
             at += 1
-        term.offset = at
+        low = low_bits(term.count, build.records)
+        build.cursors[term - build.terms] = Cursor(8 * at, 8 * at + term.count * low, low)
         at += postings_bytes(term.count, build.records)
         build.directory[build.block_count - 1].end = at
     build.blocks_bytes = at
 
 
 cdef void write_postings(Build *build) noexcept nogil:
-    cdef size_t record, at = 0, low, number
-    cdef Term *term
+    cdef size_t record, at = 0, end, high_at, number
+    cdef Cursor *place
+    cdef Cursor cursor
     for record in range(build.records):
-        while at < build.posting_ends[record]:
-            prefetch(&build.terms[build.postings[(at + AHEAD) % POSTINGS_MAX]])
-            term = &build.terms[build.postings[at]]
-            low = low_bits(term.count, build.records)
-            set_bits(build.blocks + term.offset, term.written * low, record & ((1 << low) - 1))
-            set_bits(build.blocks + term.offset, term.count * low + (record >> low) + term.written, 1)
-            term.written += 1
+        end = build.posting_ends[record]
+        while at < end:
+            prefetch(&build.cursors[build.postings[(at + AHEAD) % POSTINGS_MAX]])
+            place = &build.cursors[build.postings[at]]
+            cursor = place[0]
+            place.low_at, place.high_at = cursor.low_at + cursor.low_bits, cursor.high_at + 1
+            if cursor.low_bits:
+                set_bits(build.blocks, cursor.low_at, record & ((1 << cursor.low_bits) - 1))
+            high_at = cursor.high_at + (record >> cursor.low_bits)
+            build.blocks[high_at // 8] |= 1 << (high_at % 8)
             at += 1
     at = 0
     for number in range(build.block_count):

@@ -4,7 +4,7 @@
 Terms that are no words begin with a colon (docs/log-format.md). A lone colon ends a text, so no phrase spans two texts.
 """
 
-from libc.stdint cimport uint8_t, uint32_t
+from libc.stdint cimport uint8_t, uint32_t, uint64_t
 from libc.stdlib cimport free, malloc
 from libc.string cimport memchr, memcmp, memcpy, strlen, strncasecmp
 
@@ -121,20 +121,57 @@ cdef inline void put(Terms *terms, const char *literal) noexcept nogil:
     terms.size += strlen(literal)
 
 
+cdef inline uint64_t in_range(uint64_t ascii, uint8_t first, uint8_t last) noexcept nogil:
+    """The top bit of each byte that is in the range."""
+    return (ascii + EACH_BYTE * (0x80 - first)) & ~(ascii + EACH_BYTE * (0x7F - last)) & TOP_BITS
+
+
+cdef inline char *put_ascii(char *end, uint64_t ascii, size_t size) noexcept nogil:
+    """Does what `put_folded` does, for up to eight characters at once. Returns the new end."""
+    cdef uint64_t lower = ascii | (EACH_BYTE * 0x20)
+    cdef uint64_t kept = in_range(lower, c'a', c'z') | in_range(ascii, c'0', c'9')
+    cdef uint64_t folded = lower & (((kept >> 7) * 0xFF) | (EACH_BYTE * c' '))
+    cdef uint64_t spaces = (kept ^ TOP_BITS) & (~0ULL >> (64 - 8 * size))
+    cdef uint64_t repeated = spaces & ((spaces << 8) | ((end[-1] == c' ') << 7)), before
+    while repeated:                     # Drop the first space that follows another.
+        before = (repeated ^ (repeated - 1)) >> 8
+        folded = (folded & before) | ((folded >> 8) & ~before)
+        repeated = (repeated & (repeated - 1)) >> 8
+        size -= 1
+    memcpy(end, &folded, 8)
+    return end + size
+
+
+cdef inline uint64_t bytes_at(Text text, size_t at) noexcept nogil:
+    """The next eight. Those after the end are no ASCII."""
+    cdef uint64_t eight = ~0ULL
+    cdef size_t number
+    if at + 8 <= text.size:
+        memcpy(&eight, text.data + at, 8)
+    else:
+        for number in range(text.size, at, -1):
+            eight = eight << 8 | <uint8_t>text.data[number - 1]
+    return eight
+
+
 cdef void put_words(Terms *terms, Text text) noexcept nogil:
     cdef char *start = terms.data + terms.size
     cdef char *end = start
-    cdef size_t at = 0
-    cdef char letter, last = c' '
+    cdef size_t at = 0, size
+    cdef uint64_t eight
     while at < text.size:
-        if <uint8_t>text.data[at] < 0x80:   # The same without a branch, which each word's end would mispredict.
-            end[0] = letter = FOLDED[<uint8_t>text.data[at]].text[0]
-            end += (letter != c' ') | (last != c' ')
-            last = letter
-            at += 1
-        else:
+        # A lone ASCII character is mostly the space between two words of another script.
+        if at + 1 == text.size or (text.data[at] | text.data[at + 1]) & 0x80:
             end = put_folded(end, next_folded(text, &at), start)
-            last = end[-1]
+            continue
+        eight = bytes_at(text, at)
+        if eight & TOP_BITS:
+            size = trailing_zeros(eight & TOP_BITS) // 8
+            end = put_ascii(end, eight & ~TOP_BITS, size)
+            at += size
+        else:
+            end = put_ascii(end, eight, 8)
+            at += 8
     terms.size = put_folded(end, &FOLDED[32], start) - terms.data
 
 
