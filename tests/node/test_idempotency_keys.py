@@ -100,6 +100,19 @@ def test_what_was_cut_is_forgotten_although_what_took_its_place_is_committed_alr
     assert len(node.table) == 3
 
 
+def test_the_log_is_followed_in_large_steps_unless_somebody_asks(node: Node) -> None:
+    node.append(post("a"))
+    node.table.keep_up()
+    assert len(node.table) == 0
+    for _ in range(60):
+        node.append(post(None) * 10)
+        node.table.keep_up()
+    assert len(node.table) == 1
+    node.append(post("b"))
+    assert node.table.forgotten_early == 0
+    assert len(node.table) == 2
+
+
 def test_a_snapshot_holds_the_keys_up_to_its_entry_and_the_log_the_rest(node: Node) -> None:
     for number in range(100):  # Several segments.
         node.append(post(f"k{number}"))

@@ -403,7 +403,7 @@ def test_a_leader_heartbeats_to_everybody_at_every_interval_and_not_otherwise() 
     node.elapse(1)
     sent = cluster.sent_by(1)
     assert [to for to, _ in sent] == [2, 3, 4]
-    assert {m for _, m in sent} == {AppendEntries(1, 1, 1, 1, 1, round=1)}
+    assert [m for _, m in sent] == [AppendEntries(1, 1, 1, 1, 1, round=1)] * 3
 
 
 def test_an_idle_follower_asks_for_no_tick_before_its_election_timeout() -> None:

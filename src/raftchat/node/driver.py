@@ -314,10 +314,9 @@ class Driver:
             self._snapshots.want(ready.snapshot)
         for read in ready.reads:
             self._reads.answer(read.context, read.index)
-        is_news = ready.persist is not None or ready.commit_index != self._commit_index
         self._publish(ready)
-        if is_news and self._keys is not None:
-            self._keys.follow()
+        if self._keys is not None:
+            self._keys.keep_up()
         self._forwards.set_leader(ready.leader, self._now_ms)
         self._clients.flush()
 

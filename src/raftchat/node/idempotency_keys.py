@@ -23,6 +23,7 @@ log = logging.getLogger(__name__)
 _KIND_OFFSET = 20
 _NEED_SPACE = frozenset(kind for kind, row in COMMANDS.items() if row.needs_space)
 _SLICE_MAX_BYTES = 4 << 20
+_LAG_MAX_ENTRIES = 512
 _WARNING_INTERVAL_MS = 3_600_000
 
 Keyed = Callable[[Buffer, int], tuple[int, list[tuple[int, int, bytes]]]]
@@ -63,11 +64,18 @@ class KeyTable:
         """When the last warning was logged, in log time."""
 
     def __len__(self) -> int:
+        """Number of keys in the entries followed so far."""
         return len(self._keys)
 
     @property
     def forgotten_early(self) -> int:
+        self.follow()
         return self._keys.forgotten_early
+
+    def keep_up(self) -> None:
+        """Follow the log if it is far ahead. Every lookup follows first, so this only bounds the delay of one."""
+        if self._log.last_index - self._index >= _LAG_MAX_ENTRIES:
+            self.follow()
 
     def follow(self) -> None:
         """Catch up with appends and truncations. Scans each new record once, in C."""

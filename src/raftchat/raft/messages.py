@@ -1,6 +1,7 @@
 """The core's message types: between nodes, from the disk, and the output of `ready()`.
 
 Messages name nodes by id and carry entries as whole batches. `peers/codec.py` has their wire format.
+No message is ever changed. Those that every batch needs are not frozen: that makes a dataclass slow to create.
 """
 
 from __future__ import annotations
@@ -90,7 +91,7 @@ class VoteReply:
     pre: bool = False
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(slots=True)
 class AppendEntries:
     """3.5; without a batch a heartbeat. `round` numbers the leader's heartbeats and comes back in the reply (6.4)."""
 
@@ -103,7 +104,7 @@ class AppendEntries:
     batch: Batch | None = None
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(slots=True)
 class AppendReply:
     sender: int
     term: int
@@ -199,7 +200,7 @@ PeerMessage = (
 )
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(slots=True)
 class Persist:
     """Asks the caller to flush the hard state (if not None) and the log up to its end, in either order."""
 
@@ -208,7 +209,7 @@ class Persist:
     generation: int
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(slots=True)
 class Persisted:
     """Reports a completed flush. `hard_state` is the last one written so far (None: none since start)."""
 
