@@ -1,6 +1,7 @@
 """Compares two wrk loads in alternating runs, because a machine's speed drifts. Reports the median ratio of the pairs.
 
-The rate also depends on the client and on other processes, so the servers' CPU time is reported too.
+The rate also depends on the client and on other processes, so the servers' CPU time is reported too. That is a mean,
+because background work falls into some runs only. Each ratio comes with a measure of the noise.
 Does not know the requests. Stores the figures where `bench.report` reads them.
 """
 
@@ -8,6 +9,7 @@ from __future__ import annotations
 
 import statistics
 from collections.abc import Callable
+from itertools import pairwise
 from typing import Any, NamedTuple
 
 from bench import wrk
@@ -44,19 +46,23 @@ def compare_loads(
     benchmark.pedantic(pair, rounds=rounds, iterations=1, warmup_rounds=1)
     del pairs[0]
     ratio = statistics.median(a.rate.per_s / b.rate.per_s for a, b in pairs)
-    cost = statistics.median(a.cpu_s / b.cpu_s for a, b in pairs)
+    rerun = statistics.median(abs(b.rate.per_s / before.rate.per_s - 1) for (_, before), (_, b) in pairwise(pairs))
+    costs = [a.cpu_s / b.cpu_s for a, b in pairs]
+    # Two standard errors.
+    cost = f"{statistics.geometric_mean(costs):.2f} ± {2 * statistics.stdev(costs) / rounds**0.5:.2f} × its CPU time"
     figure = statistics.median(a.rate.per_s for a, _ in pairs)
     plain = statistics.median(b.rate.per_s for _, b in pairs)
     benchmark.extra_info.update(
         name=name,
         figure=round(figure),
         unit="requests/s",
-        reference=f"{reference_name} ({plain:.0f}/s; {cost:.2f} × its CPU time)",
+        reference=f"{reference_name} ({plain:.0f}/s; {cost})",
         ratio=round(ratio, 2),
         aim=aim,
         latency_ms={key: statistics.median(a.rate.latency_ms[key] for a, _ in pairs) for key in ("50", "99")},
     )
-    print(f"\n{name}: {figure:,.0f}/s, {ratio:.2f} × {reference_name} ({plain:,.0f}/s), {cost:.2f} × its CPU time")
+    print(f"\n{name}: {figure:,.0f}/s, {ratio:.2f} × {reference_name}")
+    print(f"  ({plain:,.0f}/s; two of its runs are {rerun:.0%} apart), {cost}")
 
 
 def _measure(load: Load) -> _Measured:

@@ -3,12 +3,14 @@
     make bench-released
 
 Both are started as users start them, on the same machine and in the same minute. One idles while the other is measured.
-The CPU time covers all their processes.
+The CPU time covers all their processes. It takes a quarter of an hour: fewer rounds (RAFTCHAT_BENCH_ROUNDS) cannot show
+a difference of 5 % on a shared machine.
 """
 
 from __future__ import annotations
 
 import json
+import os
 import subprocess
 import sys
 import time
@@ -24,8 +26,12 @@ from bench.bench_rest import POST, cpu_s
 from tests import released
 from tests.faults.cluster import Cluster, wait_for
 
+pytestmark = pytest.mark.timeout(3600)
+
 SECONDS = 2.0
-ROUNDS = 5
+ROUNDS = int(os.environ.get("RAFTCHAT_BENCH_ROUNDS", "30"))
+BACKGROUND_S = 0.3
+"""Indexing and maintenance follow the posts within this time."""
 CONNECTIONS = 64
 SOCKETS = 500
 MESSAGES = 4000
@@ -35,7 +41,9 @@ AIM = "its CPU time <= 1.05 ×"
 
 def post(cluster: Cluster, *, spread: bool = False) -> wrk.Rate:
     urls = [node.url for node in (cluster if spread else [cluster.leader()])]
-    return wrk.run(urls, seconds=SECONDS, connections=CONNECTIONS, method="POST", path="/rooms/bench", body=POST)
+    rate = wrk.run(urls, seconds=SECONDS, connections=CONNECTIONS, method="POST", path="/rooms/bench", body=POST)
+    time.sleep(BACKGROUND_S)
+    return rate
 
 
 def read(cluster: Cluster) -> wrk.Rate:
