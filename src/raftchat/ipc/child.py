@@ -13,6 +13,7 @@ from __future__ import annotations
 
 import asyncio
 import dataclasses
+import gc
 import os
 import signal
 import sys
@@ -91,6 +92,8 @@ def read_child_config() -> ChildConfig:
 
     Afterwards the child dies with its parent, and its log lines carry the node id.
     """
+    gc.freeze()  # What the imports made is permanent.
+    gc.enable()
     line = bytearray()
     while not line.endswith(b"\n"):
         chunk = os.read(0, 65536)

@@ -7,6 +7,7 @@ imports very little, so a supervisor that is killed while its children are still
 from __future__ import annotations
 
 import ctypes
+import gc
 import os
 import runpy
 import signal
@@ -33,6 +34,7 @@ def main() -> None:
     for name in [name for name in os.environ if name.upper().startswith(_LIBRARY_PREFIXES)]:
         del os.environ[name]
     sys.argv = [module]
+    gc.disable()  # Until `read_child_config`. Collections would take a tenth of the time of the imports.
     runpy.run_module(module, run_name="__main__", alter_sys=True)
 
 
