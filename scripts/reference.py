@@ -22,8 +22,8 @@ from raftchat.cli import main
 from raftchat.cli.serve import serve
 from raftchat.cli.settings import ENVIRONMENT
 from raftchat.server.http.problems import KINDS
+from raftchat.server.monitoring import metrics
 from raftchat.server.openapi import document
-from raftchat.server.services import metrics
 from raftchat.units import format_duration
 
 PAGE = Path(__file__).resolve().parents[1] / "docs" / "reference.md"

@@ -46,7 +46,8 @@ MAY_IMPORT = {
     "backup": {"search", "raft", "chat", "datadir", "maintenance", "_log", "log"},
     "import_export": {"backup", "chat", "datadir", "_log", "console", "text_files"},
     "server.http": {"chat", "ipc"},
-    "server.services": {"datadir", "_log", "chat", "ipc", "log", "server.http"},
+    "server.monitoring": {"chat", "ipc", "certificates"},
+    "server.services": {"datadir", "_log", "chat", "ipc", "log", "server.http", "server.monitoring"},
     "server.access": {"chat", "ipc", "server.http", "server.services"},
     "server.files": {"chat", "datadir", "ipc", "server.http", "server.services", "server.access"},
     "server.web_bundle": set(),
@@ -60,6 +61,7 @@ MAY_IMPORT = {
         "server.services",
         "server.access",
         "server.web_bundle",
+        "server.monitoring",
     },
     "server.hooks": {"chat", "server.http", "server.services", "server.access", "server.routes"},
     "server.websocket": {"chat", "ipc", "server.http", "server.services", "server.access", "server.routes"},
@@ -67,6 +69,7 @@ MAY_IMPORT = {
     "server": {
         *("chat", "datadir", "ipc", "certificates", "_log", "console", "server.http", "server.services"),
         *("server.access", "server.routes", "server.websocket", "server.fast_path", "server.hooks"),
+        "server.monitoring",
     },
     "cli": {
         *("node", "supervisor", "backup", "datadir", "peers", "ipc", "chat", "certificates", "_log", "console"),

@@ -5,7 +5,7 @@ from __future__ import annotations
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from raftchat.server.services.counters import COUNTERS, GAUGES, SECONDS_BOUNDS, Counters
+from raftchat.server.monitoring.counters import COUNTERS, GAUGES, SECONDS_BOUNDS, Counters
 
 
 @settings(derandomize=True)

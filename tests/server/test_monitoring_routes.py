@@ -15,9 +15,9 @@ from prometheus_client.parser import text_string_to_metric_families
 from raftchat.chat.feature_level import raise_level
 from raftchat.config import Config
 from raftchat.server.http.problems import KINDS
+from raftchat.server.monitoring import counters
 from raftchat.server.openapi import document
 from raftchat.server.routes import static
-from raftchat.server.services import counters
 from tests.server.support import Worker, running, wait_for
 from tests.server.test_posts import problem
 

@@ -14,7 +14,7 @@ from typing import Any, cast
 from raftchat.config import Config
 from raftchat.ipc.outcome import Outcome, Posted
 from raftchat.server.http.problems import no_leader
-from raftchat.server.services.counters import Counters
+from raftchat.server.monitoring.counters import Counters
 from raftchat.server.services.services import Services
 from raftchat.server.services.socket_login import SocketLogin
 from raftchat.server.websocket.posts import SocketPosts, WaitingBytes

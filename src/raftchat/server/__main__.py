@@ -22,10 +22,10 @@ from raftchat.chat.state import ChatState
 from raftchat.console import logs
 from raftchat.datadir import snapshot
 from raftchat.ipc.child import ChildConfig, read_child_config
-from raftchat.server.resource_gauges import read_vitals
+from raftchat.server.monitoring.counters import Sums
+from raftchat.server.monitoring.resource_gauges import read_vitals
 from raftchat.server.routes.static import web_directory
 from raftchat.server.server import WorkerServer
-from raftchat.server.services.counters import Sums
 
 
 def load_state(path: str) -> ChatState:

@@ -29,10 +29,10 @@ from raftchat.server.http.query import segment_decoder
 from raftchat.server.http.rate_limits import PostLimit, RegistrationLimit
 from raftchat.server.http.slow_clients import SlowClients
 from raftchat.server.http_server import HttpServer
+from raftchat.server.monitoring.counters import Counters, Sums
 from raftchat.server.routes.team.links import announce_setup
 from raftchat.server.services.audience import Audience
 from raftchat.server.services.audit_log import AuditLog
-from raftchat.server.services.counters import Counters, Sums
 from raftchat.server.services.files import WorkerFiles
 from raftchat.server.services.hub import Hub
 from raftchat.server.services.own_rooms import OwnRooms

@@ -104,8 +104,8 @@ class _Health:
         except Problem:
             status = None
         # This is an eighth of a worker's imports. Loaded late and in a thread, it delays neither start nor requests.
-        await asyncio.to_thread(import_module, "raftchat.server.services.metrics")
-        from raftchat.server.services import metrics
+        await asyncio.to_thread(import_module, "raftchat.server.monitoring.metrics")
+        from raftchat.server.monitoring import metrics
 
         vitals = await self._vitals()
         services.sums.update(services.counted())

@@ -12,8 +12,8 @@ from raftchat.server.http.passwords import Passwords
 from raftchat.server.http.problems import Problem, no_leader, unreadable
 from raftchat.server.http.rate_limits import PostLimit, RegistrationLimit
 from raftchat.server.http.slow_clients import SlowClients
+from raftchat.server.monitoring.counters import Counters, Sums
 from raftchat.server.services.audience import Audience
-from raftchat.server.services.counters import Counters, Sums
 from raftchat.server.services.files import WorkerFiles
 from raftchat.server.services.hub import Hub
 from raftchat.server.services.own_rooms import OwnRooms
@@ -45,7 +45,7 @@ class Services:
     counters: Counters
     sums: Sums
     read_vitals: Callable[[], dict[str, Any]]
-    """Disk space and certificates (`server/resource_gauges.py`). Blocks."""
+    """Disk space and certificates (`server/monitoring/resource_gauges.py`). Blocks."""
     page_cache: PageCache
     passwords: Passwords
     logins: SocketLogins

@@ -14,8 +14,8 @@ from prometheus_client.core import CounterMetricFamily, GaugeMetricFamily, Histo
 from prometheus_client.registry import Collector
 
 from raftchat.chat.state import ChatState
-from raftchat.server.services.counters import COUNTERS, GAUGES, SECONDS_BOUNDS
-from raftchat.server.services.processes import NodeProcesses
+from raftchat.server.monitoring.counters import COUNTERS, GAUGES, SECONDS_BOUNDS
+from raftchat.server.monitoring.processes import NodeProcesses
 
 CONTENT_TYPE = "text/plain; version=0.0.4; charset=utf-8"
 
@@ -74,7 +74,7 @@ def render(
     status: Mapping[str, Any] | None, counters: Mapping[str, float], state: ChatState, vitals: Mapping[str, Any]
 ) -> bytes:
     """`status`: the Raft process's report (`GET /raft`), None if it does not answer. `counters`: its counters, and the
-    sums over all workers. `vitals`: see `server/resource_gauges.py`. Adds the `process_*` metrics."""
+    sums over all workers. `vitals`: see `resource_gauges.py`. Adds the `process_*` metrics."""
     registry = CollectorRegistry()
     registry.register(_NodeCollector(status, counters, state))
     registry.register(_VitalsCollector(vitals))
