@@ -1,7 +1,7 @@
 """Compares two wrk loads in alternating runs, because a machine's speed drifts. Reports the median ratio of the pairs.
 
-The rate also depends on the client and on other processes, so the servers' CPU time is reported too. That is a mean,
-because background work falls into some runs only. Each ratio comes with a measure of the noise.
+The rate also depends on the client and on other processes, so the servers' CPU time is reported too. That is a ratio
+of means, because background work falls into some runs only.
 Does not know the requests. Stores the figures where `bench.report` reads them.
 """
 
@@ -34,6 +34,7 @@ def compare_loads(
 ) -> None:
     """Half of the pairs begin with the other one, so that neither always finds what the other left. One pair before
     all others, the warm-up, does not count."""
+    assert rounds >= 2, "the noise cannot be estimated from one round"
     pairs: list[tuple[_Measured, _Measured]] = []
 
     def pair() -> None:
@@ -47,22 +48,23 @@ def compare_loads(
     del pairs[0]
     ratio = statistics.median(a.rate.per_s / b.rate.per_s for a, b in pairs)
     rerun = statistics.median(abs(b.rate.per_s / before.rate.per_s - 1) for (_, before), (_, b) in pairwise(pairs))
-    costs = [a.cpu_s / b.cpu_s for a, b in pairs]
-    # Two standard errors.
-    cost = f"{statistics.geometric_mean(costs):.2f} ± {2 * statistics.stdev(costs) / rounds**0.5:.2f} × its CPU time"
+    mean_s = statistics.fmean(b.cpu_s for _, b in pairs)
+    cost = statistics.fmean(a.cpu_s for a, _ in pairs) / mean_s
+    error = statistics.stdev(a.cpu_s - cost * b.cpu_s for a, b in pairs) / mean_s / rounds**0.5
+    cpu = f"{cost:.2f} × its CPU time, standard error {error:.2f}"
     figure = statistics.median(a.rate.per_s for a, _ in pairs)
     plain = statistics.median(b.rate.per_s for _, b in pairs)
     benchmark.extra_info.update(
         name=name,
         figure=round(figure),
         unit="requests/s",
-        reference=f"{reference_name} ({plain:.0f}/s; {cost})",
+        reference=f"{reference_name} ({plain:.0f}/s; {cpu})",
         ratio=round(ratio, 2),
         aim=aim,
         latency_ms={key: statistics.median(a.rate.latency_ms[key] for a, _ in pairs) for key in ("50", "99")},
     )
     print(f"\n{name}: {figure:,.0f}/s, {ratio:.2f} × {reference_name}")
-    print(f"  ({plain:,.0f}/s; two of its runs are {rerun:.0%} apart), {cost}")
+    print(f"  ({plain:,.0f}/s; two of its runs are {rerun:.0%} apart), {cpu}")
 
 
 def _measure(load: Load) -> _Measured:

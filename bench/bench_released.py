@@ -30,7 +30,7 @@ pytestmark = pytest.mark.timeout(3600)
 
 SECONDS = 2.0
 ROUNDS = int(os.environ.get("RAFTCHAT_BENCH_ROUNDS", "30"))
-BACKGROUND_S = 0.3
+BACKGROUND_S = 0.5
 """Indexing and maintenance follow the posts within this time."""
 CONNECTIONS = 64
 SOCKETS = 500
