@@ -79,3 +79,14 @@ def test_a_follower_asks_the_leader_although_it_has_the_key_in_its_own_log(tmp_p
     node.turn()
     assert [bytes(message.records) for _, message in node.sent if isinstance(message, Forward)] == [keyed("k")]
     assert not [told for told in node.told if isinstance(told, Accepted)]
+
+
+def test_turns_read_the_keys_of_a_growing_log_before_anybody_asks(leader: Node) -> None:
+    """Otherwise the first post with a key would wait for a scan of the whole log."""
+    keys = leader.driver._keys
+    assert keys is not None
+    assert len(keys) == 0
+    for batch in range(2, 62):
+        leader.driver.propose(leader, batch, _log.pack(16, b"general", b"hello") * 10)
+        leader.settle()
+    assert len(keys) == 1

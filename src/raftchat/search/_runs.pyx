@@ -37,7 +37,7 @@ cdef enum:
     BLOCK_TERMS = 128
     STEP = 8
     AHEAD = 32                          # terms whose cache misses overlap
-    CACHED_TERMS = 1024                 # so few stay in the cache
+    CACHED_TERMS = 1024                 # a table up to this size needs no prefetching
     RECORDS_MAX = 1 << 17
     # A run ends early at half of these two, which bounds the memory. The other half is enough for any one record.
     TERMS_MAX = 1 << 18
@@ -140,7 +140,7 @@ cdef inline size_t slot_of(Key key) noexcept nogil:
 
 
 cdef inline uint32_t number_of(Build *build, Key key, size_t slot) noexcept nogil:
-    """Of a term, which is added if it is new."""
+    """The term's number. A new term is added."""
     cdef const Key *known
     while build.slots[slot]:
         known = &build.terms[build.slots[slot] - 1].key
