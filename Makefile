@@ -80,10 +80,13 @@ lint: $(VENV)/.installed-test
 types: $(VENV)/.installed-test
 	$(BIN)/mypy
 
+# The quick tests leave half a core idle. MEANWHILE names a target to make with it.
+UNIT_STEP = $(if $(MEANWHILE),"-k -j2 -O unit $(MEANWHILE)",unit)
+
 # What anybody runs before a commit. All steps run, whatever becomes of one, and each can fail the target.
 test: $(VENV)/.created
 	@$(MAKE) --no-print-directory -j2 $(VENV)/.installed-test prerequisites
-	@$(call steps,"-k -j3 -O lint types sim SEEDS=$(QUICK_SEEDS) PLAIN=1" unit smoke)
+	@$(call steps,"-k -j3 -O lint types sim SEEDS=$(QUICK_SEEDS) PLAIN=1" $(UNIT_STEP) smoke)
 
 # The rest, some of which finds what nothing else does: nothing lands without it. Lanes of tests come one after the
 # other: what only computes shares both cores, and so does most of what starts real nodes and browsers; what measures
