@@ -76,13 +76,16 @@ def on_small_disk(cluster: Cluster, directory: Path) -> Node:
 
 
 def have(cluster: Cluster, node: Node, *, lead: bool) -> None:
-    """Kill leaders until it does, or does not."""
-    while (cluster.leader() is node) != lead:
+    """Transfer leadership until it does, or does not."""
+    wanted = node if lead else next(other for other in cluster if other is not node)
+
+    def has_it() -> bool:
         leader = cluster.leader()
-        leader.kill()
-        wait_for("another leader", lambda leader=leader: cluster.leader() is not leader, 60)
-        leader.start()
-        leader.wait_ready()
+        if (leader is node) != lead:
+            httpx2.post(f"{leader.url}/raft/transfer", json={"To": wanted.id}, timeout=30, verify=NO_TLS)
+        return (leader is node) == lead
+
+    wait_for("the wanted leader", has_it, 60, 0.1)
 
 
 def fill(directory: Path) -> Path:
