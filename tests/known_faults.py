@@ -399,6 +399,11 @@ OWN = (
         ("test_a_flush_writes_what_came_and_not_megabytes_around_it",),
         "a rate that fell",
     ),
+    Fault(
+        "a follower closed the leader's connection on a status with a snapshot's progress or a held-back removal",
+        ("test_objects_in_a_view_arrive_and_version_0_1_0_can_read_the_frame",),
+        "real processes",
+    ),
 )
 """Of this program, before these tests held it off."""
 

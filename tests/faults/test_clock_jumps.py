@@ -110,6 +110,7 @@ def test_a_leader_that_started_a_year_ahead_removes_what_is_too_old_by_the_other
     wait_for("it leads", lambda: aged.leader() is leader, 60, 0.1)
     put(aged[1], "/retention", age_days(202))
     wait_for("the leader's doubt", lambda: told(leader, "the wall clock is far ahead of this node's log"), 60, 0.1)
+    wait_for("a follower reports it", lambda: aged[2].get("/raft").json()["Members"][0].get("RemovalHeldBack"), 20, 0.1)
     rooms = left_by_age(rooms, 202 * DAY_S, now_s)
     assert 0 < sum(map(len, rooms.values())) < MESSAGES
     wait_for_holding(aged, rooms)

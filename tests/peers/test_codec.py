@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 from pathlib import Path
 
+import orjson
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
@@ -149,7 +150,28 @@ def test_a_well_hashed_frame_of_anything_is_decoded_or_refused(kind: int, rest: 
         decode(rehashed(bytes([kind]) + rest), 7, _log.parse_batch)
 
 
-@pytest.mark.parametrize("view", [b"", b"[]", b"null", b'{"1":[]}', b'{"1":{"Lag":[1]}}', b'{"1":{"Lag":{}}}', b"{"])
+VIEW = {"1": {"Lag": 0, "RemovalHeldBack": {"Reason": "a.b", "Until": None}}, "2": {"Snapshot": {"SentBytes": 5}}}
+
+
+def test_objects_in_a_view_arrive_and_version_0_1_0_can_read_the_frame() -> None:
+    """It closes the connection if a member's field is an object."""
+    frame = frame_of(ViewAnswer(1, VIEW))
+    assert decode(frame, 7, _log.parse_batch) == ViewAnswer(1, VIEW)
+    assert not any(isinstance(value, dict) for member in orjson.loads(frame[17:]).values() for value in member.values())
+
+
+def test_a_view_is_understood_as_version_0_1_0_sends_it() -> None:
+    frame = rehashed(bytes([WireType.VIEW_ANSWER]) + bytes(8) + orjson.dumps(VIEW))
+    assert decode(frame, 7, _log.parse_batch) == ViewAnswer(0, VIEW)
+
+
+@pytest.mark.parametrize(
+    "view",
+    [
+        *(b"", b"[]", b"null", b"{", b'{"1":[]}', b'{"1":{"Lag":[1]}}', b'{"1":{"Lag":{"a":{}}}}'),
+        *(b'{"1":{"Lag.a":{}}}', b'{"1":{"Lag":1,"Lag.a":1}}'),
+    ],
+)
 def test_what_is_no_view_is_refused(view: bytes) -> None:
     with pytest.raises(BadFrame):
         decode(rehashed(bytes([WireType.VIEW_ANSWER]) + bytes(8) + view), 7, _log.parse_batch)

@@ -23,7 +23,6 @@ from struct import Struct
 from typing import Any
 from urllib.parse import urlsplit
 
-import orjson
 import xxhash
 
 from raftchat.chat.attempts import LoginSource
@@ -36,6 +35,7 @@ from raftchat.ipc.membership_requests import (
     encode_change,
     encode_result,
 )
+from raftchat.peers.member_fields import decode_members, encode_members
 from raftchat.raft.membership import Membership
 from raftchat.raft.messages import (
     AppendEntries,
@@ -115,7 +115,7 @@ class ViewAnswer:
 
     request: int
     members: dict[str, dict[str, Any]]
-    """Node id in decimal → name → number, string, boolean or None."""
+    """Node id in decimal → its fields (`member_fields.py`)."""
 
 
 class AttemptEvent(IntEnum):
@@ -270,7 +270,7 @@ def _encode_infrequent(message: AnyMessage) -> list[Buffer]:
         case ViewRequest(request):
             return _frame(_VIEW.pack(WireType.VIEW_REQUEST, request))
         case ViewAnswer(request, members):
-            return _frame(_VIEW.pack(WireType.VIEW_ANSWER, request), orjson.dumps(members))
+            return _frame(_VIEW.pack(WireType.VIEW_ANSWER, request), encode_members(members))
         case Attempt(request, event, who):
             return _frame(_ATTEMPT.pack(WireType.ATTEMPT, request, event, who.near, who.account, who.address))
         case AttemptAnswer(request, wait_ms):
@@ -461,13 +461,7 @@ def _forward_accepted(_: int, f: Fields, __: memoryview) -> WireMessage:
 
 
 def _view_answer(_: int, f: Fields, tail: memoryview) -> AnyMessage:
-    members = orjson.loads(tail)
-    if not isinstance(members, dict) or not all(isinstance(member, dict) for member in members.values()):
-        raise ValueError("expected an object of objects")
-    for member in members.values():
-        if not all(value is None or isinstance(value, int | float | str) for value in member.values()):
-            raise ValueError("a member's fields must be numbers, strings, booleans or null")
-    return ViewAnswer(f[1], members)
+    return ViewAnswer(f[1], decode_members(tail))
 
 
 def _attempt(_: int, f: Fields, __: memoryview) -> AnyMessage:
