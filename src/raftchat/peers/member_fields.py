@@ -11,14 +11,14 @@ from typing import Any
 
 import orjson
 
-Members = dict[str, dict[str, Any]]
+FieldsByNode = dict[str, dict[str, Any]]
 
 
-def encode_members(members: Members) -> bytes:
+def encode_members(members: FieldsByNode) -> bytes:
     return orjson.dumps({node: dict(_flattened(fields)) for node, fields in members.items()})
 
 
-def decode_members(data: memoryview) -> Members:
+def decode_members(data: memoryview) -> FieldsByNode:
     """Accepts objects in both forms. Raises ValueError."""
     members = orjson.loads(data)
     if not isinstance(members, dict) or not all(isinstance(fields, dict) for fields in members.values()):
