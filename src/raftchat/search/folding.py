@@ -1,7 +1,8 @@
 """What each character counts as in a search: case, accents, width and the script of digits are folded away.
 
 Scripts without spaces between words have one term for each character. A word in them is searched as a phrase, which
-needs no dictionary. A change of these rules needs a new `index_file.VERSION`.
+needs no dictionary. A change of these rules needs a new `index_file.VERSION`. For speed, `put_ascii` in
+`_terms.pyx` repeats those for ASCII; a test compares the two.
 """
 
 from __future__ import annotations
