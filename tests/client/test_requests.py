@@ -10,7 +10,7 @@ from typing import Any, TypeVar
 import httpx2
 import pytest
 
-from raftchat.client import Backoff, Client, Refused, Unknown, Unreachable
+from raftchat.client import Backoff, Client, Posted, Refused, Unknown, Unreachable
 from raftchat.client.nodes import Nodes
 from tests.client.support import AT, Clock, Rest, client, created, problem
 
@@ -35,6 +35,20 @@ def test_a_post_is_tried_under_one_key_on_one_node_after_the_other() -> None:
     assert {request.headers["idempotency-key"] for request in rest.requests} == {"key-1"}
     assert {request.url.raw_path for request in rest.requests} == {b"/rooms/a%2F%20b"}
     assert clock.slept == [0.1, 0.2, 0.4, 0.8]
+
+
+def test_a_repeated_post_equals_the_first() -> None:
+    replayed = created(7)
+    replayed.headers["Idempotent-Replayed"] = "true"
+
+    async def work() -> list[Posted]:
+        async with client(Rest(created(7), replayed), Clock()) as chat:
+            return [await chat.post("r", "u", "once", key="same") for _ in range(2)]
+
+    first, repeated = run(work())
+    assert (first.before, repeated.before) == (False, True)
+    assert repeated == first
+    assert hash(repeated) == hash(first)
 
 
 def test_it_stays_with_the_node_that_works() -> None:

@@ -116,8 +116,8 @@ class Posted:
     posted_at: datetime
     key: str
     """The Idempotency-Key that it was posted under."""
-    before: bool = False
-    """An earlier request with this key had already posted the message."""
+    before: bool = field(default=False, compare=False)
+    """An earlier request with this key had already posted the message. A repeated post still equals the first."""
 
 
 @dataclass(frozen=True, slots=True)
