@@ -83,7 +83,7 @@ LOADS = {
 @pytest.mark.parametrize("name", LOADS)
 def test_beside_the_released_program(benchmark: Any, name: str) -> None:
     size, load = LOADS[name]
-    with Cluster(size) as ours, Cluster(size, command=released.command(optimized=True)) as theirs:
+    with Cluster(size) as ours, Cluster(size, command=released.LATEST.command(optimized=True)) as theirs:
         for cluster in (ours, theirs):
             cluster.start()
             for n in range(50):
@@ -94,6 +94,6 @@ def test_beside_the_released_program(benchmark: Any, name: str) -> None:
             Load(lambda: load(theirs), lambda: cpu_s(theirs)),
             rounds=ROUNDS,
             name=name,
-            reference_name=f"the released program ({released.COMMIT})",
+            reference_name=f"the released program ({released.LATEST.version})",
             aim=AIM,
         )

@@ -1,4 +1,4 @@
-"""Builds the released version from this repository's history, for tests and benchmarks that run it beside this one.
+"""Builds released versions from this repository's history, for tests and benchmarks that run them beside this one.
 
 The build uses the packages installed in this environment.
 """
@@ -11,44 +11,51 @@ import shutil
 import subprocess
 import sys
 from pathlib import Path
+from typing import NamedTuple
 
-COMMIT = "2bee769"
 ROOT = Path(__file__).resolve().parents[1]
 
 
-def build(*, optimized: bool = False) -> Path:
-    """The folder that has `raftchat` in it. Other processes wait for the first build.
+class Release(NamedTuple):
+    version: str
+    """As the changelog names it."""
+    commit: str
+    feature_level: int
 
-    That takes half a minute, or several if `optimized`, which only benchmarks need.
-    """
-    home = ROOT / "build" / "released" / (COMMIT if optimized else f"{COMMIT}-unoptimized")
-    home.mkdir(parents=True, exist_ok=True)
-    with (home / "lock").open("w") as lock:
-        fcntl.flock(lock, fcntl.LOCK_EX)
-        if not (home / "built").exists():
-            shutil.rmtree(home / "source", ignore_errors=True)
-            (home / "source").mkdir()
-            archive = subprocess.Popen(
-                ["git", "archive", COMMIT, "src", "web", "setup.py", "pyproject.toml", "README.md", "LICENSE"],
-                cwd=ROOT,
-                stdout=-1,
-            )
-            subprocess.run(["tar", "-x", "-C", home / "source"], stdin=archive.stdout, check=True)
-            assert archive.wait() == 0, f"this checkout has no commit {COMMIT}: fetch its whole history"
-            # Not `pip install`: it would take the place of the program under test.
-            command = [sys.executable, "setup.py", "-q", "build_ext", "--inplace"]
-            flags = {} if optimized else {"CFLAGS": "-O0 -g0"}
-            subprocess.run(command, cwd=home / "source", env=os.environ | flags, check=True, capture_output=True)
-            (home / "built").touch()
-    return home / "source" / "src"
+    def build(self, *, optimized: bool = False) -> Path:
+        """The folder that has `raftchat` in it. Other processes wait for the first build.
+
+        That takes half a minute, or several if `optimized`, which only benchmarks need.
+        """
+        home = ROOT / "build" / "released" / (self.commit if optimized else f"{self.commit}-unoptimized")
+        home.mkdir(parents=True, exist_ok=True)
+        with (home / "lock").open("w") as lock:
+            fcntl.flock(lock, fcntl.LOCK_EX)
+            if not (home / "built").exists():
+                self._unpack(home / "source")
+                # Not `pip install`: it would take the place of the program under test.
+                command = [sys.executable, "setup.py", "-q", "build_ext", "--inplace"]
+                flags = {} if optimized else {"CFLAGS": "-O0 -g0"}
+                done = subprocess.run(command, cwd=home / "source", env=os.environ | flags, capture_output=True)
+                assert done.returncode == 0, done.stderr.decode(errors="replace")
+                (home / "built").touch()
+        return home / "source" / "src"
+
+    def command(self, *, optimized: bool = False) -> list[str]:
+        """`raft-chat` of this release."""
+        path = f"{self.build(optimized=optimized)}{os.pathsep}{os.environ.get('PYTHONPATH', '')}"
+        return ["env", f"PYTHONPATH={path}", sys.executable, "-m", "raftchat"]
+
+    def _unpack(self, directory: Path) -> None:
+        shutil.rmtree(directory, ignore_errors=True)
+        directory.mkdir()
+        names = "src", "web", "setup.py", "pyproject.toml", "README.md", "LICENSE"
+        archive = subprocess.run(["git", "archive", self.commit, *names], cwd=ROOT, stdout=subprocess.PIPE)
+        assert archive.returncode == 0, f"this checkout has no commit {self.commit}: fetch its whole history"
+        subprocess.run(["tar", "-x", "-C", directory], input=archive.stdout, check=True)
 
 
-def command(*, optimized: bool = False) -> list[str]:
-    """`raft-chat` of that release."""
-    return [
-        "env",
-        f"PYTHONPATH={build(optimized=optimized)}{os.pathsep}{os.environ.get('PYTHONPATH', '')}",
-        sys.executable,
-        "-m",
-        "raftchat",
-    ]
+RELEASES = (Release("0.1.0", "2bee769", feature_level=1), Release("0.2.0", "78a7450", feature_level=2))
+FIRST = RELEASES[0]
+"""Only for tests that need a node without search, or one at feature level 1."""
+LATEST = RELEASES[-1]

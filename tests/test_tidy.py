@@ -13,8 +13,10 @@ from pathlib import Path
 
 import pytest
 
+from raftchat import __version__
 from raftchat.server.routing import declared_routes
 from tests import known_faults
+from tests.released import RELEASES
 from tests.repository import ROOT, listed
 from tests.sim.mutants.planted import MUTANTS
 
@@ -317,12 +319,17 @@ def test_text_speaks_of_the_project_alone() -> None:
     assert not wrong, wrong
 
 
-def test_versions_agree() -> None:
-    from raftchat import __version__
+def test_the_version_is_above_every_release_and_leads_the_changelog() -> None:
+    """`pip install --upgrade` keeps the old code if the number has not risen."""
+    versions = [*(release.version for release in RELEASES), __version__]
+    numbers = [tuple(map(int, version.split("."))) for version in versions]
+    assert numbers == sorted(set(numbers))
+    assert re.findall(r"^## \[(.*)\]", (ROOT / "CHANGELOG.md").read_text(), re.M) == versions[::-1]
 
+
+def test_versions_agree() -> None:
     project = tomllib.loads((ROOT / "pyproject.toml").read_text())
     assert project["tool"]["setuptools"]["dynamic"]["version"] == {"attr": "raftchat.__version__"}
-    assert re.search(rf"^## \[{re.escape(__version__)}\]", (ROOT / "CHANGELOG.md").read_text(), re.M)
     oldest = project["project"]["requires-python"].removeprefix(">=")
     assert project["tool"]["ruff"]["target-version"] == "py" + oldest.replace(".", "")
     assert project["tool"]["mypy"]["python_version"] == oldest
@@ -358,6 +365,4 @@ def test_the_installed_command_runs(flag: str) -> None:
     command = Path(sys.executable).with_name("raft-chat")
     done = subprocess.run([command, flag], capture_output=True, text=True, timeout=30)
     assert done.returncode == 0, done.stderr
-    from raftchat import __version__
-
     assert (__version__ if flag == "--version" else "--cluster") in done.stdout

@@ -1,4 +1,4 @@
-"""The page in a cluster that still has a released node, which would halt at a read mark."""
+"""The page in a cluster that still has a node of version 0.1.0, which would halt at a read mark."""
 
 import pytest
 from playwright.sync_api import expect
@@ -7,13 +7,13 @@ from tests import released
 from tests.browser.conftest import create_room, enter, log_in, open_room, register, room_link
 from tests.faults.cluster import wait_for
 
-pytestmark = [pytest.mark.browser, pytest.mark.process, pytest.mark.timeout(600)]
+pytestmark = [pytest.mark.browser, pytest.mark.process, pytest.mark.deep, pytest.mark.timeout(600)]
 
 
 def test_marks_wait_in_the_browser_until_the_last_node_is_upgraded(new_context, new_cluster):
     cluster = new_cluster(3)
     new, old = cluster[1], cluster[3]
-    upgraded, old.command = old.command, [*released.command(), *old.command[1:]]
+    upgraded, old.command = old.command, [*released.FIRST.command(), *old.command[1:]]
     cluster.start()
     register(new, "zoe")
     page = new_context().pages[0]

@@ -186,7 +186,7 @@ def test_an_idle_cluster_costs_about_as_much_as_one_of_the_released_program(figu
         threads = [path for process in processes for path in Path(f"/proc/{process.pid}/task").glob("*/schedstat")]
         return sum(int(path.read_text().split()[0]) for path in threads)
 
-    with Cluster(3) as ours, Cluster(3, command=released.command()) as theirs:
+    with Cluster(3) as ours, Cluster(3, command=released.LATEST.command()) as theirs:
         for cluster in (ours, theirs):
             cluster.start()[2].must_post("general", "hello")
 

@@ -80,8 +80,8 @@ def test_every_node_finds_the_same_and_forgets_the_same(tmp_path: Path) -> None:
 @pytest.mark.deep
 @pytest.mark.timeout(600)
 def test_a_released_directory_gets_its_index_and_loses_it_on_the_way_back() -> None:
-    """That program would not erase the index with its text. Two members stay on it, so the feature level stays too."""
-    with Cluster(3, *SMALL, command=released.command()) as cluster:
+    """0.1.0 would not erase the index with its text. Two members stay on it, so the feature level stays too."""
+    with Cluster(3, *SMALL, command=released.FIRST.command()) as cluster:
         node = cluster.start()[1]
         number, old = node.must_post("hall", "needle"), node.command
         fill(node, 1)
