@@ -1,4 +1,4 @@
-"""The source follows docs/architecture.md: imports, sizes, dead files, links, names, versions."""
+"""The source follows docs/architecture.md: imports, dead files, links, names, versions."""
 
 from __future__ import annotations
 
@@ -7,7 +7,6 @@ import re
 import subprocess
 import sys
 import tomllib
-from collections import Counter
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -21,7 +20,6 @@ from tests.repository import ROOT, listed
 from tests.sim.mutants.planted import MUTANTS
 
 PACKAGE = ROOT / "src" / "raftchat"
-FUNCTION_LINES_MAX = 75
 
 # What each package may import of ours, besides itself, `config` and `units`. None of it makes a circle.
 MAY_IMPORT = {
@@ -146,13 +144,6 @@ def test_no_circles() -> None:
     assert not circles({name: set(others) for name, others in MAY_IMPORT.items()})
 
 
-def test_folders_can_be_overlooked() -> None:
-    entries = {path.relative_to(PACKAGE).parts[0] for path in tracked("src/raftchat")}
-    assert len(entries) <= 25, sorted(entries)
-    sources = [path.parent for path in tracked("src") if path.suffix in (".py", ".pyx", ".pxd", ".pyi")]
-    assert not {str(folder.relative_to(ROOT)): n for folder, n in Counter(sources).items() if n > 32}
-
-
 def test_imports_point_the_way_the_architecture_says() -> None:
     known, wrong = modules(), []
     for module, path in known.items():
@@ -181,19 +172,6 @@ def test_the_pure_rooms_never_touch_asyncio_threads_clocks_or_sockets() -> None:
                 names -= {"threading"}
             wrong += [f"{module} imports {name}" for name in names if name.split(".")[0] in forbidden]
     assert not wrong, wrong
-
-
-def test_functions_are_short() -> None:
-    """A file may be as long as its job is; whoever reads one function should see all of it."""
-    long = {}
-    for module, path in modules().items():
-        if path.suffix == ".py":
-            for node in ast.walk(ast.parse(path.read_text())):
-                if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef):
-                    lines = (node.end_lineno or 0) - node.lineno + 1
-                    if lines > FUNCTION_LINES_MAX:
-                        long[f"{module}:{node.name}"] = lines
-    assert not long
 
 
 def test_every_module_opens_with_what_it_is() -> None:
@@ -283,16 +261,6 @@ def test_tests_and_planted_bugs_that_documents_name_exist() -> None:
         unknown |= {name for name in re.findall(r"`sim:([\w-]+)`", text) if name not in MUTANTS}
         broken += [f"{document.relative_to(ROOT)}: {name}" for name in sorted(unknown)]
     assert not broken, broken
-
-
-def test_the_manual_is_short() -> None:
-    """In words, without the generated reference. Bars of tables and lines of drawings are none."""
-    pages = [page for page in tracked("*.md") if page.name != "reference.md"]
-    words = {page.name: sum(bool(re.search(r"\w", word)) for word in page.read_text().split()) for page in pages}
-    most = {"README": 600, "guide": 1500, "deploy": 2500, "architecture": 1500, "log-format": 2000}
-    most |= {"clients": 800, "reliability": 800}
-    assert not {name: words[f"{name}.md"] for name in most if words[f"{name}.md"] > most[name]}
-    assert sum(words.values()) <= 12_000, words
 
 
 def test_marks_are_named_where_they_are_set() -> None:

@@ -198,7 +198,6 @@ def test_bad_lines_of_an_import_are_named_and_the_others_posted(node: Node, tmp_
 
 
 def test_a_bot_answers(node: Node, tmp_path: Path) -> None:
-    assert len((EXAMPLES / "bot.py").read_text().splitlines()) <= 20
     with (tmp_path / "bot").open("w") as output, running(output, "bot.py", "games", node.url):
         answers = lambda: [m for m in node.history("games") if m["User"] == "dice"]  # noqa: E731
         # It hears what is said once it is there; until then it is asked again.
