@@ -4,7 +4,8 @@
 
 Reads pytest-benchmark's JSON. A benchmark sets these in `extra_info`: `name` (default: the test's), `figure`, `unit`,
 `reference` (text), `ratio` (figure to reference), `floor` (the required bound, as `ratio >= 0.7` or `figure <= 2`) and
-`aim` (text or number). A benchmark without a figure is shown with its mean time.
+`aim` (text or number). A benchmark without a figure is shown with its mean time. One with several has a list of
+such objects in `figures`.
 
 With `--strict`, the exit code is 1 if a floor is missed. Without it, a miss is only reported, because timings on a busy
 machine are not conclusive.
@@ -88,12 +89,17 @@ def table(rows: list[tuple[str, ...]]) -> str:
 
 def main(path: str, *, strict: bool = False) -> int:
     result = json.loads(Path(path).read_text())
-    rows = sorted((row(benchmark) for benchmark in result["benchmarks"]), key=lambda row: row[0])
+    benchmarks = [
+        benchmark | {"extra_info": info}
+        for benchmark in result["benchmarks"]
+        for info in benchmark["extra_info"].get("figures", [benchmark["extra_info"]])
+    ]
+    rows = sorted(map(row, benchmarks), key=lambda row: row[0])
     machine = result["machine_info"]
     print(f"\nPython {machine['python_version']}, {machine['cpu'].get('brand_raw', machine['processor'])},", end=" ")
     print(f"{machine['cpu'].get('count', '?')} cores, clients included\n")
     print(table([COLUMNS, *rows]))
-    infos = [{"name": benchmark["name"], **benchmark["extra_info"]} for benchmark in result["benchmarks"]]
+    infos = [{"name": benchmark["name"], **benchmark["extra_info"]} for benchmark in benchmarks]
     return tell_missed((info["name"] for info in infos if not holds(info)), strict=strict)
 
 

@@ -76,7 +76,10 @@ FULL = {
     ),
     "drop": Full(
         "a policy removes 1 GiB under posts, and du tells so",
-        ("tests/faults/test_retention.py::test_space_of_what_a_policy_drops_comes_back_while_posts_go_on",),
+        (
+            "tests/faults/test_retention.py::test_space_of_what_a_policy_drops_comes_back_while_posts_go_on",
+            "bench/bench_pauses.py::test_posts_while_a_policy_drops_history",
+        ),
         {"RETENTION_MIB": 1_400, "RETENTION_SEGMENT_MIB": 64},
     ),
     "history": Full(
@@ -99,7 +102,7 @@ FULL = {
     ),
     "logins": Full(
         "1,000 logins each under a known and an unknown name take as long",
-        ("tests/faults/test_accounts.py::test_unknown_names_take_as_long_as_wrong_passwords",),
+        ("bench/bench_logins.py::test_unknown_names_take_as_long_as_wrong_passwords",),
         {"LOGIN_TRIES": 1_000},
     ),
     "schema": Full(

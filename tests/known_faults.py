@@ -307,7 +307,7 @@ STRANGERS = (
     ),
     Fault(
         "a thousand clients send one byte a second each",
-        ("test_a_thousand_dribbling_connections_are_closed_within_30_s_while_others_are_served_as_usual",),
+        ("test_a_thousand_dribbling_connections_are_closed_while_others_are_served",),
     ),
     Fault(
         "one address exceeds its connections or posts; one account posts too much from many addresses",
@@ -321,13 +321,13 @@ STRANGERS = (
             "test_ten_wrong_passwords_a_minute_whichever_nodes_are_asked_and_whoever_leads",
         ),
     ),
-    Fault("the duration of a login tells which names exist", ("test_unknown_names_take_as_long_as_wrong_passwords",)),
+    Fault("the duration of a login tells which names exist", ("test_unknown_names_cost_what_wrong_passwords_do",)),
     Fault("tokens are forged, expired, revoked, or of another cluster", ("test_no_worthless_token_is_accepted",)),
     Fault(
         "a token is used after its logout, with the leader killed in between",
         (
             "test_the_leader_may_die_between_any_two_steps",
-            "test_a_token_is_refused_everywhere_within_a_second_of_its_end",
+            "test_a_token_is_refused_everywhere_soon_after_its_end",
         ),
     ),
     Fault(

@@ -49,6 +49,13 @@ def test_a_missed_floor_is_an_exit_code_only_for_who_asks(tmp_path: Path) -> Non
     assert report.main(result(path, REACHED, MISSED), strict=True) == 1
 
 
+def test_a_benchmark_with_several_figures_has_a_row_for_each(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    assert report.main(result(tmp_path / "bench.json", {"figures": [REACHED, MISSED]}), strict=True) == 1
+    assert [line.split()[0] for line in capsys.readouterr().out.splitlines()[5:]] == ["append", "restart", "below"]
+
+
 @pytest.mark.parametrize(("etcd", "missed"), [(250.0, False), (251.0, True)])
 def test_beside_etcd(capsys: pytest.CaptureFixture[str], etcd: float, missed: bool) -> None:
     """The median of the rounds counts, not the best one."""

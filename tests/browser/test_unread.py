@@ -14,10 +14,13 @@ from playwright.sync_api import Page, expect
 from tests.browser.conftest import NewContext, log_in, open_main_menu, post_all, register, token_of, visit
 from tests.browser.proxy import network
 from tests.faults.cluster import Cluster, Node
+from tests.timing import on_a_slow_machine
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 
 OPS = '#rooms a[href="#/ops"]'
+AGREED_S = 1
+AGREED_AFTER_FAILURE_S = 5
 
 
 def wait_unread(page: Page, count: int) -> None:
@@ -107,10 +110,16 @@ def test_a_dead_connection_shows_after_twelve_seconds(new_context: NewContext, n
         expect(page.locator("#state")).not_to_have_attribute("data-state", "live")
 
 
-@pytest.mark.alone
-def test_two_browsers_agree_within_a_second_and_within_five_when_a_node_is_killed(
+def test_two_browsers_agree_soon_also_when_a_node_is_killed(
     new_context: NewContext, new_cluster: Callable[..., Cluster]
 ) -> None:
+    usual_s, *failed_s = read_in_two_browsers(new_context, new_cluster)
+    assert usual_s < on_a_slow_machine(AGREED_S)
+    assert max(failed_s) < on_a_slow_machine(AGREED_AFTER_FAILURE_S)
+
+
+def read_in_two_browsers(new_context: NewContext, new_cluster: Callable[..., Cluster]) -> tuple[float, ...]:
+    """The seconds until one shows what the other has read: as usual, as the leader is killed, and afterwards."""
     cluster = new_cluster(3)
     for node in cluster:
         node.command = [*node.command, "--public-urls", ",".join(each.url for each in cluster)]
@@ -136,7 +145,5 @@ def test_two_browsers_agree_within_a_second_and_within_five_when_a_node_is_kille
         return took
 
     took = agree_s(second, first), agree_s(first, second, leader.kill), agree_s(second, first)
-    print("agreed after {:.2f} s; with the leader killed {:.2f} s; afterwards {:.2f} s".format(*took))
-    assert took[0] < 1
-    assert max(took) < 5
     expect(first.locator("#to-account")).to_have_text("zoe")
+    return took

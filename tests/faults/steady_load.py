@@ -9,13 +9,10 @@ import gc
 import http.client
 import itertools
 import json
-import os
-import statistics
 import threading
 import time
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import contextmanager, nullcontext
-from pathlib import Path
+from contextlib import contextmanager
 from typing import NamedTuple
 from urllib.parse import urlsplit
 
@@ -101,64 +98,3 @@ class Steady:
             assert response.status == 503, answer
             return Sent(room, text, 0, began, took_s)
         return Sent(room, text, json.loads(answer)["ID"], began, took_s)
-
-
-def median_s(posts: Sequence[Sent]) -> float:
-    return statistics.median(post.took_s for post in posts)
-
-
-def share_s(posts: Sequence[Sent], share: float) -> float:
-    """So many of them took no longer."""
-    return sorted(post.took_s for post in posts)[int(share * (len(posts) - 1))]
-
-
-class Machine:
-    """How long the machine holds up somebody who has nothing to do with any node, but shares its disk and processors.
-
-    Flushes a page of a file of its own and sleeps, again and again.
-    """
-
-    SLEEP_S = 0.01
-    STALL_S = 0.1
-
-    def __init__(self, directory: Path | None) -> None:
-        """None: what the disk holds up is to count, and only the processors are the machine's."""
-        self._path = directory / "nobody's" if directory else None
-        self._stopping = threading.Event()
-        self._delays: list[tuple[float, float]] = []
-        """Began, held up."""
-
-    @contextmanager
-    def watched(self) -> Iterator[None]:
-        self._stopping.clear()
-        thread = threading.Thread(target=self._watch)
-        thread.start()
-        try:
-            yield
-        finally:
-            self._stopping.set()
-            thread.join()
-
-    def _watch(self) -> None:
-        with self._path.open("wb", buffering=0) if self._path else nullcontext() as file:
-            while not self._stopping.is_set():
-                if file:
-                    file.seek(0)
-                    file.write(b"\1" * 4096)
-                began = time.monotonic()
-                if file:
-                    os.fdatasync(file.fileno())
-                flushed = time.monotonic()
-                time.sleep(self.SLEEP_S)
-                self._delays += [(began, flushed - began), (flushed, time.monotonic() - flushed - self.SLEEP_S)]
-
-    def held_up_s(self, post: Sent) -> float:
-        """While that post was under way."""
-        return sum(self._between(post.began, post.began + post.took_s))
-
-    def stalled_s(self, began: float, ended: float) -> float:
-        """In the time between, leaving out what is usual on a busy machine."""
-        return sum(delay for delay in self._between(began, ended) if delay >= self.STALL_S)
-
-    def _between(self, began: float, ended: float) -> list[float]:
-        return [delay for at, delay in list(self._delays) if at < ended and at + delay > began]

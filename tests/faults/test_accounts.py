@@ -6,9 +6,7 @@ No secret appears in any file or output of the nodes.
 from __future__ import annotations
 
 import json
-import os
 import re
-import statistics
 import subprocess
 import time
 import uuid
@@ -24,8 +22,8 @@ from websockets.exceptions import ConnectionClosed
 from websockets.sync.client import connect
 
 from tests.faults.cluster import Cluster, Node, raft_chat, wait_for
-from tests.faults.steady_load import Machine
 from tests.plain import NO_TLS
+from tests.timing import Span, longest_s, on_a_slow_machine
 
 pytestmark = pytest.mark.process
 PASSWORD = "correct horse battery staple"
@@ -117,12 +115,18 @@ def test_the_leader_may_die_between_any_two_steps(three_nodes: Cluster) -> None:
         dead.wait_ready()
 
 
-def test_a_token_is_refused_everywhere_within_a_second_of_its_end(three_nodes: Cluster) -> None:
-    """Also by local reads, which ask nobody else; and its WebSockets end with 1008, however they were given it."""
+def test_a_token_is_refused_everywhere_soon_after_its_end(three_nodes: Cluster) -> None:
+    assert longest_s(revoke_tokens(three_nodes)) < on_a_slow_machine(REVOKED_WITHIN_S)
+
+
+def revoke_tokens(three_nodes: Cluster) -> list[Span]:
+    """The times from each logout until all nodes refuse the token.
+
+    Also by local reads, which ask nobody else; and its WebSockets end with 1008, however they were given it.
+    """
     clients = [httpx2.Client(base_url=node.url, timeout=15, verify=NO_TLS) for node in three_nodes]
     clients[0].post("/users", json={"User": "zoe", "Password": PASSWORD})
     took = []
-    machine = Machine(three_nodes.directory)
     for _ in range(10):
         token = clients[1].post("/login", json={"User": "zoe", "Password": PASSWORD}).json()["Token"]
         headers = {"Authorization": f"Bearer {token}"}
@@ -135,7 +139,6 @@ def test_a_token_is_refused_everywhere_within_a_second_of_its_end(three_nodes: C
             connect(urls[0], additional_headers=headers) as by_header,
             connect(urls[1], additional_headers=cookie) as by_cookie,
             connect(urls[2]) as by_frame,
-            machine.watched(),
         ):
             by_frame.send(json.dumps({"Token": token}))
             assert "Login" in json.loads(by_frame.recv(5))
@@ -149,9 +152,8 @@ def test_a_token_is_refused_everywhere_within_a_second_of_its_end(three_nodes: C
                     stream.recv(5)
                 assert closed.value.rcvd is not None
                 assert closed.value.rcvd.code == 1008
-            ended_s = time.monotonic()
-            took.append(ended_s - began_s - machine.stalled_s(began_s, ended_s))
-    assert max(took) < REVOKED_WITHIN_S, took
+            took.append((began_s, time.monotonic()))
+    return took
 
 
 def _is_refused(client: httpx2.Client, headers: dict[str, str]) -> bool:
@@ -246,25 +248,3 @@ def test_no_secret_is_in_any_file_line_metric_or_process_list(new_cluster: Calla
 
 def _process_list() -> bytes:
     return subprocess.run(["ps", "axeww", "-o", "args"], capture_output=True, check=True).stdout
-
-
-@pytest.mark.alone
-def test_unknown_names_take_as_long_as_wrong_passwords(
-    new_cluster: Callable[..., Cluster], figure: Callable[[str], None]
-) -> None:
-    """A ratio of medians within one run, taking turns. `LOGIN_TRIES` says how many; the bound is wider for few, as the
-    machine is not ours alone."""
-    tries = int(os.environ.get("LOGIN_TRIES", "150"))
-    node = new_cluster(1, "--login-attempts", "0").start()[1]
-    client = httpx2.Client(base_url=node.url, timeout=15, verify=NO_TLS)
-    client.post("/users", json={"User": "zoe", "Password": PASSWORD})
-    took: dict[str, list[float]] = {"zoe": [], "nobody": []}
-    for n in range(tries):
-        for name in ("zoe", "nobody") if n % 2 else ("nobody", "zoe"):
-            began_s = time.perf_counter()
-            assert client.post("/login", json={"User": name, "Password": "wrong password"}).status_code == 401
-            took[name].append(time.perf_counter() - began_s)
-    known_s, unknown_s = statistics.median(took["zoe"]), statistics.median(took["nobody"])
-    ratio, within = unknown_s / known_s, 0.05 if tries >= 1000 else 0.1
-    figure(f"{tries} logins each: known name {known_s * 1000:.1f} ms, unknown {unknown_s * 1000:.1f} ms: {ratio:.3f}")
-    assert 1 - within < ratio < 1 + within

@@ -21,6 +21,7 @@ from tests.faults.cluster import Cluster, Node, wait_for
 from tests.faults.history import Outcome
 from tests.faults.load import Load
 from tests.plain import NO_TLS
+from tests.timing import on_a_slow_machine
 
 pytestmark = pytest.mark.process
 ELECTION_TIMEOUT_S = Config().election_timeout_ms / 1000
@@ -44,33 +45,40 @@ def test_posts_go_on_after_the_leader_is_killed(three_nodes: Cluster) -> None:
     leader, follower = three_nodes.leader(), three_nodes.followers()[0]
     follower.must_post("failover", "before")
     leader.kill()
-    time_to_next_201(follower, time.monotonic(), "after")
+    assert time_to_next_201(follower, time.monotonic(), "after") <= on_a_slow_machine(2 * ELECTION_TIMEOUT_S)
     leader.start()
     leader.wait_ready()
     # A post of unknown outcome was repeated, so it may be there twice.
     assert list(dict.fromkeys(leader.texts("failover"))) == ["before", "after"]
 
 
-@pytest.mark.calm
-@pytest.mark.timeout(300)
-def test_a_killed_leader_is_replaced_within_two_election_timeouts(
-    three_nodes: Cluster, figure: Callable[[str], None]
-) -> None:
+def kill_leaders(cluster: Cluster) -> list[float]:
+    """The seconds from each kill to the next acknowledged post."""
     waits = []
     for n in range(KILLS):
-        leader = three_nodes.leader()
-        follower = three_nodes.followers()[n % 2]
+        leader = cluster.leader()
+        follower = cluster.followers()[n % 2]
         follower.must_post("failover", f"before {n}")
         began = time.monotonic()
         leader.kill()
         waits.append(time_to_next_201(follower, began, f"after {n}"))
         leader.start()
         leader.wait_ready()
+    texts = [message["Message"] for message in cluster[1].history("failover")]
+    assert set(texts) >= {f"{when} {n}" for n in range(KILLS) for when in ("before", "after")}
+    return waits
+
+
+@pytest.mark.deep
+@pytest.mark.timeout(100 + 15 * KILLS)
+def test_a_killed_leader_is_replaced_within_two_election_timeouts(
+    three_nodes: Cluster, figure: Callable[[str], None]
+) -> None:
+    """Most of the wait is the followers' timer, which a slow machine does not stretch."""
+    waits = kill_leaders(three_nodes)
     median = statistics.median(waits)
     figure(f"kill -9 of the leader to the next 201: median {median:.2f} s of {sorted(round(w, 2) for w in waits)}")
     assert median <= 2 * ELECTION_TIMEOUT_S
-    texts = [message["Message"] for message in three_nodes[1].history("failover")]
-    assert set(texts) >= {f"{when} {n}" for n in range(KILLS) for when in ("before", "after")}
 
 
 def test_posts_wait_through_an_election_however_long_its_timeout_is(new_cluster: Callable[..., Cluster]) -> None:

@@ -22,8 +22,8 @@ from tests.faults.checker import check
 from tests.faults.cluster import HOST, Cluster, Node, free_port, raft_chat, tell_the_same, wait_for
 from tests.faults.frames import next_frame
 from tests.faults.load import Load, until
-from tests.faults.steady_load import Machine
 from tests.plain import NO_TLS
+from tests.timing import Span, longest_s, on_a_slow_machine
 
 pytestmark = pytest.mark.process
 ELECTION_TIMEOUT_S = Config().election_timeout_ms / 1000
@@ -59,19 +59,11 @@ class Growing:
             await asyncio.sleep(0.1)
 
 
-def longest_pause_s(load: Load, machine: Machine) -> float:
-    """Of acknowledgements, without what the machine held up for everybody."""
-    ended = sorted(post.ended for post in load.history.posts if post.id)
-    return max((after - before - machine.stalled_s(before, after) for before, after in pairwise(ended)), default=0.0)
+def grow_to_five_and_shrink(cluster: Cluster) -> list[Span]:
+    """The times between acknowledgements.
 
-
-@pytest.mark.calm
-@pytest.mark.timeout(300)
-def test_from_one_node_to_five_and_back_under_posts(
-    new_cluster: Callable[..., Cluster], figure: Callable[[str], None]
-) -> None:
-    """Leaders are removed, too: each time the one that leads goes, until one node is left, which goes on alone."""
-    cluster = new_cluster(1).start()
+    Leaders are removed, too: each time the one that leads goes, until one node is left, which goes on alone.
+    """
     growing = Growing(cluster)
     first = cluster[1]
 
@@ -114,16 +106,16 @@ def test_from_one_node_to_five_and_back_under_posts(
         await load.finish()
         return load
 
-    machine = Machine(cluster.directory)
-    with machine.watched():
-        load = asyncio.run(story())
+    load = asyncio.run(story())
     assert check(load.history) == []
     members = cluster[5].get("/raft").json()
     assert [(member["ID"], member["Role"]) for member in members["Members"]] == [(5, "voter")]
-    pause_s = longest_pause_s(load, machine)
-    figure(f"1 to 5 to 1 nodes: {load.acknowledged} posts, longest pause {pause_s:.2f} s, term {members['Term']}")
-    assert pause_s <= 2 * ELECTION_TIMEOUT_S
     assert 5 <= members["Term"] <= 10, "one election for each leader that went, one for each that was made to"
+    return list(pairwise(sorted(post.ended for post in load.history.posts if post.id)))
+
+
+def test_from_one_node_to_five_and_back_under_posts(new_cluster: Callable[..., Cluster]) -> None:
+    assert longest_s(grow_to_five_and_shrink(new_cluster(1).start())) <= on_a_slow_machine(2 * ELECTION_TIMEOUT_S)
 
 
 def test_a_removed_node_stays_away_and_comes_back_with_an_empty_directory(new_cluster: Callable[..., Cluster]) -> None:

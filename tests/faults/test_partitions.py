@@ -17,18 +17,17 @@ import pytest
 from raftchat.config import Config
 from tests.faults.cluster import Node, wait_for
 from tests.faults.namespaces import AVAILABLE, NetworkCluster
-from tests.faults.steady_load import Machine
 from tests.plain import NO_TLS
+from tests.timing import Span, longest_s, on_a_slow_machine
 
 pytestmark = [
     pytest.mark.process,
-    pytest.mark.calm,
     pytest.mark.skipif(not AVAILABLE, reason="network namespaces need root and iproute2"),
 ]
 ELECTION_TIMEOUT_S = Config().election_timeout_ms / 1000
 POST_INTERVAL_S = 0.05
 BROKEN_S = 2.5
-"""How long a link stays cut: two time-outs to resume, and a little in which nothing may happen."""
+"""How long a link stays cut at least: two time-outs to resume, and a little in which nothing may happen."""
 
 
 @pytest.fixture(scope="module")
@@ -40,34 +39,33 @@ def network() -> Iterator[NetworkCluster]:
 class Watch:
     """Posts at a steady rate to some nodes; when each was acknowledged."""
 
-    def __init__(self, nodes: Sequence[Node], machine: Machine) -> None:
-        """`machine`: what it held up for everybody is nobody's pause."""
+    def __init__(self, nodes: Sequence[Node]) -> None:
         self.acknowledged: list[tuple[float, int, str]] = []
         """(when, ID, text)."""
         self._nodes = itertools.cycle(nodes)
-        self._machine = machine
         self._numbers = itertools.count()
 
-    async def during(self, change: Callable[[], None], seconds: float) -> float:
-        """The longest time without an acknowledgement while posts go on: before `change`, and `seconds` after it."""
+    async def during(self, change: Callable[[], None], seconds: float) -> list[Span]:
+        """The times without an acknowledgement after `change`. Posts go on for `seconds`, and until they succeed."""
         limits = httpx2.Limits(max_connections=None)
         async with httpx2.AsyncClient(timeout=10, limits=limits, verify=NO_TLS) as client, asyncio.TaskGroup() as tasks:
-            for moment in range(int((1 + seconds) / POST_INTERVAL_S)):
-                if moment == int(1 / POST_INTERVAL_S):
-                    changed_at = time.monotonic()
-                    await asyncio.to_thread(change)
-                tasks.create_task(self._post(client))
-                await asyncio.sleep(POST_INTERVAL_S)
-            # What hangs at the side that nobody hears is not waited for: only what came in time counts.
-            ends_at = time.monotonic()
-            await asyncio.sleep(0.5)
-        when = [at for at, _, _ in sorted(self.acknowledged) if at <= ends_at]
-        assert len(when) > 10, "hardly anything was acknowledged"
-        return max(
-            after - before - self._machine.stalled_s(before, after)
-            for before, after in itertools.pairwise([*when, ends_at])
-            if after > changed_at
-        )
+
+            async def post_until(done: Callable[[], bool]) -> None:
+                deadline = time.monotonic() + 60
+                while not done():
+                    assert time.monotonic() < deadline, "posts are not acknowledged"
+                    tasks.create_task(self._post(client))
+                    await asyncio.sleep(POST_INTERVAL_S)
+
+            await post_until(lambda: len(self.acknowledged) >= 20)
+            changed_at = time.monotonic()
+            changing = tasks.create_task(asyncio.to_thread(change))
+            await post_until(changing.done)
+            earliest_end = time.monotonic() + seconds
+            await post_until(lambda: self.acknowledged[-1][0] > earliest_end)
+            # What hangs at the side that nobody hears does not count.
+            when = [at for at, _, _ in self.acknowledged]
+        return [(before, after) for before, after in itertools.pairwise(when) if after > changed_at]
 
     async def _post(self, client: httpx2.AsyncClient) -> None:
         node, text = next(self._nodes), f"{next(self._numbers)} at {time.monotonic()}"
@@ -131,28 +129,25 @@ IDLE = frozenset({"the link between the followers"})
 """Nothing is sent there, so nothing can be seen to get lost."""
 
 
-@pytest.mark.timeout(180)
+def promised_pause_s(name: str) -> float:
+    _, costs_the_leader = CUTS[name]
+    return (2 if costs_the_leader else 1) * ELECTION_TIMEOUT_S
+
+
 @pytest.mark.parametrize("name", CUTS)
-def test_whoever_has_a_majority_goes_on_and_terms_stay(
-    network: NetworkCluster, name: str, figure: Callable[[str], None]
-) -> None:
+def test_whoever_has_a_majority_goes_on_and_terms_stay(network: NetworkCluster, name: str) -> None:
+    assert longest_s(break_once(network, name)) <= on_a_slow_machine(promised_pause_s(name))
+
+
+def break_once(network: NetworkCluster, name: str) -> list[Span]:
+    """The times between acknowledgements on the majority's side."""
     cut, costs_the_leader = CUTS[name]
-    # Time-outs are random, so it is done more than once; what is promised holds for each.
-    pauses_s = sorted(break_once(network, name, cut, costs_the_leader) for _ in range(3 if costs_the_leader else 1))
-    figure(f"{name}: the longest pause {', '.join(f'{pause_s:.2f}' for pause_s in pauses_s)} s")
-    assert pauses_s[-1] <= (2 if costs_the_leader else 1) * ELECTION_TIMEOUT_S
-
-
-def break_once(network: NetworkCluster, name: str, cut: Cut, costs_the_leader: bool) -> float:
-    """The longest pause, in seconds."""
     wait_for("all agree", lambda: settled(network), 60)
     leader, one, other = roles(network)
     before, lost = term(leader), [network.lost_packets(node) for node in network]
-    machine = Machine(network.directory)
-    watch = Watch([other] if name in ("a follower is alone", "a follower hears nothing") else [one, other], machine)
+    watch = Watch([other] if name in ("a follower is alone", "a follower hears nothing") else [one, other])
     try:
-        with machine.watched():
-            pause_s = asyncio.run(watch.during(lambda: cut(network, leader, one, other), BROKEN_S))
+        pauses = asyncio.run(watch.during(lambda: cut(network, leader, one, other), BROKEN_S))
         if name not in IDLE:
             assert any(now > then for now, then in zip(map(network.lost_packets, network), lost, strict=True))
     finally:
@@ -165,4 +160,4 @@ def break_once(network: NetworkCluster, name: str, cut: Cut, costs_the_leader: b
     stories = [[(m["ID"], m["Message"]) for m in node.history("partition")] for node in network]
     assert stories[0] == stories[1] == stories[2]
     assert {(id, text) for _, id, text in watch.acknowledged} <= set(stories[0])
-    return pause_s
+    return pauses

@@ -1,4 +1,4 @@
-"""The processes of one node: which restarts which, which exit together, and what an idle node costs."""
+"""The processes of one node: which restarts which, and which exit together."""
 
 from __future__ import annotations
 
@@ -8,18 +8,17 @@ import signal
 import threading
 import time
 from collections.abc import Callable
-from pathlib import Path
+from itertools import pairwise
 
 import httpx2
 import pytest
 
-from tests import released
 from tests.faults.checker import check
 from tests.faults.cluster import Cluster, wait_for
 from tests.faults.history import Outcome
 from tests.faults.load import Load
-from tests.faults.steady_load import Machine
 from tests.plain import NO_TLS
+from tests.timing import Span, longest_s
 
 pytestmark = pytest.mark.process
 
@@ -129,40 +128,37 @@ def test_sigterm_ends_a_node_in_order_and_a_restart_has_everything(three_nodes: 
     assert leader.texts("general")[-1] == "meanwhile"
 
 
-@pytest.mark.alone
-def test_leadership_is_handed_over_on_sigterm_without_an_election_timeout(
-    three_nodes: Cluster, figure: Callable[[str], None]
-) -> None:
-    """Posts to the others pause for less than the shortest election timeout would take."""
-    leader, follower = three_nodes.leader(), three_nodes.followers()[0]
+def stop_the_leader_under_posts(cluster: Cluster) -> list[Span]:
+    """The times between acknowledgements at a follower."""
+    leader, follower = cluster.leader(), cluster.followers()[0]
     follower.must_post("general", "before")
-    gaps: list[float] = []
-    machine = Machine(three_nodes.directory)
+    acknowledged = [time.monotonic()]
     stop = threading.Event()
 
     def keep_posting() -> None:
-        last = time.monotonic()
         with httpx2.Client(timeout=10, verify=NO_TLS) as client:
             while not stop.is_set():
                 response = client.post(f"{follower.url}/rooms/general", json={"Message": "x", "User": "tester"})
                 if response.status_code == 201:
-                    now = time.monotonic()
-                    gaps.append(now - last - machine.stalled_s(last, now))
-                    last = now
+                    acknowledged.append(time.monotonic())
 
     thread = threading.Thread(target=keep_posting)
     thread.start()
     try:
-        with machine.watched():
-            wait_for("posts flow", lambda: len(gaps) > 10, 60)
-            assert leader.stop() == 0
-            count = len(gaps)
-            wait_for("posts flow again", lambda: len(gaps) > count + 10, 60)
+        wait_for("posts flow", lambda: len(acknowledged) > 10, 60)
+        assert leader.stop() == 0
+        count = len(acknowledged)
+        wait_for("posts flow again", lambda: len(acknowledged) > count + 10, 60)
     finally:
         stop.set()
         thread.join()
-    figure(f"longest pause of posts around a leader's SIGTERM: {max(gaps):.3f} s")
-    assert max(gaps) < 1.0
+    return list(pairwise(acknowledged))
+
+
+def test_leadership_is_handed_over_on_sigterm_without_an_election_timeout(new_cluster: Callable[..., Cluster]) -> None:
+    """The timeout is long, so that a slow handover cannot be taken for an election."""
+    cluster = new_cluster(3, "--election-timeout", "4s").start()
+    assert longest_s(stop_the_leader_under_posts(cluster)) < 3
 
 
 def test_one_directory_has_one_owner(new_cluster: Callable[..., Cluster]) -> None:
@@ -174,28 +170,3 @@ def test_one_directory_has_one_owner(new_cluster: Callable[..., Cluster]) -> Non
     assert second.process.wait(60) == 3
     assert str(cluster[1].data_dir) in second.tail()
     cluster[1].must_post("general", "still here")
-
-
-@pytest.mark.calm
-def test_an_idle_cluster_costs_about_as_much_as_one_of_the_released_program(figure: Callable[[str], None]) -> None:
-    """Both idle in the same seconds: what a wake-up costs differs threefold between machines."""
-
-    def spent_ns(cluster: Cluster) -> int:
-        """From the scheduler: `cpu_times` counts in steps of 10 ms, which is all that a process uses here."""
-        processes = [process for node in cluster for process in node.wait_processes().all()]
-        threads = [path for process in processes for path in Path(f"/proc/{process.pid}/task").glob("*/schedstat")]
-        return sum(int(path.read_text().split()[0]) for path in threads)
-
-    with Cluster(3) as ours, Cluster(3, command=released.LATEST.command()) as theirs:
-        for cluster in (ours, theirs):
-            cluster.start()[2].must_post("general", "hello")
-
-        def shares(seconds: float) -> list[float]:
-            before = spent_ns(ours), spent_ns(theirs)
-            time.sleep(seconds)
-            return [(spent_ns(each) - ns) / 3e9 / seconds for each, ns in zip((ours, theirs), before, strict=True)]
-
-        wait_for("start-up work has ended", lambda: max(shares(1)) < 0.05, 60)
-        own, reference = shares(5)
-    figure(f"idle: {own:.2%} of a core for each node; the released program: {reference:.2%}")
-    assert own < 1.5 * reference

@@ -10,6 +10,7 @@ from typing import Any
 import pytest
 
 from tests.faults.cluster import Cluster, Node, wait_for
+from tests.timing import on_a_slow_machine
 
 pytestmark = pytest.mark.process
 
@@ -93,7 +94,7 @@ def test_a_node_opens_at_once_and_falls_back_when_its_newest_snapshot_is_rotten(
         began_s = time.monotonic()
         node.start()
         node.wait_ready()
-        assert time.monotonic() - began_s < 10
+        assert time.monotonic() - began_s < on_a_slow_machine(10)
         assert held(node) == before
         assert newest.name in node.output.read_text()
 

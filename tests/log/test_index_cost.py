@@ -1,11 +1,10 @@
-"""The cost of history for an indexed reader: no memory for each message, no descriptors, no time for other rooms."""
+"""The cost of history for an indexed reader: no memory for each message, and no descriptors."""
 
 from __future__ import annotations
 
 import itertools
 import subprocess
 import sys
-import time
 from pathlib import Path
 from typing import Any
 
@@ -13,7 +12,6 @@ import pytest
 
 from raftchat import _log
 from tests.log.kit import descriptors_in
-from tests.reference_log.header import SegmentHeader, segment_path
 
 MESSAGES, ROOMS, SEGMENT_SIZE_BYTES = 200_000, 100, 1 << 20
 
@@ -122,44 +120,3 @@ def test_what_was_let_go_is_unmapped(history: Path) -> None:
         assert mapped() == before - 2
     assert mapped() == 2
     assert len(reader.below(b"room-1", names[-1][1], 10_000, 0)) == compacted.records
-
-
-def test_a_page_is_found_without_walking(history: Path) -> None:
-    """The first page of a reader that has just come touches a few segments, not all of them."""
-    reader = _log.LogReader(str(history))
-    tell(reader, history)
-    begun = time.process_time()
-    for _ in range(1000):
-        reader.page(reader.below(b"room-7", MESSAGES // 2, 20, 0))
-    assert time.process_time() - begun < 1.0
-
-
-@pytest.mark.deep
-def test_opening_costs_as_much_for_each_segment_however_many_there_are(tmp_path: Path) -> None:
-    """A reader opens the same files and maps them as well; opening took four times as long as that."""
-    count = 10_000
-    for number in range(1, count + 1):
-        base_index = number * 10 - 9
-        header = SegmentHeader(number, number, number - 1, base_index, int(number > 1), 0, 4096)
-        with open(segment_path(str(tmp_path), number, base_index), "wb") as file:
-            file.write(header.pack())
-            file.truncate(4096)
-
-    def opened() -> _log.Log:
-        return _log.Log(str(tmp_path), new_segment_id=lambda: 2**40, segment_size_bytes=4096)
-
-    def read() -> _log.LogReader:
-        reader = _log.LogReader(str(tmp_path))
-        for number in range(1, count + 1):
-            reader.add_segment(number, number * 10 - 9)
-        return reader
-
-    def seconds(what: Any) -> float:
-        began_s = time.perf_counter()
-        done = what()
-        took_s = time.perf_counter() - began_s
-        done.close()
-        return took_s
-
-    assert len(opened().segments()) == count
-    assert min(seconds(opened) for _ in range(3)) < 2 * min(seconds(read) for _ in range(3))

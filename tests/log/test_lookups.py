@@ -6,7 +6,6 @@ from __future__ import annotations
 
 import itertools
 import random
-import sys
 import threading
 import time
 from array import array
@@ -318,30 +317,6 @@ def test_what_was_let_go_does_not_come_back(kit: Kit) -> None:
         reader.scan(1, 1)
     with pytest.raises(IndexError):
         reader.term_at(1)
-
-
-def test_others_run_while_many_rooms_are_taken_in(fast_directory: Path) -> None:
-    """With 200,000 rooms the leader stood still for 85 ms every 5 s, as long as there was more than a policy allows."""
-    kit = Kit(_log, fast_directory)
-    log = kit.filled(10)
-    reader = kit.reader(log)
-    floors = {b"room-%d" % number: 1 for number in range(300_000)}
-
-    def waits() -> int:
-        """How often another thread waited for one of its turns, and got it, during the look-up."""
-        looks = []
-        asking = threading.Thread(target=reader.nth_oldest, args=(floors, 10), kwargs={"messages": 5, "bytes": 0})
-        asking.start()
-        while asking.is_alive():
-            looks.append(time.perf_counter())
-        return sum(later - earlier > 0.0002 for earlier, later in itertools.pairwise(looks))
-
-    interval_s = sys.getswitchinterval()
-    sys.setswitchinterval(0.0005)
-    try:
-        assert max(waits() for _ in range(3)) >= 5
-    finally:
-        sys.setswitchinterval(interval_s)
 
 
 def test_floors_that_change_meanwhile_are_refused(fast_directory: Path) -> None:

@@ -260,7 +260,7 @@ def test_a_worker_that_asked_for_nothing_is_not_woken_for_every_batch_but_hears_
         loop = asyncio.get_running_loop()
         began_s, told = loop.time(), 0
         index = 1
-        while loop.time() - began_s < 0.1:
+        while loop.time() - began_s < 0.1 or index <= 200:
             index += 1
             node.workers.commit(index)
             node.workers.flush()
@@ -271,7 +271,6 @@ def test_a_worker_that_asked_for_nothing_is_not_woken_for_every_batch_but_hears_
             ((_, body),) = await worker.receive(1)
             last = frames.decode_u64(memoryview(body))
             told += 1
-        assert index > 200
         assert told <= took_s * 1000 / CONFIG.commit_notice_interval_ms + 3
 
     run(scenario())

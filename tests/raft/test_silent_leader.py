@@ -65,6 +65,27 @@ def test_a_leader_that_hears_nothing_is_replaced_within_two_timeouts(size: int) 
     assert slowest_ms > 1.4 * T, "there were long time-outs among them"
 
 
+@pytest.mark.parametrize("size", [3, 5])
+@pytest.mark.parametrize("fault", ["killed", "alone", "unheard"])
+def test_a_silent_leader_is_replaced_and_a_post_committed_within_two_timeouts(size: int, fault: str) -> None:
+    for seed in range(60):
+        voters = members(range(1, size + 1))
+        cluster = Cluster(*(Node(i, voters, random=Random(1000 * seed + i)) for i in voters.voters))
+        cluster.elect(1)
+        cluster.beat(1)
+        others = range(2, size + 1)
+        if fault == "killed":
+            cluster.crash(1)
+        elif fault == "alone":
+            cluster.isolate(1)
+        ms_until_led(cluster, others, 1.7 * T, mute_after_ms=0)
+        [leader] = leaders(cluster, others)
+        cluster.post(leader, "after")
+        cluster.settle()
+        assert cluster[leader].raft.commit_index == cluster[leader].log.last_index
+        assert cluster[leader].raft.term == 2
+
+
 @pytest.mark.parametrize("seed", range(200))
 def test_two_that_ask_at_almost_the_same_moment_do_not_split_the_vote(seed: int) -> None:
     """3.4: the third of three is not there, so each needs the other. In whatever order their messages travel, one of

@@ -17,10 +17,9 @@ import psutil
 import pytest
 
 from tests.faults.cluster import wait_for
-from tests.faults.namespaces import AVAILABLE, own_loopback
+from tests.faults.namespaces import own_loopback
 
-# Alone where the ports that they name are those of everybody.
-pytestmark = [pytest.mark.process, *([] if AVAILABLE else [pytest.mark.alone])]
+pytestmark = pytest.mark.process
 README = Path(__file__).resolve().parents[2] / "README.md"
 
 ONE = "raft-chat --id 1 --cluster http://127.0.0.1:12379 --port 12380"

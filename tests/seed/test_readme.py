@@ -14,10 +14,10 @@ import subprocess
 
 import pytest
 
-from tests.seed.test_quick_start import AVAILABLE, ONE, POST_HELLO, README, Terminal, terminal
+from tests.seed.test_quick_start import ONE, POST_HELLO, README, Terminal, terminal
 
 __all__ = ["terminal"]
-pytestmark = [pytest.mark.process, *([] if AVAILABLE else [pytest.mark.alone])]
+pytestmark = pytest.mark.process
 DEPLOY = README.parent / "docs" / "deploy.md"
 PASSWORD = b"battery staple\n"
 

@@ -5,10 +5,10 @@ from __future__ import annotations
 import pytest
 
 from tests.faults.cluster import wait_for
-from tests.seed.test_quick_start import AVAILABLE, POST_HELLO, README, THREE, Terminal, posts, terminal
+from tests.seed.test_quick_start import POST_HELLO, README, THREE, Terminal, posts, terminal
 
 __all__ = ["terminal"]
-pytestmark = [pytest.mark.process, *([] if AVAILABLE else [pytest.mark.alone])]
+pytestmark = pytest.mark.process
 
 ADD = "curl -L http://127.0.0.1:12380/raft/4 -d http://127.0.0.1:42379"
 JOIN = (

@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-import statistics
-import time
 from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
+import argon2
 import httpx2
 import orjson
 import pytest
@@ -297,19 +296,23 @@ def test_what_is_in_the_log_is_of_no_use_to_a_thief(worker: Worker) -> None:
     assert b"$argon2id$v=19$m=64,t=1,p=1$" in entries[1].value
 
 
-@pytest.mark.deep
-def test_unknown_names_cost_what_wrong_passwords_do(tmp_path: Path) -> None:
-    """Medians of a run in which they take turns."""
+def test_unknown_names_cost_what_wrong_passwords_do(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Each takes one Argon2 check with the same parameters. `bench/bench_logins.py` compares the times."""
+    checked: list[argon2.Parameters] = []
+    verify = argon2.PasswordHasher.verify
+
+    def recording(hasher: argon2.PasswordHasher, password_hash: str, password: str) -> bool:
+        checked.append(argon2.extract_parameters(password_hash))
+        return verify(hasher, password_hash, password)
+
     with running(tmp_path, config=Config(password_memory_kib=2048, password_passes=2)) as worker:
         member(worker, "alice")
-        took: dict[str, list[float]] = {"alice": [], "nobody": []}
-        for n in range(200):
-            for name in ("alice", "nobody") if n % 2 else ("nobody", "alice"):
-                began = time.perf_counter()
-                worker.client.post("/login", json={"User": name, "Password": "wrong password"})
-                took[name].append(time.perf_counter() - began)
-        ratio = statistics.median(took["alice"]) / statistics.median(took["nobody"])
-        assert 0.8 < ratio < 1.25, ratio
+        monkeypatch.setattr(argon2.PasswordHasher, "verify", recording)
+        for name in ("alice", "nobody"):
+            assert worker.client.post("/login", json={"User": name, "Password": "wrong password"}).status_code == 401
+    known, unknown = checked
+    assert known == unknown
+    assert (known.memory_cost, known.time_cost) == (2048, 2)
 
 
 def test_more_passwords_than_a_node_may_check_are_put_off(tmp_path: Path) -> None:

@@ -1,26 +1,27 @@
-"""How much work the page does to paint a room, and to take in a flood of messages."""
+"""Measures the web client: its work to paint a room and to take in a flood, and how soon two browsers agree."""
 
 from __future__ import annotations
 
 import json
-import time
 from collections.abc import Callable
 from statistics import median
 from typing import Any
 
-import pytest
 from playwright.sync_api import Page, expect
+from pytest_benchmark.fixture import BenchmarkFixture
 
-from tests.browser.conftest import NewContext, post_all, visit
-from tests.faults.cluster import Node
+from bench.scenario import add_figure, run_once
+from tests.browser.conftest import NewContext, launch, new_context, node, page, playwright, post_all, visit
+from tests.browser.test_flood import FLOOD, flood, scroll_up
+from tests.browser.test_unread import AGREED_AFTER_FAILURE_S, AGREED_S, read_in_two_browsers
+from tests.faults.cluster import Cluster, Node
 
-pytestmark = [pytest.mark.browser, pytest.mark.process, pytest.mark.alone]
+__all__ = ["launch", "new_context", "node", "page", "playwright"]
 
 ROOMS = 12
 MESSAGES = 60  # a page of the web client's
 AIM_MS = 100
 TASK_MAX_MS = 50
-FLOOD = 200  # messages, 50 a second: enough to fill the window of 400
 MEASURE_MS = 33  # what the measure below takes a processor of 2 GHz, for which the aim is meant
 
 # Opens a room and waits for the frame after the one in which its last message is there. `ms`: since its page had
@@ -107,7 +108,7 @@ class Trace:
         return float(self._first(f"measured {room}")["tts"] - self._first(f"measure {room}")["tts"]) / 1000
 
 
-def test_a_room_is_painted_soon_after_its_page_arrived(page: Page, node: Node, figure: Callable[[str], None]) -> None:
+def test_a_room_is_painted_soon_after_its_page_arrived(benchmark: BenchmarkFixture, page: Page, node: Node) -> None:
     """How much the page works for it is told by the clock of its thread, which stands still while others run, and by a
     measure, as processors that are shared are slower at times; that it does not wait besides, by what the same elements
     take to be painted."""
@@ -123,51 +124,35 @@ def test_a_room_is_painted_soon_after_its_page_arrived(page: Page, node: Node, f
     browser = page.context.browser
     assert browser is not None
     browser.start_tracing(page=page, categories=["-*", "devtools.timeline", "blink.user_timing"])
-    found: list[dict[str, Any]] = [page.evaluate(OPEN, {"room": room, "last": last[room]}) for room in rooms]
+    found = run_once(benchmark, lambda: [page.evaluate(OPEN, {"room": room, "last": last[room]}) for room in rooms])
     trace = Trace(browser.stop_tracing())
     assert all(each["rows"] >= MESSAGES for each in found)
     # Each room beside its own measure, as the machine is not the same a second later: the least of either varies more.
     work_ms = median(trace.painting_ms(room) / trace.measure_ms(room) for room in rooms) * MEASURE_MS
     ms, plain_ms = (median(each[name] for each in found) for name in ("ms", "plain_ms"))
-    figure(
-        f"a page is painted with {work_ms:.0f} ms of work at 2 GHz (aim < {AIM_MS}); "
-        f"here {ms:.0f} ms after it arrived, its elements alone in {plain_ms:.0f} ms"
-    )
-    assert work_ms < AIM_MS
-    assert ms < 3 * plain_ms
+    add_figure(benchmark, "page: work to paint a room", work_ms, "ms at 2 GHz", floor=f"figure <= {AIM_MS}")
+    reference = "its elements alone"
+    add_figure(benchmark, "page: room painted", ms, "ms", reference=reference, ratio=ms / plain_ms, floor="ratio <= 3")
 
 
-def test_fifty_messages_a_second_neither_block_nor_move_a_reader_who_scrolled_up(
-    new_context: NewContext, node: Node, figure: Callable[[str], None]
+def test_fifty_messages_a_second_do_not_block_the_page(
+    benchmark: BenchmarkFixture, new_context: NewContext, node: Node
 ) -> None:
-    text = "some **rich** text with `code` and https://example.org/ in it"
-    post_all(node, [("general", f"user {n % 5}", f"{n} {text}") for n in range(260)])
-    page = visit(new_context().pages[0], node)
-    for count in (60, 160, 260):
-        expect(page.locator(".message")).to_have_count(count)
-        page.locator("#scroll").evaluate("element => element.scrollTop = 300")
-    watched = page.locator(".message").nth(10)
-    before = watched.bounding_box()
+    page = scroll_up(new_context().pages[0], node)
     browser = page.context.browser
     assert browser is not None
     browser.start_tracing(page=page, categories=["-*", "devtools.timeline", "blink.user_timing", "v8.execute"])
     page.evaluate("performance.mark('shown general')")
-    began = time.monotonic()
-    for n in range(FLOOD):
-        time.sleep(max(0, began + n / 50 - time.monotonic()))
-        node.must_post("general", f"{n} {text}")
-    rate = FLOOD / (time.monotonic() - began)
-    # Playwright's locators are script too, and would be counted.
-    page.evaluate(
-        """async (count) => {
-          while (parseInt(document.getElementById("newest").textContent) !== count) {
-            await new Promise(requestAnimationFrame);
-          }
-        }""",
-        FLOOD,
-    )
+    run_once(benchmark, flood, page, node)
     calls = Trace(browser.stop_tracing()).script_ms()
-    figure(f"{rate:.0f} messages a second while scrolled up: the longest script takes {max(calls):.0f} ms")
     assert len(calls) >= FLOOD
-    assert max(calls) <= TASK_MAX_MS
-    assert watched.bounding_box() == before
+    add_figure(benchmark, "page: longest script in a flood", max(calls), "ms", floor=f"figure <= {TASK_MAX_MS}")
+
+
+def test_two_browsers_agree_on_what_is_read(
+    benchmark: BenchmarkFixture, new_context: NewContext, new_cluster: Callable[..., Cluster]
+) -> None:
+    usual_s, *failed_s = run_once(benchmark, read_in_two_browsers, new_context, new_cluster)
+    name = "page: a read mark in another browser"
+    add_figure(benchmark, name, usual_s, "s", floor=f"figure <= {AGREED_S}")
+    add_figure(benchmark, f"{name}, leader killed", max(failed_s), "s", floor=f"figure <= {AGREED_AFTER_FAILURE_S}")

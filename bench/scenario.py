@@ -1,0 +1,20 @@
+"""For benchmarks that run one scenario and take their own times. Stores the figures where `bench.report` reads them."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Any, TypeVar
+
+from pytest_benchmark.fixture import BenchmarkFixture
+
+T = TypeVar("T")
+
+
+def run_once(benchmark: BenchmarkFixture, scenario: Callable[..., T], *arguments: Any) -> T:
+    result: T = benchmark.pedantic(scenario, arguments, rounds=1, iterations=1)
+    return result
+
+
+def add_figure(benchmark: BenchmarkFixture, name: str, figure: float, unit: str, **columns: Any) -> None:
+    """One row of the report. `columns` are its others: `reference`, `ratio`, `floor`, `aim`."""
+    benchmark.extra_info.setdefault("figures", []).append({"name": name, "figure": figure, "unit": unit, **columns})
