@@ -9,6 +9,7 @@ export no_proxy := 127.0.0.1,localhost,::1,$(or $(no_proxy),$(NO_PROXY))
 VENV := .venv
 BIN := $(VENV)/bin
 SOURCES := pyproject.toml setup.py $(shell find src -name "*.pyx" -o -name "*.pxd")
+TOOLS := $(VENV)/.installed-test node_modules/.installed
 WORKERS ?= 2
 # For the lanes whose tests wait about as much as they compute.
 MORE_WORKERS = $(shell expr $(WORKERS) \* 3 / 2)
@@ -38,7 +39,7 @@ help:
 	@echo "make soak         real nodes, one fault after the other, with a report and a plot (MINUTES=60)"
 	@echo "make bench        benchmarks, as one table;   make bench-peers: beside etcd and NATS JetStream"
 	@echo "make bench-released   this program beside the released one, in alternation;   make trace: a batch of posts and removals, step by step"
-	@echo "make lint types   ruff; mypy"
+	@echo "make lint types   ruff and ESLint; mypy and tsc"
 	@echo "make reference    docs/reference.md, from the descriptions in the code"
 	@echo "make clean        remove what was built (no node's data)"
 
@@ -67,25 +68,32 @@ $(VENV)/.installed-%: $(VENV)/.installed
 	$(BIN)/pip install -q --disable-pip-version-check --no-compile -r $(VENV)/$*.txt
 	@touch $@
 
+node_modules/.installed: package.json package-lock.json | prerequisites
+	@command -v npm >/dev/null || { echo "The checks of the web client need Node.js 18.18 or later, with npm." >&2; exit 1; }
+	npm ci --ignore-scripts --no-audit --no-fund --loglevel=error
+	@touch $@
+
 install: $(VENV)/.installed
 
 run: $(VENV)/.installed
 	@echo "starting on http://127.0.0.1:12380 (Ctrl-C ends it)"
 	@exec $(BIN)/raft-chat --id 1 --cluster http://127.0.0.1:12379 --port 12380
 
-lint: $(VENV)/.installed-test
+lint: $(TOOLS)
 	$(BIN)/ruff check
 	$(BIN)/ruff format --check
+	node_modules/.bin/eslint
 
-types: $(VENV)/.installed-test
+types: $(TOOLS)
 	$(BIN)/mypy
+	$(BIN)/python scripts/js_types.py
 
 # The quick tests leave half a core idle. MEANWHILE names a target to make with it.
 UNIT_STEP = $(if $(MEANWHILE),"-k -j2 -O unit $(MEANWHILE)",unit)
 
 # What anybody runs before a commit. All steps run, whatever becomes of one, and each can fail the target.
 test: $(VENV)/.created
-	@$(MAKE) --no-print-directory -j2 $(VENV)/.installed-test prerequisites
+	@$(MAKE) --no-print-directory -j2 $(TOOLS)
 	@$(call steps,"-k -j3 -O lint types sim SEEDS=$(QUICK_SEEDS) PLAIN=1" $(UNIT_STEP) smoke)
 
 # The rest, some of which finds what nothing else does: nothing lands without it. Lanes of tests come one after the
@@ -103,7 +111,7 @@ endef
 prerequisites:
 	@sh scripts/prerequisites test
 
-unit: $(VENV)/.installed-test
+unit: $(TOOLS)
 	$(PYTEST) -n $(MORE_WORKERS) --dist worksteal -m "not process and not packaging and not deep" $(NO_SCHEMA)
 
 smoke: $(VENV)/.installed-test
@@ -118,7 +126,7 @@ beside: $(VENV)/.installed-test
 	$(PYTEST) -n $(MORE_WORKERS) --dist worksteal -m "process and not browser and not alone and not calm and not smoke"
 
 # Not beside tests that make networks: Chromium aborts its requests whenever the machine gains or loses an address.
-browser: $(VENV)/.installed-test
+browser: $(TOOLS)
 	$(PYTEST) -n $(WORKERS) --dist worksteal -m "browser and not alone and not smoke"
 
 calm: $(VENV)/.installed-test
@@ -181,6 +189,6 @@ reference: $(VENV)/.installed
 	$(BIN)/python scripts/reference.py
 
 clean:
-	rm -rf $(VENV) build dist test-output .pytest_cache .mypy_cache .ruff_cache .hypothesis .benchmarks
+	rm -rf $(VENV) node_modules build dist test-output .pytest_cache .mypy_cache .ruff_cache .hypothesis .benchmarks
 	rm -rf src/*.egg-info src/raftchat/_log.c src/raftchat/*.so src/raftchat/*/*.so
 	find src tests bench -name __pycache__ -type d -prune -exec rm -rf {} +

@@ -8,8 +8,8 @@ from pathlib import Path
 import pytest
 from playwright.sync_api import Page
 
-SOURCE = Path(__file__).parents[2] / "build" / "npm" / "node_modules" / "axe-core" / "axe.min.js"
-MISSING = "axe-core is not there: scripts/prerequisites test fetches it"
+SOURCE = Path(__file__).parents[2] / "node_modules" / "axe-core" / "axe.min.js"
+MISSING = "axe-core is not there: `npm ci` fetches it"
 RUN = "async (options) => (await axe.run(options)).violations"
 
 
