@@ -8,40 +8,54 @@ export no_proxy := 127.0.0.1,localhost,::1,$(or $(no_proxy),$(NO_PROXY))
 
 VENV := .venv
 BIN := $(VENV)/bin
-SOURCES := pyproject.toml setup.py $(shell find src -name "*.pyx" -o -name "*.pxd")
+SOURCES := pyproject.toml constraints.txt setup.py $(shell find src -name "*.pyx" -o -name "*.pxd")
 TOOLS := $(VENV)/.installed-test node_modules/.installed
 WORKERS ?= 2
 # For the lanes whose tests wait about as much as they compute.
 MORE_WORKERS = $(shell expr $(WORKERS) \* 3 / 2)
+SEEDS_QUICK := 100
+SEEDS_CI := 300
+SEEDS_DEEP := 2000
 # Many seeds are run with the code under test compiled: that takes some minutes once, and half as long for each seed.
 SIM := build/sim
-QUICK_SEEDS := 100
-DEEP_SEEDS := 2000
+# With pinned versions, a new release of a package cannot change a test's result.
+PIP_INSTALL := $(BIN)/pip install -q --disable-pip-version-check -c constraints.txt
+LANES := MAKE="$(MAKE)" sh scripts/lanes
 PYTEST := $(BIN)/python -m pytest -q -ra --durations=10
 # Its requests are made while it is collected, for seconds: only by the lane that sends them.
 NO_SCHEMA := --ignore=tests/faults/test_schema.py
 
 .DEFAULT_GOAL := help
-.PHONY: wheels wheels-test help install run test test-deep prerequisites lint types unit smoke deep package-test process beside browser calm alone full bench bench-peers sim mutants soak clean bench-released trace reference
+.PHONY: help install run test test-ci test-deep prerequisites lint types unit smoke process nodes browser released
+.PHONY: wheel-test deep deep-nodes deep-browser fresh package-test wheels wheels-test full sim mutants soak
+.PHONY: bench bench-released bench-peers trace reference pins clean
 
 help:
-	@echo "make install      virtual environment in $(VENV) with raft-chat built into it"
-	@echo "make run          one node with its web client on http://127.0.0.1:12380, data in ./raft-chat-1"
-	@echo "make test         lint, types, quick tests, and a dozen with real nodes"
-	@echo "make test-deep    all other tests: 30 to 45 minutes on two cores"
-	@echo "make unit         quick tests without real nodes;   make process: those with real nodes and a browser"
-	@echo "make package-test each way to install it, and a worker's tests on the oldest and newest versions of what it needs"
-	@echo "make wheels       dist/: wheels for x86-64 and aarch64, glibc 2.28 (PYTHONS=\"python3.11 python3.13\")"
-	@echo "make wheels-test  those wheels in empty systems and under qemu, and docs/deploy.md on four servers (as root)"
-	@echo "make full         what the tests do at a reduced size, at its full size: takes hours (FULL=\"walk logins\": only these)"
-	@echo "make sim          the simulator on fresh seeds for a minute (SEEDS=…, SIM_ARGS=…)"
-	@echo "make mutants      planted bugs: how many of the simulator's seeds find each"
-	@echo "make soak         real nodes, one fault after the other, with a report and a plot (MINUTES=60)"
-	@echo "make bench        benchmarks, as one table;   make bench-peers: beside etcd and NATS JetStream"
-	@echo "make bench-released   this program beside the released one, in alternation;   make trace: a batch of posts and removals, step by step"
-	@echo "make lint types   ruff and ESLint; mypy and tsc"
-	@echo "make reference    docs/reference.md, from the descriptions in the code"
-	@echo "make clean        remove what was built (no node's data)"
+	@echo "make install         builds raft-chat into the virtual environment $(VENV)"
+	@echo "make run             one node on http://127.0.0.1:12380, data in ./raft-chat-1"
+	@echo
+	@echo "make test            lint, types, quick tests, and a dozen with real nodes"
+	@echo "make test-ci         that, and real nodes, a browser, an upgrade and a wheel"
+	@echo "make test-deep       all other tests; run it after a change to the engine"
+	@echo "make lint types      ruff and ESLint; mypy and tsc"
+	@echo "make unit            the quick tests without real nodes"
+	@echo "make process         the ordinary tests with real nodes and a browser"
+	@echo "make sim             fresh simulator seeds for a minute (SEEDS=…, SIM_ARGS=…)"
+	@echo "make mutants         planted bugs: how many seeds it takes to find each"
+	@echo "make package-test    other ways to install; oldest and newest dependencies"
+	@echo "make soak            real nodes under faults, with a report (MINUTES=60)"
+	@echo "make full            tests at full size, for hours (FULL=\"walk logins\")"
+	@echo
+	@echo "make bench           benchmarks and bounds on speed, as one table"
+	@echo "make bench-peers     this version beside etcd and NATS JetStream"
+	@echo "make bench-released  this version beside the last release"
+	@echo "make trace           a batch of posts and removals, step by step"
+	@echo
+	@echo "make wheels          dist/: x86-64 and aarch64 (PYTHONS=\"python3.11 …\")"
+	@echo "make wheels-test     those wheels and docs/deploy.md in empty systems (as root)"
+	@echo "make reference       docs/reference.md, from the descriptions in the code"
+	@echo "make pins            constraints.txt, with the newest allowed versions"
+	@echo "make clean           removes what was built, and no node's data"
 
 # Its paths are written into it: a clone that was moved, or copied with it, gets a new one.
 CREATED_IN := $(file < $(VENV)/.created)
@@ -57,16 +71,27 @@ $(VENV)/.created:
 		echo "Where there are no symbolic links, name another place: make VENV=/path/to/environment …" >&2; exit 1; }
 	@pwd -P >$@
 
+# Prints the requirements that a Python expression picks from pyproject.toml, which it calls `file`.
+requirements = $(BIN)/python -c 'import tomllib; file = tomllib.load(open("pyproject.toml", "rb")); print(*$(1), sep="\n")'
+
+# Without isolation, because pip applies no constraints to the tools of an isolated build.
 $(VENV)/.installed: $(VENV)/.created $(SOURCES)
-	$(BIN)/pip install -q --disable-pip-version-check -e .
+	@$(call requirements,file["build-system"]["requires"]) >$(VENV)/build.txt
+	$(PIP_INSTALL) -r $(VENV)/build.txt
+	$(PIP_INSTALL) --no-build-isolation -e .
 	@touch $@
 
 # An optional dependency of pyproject.toml: with `-e .[test]`, all would be compiled once more.
 $(VENV)/.installed-%: $(VENV)/.installed
-	@$(BIN)/python -c 'import tomllib; project = tomllib.load(open("pyproject.toml", "rb"))["project"]; \
-		print(*project["dependencies"], *project["optional-dependencies"]["$*"], sep="\n")' >$(VENV)/$*.txt
-	$(BIN)/pip install -q --disable-pip-version-check --no-compile -r $(VENV)/$*.txt
+	@$(call requirements,file["project"]["dependencies"] + file["project"]["optional-dependencies"]["$*"]) >$(VENV)/$*.txt
+	$(PIP_INSTALL) --no-compile -r $(VENV)/$*.txt
 	@touch $@
+
+pins: $(VENV)/.installed-test
+	$(PYTHON) -m venv --clear build/pins
+	build/pins/bin/pip install -q --disable-pip-version-check --no-compile --upgrade -r $(VENV)/test.txt
+	{ head -n 1 constraints.txt && build/pins/bin/pip freeze --all --exclude pip; } >build/pins/constraints.txt
+	mv build/pins/constraints.txt constraints.txt
 
 node_modules/.installed: package.json package-lock.json | prerequisites
 	@command -v npm >/dev/null || { echo "The checks of the web client need Node.js 18.18 or later, with npm." >&2; exit 1; }
@@ -88,25 +113,20 @@ types: $(TOOLS)
 	$(BIN)/mypy
 	$(BIN)/python scripts/js_types.py
 
-# The quick tests leave half a core idle. MEANWHILE names a target to make with it.
-UNIT_STEP = $(if $(MEANWHILE),"-k -j2 -O unit $(MEANWHILE)",unit)
-
-# What anybody runs before a commit. All steps run, whatever becomes of one, and each can fail the target.
+# What anybody runs before a commit.
 test: $(VENV)/.created
 	@$(MAKE) --no-print-directory -j2 $(TOOLS)
-	@$(call steps,"-k -j3 -O lint types sim SEEDS=$(QUICK_SEEDS) PLAIN=1" $(UNIT_STEP) smoke)
+	@$(LANES) "-j3 -O lint types sim SEEDS=$(SEEDS_QUICK) PLAIN=1" unit smoke
 
-# The rest, some of which finds what nothing else does: nothing lands without it. Lanes of tests come one after the
-# other: what only computes shares both cores, and so does most of what starts real nodes and browsers; what measures
-# time has the machine for itself, or, where it waits most of the time, with one other such.
-test-deep: $(VENV)/.installed-test prerequisites
-	@$(call steps,"-k -j2 -O sim deep package-test SEEDS=$(DEEP_SEEDS)" beside browser calm alone)
+# What a change must pass. It asks only whether the code is right: seeds and versions are fixed, and speed is left to
+# `make bench`.
+test-ci:
+	@$(LANES) "test SEEDS_QUICK=$(SEEDS_CI)" "-j2 -O wheel-test released" nodes browser
 
-define steps
-failed=; for step in $(1); do \
-	$(MAKE) --no-print-directory $$step || failed="$$failed, $${step##*-O }"; \
-done; [ -z "$$failed" ] || { echo "failed:$${failed#,}"; exit 1; }
-endef
+# All other tests. With FRESH set, tests draw new seeds and builds take the newest tools.
+test-deep: $(TOOLS) prerequisites
+	@sh scripts/prerequisites deep
+	@FRESH=1 $(LANES) "-j2 -O sim SEEDS=$(SEEDS_DEEP) deep package-test" "-j2 -O sim fresh" deep-nodes deep-browser
 
 prerequisites:
 	@sh scripts/prerequisites test
@@ -117,27 +137,37 @@ unit: $(TOOLS)
 smoke: $(VENV)/.installed-test
 	$(PYTEST) -n $(WORKERS) --dist worksteal -m smoke
 
-deep: $(VENV)/.installed-test
-	$(PYTEST) -n $(WORKERS) --dist worksteal -m "deep and not process"
+process: smoke nodes browser
 
-process: smoke beside browser calm alone
-
-beside: $(VENV)/.installed-test
-	$(PYTEST) -n $(MORE_WORKERS) --dist worksteal -m "process and not browser and not alone and not calm and not smoke"
+nodes: $(VENV)/.installed-test
+	$(PYTEST) -n $(MORE_WORKERS) --dist worksteal -m "process and not browser and not smoke and not deep"
 
 # Not beside tests that make networks: Chromium aborts its requests whenever the machine gains or loses an address.
 browser: $(TOOLS)
-	$(PYTEST) -n $(WORKERS) --dist worksteal -m "browser and not alone and not smoke"
+	$(PYTEST) -n $(WORKERS) --dist worksteal -m "browser and not smoke and not deep"
 
-calm: $(VENV)/.installed-test
-	$(PYTEST) -n $(WORKERS) --dist worksteal -m "calm and not browser and not smoke"
+# The tests would build it too, but while others wait for timers.
+released: $(VENV)/.installed-test
+	$(BIN)/python -c 'from tests.released import LATEST; LATEST.build()'
 
-alone: $(VENV)/.installed-test
-	$(PYTEST) -m "alone and not smoke"
+wheel-test: $(VENV)/.installed-test
+	$(PYTEST) -m "packaging and not deep and not wheels"
+
+deep: $(VENV)/.installed-test
+	$(PYTEST) -n $(WORKERS) --dist worksteal -m "deep and not process and not packaging"
+
+deep-nodes: $(VENV)/.installed-test
+	$(PYTEST) -n $(MORE_WORKERS) --dist worksteal -m "deep and process and not browser"
+
+deep-browser: $(TOOLS)
+	$(PYTEST) -n $(WORKERS) --dist worksteal -m "browser and deep"
+
+fresh: $(VENV)/.installed-test
+	FRESH=1 $(PYTEST) -m "hypothesis and not process and not deep" $(NO_SCHEMA)
 
 package-test: $(VENV)/.installed-test
 	@sh scripts/prerequisites package
-	$(PYTEST) -n $(WORKERS) --dist worksteal -m "packaging and not wheels"
+	FRESH=1 $(PYTEST) -n $(WORKERS) --dist worksteal -m "packaging and deep"
 
 wheels: $(VENV)/.installed-wheels
 	$(BIN)/python scripts/wheels.py $(PYTHONS)
@@ -165,7 +195,7 @@ soak: $(VENV)/.installed-test $(VENV)/.installed-soak
 	@sh scripts/prerequisites test
 	$(BIN)/python -m tests.soak --minutes $(or $(MINUTES),10) $(SOAK_ARGS)
 
-bench: $(VENV)/.installed-test $(VENV)/.installed-bench
+bench: $(TOOLS) $(VENV)/.installed-bench
 	@sh scripts/prerequisites bench
 	@mkdir -p build
 	$(PYTEST) bench --ignore=bench/bench_released.py --benchmark-only --benchmark-quiet --benchmark-json=build/bench.json

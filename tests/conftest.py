@@ -7,15 +7,19 @@ from collections.abc import Callable, Generator, Iterator
 from pathlib import Path
 
 import pytest
+import trustme
 from hypothesis import HealthCheck, settings
 
 from tests.faults.cluster import Cluster
+from tests.fresh import FRESH
 
 # How long an example takes says nothing but how busy the machine is.
-settings.register_profile("raft-chat", deadline=None, suppress_health_check=[HealthCheck.too_slow])
+settings.register_profile(
+    "raft-chat", deadline=None, suppress_health_check=[HealthCheck.too_slow], derandomize=not FRESH, print_blob=True
+)
 settings.load_profile("raft-chat")
 
-LANES = ("smoke", "deep", "process", "browser", "calm", "alone", "packaging")
+LANES = ("smoke", "deep", "process", "browser", "packaging")
 
 _clusters = pytest.StashKey[list[Cluster]]()
 
@@ -33,11 +37,19 @@ def pytest_collection() -> Generator[None, object, object]:
 
 
 def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
-    """For `-m calm` and the like only files that name that marker are imported: all of them take ten seconds."""
+    """For `-m smoke` and the like only files that name that marker are imported: all of them take ten seconds."""
     marker, *others = config.getoption("markexpr").split(" ")
     if marker not in LANES or "or" in others or collection_path.suffix != ".py":
         return None
     return f"pytest.mark.{marker}" not in collection_path.read_text() or None
+
+
+@pytest.fixture(scope="session", autouse=True)
+def one_certificate_authority() -> Iterator[None]:
+    """Every new HTTP client loads all trusted authorities. The system's take 30 times as long as a request."""
+    with trustme.CA().cert_pem.tempfile() as path, pytest.MonkeyPatch.context() as patch:
+        patch.setenv("SSL_CERT_FILE", path)
+        yield
 
 
 @pytest.fixture

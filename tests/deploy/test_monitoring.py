@@ -85,12 +85,14 @@ def disks(tmp_path: Path) -> Iterator[list[Path]]:
         yield [mounts.enter_context(mounted(tmp_path / f"disk-{number}", 64 << 20)) for number in range(3)]
 
 
+@pytest.mark.deep
 def test_the_rules_pass_their_promtool_tests() -> None:
     require("promtool")
     subprocess.run(["promtool", "test", "rules", "alerts.test.yml"], cwd=DEPLOY, check=True)
     assert set(re.findall(r'"RaftChat(\w+)"', (DEPLOY / "alerts.test.yml").read_text())) == ALERTS
 
 
+@pytest.mark.deep
 def test_each_alert_fires_and_each_panel_has_data(
     disks: list[Path], new_cluster: Callable[..., Cluster], tmp_path: Path
 ) -> None:

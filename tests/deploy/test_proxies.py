@@ -22,7 +22,7 @@ from tests.certificates import Authority
 from tests.deploy.programs import adapted, require, running
 from tests.faults.cluster import HOST, Cluster, free_port, wait_for
 
-pytestmark = pytest.mark.process
+pytestmark = [pytest.mark.process, pytest.mark.deep]
 
 ACCOUNT = {"User": "zoe", "Password": "correct horse"}
 UPLOAD_BYTES = int(os.environ.get("PROXY_UPLOAD_MIB", "12")) << 20

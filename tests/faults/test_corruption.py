@@ -25,8 +25,6 @@ from raftchat.node.open_directory import open_directory
 from tests.backup.data_dir import URLS, DataDir
 from tests.faults.cluster import Cluster, wait_for
 
-pytestmark = pytest.mark.deep
-
 FLIPS_OF_EACH_FILE = 20
 CONFIG = Config(segment_size_bytes=512 * 1024)
 SEED = 7
@@ -99,6 +97,7 @@ def refuses(path: Path, written: DataDir) -> str | None:
     return None
 
 
+@pytest.mark.deep
 def test_without_rot(written: DataDir, tmp_path: Path) -> None:
     shutil.copytree(written.path, tmp_path / "node")
     assert read_back(tmp_path / "node") == written.posts
@@ -107,6 +106,7 @@ def test_without_rot(written: DataDir, tmp_path: Path) -> None:
         assert [name for name in names if name.endswith(ending)], ending
 
 
+@pytest.mark.deep
 def test_a_flipped_bit_in_any_file(written: DataDir, tmp_path: Path, figure: Callable[[str], None]) -> None:
     random = Random(SEED)
     copy = tmp_path / "node"
@@ -141,6 +141,7 @@ def test_a_flipped_bit_in_any_file(written: DataDir, tmp_path: Path, figure: Cal
     figure(f"{total} flipped bits: {found} named by verify, {refused} refused by name, {mended} of those named mended")
 
 
+@pytest.mark.deep
 def test_a_file_of_nothing_but_zeros_or_gone(written: DataDir, tmp_path: Path) -> None:
     """As an unlucky file system leaves it."""
     copy = tmp_path / "node"

@@ -1,6 +1,6 @@
 """Hot copies: a plain copy of a busy node's directory, made file by file in any order, is a valid backup.
 
-`HOT_COPIES` sets the number of copies (50). Every fifth is made by `backup` instead.
+`HOT_COPIES` sets the number of copies in the long run (50). Every fifth is made by `backup` instead.
 """
 
 from __future__ import annotations
@@ -43,8 +43,9 @@ def texts(directory: Path) -> dict[str, dict[int, str]]:
 
 
 @pytest.mark.timeout(260 + 4 * COPIES)
+@pytest.mark.parametrize("copies", [10, pytest.param(COPIES, marks=pytest.mark.deep)])
 def test_each_copy_holds_what_was_acknowledged_before_it(
-    new_cluster: Callable[..., Cluster], tmp_path: Path, figure: Callable[[str], None]
+    new_cluster: Callable[..., Cluster], tmp_path: Path, figure: Callable[[str], None], copies: int
 ) -> None:
     node = new_cluster(1, *FLAGS).start()[1]
     chatter, random = Chatter(node.url, SEED), Random(SEED)
@@ -58,7 +59,7 @@ def test_each_copy_holds_what_was_acknowledged_before_it(
         wait_for(
             "a compacted segment", lambda: chatter.check() and list((node.data_dir / "log").glob("*-0001.log")), 60
         )
-        for number in range(COPIES):
+        for number in range(copies):
             expected = Expected(chatter)
             whole = number % 5 == 4
             if whole:
@@ -84,12 +85,12 @@ def test_each_copy_holds_what_was_acknowledged_before_it(
             compacted += len(list((copy / "log").glob("*-0*-0*.log")))
             shutil.rmtree(copy)
             shutil.rmtree(new)
-    assert had_to_be_there > 50 * COPIES, "nearly nothing was at stake"
-    assert compacted >= COPIES
-    assert snapshots >= 2 * COPIES
+    assert had_to_be_there > 50 * copies, "nearly nothing was at stake"
+    assert compacted >= copies
+    assert snapshots >= 2 * copies
     acknowledged = sum(1 for post in chatter.posts if post.id)
     figure(
-        f"{COPIES} hot copies while {acknowledged} posts were acknowledged and {len(chatter.removals)} rooms deleted: "
+        f"{copies} hot copies while {acknowledged} posts were acknowledged and {len(chatter.removals)} rooms deleted: "
         f"{had_to_be_there} messages had to be there and were; {snapshots} snapshots, {compacted} compacted segments"
     )
 

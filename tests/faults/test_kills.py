@@ -20,7 +20,7 @@ pytestmark = pytest.mark.process
 KILLS = int(os.environ.get("RANDOM_KILLS", "100"))
 SEED = 20
 RESUME_TIMEOUT_S = 60.0
-ACKS_PER_S = 100
+ACKS = 100
 """Must go through before and after the faults, or the run says nothing."""
 
 
@@ -69,8 +69,9 @@ class Killer:
 
 
 @pytest.mark.timeout(500 + 2 * KILLS)
+@pytest.mark.parametrize("kills", [12, pytest.param(KILLS, marks=pytest.mark.deep)])
 def test_kills_at_random_under_posts_cost_nothing_acknowledged(
-    new_cluster: Callable[..., Cluster], figure: Callable[[str], None]
+    new_cluster: Callable[..., Cluster], figure: Callable[[str], None], kills: int
 ) -> None:
     cluster = new_cluster(3).start()
     load = Load(cluster.nodes, ["general", "random", "ops"], SEED)
@@ -79,13 +80,13 @@ def test_kills_at_random_under_posts_cost_nothing_acknowledged(
     async def scenario() -> None:
         async with load.running(posters=6, readers=2, pause_s=0.005):
             watchers = [asyncio.create_task(load.watch(node)) for node in cluster]
-            await load.reaches(ACKS_PER_S)
-            for _ in range(KILLS):
+            await load.acknowledges(ACKS)
+            for _ in range(kills):
                 await killer.once()
             for node in cluster:
                 await killer.complete(node)
                 await until(f"node {node.id} ready", node.ready, 60)
-            await load.reaches(ACKS_PER_S)
+            await load.acknowledges(ACKS)
         await load.finish()
         async with asyncio.timeout(60):
             await asyncio.gather(*watchers)
@@ -99,8 +100,8 @@ def test_kills_at_random_under_posts_cost_nothing_acknowledged(
         f" slowest return to service {killer.slowest_resume_s:.1f} s"
     )
     assert not check(load.history)
-    assert len(killer.killed) == KILLS
-    assert min(killer.kills[kind] for kind in ("supervisor", "raft", "worker")) >= KILLS // 5, killer.kills
-    assert counts["ok"] >= 10 * KILLS, f"too few acknowledged posts to mean anything: {counts}"
-    assert len(load.history.reads) >= KILLS
+    assert len(killer.killed) == kills
+    assert min(killer.kills[kind] for kind in ("supervisor", "raft", "worker")) >= kills // 5, killer.kills
+    assert counts["ok"] >= 10 * kills, f"too few acknowledged posts to mean anything: {counts}"
+    assert len(load.history.reads) >= kills
     assert all(any(stream.node == node.id and stream.drained for stream in load.history.streams) for node in cluster)

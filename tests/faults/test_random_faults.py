@@ -23,11 +23,12 @@ import pytest
 from tests.faults.checker import check
 from tests.faults.cluster import Cluster, Node
 from tests.faults.load import Load
+from tests.fresh import FRESH
 from tests.plain import NO_TLS
 
 pytestmark = pytest.mark.process
 ROUNDS = int(os.environ.get("ROUNDS", "10"))
-SEED = int(os.environ.get("ROUNDS_SEED", "0")) or random.SystemRandom().randrange(1, 1_000_000)
+SEED = int(os.environ.get("ROUNDS_SEED", random.SystemRandom().randrange(1_000_000) if FRESH else 1))
 VOTERS_MIN, MEMBERS_MAX = 3, 5
 SETTLED_S = 60.0
 FLAGS = ("--segment-size", "512KiB")
@@ -239,6 +240,7 @@ def troubled(said: dict[str, Any]) -> bool:
     return said.get("Recovery") is not None or any(member.get("Recovering") for member in said["Members"])
 
 
+@pytest.mark.deep
 @pytest.mark.timeout(60 + 60 * ROUNDS)
 def test_whatever_happens_to_members_one_at_a_time(
     new_cluster: Callable[..., Cluster], figure: Callable[[str], None]

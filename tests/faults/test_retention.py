@@ -69,6 +69,7 @@ def disk(tmp_path: Path) -> Iterator[Path | None]:
         yield mounted
 
 
+@pytest.mark.deep
 @pytest.mark.timeout(240 + HISTORY_MIB)
 def test_space_of_what_a_policy_drops_comes_back_while_posts_go_on(
     disk: Path | None, new_cluster: Callable[..., Cluster]
@@ -201,6 +202,7 @@ def holds(cluster: Cluster, rooms: Rooms) -> None:
     assert held_by_all(cluster.nodes) == rooms
 
 
+@pytest.mark.deep
 def test_nodes_killed_at_different_moments_hold_the_same_and_all_that_the_policies_keep(
     new_cluster: Callable[..., Cluster], figure: Callable[[str], None]
 ) -> None:

@@ -13,7 +13,7 @@ from typing import NamedTuple
 
 import pytest
 
-from tests.packaging.installing import run, unpack
+from tests.packaging.installing import PINS, run, unpack
 
 
 class Packages(NamedTuple):
@@ -45,7 +45,7 @@ def packages(tmp_path_factory: pytest.TempPathFactory) -> Packages:
             sources, made = tmp_path_factory.mktemp("sources"), shared / "made"
             unpack(sources)
             tools = tomllib.loads((sources / "pyproject.toml").read_text())["build-system"]["requires"]
-            run(sys.executable, "-m", "pip", "install", "-q", "--target", shared / "tools", *tools)
+            run(sys.executable, "-m", "pip", "install", "-q", "--target", shared / "tools", *PINS, *tools)
             run(sys.executable, "-m", "build", "--no-isolation", "--outdir", made, sources, **reuse)
             shutil.rmtree(sources)
             made.rename(done)

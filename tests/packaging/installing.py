@@ -9,11 +9,13 @@ from pathlib import Path
 
 import pytest
 
+from tests.fresh import FRESH
 from tests.repository import ROOT, listed
 
 OF_THIS_RUN = {"PYTHONPATH", "MAKEFLAGS", "MAKELEVEL"}
 ENVIRONMENT = {name: value for name, value in os.environ.items() if name not in OF_THIS_RUN}
 ENVIRONMENT["CFLAGS"] = "-O0 -g0"  # Nobody is in a hurry with what is compiled here, but with the compiler.
+PINS = () if FRESH else ("--constraint", ROOT / "constraints.txt")
 
 
 def run(*command: object, cwd: Path | None = None, **environment: str) -> str:
@@ -44,7 +46,7 @@ def install(directory: Path, *what: object, **environment: str) -> Path:
     """Into a new virtual environment. Returns its `raft-chat`."""
     run(sys.executable, "-m", "venv", "--without-pip", directory)
     pip = (sys.executable, "-m", "pip", "--python", directory / "bin/python")
-    run(*pip, "install", "-q", "--no-compile", *what, cwd=directory, **environment)
+    run(*pip, "install", "-q", "--no-compile", *PINS, *what, cwd=directory, **environment)
     return directory / "bin/raft-chat"
 
 

@@ -17,7 +17,7 @@ from tests.packaging.containers import Compose, build
 from tests.packaging.installing import run
 from tests.packaging.roots import Visitor, network
 
-pytestmark = [pytest.mark.packaging, pytest.mark.timeout(900)]
+pytestmark = [pytest.mark.packaging, pytest.mark.deep, pytest.mark.timeout(900)]
 
 
 @pytest.mark.skipif(sys.version_info[:2] != (3, 11), reason="the image needs a wheel for Python 3.11")

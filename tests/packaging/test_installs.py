@@ -39,6 +39,7 @@ def test_from_the_wheel(packages: Packages, tmp_path: Path) -> None:
     check_node(install(tmp_path / "environment", packages.wheel))
 
 
+@pytest.mark.deep
 def test_from_a_zip(packages: Packages, tmp_path: Path) -> None:
     unpack(tmp_path / "raft-chat-main")
     archive = shutil.make_archive(str(tmp_path / "download"), "zip", tmp_path, "raft-chat-main")
@@ -56,16 +57,19 @@ def repository(tmp_path: Path) -> Path:
     return sources
 
 
+@pytest.mark.deep
 def test_from_a_git_repository(packages: Packages, repository: Path, tmp_path: Path) -> None:
     check_node(install(tmp_path / "environment", f"git+{repository.as_uri()}", **packages.reuse))
 
 
+@pytest.mark.deep
 def test_a_clone_by_git_for_windows_can_be_used_in_wsl(repository: Path, tmp_path: Path) -> None:
     run("git", "-c", "core.autocrlf=true", "clone", "-q", repository, tmp_path / "clone")
     for name in ("Makefile", "scripts/prerequisites", "docs/web-client.png"):
         assert (tmp_path / "clone" / name).read_bytes() == (ROOT / name).read_bytes()
 
 
+@pytest.mark.deep
 def test_by_make_in_an_unpacked_zip_whose_path_has_a_space(packages: Packages, tmp_path: Path) -> None:
     sources = tmp_path / "raft chat"
     unpack(sources)
@@ -106,6 +110,7 @@ def test_the_wheel_says_what_it_is(packages: Packages) -> None:
     assert told["Summary"]
 
 
+@pytest.mark.deep
 def test_without_a_compiler_the_error_ends_with_the_remedy(packages: Packages, tmp_path: Path) -> None:
     unpack(tmp_path)
     done = subprocess.run(
@@ -119,6 +124,7 @@ def test_without_a_compiler_the_error_ends_with_the_remedy(packages: Packages, t
     assert "apt-get install gcc libc6-dev python3-dev" in "\n".join(done.stderr.splitlines()[-8:])
 
 
+@pytest.mark.deep
 def test_without_the_page_nothing_is_built(tmp_path: Path) -> None:
     """No node would start of it."""
     unpack(tmp_path)

@@ -15,7 +15,7 @@ from tests.packaging.conftest import Packages
 from tests.packaging.installing import run
 from tests.repository import ROOT
 
-pytestmark = [pytest.mark.packaging, pytest.mark.timeout(900)]
+pytestmark = [pytest.mark.packaging, pytest.mark.deep, pytest.mark.timeout(900)]
 
 # The tests in which those libraries matter most. The others run with `make full FULL=versions`.
 NEAR_THE_LIBRARIES = [

@@ -19,8 +19,6 @@ from .mutants.table import RARE, print_table
 from .run import CHECKERS, OUTSIDE, run_seed
 from .simulation import Result
 
-pytestmark = pytest.mark.deep
-
 SEEDS_MAX = 1000
 LIKELY = {
     ("access-missing-from-snapshot", False): 21,
@@ -64,12 +62,14 @@ def found(name: str, checkers: tuple[type[Checker], ...]) -> Result:
     pytest.fail(f"{name} is not found within {SEEDS_MAX} seeds")
 
 
+@pytest.mark.deep
 @pytest.mark.parametrize("name", CHECKED)
 @pytest.mark.timeout(900)
 def test_a_planted_bug_is_found(name: str) -> None:
     found(name, CHECKERS)
 
 
+@pytest.mark.deep
 @pytest.mark.parametrize(
     ("name", "found_by"),
     [
@@ -111,6 +111,7 @@ def test_a_mutant_changes_what_others_have_imported() -> None:
     assert imported(4) == 3
 
 
+@pytest.mark.deep
 def test_the_table_tells_what_is_missed(capsys: pytest.CaptureFixture[str]) -> None:
     assert print_table(["ack-before-fsync", "old-term-votes-counted"], starts=1, within=3) == ["old-term-votes-counted"]
     _, found, missed, total = capsys.readouterr().out.splitlines()
@@ -120,6 +121,7 @@ def test_the_table_tells_what_is_missed(capsys: pytest.CaptureFixture[str]) -> N
     assert total.startswith("1 of 2 found")
 
 
+@pytest.mark.deep
 def test_a_failing_seed_is_shrunk_to_the_faults_that_it_needs(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -53,6 +53,7 @@ def test_what_a_run_fails_by() -> None:
     assert faults_of(wrong) == ["anomaly: lost: message 7"]
 
 
+@pytest.mark.deep
 @pytest.mark.process
 @pytest.mark.skipif(not AVAILABLE, reason="network namespaces need root and iproute2")
 def test_a_short_one_finds_nothing(figure: Callable[[str], None]) -> None:
