@@ -17,6 +17,7 @@ from raftchat import _log
 from raftchat.chat.apply import advance
 from raftchat.datadir import identity, snapshot
 from raftchat.datadir.errors import StorageError
+from raftchat.datadir.file_store import FileStore
 from raftchat.datadir.hard_state import OsFile
 from raftchat.node.open_directory import OpenDirectory, open_directory
 from tests.maintenance.store_kit import small_config
@@ -43,13 +44,15 @@ class Found:
     """Names of files."""
     snapshots: list[str]
     """Names, the newest first."""
+    files: dict[str, bytes] = field(repr=False)
+    """Uploaded ones, by the digest that is their name."""
     surplus: list[str] = field(default_factory=list)
     """Files that nobody needs and nobody will remove."""
 
     @property
     def content(self) -> tuple[Any, ...]:
         """All of it, but for how it lies in files."""
-        return self.identity, self.hard_state, self.messages, self.state_hash, self.last_index
+        return self.identity, self.hard_state, self.messages, self.state_hash, self.last_index, self.files
 
     def up_to(self, last_index: int) -> dict[str, dict[int, str]]:
         """The messages that were there when the log ended there."""
@@ -99,7 +102,7 @@ def _read(path: Path, mine: identity.Identity, opened: OpenDirectory) -> Found:
     entries = [tuple(entry) for entry in log.entries(log.first_index, log.last_index)]
     assert [entry[0] for entry in entries] == list(range(log.first_index, log.last_index + 1))
     reader.close()
-    file = opened.hard_state_file
+    file, store = opened.hard_state_file, FileStore(path)
     found = Found(
         mine,
         (file.term, file.vote, file.commit),
@@ -110,6 +113,7 @@ def _read(path: Path, mine: identity.Identity, opened: OpenDirectory) -> Found:
         [(s.sequence, s.base_index, s.revision, s.last_index) for s in log.segments()[:-1]],
         [os.path.basename(segment.path) for segment in log.retired()],
         [os.path.basename(name) for name in snapshot.paths(str(path / "snapshots"))],
+        {digest: Path(store.path(digest)).read_bytes() for digest in store.hashes()},
     )
     found.surplus = _surplus(path, log)
     return found
@@ -124,5 +128,10 @@ def _surplus(path: Path, log: _log.Log) -> list[str]:
     if (path / "snapshots").is_dir():
         snapshot.prune(str(path / "snapshots"))
         needed |= {f"snapshots/{os.path.basename(name)}" for name in snapshot.paths(str(path / "snapshots"))}
+    store = FileStore(path)
+    for temporary in Path(store.incoming).glob("*"):
+        os.utime(temporary, (0, 0))  # A new one is spared for some seconds.
+    store.remove_abandoned()
+    needed |= {f"files/{digest}" for digest in store.hashes()}
     files = {str(file.relative_to(path)) for file in path.rglob("*") if not file.is_dir()}
     return sorted(files - needed)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from tests.faults.crash_directory import Backup, Bootstrap, Receive, Restore, Vote
+from tests.faults.crash_files import AddFile, Fetch, FetchMissing, KeepUnflushed, Upload, UploadBesidePosts
 from tests.faults.crash_kit import Operation
 from tests.faults.crash_log import Append, Cut, Mend, Roll
 from tests.faults.crash_maintenance import Compact, CompactAgain, Drop, Index, Snapshot
@@ -24,5 +25,11 @@ ALL: dict[str, Operation] = {
         Receive,
         Restore,
         Backup,
+        Upload,
+        UploadBesidePosts,
+        Fetch,
+        FetchMissing,
+        KeepUnflushed,
+        AddFile,
     )
 }
