@@ -175,6 +175,25 @@ def test_a_stopped_hook_continues_with_the_same_id(
     assert len({each.headers["webhook-id"] for each in office.receiver.got}) == 2
 
 
+@pytest.mark.parametrize("status", [500, 429, 404, 0])
+def test_a_new_leader_begins_with_the_message_that_was_refused(office: Office, status: int) -> None:
+    worker, receiver = office.worker, office.receiver
+    office.outgoing()
+    office.say("ops", "taken")
+    office.arrives("taken")
+    receiver.status = status
+    refused = office.say("ops", "refused")
+    office.say("ops", "later")
+    wait_for("the failure in the log", lambda: refused in [row["MessageID"] for row in office.hooks()[0]["Deliveries"]])
+    # A node that stops leading forgets its progress. Elected again, it knows only the log, like any other.
+    worker.call(lambda: worker.raft.lead(2))
+    wait_for("the end of sending", lambda: not worker.server._hook_sender._runs)
+    before, receiver.status = len(receiver.got), 200
+    worker.call(worker.raft.lead)
+    wait_for("the rest", lambda: "later" in receiver.texts[before:])
+    assert list(dict.fromkeys(receiver.texts[before:])) == ["refused", "later"]
+
+
 def test_the_allow_list_and_the_switch_hold_for_existing_hooks(office: Office) -> None:
     office.outgoing()
     office.policy(Allowed=[])
