@@ -50,6 +50,23 @@ def test_a_new_leader_repeats_under_the_same_id(three_nodes: Cluster) -> None:
     assert len(pairs) == len({body for body, _ in pairs}) == len({name for _, name in pairs})
 
 
+def test_a_new_leader_repeats_the_message_that_was_answered_with_500(three_nodes: Cluster) -> None:
+    with Receiver() as receiver:
+        send_to(three_nodes[1], receiver.url)
+        receiver.status = 500
+        for text in ("refused", "later"):
+            three_nodes[2].must_post("ops", text)
+        # Only a failure that the log tells of could be mistaken for progress.
+        (failure,) = wait_for("the report", lambda: hook_at(three_nodes[3])["Deliveries"], 30)
+        assert failure["Status"] == 500
+        three_nodes.leader().kill()
+        # In this order, no request that is taken can count as one from before.
+        before, receiver.status = len(receiver.got), 200
+        wait_for("the rest", lambda: "later" in receiver.texts[before:], 60)
+    assert list(dict.fromkeys(receiver.texts[before:])) == ["refused", "later"]
+    assert len({each.headers["webhook-id"] for each in receiver.got if each.text == "refused"}) == 1
+
+
 def test_a_dead_receiver_catches_up_and_a_restored_copy_is_silent(
     new_cluster: Callable[..., Cluster], tmp_path: Path
 ) -> None:
