@@ -46,6 +46,52 @@ def test_a_lagging_follower_is_brought_up_to_date_first() -> None:
     assert cluster[3].log.entries()[:4] == cluster[1].log.entries()[:4]
 
 
+@pytest.mark.parametrize("lacking", [1, 3])
+@pytest.mark.parametrize("delay", ["lost", "on its way", "not flushed"])
+def test_timeout_now_waits_until_the_target_has_the_uncommitted_entries(delay: str, lacking: int) -> None:
+    """3.10, step 2: the whole log, not what is committed. Elected without the rest, the target would drop it."""
+    cluster = led()
+    leader = cluster[1]
+    cluster.isolate(2)
+    if delay == "lost":
+        cluster.isolate(3)
+    elif delay == "not flushed":
+        cluster.held = {3}
+    _, last_index = cluster.post(1, *"abc"[:lacking])
+    posted = leader.log.entries()
+    if delay == "on its way":
+        cluster.turns()
+    else:
+        cluster.settle()
+    assert leader.raft.commit_index == cluster[3].log.synced_index == last_index - lacking
+
+    cluster.heal()
+    leader.raft.transfer_leadership(3)
+    cluster.turns()
+    assert not [message for _, _, message in cluster.network if isinstance(message, TimeoutNow)]
+
+    cluster.held.clear()
+    cluster.persist(cluster[3])
+    leader.elapse(CONFIG.heartbeat_interval_ms)
+    cluster.settle()
+    assert (cluster[3].raft.role, cluster[3].raft.term) == (Role.LEADER, 2)
+    assert cluster[3].log.entries()[:last_index] == posted
+    assert cluster[3].raft.commit_index > last_index
+
+
+def test_timeout_now_waits_for_entries_that_the_leader_has_not_flushed() -> None:
+    """3.10, 10.2.1: the leader's log ends at what it has appended, not at what its disk has."""
+    cluster = led()
+    cluster.isolate(3)
+    cluster.held = {1}
+    _, last_index = cluster.post(1, "a")
+    cluster.settle()
+    assert cluster[1].log.synced_index == cluster[3].log.last_index == last_index - 1
+    cluster.heal()
+    cluster[1].raft.transfer_leadership(3)
+    assert (3, TimeoutNow(1, 1)) not in cluster.sent_by(1)
+
+
 def test_proposals_and_changes_are_refused_meanwhile() -> None:
     """3.10, step 1: or the target would never be up to date."""
     cluster = led()
