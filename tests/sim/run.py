@@ -16,6 +16,7 @@ from .checkers.history import Histories
 from .checkers.keys import IdempotencyKeys
 from .checkers.leader_append_only import LeaderAppendOnly
 from .checkers.leader_completeness import LeaderCompleteness
+from .checkers.leader_transfer import LeaderTransfer
 from .checkers.linearizable import Linearizable
 from .checkers.log_matching import LogMatching
 from .checkers.membership import Memberships
@@ -58,8 +59,8 @@ OUTSIDE: tuple[type[Checker], ...] = (
     Messages,
 )
 """Checkers of properties that a user of the cluster could observe."""
-CHECKERS: tuple[type[Checker], ...] = (*OUTSIDE, HardStates, Durability, Promises, Memberships)
-"""All checkers, including those of what a node must have on disk before it sends a message."""
+CHECKERS: tuple[type[Checker], ...] = (*OUTSIDE, HardStates, Durability, Promises, Memberships, LeaderTransfer)
+"""All checkers, including those of what must hold before a node sends a message."""
 FAULTS: tuple[type[Fault], ...] = (
     Noise,
     Cut,

@@ -172,6 +172,10 @@ _ALL = (
         ),
     ),
     Mutant(
+        "transfer-before-the-target-has-the-tail",  # 3.10
+        (Edit(_RAFT + "leader_transfer:proceed", "match_index == s.log.last_index", "match_index >= s.commit_index"),),
+    ),
+    Mutant(
         "forwards-numbered-alike-in-each-life",
         (Edit("raftchat.node.forward:Forwards.__init__", "self._request = request", "self._request = 0"),),
     ),
