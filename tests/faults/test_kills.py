@@ -69,7 +69,7 @@ class Killer:
 
 
 @pytest.mark.timeout(500 + 2 * KILLS)
-@pytest.mark.parametrize("kills", [12, pytest.param(KILLS, marks=pytest.mark.deep)])
+@pytest.mark.parametrize("kills", [15, pytest.param(KILLS, marks=pytest.mark.deep)])
 def test_kills_at_random_under_posts_cost_nothing_acknowledged(
     new_cluster: Callable[..., Cluster], figure: Callable[[str], None], kills: int
 ) -> None:
