@@ -5,6 +5,8 @@ export PYTHON
 unexport PYTHONDONTWRITEBYTECODE
 # Tests talk to nodes on this machine, whatever proxy leads to the web.
 export no_proxy := 127.0.0.1,localhost,::1,$(or $(no_proxy),$(NO_PROXY))
+# Debian puts nginx and HAProxy there, and only root's PATH has it.
+export PATH := $(PATH):/usr/sbin
 
 VENV := .venv
 BIN := $(VENV)/bin
@@ -36,7 +38,7 @@ help:
 	@echo
 	@echo "make test            lint, types, quick tests, and a dozen with real nodes"
 	@echo "make test-ci         that, and real nodes, a browser, an upgrade and a wheel"
-	@echo "make test-deep       all other tests; run it after a change to the engine"
+	@echo "make test-deep       the long tests; run them after a change to the engine"
 	@echo "make lint types      ruff and ESLint; mypy and tsc"
 	@echo "make unit            the quick tests without real nodes"
 	@echo "make process         the ordinary tests with real nodes and a browser"
@@ -73,6 +75,7 @@ $(VENV)/.created:
 
 # Prints the requirements that a Python expression picks from pyproject.toml, which it calls `file`.
 requirements = $(BIN)/python -c 'import tomllib; file = tomllib.load(open("pyproject.toml", "rb")); print(*$(1), sep="\n")'
+extra = file["project"]["dependencies"] + file["project"]["optional-dependencies"]["$(1)"]
 
 # Without isolation, because pip applies no constraints to the tools of an isolated build.
 $(VENV)/.installed: $(VENV)/.created $(SOURCES)
@@ -83,13 +86,15 @@ $(VENV)/.installed: $(VENV)/.created $(SOURCES)
 
 # An optional dependency of pyproject.toml: with `-e .[test]`, all would be compiled once more.
 $(VENV)/.installed-%: $(VENV)/.installed
-	@$(call requirements,file["project"]["dependencies"] + file["project"]["optional-dependencies"]["$*"]) >$(VENV)/$*.txt
+	@$(call requirements,$(call extra,$*)) >$(VENV)/$*.txt
 	$(PIP_INSTALL) --no-compile -r $(VENV)/$*.txt
 	@touch $@
 
-pins: $(VENV)/.installed-test
+# In an environment of its own: the old pins may contradict pyproject.toml.
+pins: $(VENV)/.created
 	$(PYTHON) -m venv --clear build/pins
-	build/pins/bin/pip install -q --disable-pip-version-check --no-compile --upgrade -r $(VENV)/test.txt
+	@$(call requirements,$(call extra,test)) >build/pins/test.txt
+	build/pins/bin/pip install -q --disable-pip-version-check --no-compile --upgrade -r build/pins/test.txt
 	{ head -n 1 constraints.txt && build/pins/bin/pip freeze --all --exclude pip; } >build/pins/constraints.txt
 	mv build/pins/constraints.txt constraints.txt
 
@@ -123,7 +128,7 @@ test: $(VENV)/.created
 test-ci:
 	@$(LANES) "test SEEDS_QUICK=$(SEEDS_CI)" "-j2 -O wheel-test released" nodes browser
 
-# All other tests. With FRESH set, tests draw new seeds and builds take the newest tools.
+# The tests that take long or need more programs. With FRESH set, tests draw new seeds and builds take the newest tools.
 test-deep: $(TOOLS) prerequisites
 	@sh scripts/prerequisites deep
 	@FRESH=1 $(LANES) "-j2 -O sim SEEDS=$(SEEDS_DEEP) deep package-test" "-j2 -O sim fresh" deep-nodes deep-browser

@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+import os
 from collections.abc import Callable
 from typing import Any, TypeVar
 
 from pytest_benchmark.fixture import BenchmarkFixture
+
+from bench import report
 
 T = TypeVar("T")
 
@@ -16,5 +19,10 @@ def run_once(benchmark: BenchmarkFixture, scenario: Callable[..., T], *arguments
 
 
 def add_figure(benchmark: BenchmarkFixture, name: str, figure: float, unit: str, **columns: Any) -> None:
-    """One row of the report. `columns` are its others: `reference`, `ratio`, `floor`, `aim`."""
-    benchmark.extra_info.setdefault("figures", []).append({"name": name, "figure": figure, "unit": unit, **columns})
+    """One row of the report. `columns` are its others: `reference`, `ratio`, `floor`, `aim`.
+
+    With `RAFTCHAT_BENCH_STRICT=1`, a missed floor fails the benchmark.
+    """
+    row = {"name": name, "figure": figure, "unit": unit, **columns}
+    benchmark.extra_info.setdefault("figures", []).append(row)
+    assert report.holds(row) or os.environ.get("RAFTCHAT_BENCH_STRICT") != "1", row

@@ -89,7 +89,10 @@ FULL = {
     ),
     "failover": Full(
         "100 leaders killed: how long until the next post goes through",
-        ("tests/faults/test_failover.py::test_a_killed_leader_is_replaced_within_two_election_timeouts",),
+        (
+            "tests/faults/test_failover.py::test_each_of_many_killed_leaders_is_replaced",
+            "bench/bench_pauses.py::test_the_leader_is_killed",
+        ),
         {"FAILOVER_KILLS": 100},
     ),
     "tokens": Full(
@@ -143,7 +146,7 @@ def run(full: Full) -> tuple[bool, float]:
     sizes = {name: str(size) for name, size in full.sizes.items()}
     began_s = time.monotonic()
     command = [sys.executable, "-m", "pytest", "-q", "-ra", f"--timeout={TIMEOUT_S}", *full.tests]
-    done = subprocess.run(command, env=sizes | dict(os.environ), check=False)
+    done = subprocess.run(command, env=sizes | {"RAFTCHAT_BENCH_STRICT": "1"} | dict(os.environ), check=False)
     if done.returncode < 0:
         print(f"pytest was killed by signal {-done.returncode}")
     return done.returncode == 0, time.monotonic() - began_s

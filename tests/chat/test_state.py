@@ -2,6 +2,8 @@
 
 import orjson
 import pytest
+from hypothesis import given
+from hypothesis import strategies as st
 
 from raftchat.chat.apply import advance
 from raftchat.chat.commands import (
@@ -309,3 +311,80 @@ def state_with_many_rooms():
 def test_a_hundred_thousand_rooms_are_encoded_and_decoded():
     data = state_with_many_rooms().encode()
     assert ChatState.decode(data).encode() == data
+
+
+# Listed
+
+NAMES = ["Zoo", "a", "ab", "abc", "b", "ba", "größe", "z", "\uffee", "😀"]
+
+
+def with_rooms(names):
+    log = MemoryLog()
+    for name in names:
+        log.post(name.encode())
+    return applied(log)
+
+
+def listed(state, *arguments, **keywords):
+    rooms, more = state.rooms_after(*arguments, **keywords)
+    return [room.name for room in rooms], more
+
+
+def test_rooms_are_listed_in_order_with_prefix_and_cursor():
+    state = with_rooms(reversed(NAMES))
+    assert listed(state, 100) == (NAMES, False)
+    assert listed(state, 2) == (["Zoo", "a"], True)
+    assert listed(state, 2, after="a") == (["ab", "abc"], True)
+    assert listed(state, 9, after="abb") == (["abc", "b", "ba", "größe", "z", "\uffee", "😀"], False)
+    assert listed(state, 9, prefix="a") == (["a", "ab", "abc"], False)
+    assert listed(state, 2, prefix="a") == (["a", "ab"], True)
+    assert listed(state, 3, prefix="a") == (["a", "ab", "abc"], False)
+    assert listed(state, 9, after="ab", prefix="a") == (["abc"], False)
+    assert listed(state, 9, after="b", prefix="a") == ([], False)
+    assert listed(state, 9, after="A", prefix="b") == (["b", "ba"], False)
+    assert listed(state, 9, prefix="nothing") == ([], False)
+    assert listed(state, 9, after="😀") == ([], False)
+    assert listed(state, 9, after="\ud800") == (["\uffee", "😀"], False)
+
+
+@given(st.sets(st.text("ab", min_size=1, max_size=4)), st.text("ab", max_size=2), st.integers(1, 3))
+def test_a_walk_over_the_rooms_finds_each_once(names, prefix, limit):
+    state = with_rooms(names)
+    found, after, more = [], None, True
+    while more:
+        page, more = listed(state, limit, after=after, prefix=prefix)
+        assert page or not more
+        found += page
+        after = found[-1] if found else None
+    assert found == sorted(name for name in names if name.startswith(prefix))
+
+
+def test_a_state_from_before_removals_were_counted_can_be_read() -> None:
+    document = orjson.loads(ChatState().encode())
+    del document["RemovedBelow"]
+    assert ChatState.decode(orjson.dumps(document)).encode() == ChatState().encode()
+
+
+class Compared(bytes):
+    """A key that counts how often any of them is put in order."""
+
+    times = 0
+
+    def __lt__(self, other):
+        Compared.times += 1
+        return bytes(self) < bytes(other)
+
+
+def test_a_few_new_rooms_are_put_in_their_places_without_a_look_at_all():
+    log = MemoryLog()
+    for number in range(2000):
+        log.post(Compared(b"%d" % (number * 7919 % 10007)))
+    state = applied(log)
+    first, Compared.times = log.last_index + 1, 0
+    for key in (b"5", b"new", b"1001x"):
+        log.post(Compared(key))
+    advance(state, log, first, log.last_index)
+    assert Compared.times < 100
+    rooms, more = state.rooms_after(3000)
+    assert ([room.name for room in rooms], more) == (sorted(key.decode() for key in state.rooms), False)
+    assert len(rooms) >= 2002

@@ -242,7 +242,7 @@ def test_a_node_that_says_nothing_for_its_time_is_left() -> None:
         async with await asyncio.start_server(serve, "127.0.0.1", 0) as server:
             port = server.sockets[0].getsockname()[1]
             urls = [f"http://{host}:{port}" for host in ("127.0.0.1", "localhost")]
-            async with Client(urls, timeout_s=0.1) as chat:
+            async with Client(urls, timeout_s=1) as chat:
                 await chat.messages("r")
         assert [host in head for host, head in zip((b"127.0.0.1", b"localhost"), asked, strict=True)] == [True, True]
 

@@ -59,6 +59,8 @@ def test_each_copy_holds_what_was_acknowledged_before_it(
         wait_for(
             "a compacted segment", lambda: chatter.check() and list((node.data_dir / "log").glob("*-0001.log")), 60
         )
+        wait_for("two snapshots", lambda: len(list((node.data_dir / "snapshots").glob("*.snapshot"))) >= 2, 60)
+        wait_for("posts to lose", lambda: sum(1 for post in list(chatter.posts) if post.id) >= 400, 60)
         for number in range(copies):
             expected = Expected(chatter)
             whole = number % 5 == 4

@@ -139,6 +139,14 @@ def test_whoever_has_a_majority_goes_on_and_terms_stay(network: NetworkCluster, 
     assert longest_s(break_once(network, name)) <= on_a_slow_machine(promised_pause_s(name))
 
 
+@pytest.mark.deep
+@pytest.mark.parametrize("name", [name for name, (_, costs_the_leader) in CUTS.items() if costs_the_leader])
+def test_a_cut_that_costs_the_leader_ends_alike_with_other_timeouts(network: NetworkCluster, name: str) -> None:
+    """Election timeouts are random."""
+    for _ in range(3):
+        assert longest_s(break_once(network, name)) <= on_a_slow_machine(promised_pause_s(name))
+
+
 def break_once(network: NetworkCluster, name: str) -> list[Span]:
     """The times between acknowledgements on the majority's side."""
     cut, costs_the_leader = CUTS[name]

@@ -114,6 +114,6 @@ VALUES = st.recursive(
 
 
 @given(VALUES)
-@settings(deadline=None, derandomize=True, suppress_health_check=list(HealthCheck))
+@settings(deadline=None, suppress_health_check=list(HealthCheck))
 def test_any_json_gives_a_valid_text(value: Any) -> None:
     assert "\0" not in markdown_of({"text": value, "blocks": value, "attachments": value})

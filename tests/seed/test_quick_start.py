@@ -6,10 +6,12 @@ import fcntl
 import json
 import os
 import signal
+import socket
 import subprocess
 import sys
 import tempfile
 from collections.abc import Callable, Iterator
+from contextlib import ExitStack, suppress
 from pathlib import Path
 from typing import Any
 
@@ -107,13 +109,30 @@ class Terminal:
             node.wait(10)
 
 
+def reserve(port: int) -> socket.socket:
+    """Keeps Linux from giving this ephemeral port to other tests' connections. A node can still listen on it."""
+    holder = socket.socket()
+    holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+
+    def bound() -> bool:
+        with suppress(OSError):
+            holder.bind(("127.0.0.1", port))
+            return True
+        return False
+
+    wait_for(f"port {port} is free", bound, 120, 0.5)
+    return holder
+
+
 @pytest.fixture
 def terminal(tmp_path: Path) -> Iterator[Terminal]:
     """The commands name their ports: in a network of its own, or else one at a time on a machine."""
     lock_path = Path(tempfile.gettempdir()) / "raft-chat-quick-start.lock"
-    with lock_path.open("w") as lock, own_loopback() as network:
+    with lock_path.open("w") as lock, own_loopback() as network, ExitStack() as reserved:
         if not network:
             fcntl.flock(lock, fcntl.LOCK_EX)
+            for port in (42379, 42380):
+                reserved.enter_context(reserve(port))
         terminal = Terminal(tmp_path, network)
         try:
             yield terminal

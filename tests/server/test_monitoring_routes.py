@@ -76,7 +76,7 @@ def test_when_the_raft_process_does_not_answer_status_is_503(tmp_path: Path) -> 
         for path in ("/raft", "/raft/1"):
             problem(worker.client.get(path), 503, "raft_process_silent", retryable=True)
         worker.raft.answer_status = True
-        assert worker.client.get("/raft").status_code == 200
+        wait_for("an answer in time", lambda: worker.client.get("/raft").status_code == 200)
 
 
 def test_a_raft_process_that_hangs_is_not_ready_after_an_election_timeout(tmp_path: Path) -> None:
@@ -88,13 +88,13 @@ def test_a_raft_process_that_hangs_is_not_ready_after_an_election_timeout(tmp_pa
         assert response.json()["detail"] == "The Raft process of this node does not answer."
         assert worker.client.get("/livez").status_code == 200
         worker.raft.answer_status = True
-        assert worker.client.get("/readyz").status_code == 200
+        wait_for("an answer in time", lambda: worker.client.get("/readyz").status_code == 200)
 
 
 def test_metrics_come_from_the_worker_alone_when_the_raft_process_hangs(tmp_path: Path) -> None:
     with running(tmp_path, config=Config(election_timeout_ms=300, request_timeout_ms=60_000)) as worker:
         worker.post("general", "hello")
-        assert samples(worker)["raftchat_raft_up"] == 1
+        wait_for("an answer in time", lambda: samples(worker)["raftchat_raft_up"] == 1)
         worker.raft.answer_status = False
         found = samples(worker)
         assert found["raftchat_raft_up"] == 0

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import contextlib
 import json
-import time
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
@@ -21,7 +20,7 @@ from raftchat.chat.feature_level import raise_level
 from raftchat.chat.rooms import access_commands
 from raftchat.config import Config
 from raftchat.server.openapi import document
-from tests.server.support import Worker, record, running
+from tests.server.support import Worker, record, running, wait_for
 from tests.server.test_login import FAST, bearer, member
 from tests.server.test_posts import problem
 
@@ -68,6 +67,9 @@ class House:
         return connect(
             f"ws://127.0.0.1:{self.worker.port}/ws{query}", compression=None, additional_headers=bearer(token) | PROXY
         )
+
+    def wait_subscribed(self, sockets: int) -> None:
+        wait_for("subscribed", lambda: self.worker.call(lambda: len(self.worker.server._hub)) == sockets)
 
     def entries(self, *commands: Any) -> None:
         """As if another node had been asked."""
@@ -190,7 +192,7 @@ def test_no_route_shows_a_stranger_its_name_or_its_text(house: House) -> None:
 def test_sockets_hear_what_their_account_may(house: House, query: str) -> None:
     house.post(room="hall", text="before")
     sockets = {name: house.socket(token, query) for name, token in (("yan", house.yan), ("bob", house.bob), ("", ""))}
-    time.sleep(0.1)
+    house.wait_subscribed(3)
     edited = house.post(house.yan, "live").json()["ID"]
     assert house.ask("PATCH", f"/rooms/{NAME}/messages/{edited}", house.yan, {"Message": "changed"}).status_code == 200
     assert house.ask("DELETE", f"/rooms/{NAME}/messages/{edited}", house.yan).status_code == 204
@@ -236,7 +238,7 @@ def test_what_comes_in_one_slice_goes_to_those_who_were_in_it_then(house: House)
     """Members come and go between two messages that are applied at once; and a room is opened right after."""
     zoe, yan = By(house.account("zoe"), ""), house.account("yan")
     with house.socket(house.yan) as insider, house.socket(house.bob) as stranger, house.socket() as guest:
-        time.sleep(0.1)
+        house.wait_subscribed(3)
         raft, pack = house.worker.raft, house.worker.server._services.pack
         key = NAME.encode()
 
@@ -270,7 +272,7 @@ def test_a_public_room_that_becomes_private_falls_silent_for_all_who_watched_it(
     house.post(room="hall", text="open talk")
     problem(house.put(house.bob, "hall"), 409, "room_in_use", retryable=False)
     with house.socket() as everything, house.socket(house.bob, "?room=hall") as named, house.socket(root) as owner:
-        time.sleep(0.1)
+        house.wait_subscribed(3)
         assert house.put(root, "hall").status_code == 201
         house.post(root, "closed talk", room="hall")
         gone = {"RoomName": "hall", "Role": None}
@@ -279,7 +281,7 @@ def test_a_public_room_that_becomes_private_falls_silent_for_all_who_watched_it(
     assert house.texts(room="hall") == []
     # A name that nobody used is told to nobody.
     with house.socket() as everything, house.socket(house.bob, "?room=quiet") as named:
-        time.sleep(0.1)
+        house.wait_subscribed(2)
         assert house.put(house.zoe, "quiet").status_code == 201
         assert frames(everything) == frames(named) == []
 
@@ -296,7 +298,7 @@ def test_a_private_room_that_is_opened_is_told_to_all_who_may_hear_of_it(house: 
         house.socket(house.bob, "?room=hall") as elsewhere,
         house.socket(answer.json()["Token"], "?room=hall") as bot,
     ):
-        time.sleep(0.1)
+        house.wait_subscribed(6)
         assert house.put(house.zoe, "quiet", private=False).status_code == 200
         house.post(text="for all", room="quiet")
         house.post(text="end", room="hall")
