@@ -1,0 +1,59 @@
+"""What happens while a slow client is still being sent history: heartbeats fall due, and rights end."""
+
+from __future__ import annotations
+
+import socket
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+from websockets.sync.client import ClientConnection, connect
+
+from tests.server.support import running
+from tests.server.test_login import FAST, bearer
+from tests.server.test_private_rooms import NAME, House, heard
+from tests.server.test_resume import frames, posts
+
+BACKLOG = 500
+"""Messages of 8 kB: far more than the system's buffers take."""
+
+
+@pytest.fixture
+def house(tmp_path: Path) -> Iterator[House]:
+    with running(tmp_path, config=FAST) as worker:
+        house = House(worker)
+        for _ in range(BACKLOG // 100):
+            posts(worker, NAME, 100, 8000)
+        yield house
+
+
+def stalled(house: House, query: str) -> ClientConnection:
+    """Yan's stream of the backlog. It stands still while the test does not read."""
+    slow = socket.socket()
+    slow.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
+    slow.connect(("127.0.0.1", house.worker.port))
+    url = f"ws://127.0.0.1:{house.worker.port}/ws?since={house.message}{query}"
+    return connect(url, sock=slow, compression=None, max_queue=1, additional_headers=bearer(house.yan))
+
+
+def test_a_heartbeat_that_was_asked_for_does_not_overtake_the_history(house: House) -> None:
+    """A client resumes after the highest heartbeat, and would never get what that has overtaken."""
+    with stalled(house, "&heartbeat=1") as stream:
+        assert "Hello" in frames(stream, 1)[0]
+        with house.socket(query="?heartbeat=1") as clock:
+            assert [next(iter(frame)) for frame in frames(clock, 3)] == ["Hello", "Heartbeat", "Heartbeat"]
+        *history, last = frames(stream, BACKLOG + 1)
+    assert [frame for frame in history if "Post" not in frame] == []
+    assert last == {"Heartbeat": history[-1]["Post"]["ID"]}
+
+
+@pytest.mark.parametrize("rooms", ["", f"&room={NAME}&room=hall"])
+def test_the_history_of_a_room_ends_when_its_reader_is_taken_out(house: House, rooms: str) -> None:
+    with stalled(house, rooms) as stream:
+        assert "Post" in frames(stream, 2)[1]
+        assert house.take_out("yan").is_success
+        assert house.post(house.zoe, "about yan").is_success
+        assert house.post(house.zoe, "end", "hall").is_success
+        texts = heard(stream, "end")
+    assert "about yan" not in texts
+    assert len(texts) < BACKLOG
