@@ -199,8 +199,9 @@ def type_text(shape: Json) -> str:
         text = types if isinstance(types, str) else ", ".join(types)
         if "items" in shape:
             text = text.replace("array", f"array of {type_text(shape['items'])}")
-        if "format" in shape and shape["format"] != "password":
-            text = "date and time" if text == "string" else text.replace("string", "date and time")
+        text = text.replace(
+            "string", {"date-time": "date and time", "binary": "bytes"}.get(shape.get("format"), "string")
+        )
     least, most = shape.get("minimum"), shape.get("maximum")
     if most is not None and most < 2**50:
         text += f" from {least} to {most}"

@@ -37,3 +37,9 @@ def test_every_parameter_means_something(generated: str) -> None:
     """A cell that is empty tells a reader nothing."""
     parameters = generated.partition("## Routes")[2].partition("## Bodies")[0]
     assert not [line for line in parameters.splitlines() if line.startswith("| `") and line.endswith("|  |")]
+
+
+def test_a_files_content_is_described_as_bytes(generated: str) -> None:
+    upload = generated.partition("POST /files`")[2].partition("\n#")[0]
+    assert "bytes" in upload
+    assert "date and time" not in upload
