@@ -26,8 +26,8 @@ from .mutants.table import RARE, STARTS, WITHIN, print_table
 from .run import CHECKERS, FAULTS, OUTSIDE, replay_command, run_seed
 from .simulation import Result
 
-COVERAGE_FROM_SEEDS = 300
-"""A run of this many seeds must have reached every branch that is counted."""
+COVERAGE_FROM_SEEDS = 2000
+"""A run of this many seeds must have reached every branch that is counted. The rarest take hundreds of seeds."""
 
 FAILURES_MAX = 20
 """The run stops after this many failed seeds."""
