@@ -152,6 +152,12 @@ def open_page(page: Page, name: str) -> None:
     expect(page.locator(f"#{name}-page")).to_be_visible()
 
 
+def open_account(page: Page) -> None:
+    """By the sidebar's link. The browser tells the page later, so an immediate step back could overtake it."""
+    page.click("#to-account")
+    expect(page.locator("#account-page")).to_be_visible()
+
+
 def open_settings(page: Page) -> None:
     page.click("#to-settings")
 

@@ -5,7 +5,17 @@ from __future__ import annotations
 import pytest
 from playwright.sync_api import Locator, Page, expect
 
-from tests.browser.conftest import PASSWORD, NewContext, create_room, enter, log_in, open_main_menu, register, visit
+from tests.browser.conftest import (
+    PASSWORD,
+    NewContext,
+    create_room,
+    enter,
+    log_in,
+    open_account,
+    open_main_menu,
+    register,
+    visit,
+)
 from tests.faults.cluster import Node
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
@@ -41,7 +51,7 @@ def test_after_each_change_of_what_is_shown_one_writes_on(page: Page, node: Node
         lambda: create_room(page, "new"),
         lambda: (page.click("#to-browse"), page.click('#browse-rooms a[href="#/ops"]')),
         lambda: (page.keyboard.press("Control+k"), page.keyboard.type("ops"), page.keyboard.press("Enter")),
-        lambda: (page.click("#to-account"), page.go_back()),
+        lambda: (open_account(page), page.go_back()),
     ):
         choose()
         writes_on(page)

@@ -11,7 +11,16 @@ import httpx2
 import pytest
 from playwright.sync_api import Page, Route, WebSocketRoute, expect
 
-from tests.browser.conftest import NewContext, enter, open_main_menu, open_room, post_all, room_link, visit
+from tests.browser.conftest import (
+    NewContext,
+    enter,
+    open_account,
+    open_main_menu,
+    open_room,
+    post_all,
+    room_link,
+    visit,
+)
 from tests.faults.cluster import Node, wait_for
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
@@ -429,7 +438,7 @@ def test_what_came_while_another_page_was_shown_is_below_a_line(page: Page, node
     expect(page.locator(".message")).to_have_count(1)
 
     def look_away(*texts: str) -> None:
-        page.click("#to-account")
+        open_account(page)
         for text in texts:
             node.must_post("general", text)
         if texts:
