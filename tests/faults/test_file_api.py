@@ -6,7 +6,6 @@ import asyncio
 import io
 import json
 import os
-import shutil
 import socket
 import subprocess
 import sys
@@ -27,6 +26,7 @@ from tests.faults.cluster import HOST, Cluster, Node, wait_for
 from tests.faults.test_private_rooms import PASSWORD, account
 from tests.plain import NO_TLS
 from tests.repository import ROOT
+from tests.web.nodejs import NODEJS
 
 pytestmark = pytest.mark.process
 
@@ -316,7 +316,6 @@ def test_the_python_client_and_its_example(node: Node, dead_url: str, tmp_path: 
     asyncio.run(fetch())
 
 
-@pytest.mark.skipif(not shutil.which("node"), reason="needs Node.js")
 def test_the_javascript_client(node: Node, dead_url: str) -> None:
     script = f"""
       const {{ RaftChat }} = await import("{(ROOT / "web/raftchat.js").as_uri()}");
@@ -326,5 +325,5 @@ def test_the_javascript_client(node: Node, dead_url: str) -> None:
       const aborted = await chat.upload(new Blob([]), {{ signal: AbortSignal.abort() }}).catch((error) => error.name);
       console.log(JSON.stringify([file.Name, last, await (await chat.download(file)).text(), aborted]));
     """
-    done = subprocess.run(["node", "--input-type=module", "-e", script], capture_output=True, text=True, timeout=60)
+    done = subprocess.run([NODEJS, "--input-type=module", "-e", script], capture_output=True, text=True, timeout=60)
     assert json.loads(done.stdout or "0") == ["a/../b&.txt", [5, 5], "hello", "AbortError"], done.stderr

@@ -6,6 +6,7 @@ import subprocess
 from pathlib import Path
 
 from raftchat.chat.conversation.commands import is_emoji
+from tests.web.nodejs import NODEJS
 
 HERE = Path(__file__).parent
 
@@ -13,13 +14,13 @@ HERE = Path(__file__).parent
 def test_what_needs_no_document() -> None:
     files = sorted(str(path) for path in HERE.glob("*.test.mjs"))
     assert len(files) >= 2
-    done = subprocess.run(["node", "--test", *files], capture_output=True, text=True, timeout=120)
+    done = subprocess.run([NODEJS, "--test", *files], capture_output=True, text=True, timeout=120)
     assert done.returncode == 0, done.stdout + done.stderr
 
 
 def test_the_server_takes_every_emoji_of_the_picker() -> None:
     script = """import { findEmoji, toned } from "../../web/room/emoji.js";
     for (const { emoji } of findEmoji("")) console.log(emoji, toned(emoji, "🏾"));"""
-    listed = subprocess.check_output(["node", "--input-type=module", "-e", script], cwd=HERE, encoding="utf-8")
+    listed = subprocess.check_output([NODEJS, "--input-type=module", "-e", script], cwd=HERE, encoding="utf-8")
     assert len(set(listed.split())) > 1600
     assert [emoji for emoji in listed.split() if not is_emoji(emoji)] == []
