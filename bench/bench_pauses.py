@@ -19,7 +19,7 @@ from bench.machine import Machine
 from bench.scenario import add_figure, run_once
 from tests.faults.cluster import Cluster, Node
 from tests.faults.namespaces import AVAILABLE, NetworkCluster
-from tests.faults.steady_load import Sent
+from tests.faults.steady_load import Sent, median_s
 from tests.faults.test_accounts import REVOKED_WITHIN_S, revoke_tokens
 from tests.faults.test_failover import ELECTION_TIMEOUT_S, kill_leaders
 from tests.faults.test_membership import grow_to_five_and_shrink
@@ -46,8 +46,8 @@ def measure_longest(
 
 
 def test_the_leader_is_killed(benchmark: BenchmarkFixture, three_nodes: Cluster) -> None:
-    median_s = statistics.median(run_once(benchmark, kill_leaders, three_nodes))
-    add_figure(benchmark, "pause: the leader is killed", median_s, "s", floor=f"figure <= {2 * ELECTION_TIMEOUT_S}")
+    pause_s = statistics.median(run_once(benchmark, kill_leaders, three_nodes))
+    add_figure(benchmark, "pause: the leader is killed", pause_s, "s", floor=f"figure <= {2 * ELECTION_TIMEOUT_S}")
 
 
 def test_the_leader_is_stopped(benchmark: BenchmarkFixture, three_nodes: Cluster, tmp_path: Path) -> None:
@@ -89,10 +89,10 @@ def test_posts_while_a_policy_drops_history(
         """A post is flushed twice, one after the other: by the leader and by a follower."""
         return post.took_s - 2 * machine.held_up_s(post.began, post.began + post.took_s)
 
-    usual_s = statistics.median(post.took_s for post in before)
+    usual_s = median_s(before)
     crowded = max(1.0, os.getloadavg()[0] / (os.cpu_count() or 1))
-    median_s, slowest_s = statistics.median(post.took_s for post in meanwhile), max(map(own_s, meanwhile))
-    for which, took_s, factor in (("median", median_s, 2), ("slowest", slowest_s, 5)):
+    slowest_s = max(map(own_s, meanwhile))
+    for which, took_s, factor in (("median", median_s(meanwhile), 2), ("slowest", slowest_s, 5)):
         name, floor = f"{which} post while history is dropped", f"ratio <= {factor * crowded:.1f}"
         print(f"\n{name}: {took_s / usual_s:.1f} × the median before; floor: {floor}")
         add_figure(

@@ -9,8 +9,6 @@ from collections.abc import Iterator
 from itertools import islice
 from random import Random
 
-import wordfreq
-
 SHARES = {"en": 40, "de": 10, "es": 10, "ru": 10, "zh": 8, "ja": 6, "ko": 4, "ar": 4, "fr": 5, "hi": 3}
 """Language → percent of the messages."""
 UNSPACED = ("zh", "ja")
@@ -26,6 +24,8 @@ class Corpus:
         self.words: dict[str, list[str]] = {}
         """Of each language, the most common first."""
         self._drawn: dict[str, list[str]] = {}
+        import wordfreq  # Not at the top: the tests collect the benchmarks without it.
+
         for language, share in SHARES.items():
             frequencies = wordfreq.get_frequency_dict(language)
             self.words[language] = words = list(islice(frequencies, WORDS))

@@ -9,6 +9,7 @@ import gc
 import http.client
 import itertools
 import json
+import statistics
 import threading
 import time
 from collections.abc import Callable, Iterator, Sequence
@@ -98,3 +99,12 @@ class Steady:
             assert response.status == 503, answer
             return Sent(room, text, 0, began, took_s)
         return Sent(room, text, json.loads(answer)["ID"], began, took_s)
+
+
+def median_s(posts: Sequence[Sent]) -> float:
+    return statistics.median(post.took_s for post in posts)
+
+
+def share_s(posts: Sequence[Sent], share: float) -> float:
+    """So many of them took no longer."""
+    return sorted(post.took_s for post in posts)[int(share * (len(posts) - 1))]

@@ -1,0 +1,14 @@
+"""The benchmarks borrow from the tests and are run by hand only, so a change to a test could break them unnoticed."""
+
+from __future__ import annotations
+
+import subprocess
+import sys
+
+from tests.repository import ROOT
+
+
+def test_every_benchmark_finds_its_imports_and_fixtures() -> None:
+    command = [sys.executable, "-m", "pytest", "-q", "-p", "no:cacheprovider", "--setup-plan", "bench"]
+    done = subprocess.run(command, cwd=ROOT, capture_output=True, text=True, timeout=240)
+    assert done.returncode == 0, done.stdout + done.stderr
