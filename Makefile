@@ -42,7 +42,7 @@ help:
 	@echo "make lint types      ruff and ESLint; mypy and tsc"
 	@echo "make unit            the quick tests without real nodes"
 	@echo "make process         the ordinary tests with real nodes and a browser"
-	@echo "make sim             fresh simulator seeds for a minute (SEEDS=…, SIM_ARGS=…)"
+	@echo "make sim             fresh simulator seeds for a minute (or SEEDS=1000)"
 	@echo "make mutants         planted bugs: how many seeds it takes to find each"
 	@echo "make package-test    other ways to install; oldest and newest dependencies"
 	@echo "make soak            real nodes under faults, with a report (MINUTES=60)"
@@ -54,7 +54,7 @@ help:
 	@echo "make trace           a batch of posts and removals, step by step"
 	@echo
 	@echo "make wheels          dist/: x86-64 and aarch64 (PYTHONS=\"python3.11 …\")"
-	@echo "make wheels-test     those wheels and docs/deploy.md in empty systems (as root)"
+	@echo "make wheels-test     those wheels and docs/deploy.md in empty systems, as root"
 	@echo "make reference       docs/reference.md, from the descriptions in the code"
 	@echo "make pins            constraints.txt, with the newest allowed versions"
 	@echo "make clean           removes what was built, and no node's data"
