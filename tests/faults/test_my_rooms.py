@@ -28,7 +28,7 @@ def next_record(stream: ClientConnection) -> dict[str, Any]:
 
 
 def test_records_follow_the_account_to_every_node(three_nodes: Cluster) -> None:
-    wait_for("level 2", lambda: all(node.get("/raft").json()["FeatureLevel"] == 2 for node in three_nodes), 30)
+    wait_for("level 2", lambda: all(node.get("/raft").json()["FeatureLevel"] >= 2 for node in three_nodes), 30)
     leader = three_nodes.leader()
     first, second = (node for node in three_nodes if node is not leader)
     zoe = account(first, "zoe")

@@ -63,7 +63,7 @@ async def talk(nodes: list[Node], tokens: dict[str, str]) -> None:
 
 def test_people_meet_across_workers_and_nodes(new_cluster: Callable[..., Cluster]) -> None:
     cluster = new_cluster(3, "--workers", "2").start()
-    wait_for("level 2", lambda: all(node.get("/raft").json()["FeatureLevel"] == 2 for node in cluster), 30)
+    wait_for("level 2", lambda: all(node.get("/raft").json()["FeatureLevel"] >= 2 for node in cluster), 30)
     leader = cluster.leader()
     tokens = {name: account(leader, name) for name in ("zoe", "yan", "bob")}
     asyncio.run(talk(sorted(cluster, key=lambda node: node is not leader), tokens))
