@@ -39,8 +39,10 @@ EMOJI = [chr(0x1F600 + number) for number in range(60)]
         ("@x " * 100 + "@yan", []),
         ("@yanさん 你好@ben请看 @all님 @田中さん", ["yan", "ben", "all", "田中"]),
         ("@田中太郎さん é@yan @yané 用户@yan.org", ["田中太郎"]),
+        ("@Channel @everyone @channels", ["all"]),
+        (r"\@all \\@here \@yan (\@channel)", []),
     ],
-    ids=range(8),
+    ids=range(10),
 )
 def test_mentions(text: str, names: list[str]) -> None:
     known = {name: name for name in ("yan", "yan.li", "ben", "ben okafor", "田中", "田中太郎")}

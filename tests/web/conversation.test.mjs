@@ -34,6 +34,11 @@ async function room(count) {
   return { chat, store, session };
 }
 
+test("@channel and @everyone mention everybody, and an escaped @ nobody", () => {
+  for (const text of ["@channel", "@Everyone!"]) assert.ok(mentions(text, "yan"), text);
+  for (const text of ["\\@all", "\\@yan", "@channels"]) assert.ok(!mentions(text, "yan"), text);
+});
+
 test("a longer name is no mention of its beginning", () => {
   for (const text of ["@yan.li", "@all-hands", "@yan-2", "@yan@example.org"]) assert.ok(!mentions(text, "yan"), text);
   for (const text of ["ask @yan.", "@yan... well", "@all - look"]) assert.ok(mentions(text, "yan"), text);

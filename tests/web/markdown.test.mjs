@@ -118,6 +118,11 @@ test("marks, code, lists, quotes, headings and tables", () => {
   assert.equal(plainText("# a\n1. **b**\n- [x] c\n\nd|e\n-|-"), "a\n1. b\n☑ c\nd, e");
 });
 
+test("an escaped @ is shown without its backslash, except in a path", () => {
+  assert.equal(plainText(String.raw`\@all \\@all a\@b.c`), String.raw`@all \@all a@b.c`);
+  for (const path of [String.raw`C:\x\@all`, String.raw`node_modules\@types\node`]) assert.equal(plainText(path), path);
+});
+
 test("what only looks like Markdown stays as typed", () => {
   const lines = String.raw`snake_case_name and _private and __init__.py
     2 * 3 * 4, 2*3*4, x**2 + y**2

@@ -86,6 +86,7 @@ const INLINE = {
   struck: ({ inline }, context) => inlineElement("s", {}, inline, context),
   link: ({ href, inline }) => inlineElement("a", { href, title: href, ...LINK }, inline, {}),
   code: ({ text }) => element("code", { text }),
+  silent: ({ text }) => element("span", { text }),
 };
 
 const BLOCKS = {

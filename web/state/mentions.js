@@ -4,7 +4,7 @@ const CODE = /```.*?(?:```|$)|``[^\n]+?``|`[^`\n]+`/gs;
 // Thai, Lao, Burmese, Khmer, Japanese, Chinese and Korean put no space beside a name.
 const UNSPACED = "\u0e00-\u0eff\u1000-\u109f\u1780-\u17ff\u3005-\u9fff\uac00-\ud7a3\uff66-\uff9f\u{20000}-\u{3ffff}";
 export const WORD = `(?![${UNSPACED}])[\\p{L}\\p{N}_]`;
-const EVERYONE = ["here", "all"];
+const EVERYONE = ["here", "all", "channel", "everyone"];
 
 let last = { choice: null, pattern: null };
 
@@ -16,7 +16,7 @@ export function mentionPattern(...names) {
     .map((name) => name.replace(/[\\^$.*+?()[\]{}|]/g, "\\$&"))
     .join("|");
   if (choice !== last.choice) {
-    last = { choice, pattern: new RegExp(`(?<!${WORD})@(?:${choice})(?![.@-]?${WORD})`, "giu") };
+    last = { choice, pattern: new RegExp(`(?<!${WORD}|\\\\)@(?:${choice})(?![.@-]?${WORD})`, "giu") };
   }
   return last.pattern;
 }

@@ -1,8 +1,8 @@
 // Markdown inside a block: marks, code, links and escapes. Marks pair up as in CommonMark, except where that would eat
 // what people paste into a chat: arithmetic, file patterns, Windows paths, `__init__` and the shrug.
 //
-// A part is a string, { kind: "code", text }, { kind: "link", href, inline }
-// or { kind: "strong" | "emphasis" | "struck", inline }.
+// A part is a string, { kind: "code", text }, { kind: "link", href, inline },
+// { kind: "strong" | "emphasis" | "struck", inline } or { kind: "silent", text }, an escaped @ that mentions nobody.
 
 const OPEN_MARKS_MAX = 8; // bounds the depth of the tree, and the search for an opening mark
 const either = (...patterns) => patterns.map((pattern) => pattern.source ?? pattern).join("|");
@@ -17,6 +17,7 @@ const TOKEN = new RegExp(
     `(?:${PATH_START})${PATH_REST}`,
     // A backslash is an escape only before a character that could mean something there.
     /\\(?<escaped>[*_~`[\]]|\\(?=[*_~`[])|(?<=^ *\\)[-+#>|]|(?<=^ *\d+\\)[.)](?= ))/u,
+    /(?<=\w)\\@[\w.-]+(?=\\\w)|\\(?<silent>@+)/u, // but node_modules\@types\node is a path
     /(?<!`)(?<ticks>`{1,8})(?!`)(?<code>.+?)(?<!`)\k<ticks>(?!`)/u,
     String.raw`\[(?<label>(?:[^[\]\n]|\[[^[\]\n]{0,50}\]){1,300})\]\((?<href>${HREF})(?: "[^"\n]*")?\)`,
     /<(?<bracketed>https?:\/\/[^\s<>"'`|]+)>/u,
@@ -94,8 +95,9 @@ function addMark(run, parts, openers) {
 // One space on each side lets code begin or end with a backtick.
 const unpad = (code) => (code[0] === " " && code.at(-1) === " " && code.trim() ? code.slice(1, -1) : code);
 
-function partOf({ escaped, code, label, href, bracketed, url }, typed, inLink) {
+function partOf({ escaped, silent, code, label, href, bracketed, url }, typed, inLink) {
   if (escaped) return escaped;
+  if (silent) return { kind: "silent", text: silent };
   if (code) return { kind: "code", text: unpad(code) };
   if (inLink) return typed;
   if (label) return { kind: "link", href, inline: inline(label, true) };

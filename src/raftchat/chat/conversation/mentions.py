@@ -10,6 +10,8 @@ from itertools import islice
 from raftchat.config import NAME_SIZE_MAX_BYTES
 
 EVERYBODY = ("here", "all")
+_SAME_AS_ALL = ("channel", "everyone")
+"""Slack's words. They are reported as `all`, which every client knows."""
 MENTIONS_MAX = 100
 """Per message. Further ones stay plain text."""
 _ENDS_MAX = 8
@@ -20,7 +22,7 @@ _TRIED_MAX_CHARACTERS = 32_000
 _CODE_OR_LINK = re.compile(r"```.*?(?:```|\Z)|``[^\n]+?``|`[^`\n]+`|https?://\S+", re.DOTALL)
 _UNSPACED = r"\u0e00-\u0eff\u1000-\u109f\u1780-\u17ff\u3005-\u9fff\uac00-\ud7a3\uff66-\uff9f\U00020000-\U0003ffff"
 """Thai, Lao, Burmese, Khmer, Japanese, Chinese and Korean put no space beside a name. As in web/state/mentions.js."""
-_START = re.compile(rf"@(?<![^\W{_UNSPACED}]@)(?=\S)")
+_START = re.compile(rf"@(?<![^\W{_UNSPACED}]@)(?<!\\@)(?=\S)")
 _UNSPACED_END = re.compile(rf"\S(?=[.@-]?[{_UNSPACED}])")
 _END = re.compile(r"\S(?![.@-]?\w)")
 """`@yan.li` and `@all-hands` do not end after `yan` and `all`."""
@@ -48,7 +50,8 @@ def mentions_in(text: str, name_of: Callable[[str], str | None]) -> list[str]:
             if tried > _TRIED_MAX_CHARACTERS:
                 return list(found)
             name = typed.lower() if typed.lower() in EVERYBODY else name_of(typed)
-            if name is not None:
-                found[name] = None
+            names = ["all"] * (typed.lower() in _SAME_AS_ALL) + ([name] if name else [])
+            if names:
+                found |= dict.fromkeys(names)
                 break
     return list(found)
