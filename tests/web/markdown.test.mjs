@@ -68,10 +68,18 @@ test("a parenthesis that an address opens is part of it, one around it is not", 
   ]);
 });
 
+test("between angle brackets, a URL keeps its apostrophes, parentheses and last character", () => {
+  for (const href of ["https://x.org/Moore's_law", "https://x.org/a)b((c))", "https://x.org/Inc."]) {
+    assert.deepEqual(inline(`<${href}>s`), [{ kind: "link", href, inline: [href] }, "s"]);
+    assert.deepEqual(inline(`[a](<${href}>)s`), [{ kind: "link", href, inline: ["a"] }, "s"]);
+  }
+});
+
 test("no other scheme is ever a link", () => {
   for (const text of [
     "javascript:x",
     "[a](javascript:x)",
+    "[a](<javascript:x>)",
     "[a](data:text/html,x)",
     "ftp://x.org/",
     "[a](//x.org)",

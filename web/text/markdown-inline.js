@@ -10,6 +10,7 @@ const either = (...patterns) => patterns.map((pattern) => pattern.source ?? patt
 const PATH_START = either(/(?<![\p{L}\p{N}])[A-Za-z]:\\|(?<!\S)\.\.?\\/u, /%\w{1,30}%\\|\\\\?(?=[\p{L}\p{N}])/u);
 const PATH_REST = /(?:[\p{L}\p{N}_.$~()[\] -]{1,60}(?<! )\\)*(?:\*\.\*?|\*(?!\*))?[\p{L}\p{N}_.$-]*(?![\w:])/u.source;
 const HREF = /https?:\/\/(?:[^\s<>"'()]|\([^\s<>"'()]*\))+/.source;
+const TARGET = String.raw`(?:(?<href>${HREF})|<(?<enclosed>https?://[^\s<>]+)>)`;
 const TOKEN = new RegExp(
   either(
     // These have no named group, so they stay as typed.
@@ -19,8 +20,8 @@ const TOKEN = new RegExp(
     /\\(?<escaped>[*_~`[\]]|\\(?=[*_~`[])|(?<=^ *\\)[-+#>|]|(?<=^ *\d+\\)[.)](?= ))/u,
     /(?<=\w)\\@[\w.-]+(?=\\\w)|\\(?<silent>@+)/u, // but node_modules\@types\node is a path
     /(?<!`)(?<ticks>`{1,8})(?!`)(?<code>.+?)(?<!`)\k<ticks>(?!`)/u,
-    String.raw`\[(?<label>(?:[^[\]\n]|\[[^[\]\n]{0,50}\]){1,300})\]\((?<href>${HREF})(?: "[^"\n]*")?\)`,
-    /<(?<bracketed>https?:\/\/[^\s<>"'`|]+)>/u,
+    String.raw`\[(?<label>(?:[^[\]\n]|\[[^[\]\n]{0,50}\]){1,300})\]\(${TARGET}(?: "[^"\n]*")?\)`,
+    /<(?<bracketed>https?:\/\/[^\s<>"`|]+)>/u,
     /(?<url>https?:\/\/[\p{L}\p{N}[][^\s<>"'`]*)/u,
     /(?<mark>\*+|_+|~+)|(?<newline>\n\s*)/u,
   ),
@@ -95,12 +96,12 @@ function addMark(run, parts, openers) {
 // One space on each side lets code begin or end with a backtick.
 const unpad = (code) => (code[0] === " " && code.at(-1) === " " && code.trim() ? code.slice(1, -1) : code);
 
-function partOf({ escaped, silent, code, label, href, bracketed, url }, typed, inLink) {
+function partOf({ escaped, silent, code, label, href, enclosed, bracketed, url }, typed, inLink) {
   if (escaped) return escaped;
   if (silent) return { kind: "silent", text: silent };
   if (code) return { kind: "code", text: unpad(code) };
   if (inLink) return typed;
-  if (label) return { kind: "link", href, inline: inline(label, true) };
+  if (label) return { kind: "link", href: href ?? enclosed, inline: inline(label, true) };
   if (bracketed || url) return { kind: "link", href: bracketed ?? typed, inline: [bracketed ?? typed] };
   return typed;
 }
