@@ -22,7 +22,7 @@ def test_a_range_and_a_peer_reveal_damage(new_cluster: Callable[..., Cluster]) -
         wait_for("both have it", lambda: all(map(lacks_nothing, cluster)), 60)
         for path in (first, second):
             path.write_bytes(b"rotten")
-        assert person.get(path_of(data), headers={"Range": "bytes=2-"}).status_code == 206
+        assert person.get(path_of(data), headers={"Range": "bytes=2-"}).status_code == 503
     wait_for("both know", lambda: all(node.get("/raft").json()["Files"]["Missing"] for node in cluster), 60)
     (from_backup := first.with_name("copy")).write_bytes(data)
     from_backup.replace(first)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from contextlib import contextmanager
 from dataclasses import replace
 from hashlib import sha256
 from pathlib import Path
@@ -33,9 +34,15 @@ class Archive(Team):
         self.not_kept: dict[str, Holding] = {}
         """What is answered for the files that no majority promises to keep."""
         self.at_peer: dict[str, bytes] = {}
+        self.checked: list[str] = []
+        """The files that the worker reported as damaged."""
 
     async def answer(self, request: dict[str, Any]) -> tuple[Holding, bytes]:
+        if request["Want"] == "check":
+            self.checked.append(request["Hash"])
         if request["Want"] == "piece":
+            if request["Hash"] not in self.at_peer:
+                return Holding.FAILED, b""
             return Holding.STORED, self.at_peer[request["Hash"]][request["Offset"] :][: request["Size"]]
         if request["Want"] == "keep":
             for digest, temporary in request["New"].items():
@@ -54,13 +61,19 @@ class Archive(Team):
         return self.ask("POST", "/rooms/hall", self.yan, {"Files": files})
 
 
-@pytest.fixture
-def archive(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Archive]:
+@contextmanager
+def running_archive(directory: Path) -> Iterator[Archive]:
     config = replace(FAST, upload_max_bytes=UPLOAD_MAX_BYTES, unposted_max_bytes=2 * UPLOAD_MAX_BYTES)
-    with running(tmp_path, config=config) as worker:
+    with running(directory, config=config) as worker, pytest.MonkeyPatch.context() as monkeypatch:
         archive = Archive(worker)
         monkeypatch.setattr(RaftLink, "files", archive.answer)
         archive.commit(raise_level(2))
+        yield archive
+
+
+@pytest.fixture
+def archive(tmp_path: Path) -> Iterator[Archive]:
+    with running_archive(tmp_path) as archive:
         yield archive
 
 
@@ -87,12 +100,7 @@ def test_a_damaged_copy_of_a_peer_is_not_served(archive: Archive, pieces: int) -
     archive.at_peer[digest] = data
     assert archive.ask("GET", path).content == data
     archive.at_peer[digest] = bytes([data[0] ^ 1]) + data[1:]
-    if pieces == 1:
-        problem(archive.ask("GET", path), 503, "file_unavailable", retryable=True)
-    else:
-        # The status has left before the damage shows, so only a broken answer can tell the client.
-        with pytest.raises(httpx2.TransportError):
-            archive.ask("GET", path)
+    problem(archive.ask("GET", path), 503, "file_unavailable", retryable=True)
 
 
 def test_unposted_files_of_an_account_have_a_total_size(archive: Archive) -> None:

@@ -19,9 +19,10 @@ _NOT_PLAIN = re.compile(r'[^ -~]|["\\%;/]')
 _RANGE = re.compile(rb"(?i)bytes=([0-9]{0,30})-([0-9]{0,30})")
 
 
-def content_headers(name: str, media_type: str, *, as_attachment: bool) -> Headers:
+def content_headers(name: str, media_type: str, *, as_attachment: bool, is_utf8: bool) -> Headers:
     if media_type in _TEXT:
-        media_type = "text/plain; charset=utf-8"
+        # Without a charset, browsers go by the byte order mark, or guess.
+        media_type = "text/plain; charset=utf-8" if is_utf8 else "text/plain"
     elif not _MEDIA.fullmatch(media_type):
         media_type, as_attachment = media_type if media_type in _KEPT_TYPES else BINARY, True
     # RFC 6266: `filename*` has the exact name, `filename` is for programs that know only ASCII.

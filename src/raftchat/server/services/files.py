@@ -14,6 +14,7 @@ from raftchat.chat.files.commands import LOGO
 from raftchat.config import Config
 from raftchat.datadir.file_store import FileStore
 from raftchat.server.http.problems import Problem
+from raftchat.server.services.file_checksums import KnownFiles
 from raftchat.server.services.hub import Sink, text_frame
 from raftchat.server.services.replica import Replica
 
@@ -26,6 +27,7 @@ class WorkerFiles:
         self._config = config
         self._replica = replica
         self.writers = ThreadPoolExecutor(config.uploads_max, "upload")
+        self.known = KnownFiles()
         self._uploads: Counter[Hashable] = Counter()
         self._sockets: set[Sink] = set()
         self._pictures = b""
