@@ -6,7 +6,9 @@
 import { backoffMs, Problem, requestURL, retryAfter } from "./raftchat-request.js";
 
 const STALLED_MS = 30_000;
+const ASKING_MS = 3_000;
 const STORED_BYTES_PER_MS = 1_000; // after the last byte, the nodes copy the file at least this fast
+const UNASKED_MAX_BYTES = 8 << 20; // before more is sent, the node is asked for its limit
 const RETRIES = 2; // after every node was tried
 
 const filePath = (file, preview) =>
@@ -58,6 +60,15 @@ async function accepted(response) {
   throw new Problem(detail, { ...problem, status: response.status, retryAfter: retryAfter(response.headers) });
 }
 
+// A browser reads no refusal while it sends, and the node does not listen to a refused upload for long.
+async function requireFits(io, url, size, options) {
+  const { MaxUpload } = await io.fetch(url, options).then((response) => response.json()).catch(() => ({}));
+  if (size > MaxUpload) {
+    const detail = `The file has ${size} bytes; the limit is ${MaxUpload}.`;
+    throw new Problem(detail, { status: 413, code: "file_too_large" });
+  }
+}
+
 export class FileCalls {
   #chat;
   #io;
@@ -92,7 +103,13 @@ export class FileCalls {
 
   #send(method, path, body, { onProgress = () => {}, signal }) {
     const send = globalThis.XMLHttpRequest ? sendWithProgress : sendAsStream;
-    return this.#atAnyNode(path, signal, async (url, login) => {
+    return this.#atAnyNode(path, signal, async (url, login, node) => {
+      if (body.size > UNASKED_MAX_BYTES) {
+        const limits = requestURL("team/pictures?consistency=local", node);
+        const soon = AbortSignal.timeout(ASKING_MS);
+        await requireFits(this.#io, limits, body.size, { headers: login, signal: soon });
+        signal?.throwIfAborted();
+      }
       const headers = { ...login, "Content-Type": body.type || "application/octet-stream" };
       return (await accepted(await send(this.#io, url, { method, headers, body, signal }, onProgress))).json();
     });
@@ -104,10 +121,11 @@ export class FileCalls {
     const others = chat.nodes.filter((node) => node !== chat.node && (!chat.account || this.#tokenAt(node)));
     for (let failures = 0; ; failures += 1) {
       signal?.throwIfAborted();
-      const url = requestURL(path, [chat.node, ...others][failures % (others.length + 1)]);
+      const node = [chat.node, ...others][failures % (others.length + 1)];
+      const url = requestURL(path, node);
       const token = this.#tokenAt(url);
       try {
-        return await attempt(url, token ? { Authorization: `Bearer ${token}` } : {});
+        return await attempt(url, token ? { Authorization: `Bearer ${token}` } : {}, node);
       } catch (error) {
         signal?.throwIfAborted();
         const problem =

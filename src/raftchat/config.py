@@ -303,7 +303,8 @@ class Config:
     known_pages_max_bytes: int = 4 * MIB
     """Rendered pages that a worker keeps while nothing in their room changes; 0: none."""
     request_discard_max_bytes: int = 8 * MIB
-    """This much of a refused body is read and dropped, so that the client sees the answer."""
+    """This much of a refused body is read and dropped, so that the client sees the answer. Of an upload: all that
+    arrives within `request_header_timeout_ms`."""
     keep_alive_timeout_ms: int = 65_000
     """A connection without a request is closed after this time."""
     unread_timeout_ms: int = 60_000

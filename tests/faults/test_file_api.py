@@ -243,7 +243,6 @@ def test_bad_uploads_are_refused_and_store_nothing(node: Node, zoe: Person, gues
     for response, expected in (
         (zoe.post("/files", content=iter([bytes(UPLOAD_MAX_BYTES), b"x"])), "file_too_large"),
         (zoe.post("/files?name=..", content=b"x"), "file_name_invalid"),
-        (zoe.post("/files", params={"name": "ü" * 128}, content=b"x"), "file_name_too_long"),
         (zoe.post("/files", content=b"x", headers={"Content-Encoding": "gzip"}), "body_encoded"),
         (zoe.post("/rooms/bad", content=cut, headers=form), "invalid_form"),
         (zoe.post("/rooms/bad", content=b"no form", headers=form), "invalid_form"),
@@ -323,7 +322,11 @@ def test_the_javascript_client(node: Node, dead_url: str) -> None:
       let last;
       const file = await chat.upload(new Blob(["hello"]), {{ name: "a/../b&.txt", onProgress: (...n) => (last = n) }});
       const aborted = await chat.upload(new Blob([]), {{ signal: AbortSignal.abort() }}).catch((error) => error.name);
-      console.log(JSON.stringify([file.Name, last, await (await chat.download(file)).text(), aborted]));
+      const large = new Blob([new Uint8Array({UPLOAD_MAX_BYTES + 1})]);
+      const refused = await chat.upload(large, {{ onProgress: (...n) => (last = n) }}).catch((error) => error.code);
+      console.log(JSON.stringify([file.Name, last, await (await chat.download(file)).text(), aborted, refused]));
     """
     done = subprocess.run([NODEJS, "--input-type=module", "-e", script], capture_output=True, text=True, timeout=60)
-    assert json.loads(done.stdout or "0") == ["a/../b&.txt", [5, 5], "hello", "AbortError"], done.stderr
+    assert json.loads(done.stdout or "0") == ["a/../b&.txt", [5, 5], "hello", "AbortError", "file_too_large"], (
+        done.stderr
+    )

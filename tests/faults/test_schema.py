@@ -50,7 +50,6 @@ CANNOT_BE_SAID = {
     "label_too_long",
     "label_invisible_character",
     "file_name_invalid",
-    "file_name_too_long",
     "picture_invalid",
     "expires_in_invalid",
     "name_too_long",

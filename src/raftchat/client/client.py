@@ -19,7 +19,7 @@ except ModuleNotFoundError as error:
 
 from raftchat.client.conversation import Conversation
 from raftchat.client.errors import Problem, Refused, Unknown, Unreachable
-from raftchat.client.files import Files
+from raftchat.client.files import Body, Files
 from raftchat.client.hooks import Hooks
 from raftchat.client.nodes import Nodes
 from raftchat.client.search import SearchCalls
@@ -329,7 +329,8 @@ class Client(SearchCalls):
                 response = await self._attempt(end_s + extra_s, method, url, path, **arguments)
             except _NoAnswer as error:
                 why = f"{url}: {error}"
-                may_be_done |= error.was_sent and method != "GET"
+                is_cut_short = isinstance(body := arguments.get("content"), Body) and not body.was_read
+                may_be_done |= error.was_sent and method != "GET" and not is_cut_short
             else:
                 if response.is_success:
                     return response

@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import IO, TYPE_CHECKING, Any
 from urllib.parse import quote
 
-from raftchat.client.errors import ClientError
+from raftchat.client.errors import ClientError, Problem, Refused
 from raftchat.client.types import File
 
 if TYPE_CHECKING:
@@ -23,23 +23,28 @@ OnProgress = Callable[[int, int], None]
 
 _STEP_BYTES = 256 * 1024
 _RANGE_BYTES = 4 * 1024 * 1024
+_UNASKED_MAX_BYTES = 1024 * 1024
+"""Before a larger body is sent, the node is asked for its limit: httpx2 reads no refusal while it sends."""
 _SLOWEST_BYTES_PER_S = 50_000
 """An upload gets the time that it needs at this rate, besides the client's patience."""
 
 
-class _Body:
+class Body:
     """A request body that each attempt reads from its beginning."""
 
     def __init__(self, source: IO[bytes], on_progress: OnProgress) -> None:
         self._source = source
         self._on_progress = on_progress
         self.size_bytes = source.seek(0, os.SEEK_END)
+        self.was_read = not self.size_bytes
+        """Whether an attempt came to the end. Until then, no node can have stored it."""
 
     async def __aiter__(self) -> AsyncIterator[bytes]:
         sent = self._source.seek(0)
         while piece := await asyncio.to_thread(self._source.read, min(_STEP_BYTES, self.size_bytes - sent)):
-            yield piece
             sent += len(piece)
+            self.was_read |= sent == self.size_bytes
+            yield piece
             self._on_progress(sent, self.size_bytes)
 
 
@@ -65,12 +70,14 @@ class Files:
     ) -> File:
         """Store bytes, a path or a seekable file on a majority. Pass the result to `Client.post` within a day.
 
-        `name` defaults to that of the path. Without `media_type`, the node goes by bytes and name.
+        `name` defaults to that of the path. Without `media_type`, the node goes by bytes and name. A file
+        above the node's limit raises Refused with the code `file_too_large`.
         """
         if not name and isinstance(source, str | os.PathLike):
             name = Path(source).name
         with _opened(source) as file:
-            body = _Body(file, on_progress)
+            body = Body(file, on_progress)
+            await self._require_fits(body.size_bytes)
             response = await self._request(
                 "POST",
                 "/files",
@@ -97,12 +104,29 @@ class Files:
 
     async def set_avatar(self, picture: bytes | None) -> None:
         """A PNG, JPEG, GIF or WebP. None removes it."""
-        await self._request("DELETE" if picture is None else "PUT", "/me/avatar", content=picture)
+        await self._set_picture("/me/avatar", picture)
 
     async def set_logo(self, picture: bytes | None) -> None:
         """Like `set_avatar`, for administrators."""
-        await self._request("DELETE" if picture is None else "PUT", "/team/logo", content=picture)
+        await self._set_picture("/team/logo", picture)
 
     async def pictures(self) -> dict[str, Any]:
         """`GET /team/pictures`: the hashes of the logo and the avatars, as JSON has them."""
         return dict((await self._request("GET", "/team/pictures")).json())
+
+    async def _set_picture(self, path: str, picture: bytes | None) -> None:
+        await self._require_fits(len(picture or b""))
+        await self._request("DELETE" if picture is None else "PUT", path, content=picture)
+
+    async def _require_fits(self, size_bytes: int) -> None:
+        if size_bytes <= _UNASKED_MAX_BYTES:
+            return
+        try:
+            response = await self._request("GET", "/team/pictures", params={"consistency": "local"})
+        except Refused as refused:
+            if refused.problem.status == 401:
+                raise
+            return  # A proxy may pass only some paths.
+        if size_bytes > (max_bytes := response.json()["MaxUpload"]):
+            detail = f"The file has {size_bytes:,} bytes; the limit is {max_bytes:,}."
+            raise Refused(Problem(413, "file_too_large", detail))

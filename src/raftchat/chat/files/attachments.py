@@ -25,6 +25,7 @@ SIGNATURE_BYTES = 12
 Attachment = dict[str, Any]
 
 _DIGEST = re.compile(DIGEST_PATTERN)
+_ENDING = re.compile(rb"(\.tar)?\.\w{1,16}\Z")
 _MEDIA_TYPE = re.compile(r"[a-z]{1,20}/[a-z0-9][a-z0-9.+_-]{0,99}")
 _CLIENT_DEFAULTS = (BINARY, "application/x-www-form-urlencoded")
 _NEWER_TYPES = {
@@ -52,12 +53,19 @@ def is_size(value: Any) -> bool:
 
 
 def checked_name(name: Any) -> str:
-    """A name never becomes a path here, so almost any is kept as it is. Raises Refused."""
+    """A name never becomes a path here, so almost any is kept, and a long one is shortened. Raises Refused."""
     if type(name) is not str or name in ("", ".", "..") or "\0" in name:
         raise Refused("file_name_invalid", "A file's name must be a string without NUL, and not empty, . or ..")
-    if len(name.encode()) > NAME_MAX_BYTES:
-        raise Refused("file_name_too_long", f"A file's name has at most {NAME_MAX_BYTES} bytes.")
-    return name
+    return shortened_name(name)
+
+
+def shortened_name(name: str) -> str:
+    """At most `NAME_MAX_BYTES`: the beginning, and the ending that tells the type. No character is cut in two."""
+    encoded = name.encode(errors="replace")
+    if len(encoded) <= NAME_MAX_BYTES:
+        return encoded.decode()
+    ending = found[0] if (found := _ENDING.search(encoded[-NAME_MAX_BYTES:])) else b""
+    return encoded[: NAME_MAX_BYTES - len(ending)].decode(errors="ignore") + ending.decode()
 
 
 def picture_type(head: bytes) -> str | None:
@@ -81,7 +89,7 @@ def _types_by_ending() -> dict[str, str]:
 
 def attachment(digest: str, name: str, size_bytes: int, declared_type: str = "") -> Attachment:
     """An element of `Files`. A name that `checked_name` would refuse is corrected."""
-    name = name.replace("\0", "").encode(errors="replace")[-NAME_MAX_BYTES:].decode(errors="ignore")
+    name = shortened_name(name.replace("\0", ""))
     name = UNNAMED if name in ("", ".", "..") else name
     return {"Hash": digest, "Name": name, "Type": media_type(name, declared_type), "Size": size_bytes}
 
@@ -94,7 +102,8 @@ def chosen_by_client(given: Any) -> Attachment:
     chosen = {name: given[name] for name in names if given.get(name) not in (None, "")}
     if not is_digest(chosen.get("Hash")) or not is_digest(chosen.get("Preview", chosen["Hash"])):
         raise Refused("files_invalid", "Hash and Preview must be a SHA-256 in 64 lower-case hexadecimal digits.")
-    checked_name(chosen.get("Name", UNNAMED))
+    if "Name" in chosen:
+        chosen["Name"] = checked_name(chosen["Name"])
     if type(alt := chosen.get("Alt", "")) is not str or len(alt.encode()) > ALT_MAX_BYTES:
         raise Refused("files_invalid", f"Alt must be a string of at most {ALT_MAX_BYTES} bytes.")
     for name in ("Width", "Height"):

@@ -18,7 +18,7 @@ from uvicorn.protocols.http.httptools_impl import HttpToolsProtocol
 from raftchat.config import Config
 from raftchat.server.fast_path.cycle import CycleSelector, FastCycle, MakeCycle, lines, status_line
 from raftchat.server.fast_path.request_head_cache import RequestHeadCache
-from raftchat.server.http.body import IS_UPLOAD, TRANSPORT
+from raftchat.server.http.body import IS_UPLOAD, TRANSPORT, carries_files
 from raftchat.server.http.host_and_tls import require_host
 from raftchat.server.http.problems import Problem
 from raftchat.server.http.rate_limits import Connections
@@ -227,7 +227,10 @@ class HttpProtocol(FastConnection, HttpToolsProtocol):
         self._made_progress = True
         if self.cycle is not None and self.cycle.response_complete:
             self._discarded_bytes += len(body)
-            if self._discarded_bytes > self.limits.request_discard_max_bytes:
+            # Many clients read no answer until they have sent the whole file. `expire` limits how long that may take.
+            if self._discarded_bytes > self.limits.request_discard_max_bytes and not carries_files(
+                self.url, self.headers
+            ):
                 self.transport.close()
             return
         if self._make is None and self.arriving_since_s is not None and IS_UPLOAD in self.scope:

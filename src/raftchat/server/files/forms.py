@@ -4,18 +4,25 @@ from __future__ import annotations
 
 import re
 from collections import deque
+from typing import NamedTuple
 
 from python_multipart.multipart import MultipartParser, parse_options_header
 from starlette.types import Scope
 
 from raftchat.chat.errors import Refused
+from raftchat.chat.files.attachments import UNNAMED
 from raftchat.server.access.origins import header_of
+from raftchat.server.files.dispositions import disposition_of
 from raftchat.server.files.receiving import IncomingFile, IncomingFiles
 from raftchat.server.http.problems import Problem
 
 _PARTS_MAX = 100
-_ESCAPED = re.compile(rb"%(22|0D|0A)")
-"""How browsers and curl write quotation marks and line ends in a name (HTML standard, form submission)."""
+_HEADER_MAX_BYTES = 8192
+_TEXT_FIELDS = frozenset(("Message", "User", "ReplyTo"))
+_FILE_FIELD = re.compile(r"|(file|attachment)s?[0-9]*(\[[0-9]*\])?", re.IGNORECASE)
+"""A part without a file name is a file all the same if it has such a name, or none."""
+_FIELD_TYPES = frozenset((b"", b"text/plain", b"application/json"))
+"""Or if it has another type than these. The remaining parts are ignored, like unknown members of JSON."""
 
 _PartHeaders = dict[bytes, bytes]
 
@@ -51,6 +58,8 @@ class _Parts:
         )
 
     def _header_ends(self) -> None:
+        if len(self._value) > _HEADER_MAX_BYTES:  # Older versions of the parser have no limit.
+            raise ValueError("a header of a part is too long")
         self._headers[bytes(self._name).lower()] = bytes(self._value)
         self._name, self._value = bytearray(), bytearray()
 
@@ -66,39 +75,79 @@ class _Parts:
 
 
 async def read_form(upload: IncomingFiles, boundary: bytes, files_max: int, text_max_bytes: int) -> dict[str, str]:
-    """The fields that are not files. The files are in `reception.files`. Raises Problem, Refused, OSError."""
+    """The fields that are not files. The files are in `upload.files`. Raises Problem, Refused, OSError."""
     try:
-        return await _read(upload, _Parts(boundary), files_max, text_max_bytes)
+        form, size_bytes = _Form(upload, boundary, files_max), 0
+        async for data in upload.body(text_max_bytes):
+            await form.add(data)
+            size_bytes += len(data)
+            if size_bytes - sum(file.size_bytes for file in upload.files) > text_max_bytes:
+                raise Problem("body_too_large", f"Without its files, a form has at most {text_max_bytes} bytes.")
+        await form.finish()
+        return {name: _field_text(name, value) for name, value in form.fields.items()}
     except Refused:
         raise
     except ValueError as error:
         raise Problem("invalid_form", f"The form cannot be read: {str(error)[:200]}.") from None
 
 
-async def _read(upload: IncomingFiles, parts: _Parts, files_max: int, text_max_bytes: int) -> dict[str, str]:
-    fields: dict[bytes, bytearray] = {}
-    part: IncomingFile | bytearray = bytearray()
-    size_bytes = 0
-    async for data in upload.body(text_max_bytes):
-        parts.parser.write(data)
-        while parts.events:
-            event = parts.events.popleft()
+def _field_text(name: str, value: bytearray) -> str:
+    try:
+        return value.decode()
+    except UnicodeDecodeError:
+        raise ValueError(f"the field {name[:40]!r} is not UTF-8; if it is a file, give it a filename") from None
+
+
+class _Form:
+    """A form, or the list of files that one of its parts holds (`multipart/mixed`, as of `curl -F file=@a,b`)."""
+
+    def __init__(self, upload: IncomingFiles, boundary: bytes, files_max: int, *, is_list: bool = False) -> None:
+        self.fields: dict[str, bytearray] = {}
+        self._upload = upload
+        self._parts = _Parts(boundary)
+        self._files_max = files_max
+        self._is_list = is_list
+        self._part: IncomingFile | _Form | _UnnamedFile | bytearray = bytearray()
+
+    async def add(self, data: bytes) -> None:
+        self._parts.parser.write(data)
+        while self._parts.events:
+            event = self._parts.events.popleft()
             if isinstance(event, dict):
-                _, options = parse_options_header(event.get(b"content-disposition"))
-                if not (escaped := options.get(b"filename")):
-                    part = fields[options.get(b"name", b"")] = bytearray()
-                elif len(upload.files) < files_max:
-                    name = _ESCAPED.sub(lambda found: bytes([int(found[1], 16)]), escaped).decode(errors="replace")
-                    part = upload.begin_file(name, event.get(b"content-type", b"").decode("latin-1"))
-                else:
-                    raise Refused("files_too_many", f"The form has too many files; the limit is {files_max}.")
-            elif isinstance(part, bytearray):
-                part.extend(event or b"")
-            else:
-                await (part.finish() if event is None else part.add(event))
-        size_bytes += len(data)
-        if size_bytes - sum(file.size_bytes for file in upload.files) > text_max_bytes:
-            raise Problem("body_too_large", f"Without its files, a form has at most {text_max_bytes} bytes.")
-    if not parts.is_complete:
-        raise ValueError("it ends before its last boundary")
-    return {name.decode(): value.decode() for name, value in fields.items()}
+                self._part = self._begin_part(event)
+                continue
+            if event and isinstance(self._part, _UnnamedFile):
+                self._part = self._begin_file(UNNAMED, self._part.content_type)
+            if isinstance(self._part, bytearray):
+                self._part.extend(event or b"")
+            elif not isinstance(self._part, _UnnamedFile):
+                await (self._part.finish() if event is None else self._part.add(event))
+
+    async def finish(self) -> None:
+        if not self._parts.is_complete:
+            raise ValueError("it ends before its last boundary")
+
+    def _begin_part(self, headers: _PartHeaders) -> IncomingFile | _Form | _UnnamedFile | bytearray:
+        field, file_name = disposition_of(headers.get(b"content-disposition", b""), self._upload.user_agent)
+        content_type = headers.get(b"content-type", b"")
+        if file_name:
+            return self._begin_file(file_name, content_type)
+        kind, options = parse_options_header(content_type)
+        if kind == b"multipart/mixed" and options.get(b"boundary") and not self._is_list:
+            return _Form(self._upload, options[b"boundary"], self._files_max, is_list=True)
+        is_file = file_name is not None or _FILE_FIELD.fullmatch(field) or kind not in _FIELD_TYPES
+        if self._is_list or (is_file and field not in _TEXT_FIELDS):
+            return _UnnamedFile(content_type)
+        self.fields[field] = bytearray()
+        return self.fields[field]
+
+    def _begin_file(self, name: str, content_type: bytes) -> IncomingFile:
+        if len(self._upload.files) >= self._files_max:
+            raise Refused("files_too_many", f"The form has too many files; the limit is {self._files_max}.")
+        return self._upload.begin_file(name, content_type.decode("latin-1"))
+
+
+class _UnnamedFile(NamedTuple):
+    """It begins with its first byte, because browsers send an empty one for an input in which nothing was chosen."""
+
+    content_type: bytes

@@ -32,5 +32,8 @@ GIVEN_FILES: Json = {
 FORM: Json = {
     "type": "object",
     "properties": {"file": BYTES, "Message": {"type": "string"}, "User": {"type": "string"}, "ReplyTo": {}},
-    "description": f"Each part with a file name is a file: at most {ATTACHMENTS_MAX}, together within `--max-upload`.",
+    "description": (
+        f"At most {ATTACHMENTS_MAX} files, together within `--max-upload`. A part is a file if it has `filename` or"
+        " `filename*`, is called `file` or `attachment`, has no name, or has another type than plain text or JSON."
+    ),
 }

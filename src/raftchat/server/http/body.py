@@ -20,6 +20,7 @@ IS_UPLOAD = "raftchat.is_upload"
 """Key in the scope, set by a route: the body may take any time, as long as it keeps arriving."""
 TRANSPORT = "raftchat.transport"
 """Key in the scope: the connection, for a response that may have to be broken off."""
+_UPLOAD_PATHS = frozenset((b"files", b"me/avatar", b"team/logo"))
 _CODED_BY = frozenset((b"content-encoding", b"transfer-encoding"))
 _CODINGS = frozenset((b"br", b"compress", b"deflate", b"gzip", b"x-compress", b"x-gzip", b"zstd"))
 """Other values are ignored: many programs put a charset into Content-Encoding by mistake."""
@@ -54,6 +55,12 @@ async def read_body(scope: Scope, receive: Receive, size_max_bytes: int) -> byte
             raise _too_large(scope, size_max_bytes)
         more = message["more_body"]
     return b"".join(parts)
+
+
+def carries_files(url: bytes, headers: Headers) -> bool:
+    """Whether a request is an upload, by its head alone: it may have been refused before any route saw it."""
+    is_form = any(name == b"content-type" and value.lower().startswith(b"multipart/") for name, value in headers)
+    return is_form or url.partition(b"?")[0].strip(b"/") in _UPLOAD_PATHS
 
 
 def require_unencoded(scope: Scope, name: bytes, value: bytes) -> None:

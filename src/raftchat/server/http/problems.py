@@ -206,7 +206,7 @@ KINDS = {
         " `create_wrong_type`, `joined_wrong_type`, `starred_wrong_type`, `notify_invalid`, `read_id_invalid`;"
         " `name_…`, `setup_…`, `invite_…`, `uses_invalid`, `address_…`;"
         " `target_…`, `word_…`, `allowed_invalid`, `enabled_wrong_type`;"
-        " `files_invalid`, `files_too_many`, `file_name_invalid`, `file_name_too_long`;"
+        " `files_invalid`, `files_too_many`, `file_name_invalid`;"
         " `body_wrong_type`, `body_unknown_member`; `retention_unknown_member`, `retention_wrong_type`,"
         " `retention_invalid`, `retention_out_of_range`.",
     ),

@@ -7,7 +7,7 @@ from urllib.parse import quote, unquote_to_bytes
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.chat.files.attachments import NAME_MAX_BYTES, UNNAMED, checked_name, is_digest
+from raftchat.chat.files.attachments import NAME_MAX_BYTES, UNNAMED, checked_name, is_digest, shortened_name
 from raftchat.chat.files.commands import note_upload
 from raftchat.config import Config
 from raftchat.server.access.commits import commit_account_change
@@ -17,7 +17,7 @@ from raftchat.server.files.download import Download
 from raftchat.server.files.forms import form_boundary, read_form
 from raftchat.server.files.receiving import declared_size, receiving
 from raftchat.server.files.rights import readable_file, uploader_of
-from raftchat.server.files.shapes import BYTES, FILE, HASH, NAME, RAW_BODY
+from raftchat.server.files.shapes import BYTES, FILE, HASH, RAW_BODY
 from raftchat.server.files.storing import require_upload_quota, store_on_majority
 from raftchat.server.http import api
 from raftchat.server.http.api import Json
@@ -27,7 +27,10 @@ from raftchat.server.routes.request import query_of
 from raftchat.server.services.services import Services
 from raftchat.units import format_duration, format_size
 
-_IN_PATH = [api.path("hash", HASH, "The file's `Hash`."), api.path("name", NAME, "It is saved under this name.")]
+_IN_PATH = [
+    api.path("hash", HASH, "The file's `Hash`."),
+    api.path("name", {"type": "string", "minLength": 1}, "It is saved under this name."),
+]
 
 
 @api.Route(
@@ -43,7 +46,7 @@ _IN_PATH = [api.path("hash", HASH, "The file's `Hash`."), api.path("name", NAME,
         f" has at most {config.unposted_max:,} unposted files, of {format_size(config.unposted_max_bytes)} in all."
         " All guests count as one account."
     ),
-    parameters=[api.query("name", {"type": "string", "default": UNNAMED}, f"At most {NAME_MAX_BYTES} bytes.")],
+    parameters=[api.query("name", {"type": "string", "default": UNNAMED}, f"Shortened to {NAME_MAX_BYTES} bytes.")],
     body=RAW_BODY,
 )
 async def _upload_file(services: Services, request: Request) -> Response:
@@ -93,11 +96,10 @@ async def _upload_file(services: Services, request: Request) -> Response:
 )
 async def _get_file(services: Services, request: Request) -> Response:
     query, digest = query_of(services, request), request.path_params["hash"]
-    name = unquote_to_bytes(request.path_params["name"].encode("latin-1")).decode(errors="replace")
+    name = shortened_name(unquote_to_bytes(request.path_params["name"].encode("latin-1")).decode(errors="replace"))
     as_attachment = query.flag("download")
     await services.wait_readable(query.local(), query.min_index())
-    is_valid = is_digest(digest) and len(name) <= NAME_MAX_BYTES
-    if not is_valid or (file := readable_file(services, session_of(request.scope), digest, name)) is None:
+    if not is_digest(digest) or (file := readable_file(services, session_of(request.scope), digest, name)) is None:
         raise Problem("file_not_found")
     return Download(services, file | {"Name": name}, as_attachment=as_attachment)
 
