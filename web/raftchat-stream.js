@@ -266,7 +266,7 @@ export class Stream {
     } else if (frame.MyRoom) {
       this.#tell("myroom", frame.MyRoom, frame.Index);
     } else if (frame.Team) {
-      this.#tell("team", frame.Team);
+      this.#tell("team", { Closed: false, ...frame.Team });
     } else if (frame.Account) {
       this.#tell("me", frame.Account);
     } else if (frame.Reset) {

@@ -1,4 +1,4 @@
-// `chat.team` of raftchat.js: the team's name, and the links by which people get in. All calls throw Problem.
+// `chat.team` of raftchat.js: the team's profile, and the links by which people get in. All calls throw Problem.
 
 export class TeamCalls {
   #chat;
@@ -7,7 +7,7 @@ export class TeamCalls {
     this.#chat = chat;
   }
 
-  // { Name, Logo }. Needs no login.
+  // { Name, Logo, Closed }. Needs no login.
   profile() {
     return this.#call("GET", "team/profile");
   }
@@ -16,7 +16,12 @@ export class TeamCalls {
     return this.#call("PUT", "team/profile", { Name: name });
   }
 
-  // { InvitedBy, Rooms }, if `chat.register` would take this code.
+  // In a closed team, only accounts read and post, and only administrators create or invite them.
+  setClosed(closed) {
+    return this.#call("PUT", "team/profile", { Closed: closed });
+  }
+
+  // { InvitedBy, Rooms }, if `chat.register` would take this code. Of a setup link also `MayClose`.
   check({ setup, invite }) {
     return this.#call("POST", "team/check", { Setup: setup, Invite: invite });
   }

@@ -443,8 +443,13 @@ export class RaftChat {
   }
 
   // A new account, for logging in. setup, invite: the code at the end of such a link. Throws Problem.
-  register({ user, password, setup, invite }) {
-    return this.#call("POST", "users", { User: user, Password: password, Setup: setup, Invite: invite });
+  // closed, with `setup`: also close or open the team, in the same step.
+  async register({ user, password, setup, invite, closed }) {
+    // A node of 0.2.0 would create the administrator and leave the team open.
+    if (closed && !(await this.team.check({ setup })).MayClose) {
+      throw new Problem("A team can be closed once all nodes are upgraded.", { status: 409, code: "upgrade_pending" });
+    }
+    return this.#call("POST", "users", { User: user, Password: password, Setup: setup, Invite: invite, Closed: closed });
   }
 
   // All other logins of the account end. Throws Problem.

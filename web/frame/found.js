@@ -4,6 +4,7 @@ import { cleanName, lookalikeKey } from "../text/names.js";
 import { snippet } from "../text/snippet.js";
 import { avatar } from "../ui/avatar.js";
 import { briefText, fullText } from "../ui/element.js";
+import { guestTag } from "../ui/guest-tag.js";
 import { html } from "../ui/render.js";
 import { goTo, presenceAvatar, roomIcon } from "./parts.js";
 import { describe, isMuted, isUnused, matchRank, partnerOf, roomOf, titleOf } from "./rooms.js";
@@ -47,7 +48,7 @@ export function messageOption({ store }, result) {
     key: `message ${Post.ID}`,
     kind: "result",
     view: html`${avatar(Post.User)}<div>
-      <small><strong><bdi>${Post.User}</bdi></strong>${Post.Hook && " (bot)"} ·
+      <small>${guestTag(Post)}<strong><bdi>${Post.User}</bdi></strong>${Post.Hook && " (bot)"} ·
         ${place}<bdi>${titleOf(store, RoomName)}</bdi> ·
         <time datetime=${Post.PostedAt} title=${fullText(posted)}>${briefText(posted)}</time></small>
       <p dir="auto">${result.parts.map(({ text, marked }) => (marked ? html`<mark>${text}</mark>` : text))}</p>

@@ -1,6 +1,6 @@
 // The dialog that tells how others get in: the address of this page, and how accounts are made here.
 
-import { LOOPBACK, NewInvite } from "../team/new-invite.js";
+import { localAdvice, LOOPBACK, NewInvite } from "../team/new-invite.js";
 import { copy } from "../ui/copy.js";
 import { html, render } from "../ui/render.js";
 import { mayAdminister } from "./menus.js";
@@ -30,7 +30,7 @@ export function mountInvite(app) {
         <button class="yes" type="button" autofocus @click=${(event) => copy(href, event.currentTarget)}>Copy</button>
       </div>
       <p class="note" ?hidden=${!LOOPBACK.test(hostname)}>
-        This address works only on this computer. For others, replace ${hostname} with the server's name on the network.
+        This address works only on this computer. ${localAdvice(hostname)}
       </p>
       <p>${ACCOUNTS[store.auth]}</p>
       <div class="acts">

@@ -54,7 +54,7 @@ export function mountNotify({ store, chat, notice }) {
   };
   const show = ({ room: name, message, mentioned }) => {
     const { direct } = roomOf(store, name);
-    const author = message.Hook ? `${message.User} (bot)` : message.User;
+    const author = message.Hook ? `${message.User} (bot)` : `${message.Guest ? "(guest) " : ""}${message.User}`;
     const title = direct?.length <= 2 ? author : `${author} in ${titleOf(store, name)}`;
     const renotify = Boolean(mentioned || direct);
     const note = make(title, { body: excerpt(message, TEXT_MAX), tag: storedAs(name), renotify });

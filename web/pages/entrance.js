@@ -6,13 +6,16 @@ import { hasMouse, permalink } from "../ui/element.js";
 import { Form, NAME, NEW_PASSWORD, passwordMismatch, REPEAT_PASSWORD } from "../ui/form.js";
 import { html } from "../ui/render.js";
 import { logo, teamName } from "../team/brand.js";
+import { closedChoice } from "../team/closed.js";
 
 const TEAM = { name: "team", label: "Team name", maxlength: 60, autocomplete: "organization" };
 const OWN_NAME = { ...NAME, label: "Your name", autocomplete: "username", hint: "Others see it, and you log in with it." };
+const TOO_OLD = "A team can be closed once all servers are upgraded. Upgrade them first, or clear this box.";
 
 const isDeadLink = (problem) => /^(setup|invite)_/.test(problem?.code);
 
-// Subclasses give `title()`, `intro(facts)`, `fields`, `action` and `arrived(values)`.
+// Subclasses give `title()`, `intro(facts)`, `fields`, `action` and `arrived(values)`. `choices(facts)` follow the
+// fields, and `chosen(values)` reads them for `chat.register`.
 class LinkPage {
   #kind;
   #draw;
@@ -71,7 +74,7 @@ class LinkPage {
     const errors = passwordMismatch(values);
     if (errors) return this.#form.reject(errors);
     const [room = "general"] = this.#facts.Rooms;
-    if (!(await this.#form.run(() => this.#getIn(given)))) return false;
+    if (!(await this.#form.run(() => this.#getIn(given, this.chosen?.(values))))) return false;
     // The back button must not lead to a spent link.
     history.replaceState(null, "", permalink(room));
     dispatchEvent(new HashChangeEvent("hashchange"));
@@ -79,10 +82,10 @@ class LinkPage {
     return true;
   }
 
-  async #getIn(given) {
+  async #getIn(given, chosen) {
     const { chat } = this.app;
     try {
-      await chat.register({ ...given, [this.#kind]: this.#code });
+      await chat.register({ ...given, ...chosen, [this.#kind]: this.#code });
       this.#attempted = given.user;
     } catch (problem) {
       if (problem.passing) this.#attempted = given.user;
@@ -122,6 +125,7 @@ class LinkPage {
       <p class="help">${this.intro(this.#facts)}</p>
       ${form.view((values) => this.#submit(values), html`
         ${this.fields.map((field) => form.field(field))}
+        ${this.choices?.(this.#facts)}
         ${form.submitButton(this.action)}
         ${form.status()}
       `)}
@@ -143,6 +147,15 @@ export class SetupPage extends LinkPage {
 
   intro() {
     return "You become the administrator. Then you get a link to invite the others.";
+  }
+
+  choices({ MayClose }) {
+    const { nodeAuth } = this.app.store;
+    return closedChoice({ id: "setup-closed", closed: true, nodeAuth, warning: MayClose ? "" : TOO_OLD });
+  }
+
+  chosen({ closed }) {
+    return { closed: Boolean(closed) };
   }
 
   async arrived({ team }) {

@@ -1,4 +1,4 @@
-// The administrators' page of the team: its name, its logo, and the invite links.
+// The administrators' page of the team: its name, its logo, who gets in, and the invite links.
 
 import { pictureButtons } from "../files/picture-buttons.js";
 import { isRefusal } from "../state/rights.js";
@@ -8,6 +8,7 @@ import { momentText } from "../ui/element.js";
 import { Form } from "../ui/form.js";
 import { html, keyed } from "../ui/render.js";
 import { logo, teamName } from "../team/brand.js";
+import { closedChoice } from "../team/closed.js";
 
 const ENDED = { expired: "Expired", "used up": "Used up", void: "Its creator is no longer an administrator" };
 
@@ -15,6 +16,7 @@ export class TeamPage {
   #app;
   #draw;
   #profile;
+  #access;
   #list;
   #invites = null;
   #refusal = null;
@@ -24,6 +26,7 @@ export class TeamPage {
     const { store } = (this.#app = app);
     this.#draw = draw;
     this.#profile = new Form("team-profile", draw);
+    this.#access = new Form("team-access", draw);
     this.#list = new Form("invites", draw);
     store.on("team", draw);
     store.on("invites", () => {
@@ -49,6 +52,7 @@ export class TeamPage {
     this.#loads += 1;
     this.#invites = this.#refusal = null;
     this.#profile.reset();
+    this.#access.reset();
     this.#list.reset();
   }
 
@@ -57,6 +61,7 @@ export class TeamPage {
     if (!this.#invites) return this.#list.status();
     return html`
       ${this.#profileView()}
+      ${this.#accessView()}
       <section>
         <div class="section-head">
           <div><h2>Invite links</h2><p class="help">Accounts stay when their link is revoked.</p></div>
@@ -94,6 +99,24 @@ export class TeamPage {
           ${form.status()}
         `)}
       </section>`;
+  }
+
+  #accessView() {
+    const { store, chat } = this.#app;
+    const form = this.#access;
+    const save = async ({ closed }) => {
+      const done = closed ? "The team is closed. Existing accounts stay." : "The team is open.";
+      await form.run(async () => store.setTeam(await chat.team.setClosed(Boolean(closed))), done);
+      return true; // The box shows what holds again, also after a refusal.
+    };
+    return html`<section>
+      <h2>Who gets in</h2>
+      ${form.view(save, html`
+        ${closedChoice({ id: "team-closed", closed: store.team.Closed, nodeAuth: store.nodeAuth })}
+        <div class="buttons">${form.submitButton("Apply")}</div>
+        ${form.status()}
+      `)}
+    </section>`;
   }
 
   #inviteView({ ID, By, CreatedAt, ExpiresAt, Uses, Used, Rooms, State }) {

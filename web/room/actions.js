@@ -67,10 +67,10 @@ export class MessageActions {
     ], User);
   }
 
-  // If the author is a guest, the server says so.
-  #directItem({ User, Hook }) {
+  // If the author of an unmarked message is a guest, the server says so.
+  #directItem({ User, Hook, Guest }) {
     const { store, openDirect } = this.#app;
-    const isOther = store.mayDirect && !Hook && User !== store.name;
+    const isOther = store.mayDirect && !Hook && !Guest && User !== store.name;
     if (!isOther || partnerOf(store, roomOf(store, this.#timeline.room)) === User) return null;
     return { label: `Message ${User}`, icon: "user", run: () => openDirect([User]) };
   }

@@ -1,6 +1,7 @@
 // Templates for what surrounds a message's text: the quote of its parent, its pin, its reactions and its replies.
 
 import { excerpt } from "../text/excerpt.js";
+import { guestTag } from "../ui/guest-tag.js";
 import { icon } from "../ui/icons.js";
 import { html, keyed, memo } from "../ui/render.js";
 import { emojiName } from "./emoji.js";
@@ -12,7 +13,8 @@ const list = new Intl.ListFormat("en");
 // Always one line, so that nothing moves when `parent` arrives. parent: as from `Quotes.get`.
 export function quoted(parent) {
   if (!parent) return html`<i>${parent === null ? "a deleted message" : "an earlier message"}</i>`;
-  return memo([parent], () => html`<b><bdi>${parent.User}</bdi></b> <bdi>${excerpt(parent, QUOTE_MAX)}</bdi>`);
+  return memo([parent], () =>
+    html`${guestTag(parent)}<b><bdi>${parent.User}</bdi></b> <bdi>${excerpt(parent, QUOTE_MAX)}</bdi>`);
 }
 
 export const quoteView = (id, parent, actions, tabIndex) => html`

@@ -43,9 +43,10 @@ export function layOut({ room, thread = 0, window: { messages }, divider, marks 
     const date = new Date(message.PostedAt);
     while (breaks[0]?.after < message.ID) addMark(date, breaks.shift());
     if (message === firstUnread) add(date, { key: "divider", line: "divider", text: "New" });
-    const { ID, User, Hook, ReplyTo, Replies } = message;
-    // A hook's post must not pass under the byline of a guest with the same name.
-    add(date, { key: `m${ID}`, message, quotes: quoted(ReplyTo) }, Hook ? `${User}\n${JSON.stringify(Hook)}` : User);
+    const { ID, User, Hook, Guest, ReplyTo, Replies } = message;
+    // A hook's or a guest's post must not pass under the byline of somebody else with the same name.
+    const author = Hook || Guest ? `${User}\n${JSON.stringify(Hook ?? "guest")}` : User;
+    add(date, { key: `m${ID}`, message, quotes: quoted(ReplyTo) }, author);
     const text = ID === thread && (Replies ? repliesText(Replies) : "No replies yet");
     if (text) add(date, { key: "replies", line: "thread-start", text });
   }

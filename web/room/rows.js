@@ -5,6 +5,7 @@ import { linkCount } from "../text/room-names.js";
 import { errorText } from "../text/words.js";
 import { avatar } from "../ui/avatar.js";
 import { clockText, fullText, permalink } from "../ui/element.js";
+import { guestTag } from "../ui/guest-tag.js";
 import { icon } from "../ui/icons.js";
 import { html, keyed, memo } from "../ui/render.js";
 import { pinView, quoteView, reactionsView, repliesView } from "./conversation.js";
@@ -26,7 +27,8 @@ export function messageContent(message, time, grouped, { me, rooms }, quote = nu
     ${!grouped && (Hook?.Icon ? hookIcon(Hook) : avatar(User))}
     <p class=${grouped ? "gutter" : "byline"}>
       <strong class=${grouped ? "hidden" : null} dir="auto">${User}</strong>
-      ${Hook && html`<span class=${grouped ? "hidden" : "bot"} title="Posted by a program">bot</span>`}${time}
+      ${Hook && html`<span class=${grouped ? "hidden" : "bot"} title="Posted by a program">bot</span>`}
+      ${guestTag(message, grouped ? "hidden" : undefined)}${time}
     </p>
     ${quote}
     <div class="body">${memo([Message, me, String(Mentions), linkCount(message, rooms)], text)}</div>

@@ -55,9 +55,9 @@ export function rights({ auth, account }, { facts, refusal }) {
 
 // { edit, delete } for a message in `room`. Names prove nothing for guests or with --auth open. A message older than
 // the account belongs to an earlier user of the name.
-export function messageRights({ account, auth, guestAdmin, name, room, rooms }, { ID, User }) {
+export function messageRights({ account, auth, guestAdmin, name, room, rooms }, { ID, User, Guest }) {
   if (!account) return { edit: false, delete: guestAdmin === "here" && User === name };
-  const own = auth !== "open" && User === name && ID > account.ID;
+  const own = auth !== "open" && !Guest && User === name && ID > account.ID;
   return { edit: own, delete: own || account.Role === "admin" || rooms.get(room)?.role === "owner" };
 }
 

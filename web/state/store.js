@@ -44,8 +44,8 @@ export class Store {
     this.account = null; // { User, Role, … }; null: a guest
     this.ended = null; // the Problem by which a login ended, until the next one
     this.barred = false; // nothing can be read without a login
-    this.team = { Name: "", Logo: null };
-    this.auth = ""; // open, optional, required; "": not known yet
+    this.team = { Name: "", Logo: null, Closed: false };
+    this.nodeAuth = ""; // the node's --auth: open, optional, required; "": not known yet
     this.guestAdmin = ""; // where guests administer, as of `guestAdminScope`; "" for accounts
   }
 
@@ -146,13 +146,20 @@ export class Store {
   }
 
   setTeam(change) {
+    const { auth } = this;
     this.team = { ...this.team, ...change };
     this.changed("team");
+    if (auth !== this.auth) this.changed("account");
   }
 
   setAuth(auth) {
-    this.auth = auth;
+    this.nodeAuth = auth;
     this.changed("account");
+  }
+
+  // The mode that applies: a closed team overrides --auth.
+  get auth() {
+    return this.team.Closed ? "required" : this.nodeAuth;
   }
 
   setGuestAdmin(guestAdmin) {

@@ -7,13 +7,15 @@ import { checkbox, copyField } from "../ui/controls.js";
 import { momentText } from "../ui/element.js";
 import { html, keyed } from "../ui/render.js";
 
+export const localAdvice = (hostname) =>
+  `For others, start the server with --host 0.0.0.0, and replace ${hostname} with its name on the network.`;
 export const LOOPBACK = /^((.*\.)?localhost|127(\.\d+){3}|\[::1\])$/;
 const LIFETIMES = { "1h": "1 hour", "1d": "1 day", "7d": "7 days", "30d": "30 days", "365d": "1 year" };
 const USES = { 0: "No limit", 1: "1 person", 5: "5 people", 25: "25 people", 100: "100 people" };
 const ADDRESS = {
   name: "address",
   label: "Address of this chat",
-  hint: "Others cannot open a local address. Enter this server's name on the network.",
+  hint: "Others cannot open a local address. Start the server with --host 0.0.0.0, and enter its name on the network.",
   codes: /^address_/,
 };
 const ROOM = "room/"; // starts the name of a room's checkbox
@@ -76,7 +78,7 @@ export class NewInvite {
         </p>
         ${copyField("invite", "Invite link", url)}
         <p class="status-line" ?hidden=${!LOOPBACK.test(hostname)}>
-          This link works only on this computer. For others, replace ${hostname} with the server's name on the network.
+          This link works only on this computer. ${localAdvice(hostname)}
         </p>
         ${qrCode(QR)}
         <div class="buttons trailing">

@@ -22,12 +22,14 @@ MEMBERS: dict[str, type] = {
     "Mentions": list,
     "Files": list,
     "Hook": dict,
+    "Guest": bool,
     "EditedAt": str,
 }
 """In encoding order. Workers resolve them; they are never copied from a client. A node halts at an edit with a member
 that it does not know, so a new one needs a feature level. Only imported posts store `EditedAt`."""
 MEMBERS_LEVEL = 2
-_FROM_STATE = ("ReplyTo", "Thread", "Mentions")
+GUEST_LEVEL = 3
+_FROM_STATE = ("ReplyTo", "Thread", "Mentions", "Guest")
 """These may resolve differently when a client repeats its request."""
 
 Members = Mapping[str, Any]

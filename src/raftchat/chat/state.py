@@ -59,7 +59,7 @@ from raftchat.chat.rooms.my_rooms import KIND_CREATE_ROOM, KIND_MARKS
 from raftchat.chat.rooms.removed_rooms import RemovedRooms
 from raftchat.chat.rooms.room import Room
 from raftchat.chat.rooms.topics import KIND_TOPIC
-from raftchat.chat.team.apply import apply_team
+from raftchat.chat.team.apply import apply_team, registers_uninvited
 from raftchat.chat.team.commands import KIND_TEAM
 from raftchat.chat.team.commands import LEVEL as TEAM_LEVEL
 from raftchat.chat.team.team import Team
@@ -290,6 +290,9 @@ class ChatState:
         return self.files.apply_picture(entry, self.accounts)
 
     def apply_account(self, entry: Entry) -> None:
+        if registers_uninvited(self, entry):
+            self.accounts.refuse(entry.index, "registration_closed")
+            return
         admins = self.accounts.admins
         deleted = self.accounts.apply(entry.index, entry.time_ms, entry.key, entry.value)
         if self.accounts.admins < admins:

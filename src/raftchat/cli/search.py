@@ -62,7 +62,8 @@ def _results(url: str, query: str, limit: int) -> Iterator[dict[str, Any]]:
 def _line(found: dict[str, Any]) -> str:
     post = found["Post"]
     at = datetime.fromisoformat(post["PostedAt"]).astimezone()
-    head = f"{post['ID']}  {at:%Y-%m-%d %H:%M}  #{found['RoomName']}  {post['User']}: "
+    author = f"(guest) {post['User']}" if post.get("Guest") else post["User"]
+    head = f"{post['ID']}  {at:%Y-%m-%d %H:%M}  #{found['RoomName']}  {author}: "
     files = "".join(f" [{file['Name']}]" for file in post.get("Files", ()))
     return terminal.as_text(head) + _excerpt(post["Message"], found["Marks"]) + terminal.as_text(files)
 

@@ -1,4 +1,4 @@
-"""`Client.team`: the team's name, invite links, and new accounts. All calls raise as `Client.set_private` does."""
+"""`Client.team`: the team's profile, invite links, and new accounts. All calls raise as `Client.set_private` does."""
 
 from __future__ import annotations
 
@@ -6,6 +6,8 @@ from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 from typing import Any
+
+from raftchat.client.errors import Problem, Refused
 
 
 @dataclass(frozen=True, slots=True)
@@ -38,11 +40,35 @@ class Team:
     async def rename(self, name: str) -> None:
         await self._request("PUT", "/team/profile", json={"Name": name})
 
-    async def register(self, user: str, password: str, *, invite: str | None = None, setup: str | None = None) -> None:
-        """Create an account. `invite`, `setup`: such a link, or the code at its end."""
+    async def is_closed(self) -> bool:
+        return bool((await self._request("GET", "/team/profile")).json().get("Closed"))
+
+    async def set_closed(self, closed: bool) -> None:
+        """In a closed team, only accounts read and post, and only administrators create or invite them."""
+        await self._request("PUT", "/team/profile", json={"Closed": closed})
+
+    async def register(
+        self,
+        user: str,
+        password: str,
+        *,
+        invite: str | None = None,
+        setup: str | None = None,
+        closed: bool | None = None,
+    ) -> None:
+        """Create an account. `invite`, `setup`: such a link, or the code at its end.
+
+        `closed`, with `setup`: also close or open the team, in the same step.
+        """
+        if closed is not None and setup is None:
+            raise ValueError("closed needs a setup link; an administrator calls set_closed")
         links = {"Invite": invite, "Setup": setup}
         codes = {member: link.rpartition("/")[2] for member, link in links.items() if link is not None}
-        await self._request("POST", "/users", json={"User": user, "Password": password, **codes})
+        # A node of 0.2.0 would create the administrator and leave the team open.
+        if closed and not (await self._request("POST", "/team/check", json=codes)).json().get("MayClose"):
+            raise Refused(Problem(409, "upgrade_pending", "A team can be closed once all nodes are upgraded."))
+        wish = {} if closed is None else {"Closed": closed}
+        await self._request("POST", "/users", json={"User": user, "Password": password, **codes, **wish})
 
     async def invite(
         self, *, expires_in: str | int | None = None, uses: int | None = None, rooms: Sequence[str] = ()

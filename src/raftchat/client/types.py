@@ -65,6 +65,8 @@ class Message:
     reactions: tuple[Reaction, ...] = ()
     hook: Mapping[str, Any] | None = field(default=None, hash=False)
     """If an incoming hook posted it: its `ID`, and perhaps `Icon` and `IconURL`."""
+    guest: bool = False
+    """It was posted without a login, in a team that had an administrator. Then `user` proves nothing."""
 
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> Message:
@@ -80,6 +82,7 @@ class Message:
             mentions=tuple(value.get("Mentions", ())),
             files=tuple(map(File.from_json, value.get("Files", ()))),
             hook=value.get("Hook"),
+            guest=value.get("Guest", False),
             pinned=value.get("Pinned", False),
             replies=value.get("Replies", 0),
             last_reply_id=value.get("LastReplyID"),
@@ -95,6 +98,7 @@ class Message:
             "Mentions": list(self.mentions),
             "Files": [file.to_json() for file in self.files],
             "Hook": self.hook,
+            "Guest": self.guest,
             "Pinned": self.pinned,
             "Replies": self.replies,
             "LastReplyID": self.last_reply_id,

@@ -104,7 +104,8 @@ class _Export:
     def lines(self, on_progress: OnProgress) -> Iterator[dict[str, Any]]:
         state = self._state
         policy = state.policies.cluster and state.policies.cluster.to_json(cluster=True)
-        yield _given(Export=VERSION, Team=state.team.name, Logo=self._picture(LOGO), Retention=policy)
+        team = state.team
+        yield _given(Export=VERSION, Team=team.name, Closed=team.closed, Logo=self._picture(LOGO), Retention=policy)
         for one in sorted(state.accounts.by_id.values(), key=lambda account: account.name):
             secret, avatar = self._is_whole and one.password_hash, self._picture(one.id)
             yield _given(Account=one.name, Role=one.role, Disabled=one.disabled, PasswordHash=secret, Avatar=avatar)

@@ -40,6 +40,7 @@ class History:
         user = self._roster.author(source, message.user, is_program=message.hook is not None)
         id = self._log.last_index + 1
         members: dict[str, Any] = {**self._thread(source, key, message, id), "Hook": message.hook}
+        members["Guest"] = message.guest
         members["Mentions"] = self._mentions(source, key, message)
         if message.edited_ms:  # Not as an edit, which would count against the author's quota.
             members["EditedAt"] = rfc3339(message.edited_ms).decode()

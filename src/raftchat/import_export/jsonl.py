@@ -34,7 +34,7 @@ class JsonlReader:
             if line["Export"] != VERSION:
                 raise BadExport(f"{self._name} has the format {line['Export']}: import it with a newer raft-chat")
             logo = _file(line["Logo"]) if line.get("Logo") else None
-            yield Team(text(line.get("Team")), logo, _retention(line, cluster=True))
+            yield Team(text(line.get("Team")), logo, _retention(line, cluster=True), closed=bool(line.get("Closed")))
         elif "Account" in line:
             person = Person(text(line["Account"]), line.get("Role") == "admin", bool(line.get("Disabled")))
             person.password_hash = text(line.get("PasswordHash"))
@@ -82,6 +82,7 @@ def _message(room: str, post: dict[str, Any], number: int) -> Message:
     message.reply_to, message.thread = str(post.get("ReplyTo") or ""), str(post.get("Thread") or "")
     message.edited_ms = _ms(post["EditedAt"]) if post.get("EditedAt") else 0
     message.pinned = bool(post.get("Pinned"))
+    message.guest = bool(post.get("Guest"))
     if post.get("Hook") is not None:
         icon = text(post["Hook"].get("Icon"))
         message.hook = {"ID": 0, "Icon": icon[:16]} if icon else {"ID": 0}

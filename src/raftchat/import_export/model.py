@@ -26,6 +26,8 @@ class Team:
     """Identifies it within an export that can hold several teams."""
     is_open: bool = False
     """Everybody on its server could join it."""
+    closed: bool = False
+    """As `Closed` of `/team/profile`."""
 
 
 @dataclass(slots=True)
@@ -82,6 +84,7 @@ class Message:
     pinned: bool = False
     hook: dict[str, Any] | None = None
     """Set if a program wrote it."""
+    guest: bool = False
     mentions: list[str] | None = None
     """None: they follow from the text."""
     reactions: list[tuple[str, str]] = field(default_factory=list)

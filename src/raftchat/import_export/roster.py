@@ -24,7 +24,7 @@ from raftchat.chat.names import check_account_name
 from raftchat.chat.policy import Policy
 from raftchat.chat.rooms import access_commands, direct, my_rooms, topics
 from raftchat.chat.rooms.access_commands import RoomRole
-from raftchat.chat.team.commands import set_name
+from raftchat.chat.team.commands import set_closed, set_name
 from raftchat.config import NAME_SIZE_MAX_BYTES
 from raftchat.import_export.model import Member, Person, Room, Team
 from raftchat.import_export.new_log import NewLog
@@ -230,6 +230,8 @@ class Roster:
         team = next((team for _, team in self._staging.items(Team)), Team())
         if team.name:
             log.append(set_name(_readable(team.name), _IMPORT))
+        if any(each.closed for _, each in self._staging.items(Team)):
+            log.append(set_closed(_IMPORT, closed=True))
         self._set_picture(LOGO, team.logo)
         rooms = self._staging.items(Room)
         policies = [(self.keys.get((source, room.ref)), room.retention) for source, room in rooms]

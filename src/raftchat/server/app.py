@@ -29,7 +29,7 @@ from raftchat.server.access.identity import (
 )
 from raftchat.server.access.origins import SAFE_METHODS, preflight_headers, require_origin, with_cors
 from raftchat.server.access.respond import api_headers, respond, text_headers
-from raftchat.server.access.rights import require_login
+from raftchat.server.access.rights import login_required, settle_guest
 from raftchat.server.http.api import Access
 from raftchat.server.http.body import ClientGone
 from raftchat.server.http.paths import ROOM_PREFIX, is_room, with_adjusted_links, without_extra_slashes
@@ -90,6 +90,11 @@ class App:
                 receive = self._recheck_after_body(receive, credential)
             else:
                 send = self._recheck_before_response(scope, send, credential)
+        elif access is Access.USUAL and scope["method"] != "OPTIONS" and self._services.auth != "required":
+            if to_change:
+                receive = self._recheck_guest_after_body(scope, receive)
+            else:
+                send = self._recheck_guest_before_response(scope, send)
         if is_room(path):
             await self._room(scope, receive, send, path[len(ROOM_PREFIX) :])
         else:
@@ -106,9 +111,46 @@ class App:
             return None
         credential = credential_in(services, scope)
         scope[SESSION] = session = await session_or_guest(services, credential, to_change=to_change)
-        if access is not Access.GUESTS and not administers_as_guest(services, scope):
-            require_login(services, session)
-        return None if session is None else credential
+        if session is not None:
+            return credential
+        if access is not Access.GUESTS:
+            if to_change:
+                await settle_guest(services)
+            self._admit_guest(scope)
+        return None
+
+    def _admit_guest(self, scope: Scope) -> None:
+        """Raises Problem `login_required`."""
+        if self._services.auth == "required" and not administers_as_guest(self._services, scope):
+            raise login_required()
+
+    def _recheck_guest_after_body(self, scope: Scope, receive: Receive) -> Receive:
+        """Wrap `receive` to refuse a guest, if the team was closed while a slow body arrived."""
+
+        async def receive_if_admitted() -> Message:
+            message = await receive()
+            if message["type"] == "http.request" and not message["more_body"]:
+                self._admit_guest(scope)
+            return message
+
+        return receive_if_admitted
+
+    def _recheck_guest_before_response(self, scope: Scope, send: Send) -> Send:
+        """Wrap `send` to answer `login_required` instead, if the read has caught up with the closing of the team."""
+        refused = False
+
+        async def send_if_admitted(message: Message) -> None:
+            nonlocal refused
+            if message["type"] == "http.response.start":
+                try:
+                    self._admit_guest(scope)
+                except Problem as problem:
+                    refused = True
+                    await self._answer(send, problem)
+            if not refused:
+                await send(message)
+
+        return send_if_admitted
 
     def _recheck_after_body(self, receive: Receive, credential: Credential) -> Receive:
         """Wrap `receive` to check the token again after the body: the session may end while a slow body arrives."""

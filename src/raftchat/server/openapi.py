@@ -171,6 +171,10 @@ _ADMINISTRATION = {
         " with another `Host` than `localhost` or a loopback address. With `--auth required`, rooms still need a"
         " token."
     ),
+    "A closed team": (
+        "With `Closed` of `/team/profile`, all that is said of `--auth required` holds on every node. When the team"
+        " is closed, guests' WebSockets end with 1008 `login_required`."
+    ),
 }
 _ORIGINS = {
     "TLS": (

@@ -1,1 +1,1 @@
-"""The team's name, its setup code and its invites."""
+"""The team's name, whether it is closed, its setup code and its invites."""

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Any, Protocol
 
+from raftchat.chat import account_commands
 from raftchat.chat.accounts import Account, Accounts, AuditRecord
 from raftchat.chat.entries import Entry
 from raftchat.chat.rooms.access import Access
@@ -33,6 +34,17 @@ def apply_team(state: State, entry: Entry) -> str | None:
     return _HANDLERS[act](state, entry, given)
 
 
+def registers_uninvited(state: State, entry: Entry) -> bool:
+    """Whether this command about accounts is somebody's own registration in a closed team.
+
+    The node that proposed it may not have known yet that the team is closed.
+    """
+    if not state.team.closed:
+        return False
+    act, given = account_commands.parse(entry.key, entry.value)
+    return act is account_commands.Act.REGISTER and given["By"] is None
+
+
 def _audit(state: State, entry: Entry, given: dict[str, Any], what: str, of: object) -> None:
     by = state.accounts.by_id.get(given["By"])
     record = AuditRecord(entry.index, entry.time_ms, "" if by is None else by.name, given["From"], what, str(of))
@@ -42,11 +54,32 @@ def _audit(state: State, entry: Entry, given: dict[str, Any], what: str, of: obj
 # One handler per act. Each returns None, or a refusal code without having changed anything.
 
 
-def _name(state: State, entry: Entry, given: dict[str, Any]) -> str | None:
-    state.team.name = given["Name"]
-    for listener in list(state.team.on_rename):
+def _profile(state: State, entry: Entry, given: dict[str, Any]) -> str | None:
+    _audit(state, entry, given, _set_profile(state.team, given), state.team.name)
+    return None
+
+
+def _set_profile(team: Team, given: dict[str, Any]) -> str:
+    """Returns what was done, for the audit log."""
+    done = []
+    if "Name" in given:
+        team.name = given["Name"]
+        done.append("name")
+    if "Closed" in given:
+        team.closed = given["Closed"]
+        done.append("close" if team.closed else "open")
+    for listener in list(team.on_change):
         listener()
-    _audit(state, entry, given, "name team", given["Name"])
+    return f"{' and '.join(done)} team"
+
+
+def _setup(state: State, entry: Entry, given: dict[str, Any]) -> str | None:
+    state.accounts.apply(entry.index, entry.time_ms, b"", given["Register"])
+    if entry.index not in state.accounts.by_id:
+        return state.accounts.refusal(entry.index)
+    # An entry has one audit record.
+    record = state.accounts.audit.pop()
+    state.accounts.audit.append(record._replace(what=f"{_set_profile(state.team, given)} and {record.what}"))
     return None
 
 
@@ -104,4 +137,12 @@ def _join_rooms(state: State, entry: Entry, invite: Invite, account: Account) ->
             state.access.admit(key, entry.time_ms, account, state.accounts)
 
 
-_HANDLERS = {TeamAct.NAME: _name, TeamAct.INVITE: _invite, TeamAct.REVOKE: _revoke, TeamAct.ACCEPT: _accept}
+_HANDLERS = {
+    TeamAct.NAME: _profile,
+    TeamAct.CLOSE: _profile,
+    TeamAct.PROFILE: _profile,
+    TeamAct.SETUP: _setup,
+    TeamAct.INVITE: _invite,
+    TeamAct.REVOKE: _revoke,
+    TeamAct.ACCEPT: _accept,
+}

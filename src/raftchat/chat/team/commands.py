@@ -15,11 +15,13 @@ from typing import Any
 import orjson
 
 from raftchat.chat import account_commands
-from raftchat.chat.account_commands import By, take_session
+from raftchat.chat.account_commands import By, Role, take_session
 from raftchat.chat.commands import Command
 
 KIND_TEAM = 36
 LEVEL = 2
+CLOSED_LEVEL = 3
+"""Of the acts that have `Closed`. An older node halts at them."""
 _CODE_SIZE_BYTES = 20
 
 
@@ -28,6 +30,9 @@ class TeamAct(StrEnum):
     INVITE = "invite"
     REVOKE = "revoke"
     ACCEPT = "accept"
+    CLOSE = "close"
+    PROFILE = "profile"
+    SETUP = "setup"
 
 
 _BY = {"By": int, "From": str}
@@ -36,6 +41,9 @@ _MEMBERS: dict[TeamAct, dict[str, type]] = {
     TeamAct.INVITE: {"Digest": str, "Lifetime": int, "Uses": int, "Rooms": list, **_BY},
     TeamAct.REVOKE: {"Invite": int, **_BY},
     TeamAct.ACCEPT: {"Digest": str, "Register": dict, "From": str},
+    TeamAct.CLOSE: {"Closed": bool, **_BY},
+    TeamAct.PROFILE: {"Name": str, "Closed": bool, **_BY},
+    TeamAct.SETUP: {"Register": dict, "Closed": bool, **_BY},
 }
 
 
@@ -54,6 +62,19 @@ def _command(act: TeamAct, **members: Any) -> Command:
 
 def set_name(name: str, by: By) -> Command:
     return _command(TeamAct.NAME, Name=name, By=by.account, From=by.address)
+
+
+def set_closed(by: By, *, closed: bool, name: str | None = None) -> Command:
+    """Close or open the team, and with `name` also rename it. Needs CLOSED_LEVEL."""
+    if name is None:
+        return _command(TeamAct.CLOSE, Closed=closed, By=by.account, From=by.address)
+    return _command(TeamAct.PROFILE, Name=name, Closed=closed, By=by.account, From=by.address)
+
+
+def set_up(name: str, password_hash: str, by: By, *, closed: bool) -> Command:
+    """Create an administrator and close or open the team, or do neither. Needs CLOSED_LEVEL."""
+    register = orjson.loads(account_commands.register(name, password_hash, Role.ADMIN, by).value)
+    return _command(TeamAct.SETUP, Register=register, Closed=closed, By=by.account, From=by.address)
 
 
 def invite(code: str, lifetime_ms: int, uses: int, rooms: Iterable[str], by: By) -> Command:
@@ -84,8 +105,8 @@ def parse(key: bytes, value: bytes) -> tuple[TeamAct, dict[str, Any]]:
         raise ValueError("an invite's lifetime or uses are out of range")
     if any(type(room) is not str for room in given.get("Rooms", ())):
         raise ValueError("rooms are names")
-    if act is TeamAct.ACCEPT:
+    if "Register" in given:
         given["Register"] = orjson.dumps(given["Register"])
         if account_commands.parse(b"", given["Register"])[0] is not account_commands.Act.REGISTER:
-            raise ValueError("an invite can only register an account")
+            raise ValueError("a link can only register an account")
     return act, {**given, "Session": session}

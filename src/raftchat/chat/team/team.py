@@ -37,11 +37,14 @@ class Invite(NamedTuple):
 class Team:
     def __init__(self) -> None:
         self.name = ""
+        self.closed = False
+        """Only accounts get in, as with `--auth required` on every node."""
         self.setup_code = ""
         """Creates the first administrator, and is worthless afterwards. It is not hashed, as every node prints it."""
         self.invites: dict[str, Invite] = {}
         """By the digest of the code, oldest first."""
-        self.on_rename: set[Callable[[], None]] = set()
+        self.on_change: set[Callable[[], None]] = set()
+        """Called when `name` or `closed` was set."""
 
     def __bool__(self) -> bool:
         """Whether there is anything to put into a snapshot."""
@@ -63,6 +66,8 @@ class Team:
             "Name": self.name,
             "Setup": self.setup_code,
             "Invites": [(digest, *invite) for digest, invite in self.invites.items()],
+            # An open team must give the same bytes as on nodes of feature level 2.
+            **({"Closed": True} if self.closed else {}),
         }
 
     @classmethod
@@ -70,6 +75,7 @@ class Team:
         """The inverse of `to_json`. Raises ValueError, KeyError or TypeError on malformed input."""
         team = cls()
         team.name, team.setup_code = typed_row([document["Name"], document["Setup"]], str, str)
+        (team.closed,) = typed_row([document.get("Closed", False)], bool)
         for row in document["Invites"]:
             digest, *members = typed_row(row, str, *[int] * 6, list)
             team.invites[digest] = Invite(*members)

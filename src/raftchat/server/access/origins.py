@@ -28,7 +28,7 @@ _CROSS_ORIGIN = frozenset((_ALLOW, b"access-control-expose-headers"))
 
 
 def login_is_on(services: Services) -> bool:
-    auth = services.config.auth
+    auth = services.auth
     return auth == "required" or (auth == "optional" and len(services.replica.state.accounts) > 0)
 
 

@@ -26,9 +26,15 @@ def refuse_api_token(session: Session | None) -> None:
 
 
 def require_login(services: Services, session: Session | None) -> None:
-    """Raises Problem `login_required` for a guest under `--auth required`."""
-    if session is None and services.config.auth == "required":
+    """Raises Problem `login_required` for a guest under `--auth required`, or in a closed team."""
+    if session is None and services.auth == "required":
         raise login_required()
+
+
+async def settle_guest(services: Services) -> None:
+    """Catch up before a guest is let in: the team may just have been closed. Raises as `wait_current`."""
+    if services.watches_guests and services.auth != "required":
+        await services.wait_current()
 
 
 def auth_open() -> Problem:
@@ -80,9 +86,14 @@ def require_rooms(session: Session | None, rooms: frozenset[bytes] | None) -> No
         require_room(session, key)
 
 
+def covers(session: Session, rooms: frozenset[bytes] | None) -> bool:
+    """Whether `require_rooms` would pass."""
+    return session.rooms is None or (rooms is not None and rooms <= session.rooms)
+
+
 def require_name(services: Services, name: str, session: Session | None) -> None:
     """Raises Problem `user_not_yours` or `name_registered` if the client may not post under this name."""
-    if services.config.auth == "open":
+    if services.auth == "open":
         return
     if session is not None:
         if name != session.account.name:

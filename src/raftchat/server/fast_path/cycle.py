@@ -14,7 +14,7 @@ from typing import Any, Protocol
 
 from raftchat.chat.accounts import Session
 from raftchat.server.access.identity import Credential, live_session, session_or_guest
-from raftchat.server.access.rights import require_login
+from raftchat.server.access.rights import require_login, settle_guest
 from raftchat.server.http.problems import Problem, internal_error
 from raftchat.server.http.security import API_HEADERS, Headers
 from raftchat.server.services.services import Services
@@ -91,9 +91,13 @@ class FastCycle:
     def run(self) -> None:
         """Handle the complete request. It is answered exactly once, now or later."""
         try:
-            credential = self._credential
-            session = None if credential is None else live_session(self._services, credential)
-            if (credential is not None and session is None) or (self.changes and not self._services.replica.caught_up):
+            services, credential = self._services, self._credential
+            session = None if credential is None else live_session(services, credential)
+            if credential is None:
+                is_unsure = services.auth == "required" or (self.changes and services.watches_guests)
+            else:
+                is_unsure = session is None
+            if is_unsure or (self.changes and not services.replica.caught_up):
                 # The loop keeps only a weak reference to the task.
                 self._identifying = asyncio.get_running_loop().create_task(self._identify(credential))
             else:
@@ -105,6 +109,8 @@ class FastCycle:
         try:
             await self._services.wait_started(to_change=self.changes)
             session = await session_or_guest(self._services, credential)
+            if session is None and self.changes:
+                await settle_guest(self._services)
             require_login(self._services, session)
             self._run(session)
         except Exception as error:

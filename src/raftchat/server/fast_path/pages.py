@@ -7,7 +7,7 @@ from functools import partial
 
 from raftchat.chat.accounts import Session
 from raftchat.server.access.identity import Credential, is_current, live_session, token_invalid
-from raftchat.server.access.rights import require_room
+from raftchat.server.access.rights import require_login, require_room
 from raftchat.server.fast_path.cycle import ANSWER, NO_EVENT, Connection, FastCycle, MakeCycle, lines
 from raftchat.server.http.problems import Problem, no_leader
 from raftchat.server.routes.history import PAGE, PageRequest, Pages
@@ -76,6 +76,11 @@ class PageCycle(FastCycle):
             self._refuse(token_invalid(self._credential, self._session))
             return
         try:
+            require_login(self._services, self._session)
+        except Problem as problem:
+            self._refuse(problem)
+            return
+        try:
             body, link = self._pages.render(self._request, self._session)
         except Exception as error:
             self._refuse(self._pages.unreadable(error))
@@ -104,6 +109,7 @@ def page_head(
         session = None if credential is None else live_session(services, credential)
         if credential is not None and session is None:
             raise token_invalid(credential)
+        require_login(services, session)
         require_room(session, request.key)
         return session
 

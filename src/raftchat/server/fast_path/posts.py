@@ -12,7 +12,7 @@ from raftchat.chat.errors import Refused
 from raftchat.chat.text import check_user
 from raftchat.ipc.outcome import Failure, Outcome
 from raftchat.server.access.identity import Credential, live_session
-from raftchat.server.access.rights import require_name, require_room, require_visible
+from raftchat.server.access.rights import require_login, require_name, require_room, require_visible
 from raftchat.server.fast_path.cycle import NO_EVENT, Connection, FastCycle, lines
 from raftchat.server.fast_path.request_head_cache import RequestHeadCache
 from raftchat.server.http.json_body import json_of
@@ -94,12 +94,13 @@ def fast_posts(services: Services, head_cache: RequestHeadCache) -> FastPosts:
     config = services.config
 
     def may_post(session: Session | None, key: bytes, name: bytes) -> bool:
-        # Only `PostCycle` applies the rate limit.
-        if config.post_rate_per_s:
+        # Only `PostCycle` applies the rate limit, asks the leader about a guest, and marks a guest's message.
+        if config.post_rate_per_s or (session is None and services.watches_guests):
             return False
         try:
             user = name.decode()
             check_user(user, config)
+            require_login(services, session)
             require_room(session, key)
             require_visible(services, session, key)
             require_name(services, user, session)

@@ -21,16 +21,15 @@ _UNUSUAL = frozenset((b"content-encoding", b"expect", b"idempotency-key", b"tran
 def cycle_selector(services: Services) -> CycleSelector:
     """Build the function that picks a request's cycle factory.
 
-    The choice depends only on the bytes of the head, so it can be cached. Until the worker's state is ready, requests
-    go through ASGI and wait there. The caller ensures that all earlier requests of the connection are answered and that
-    the client is reading: only an ASGI task can wait for a slow client.
+    The choice is cached by the bytes of the head, so cycles check rights themselves. Until the worker's state is ready,
+    requests go through ASGI and wait there. The caller ensures that all earlier requests of the connection are
+    answered and that the client is reading: only an ASGI task can wait for a slow client.
     """
     pages = Pages(services)
     config, replica = services.config, services.replica
     # Above the high-water mark, uvicorn stops reading until an application asks for more. The fast path never asks.
     size_max_bytes = min(config.body_size_max_bytes, HIGH_WATER_LIMIT)
 
-    required = config.auth == "required"
     # Whether a page of another origin may do this depends on more than the head.
     unusual = _UNUSUAL if config.auth == "open" else _UNUSUAL | {b"origin"}
 
@@ -61,8 +60,10 @@ def cycle_selector(services: Services) -> CycleSelector:
         # Whether a proxy is trusted depends on more than the head.
         if has_credential and credential != credential_in(protocol, near=True):
             return None
-        if credential is None and required:
+        if credential is None and services.auth == "required":
             return None
+        if credential is not None and any(name == b"origin" for name, _ in protocol.headers):
+            return None  # Even with `--auth open`: the team may be closed while this head is cached.
         parser = protocol.parser
         method = parser.get_method()
         keep_alive = parser.get_http_version() != "1.0" and parser.should_keep_alive()

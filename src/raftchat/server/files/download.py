@@ -11,6 +11,7 @@ from raftchat.chat.files.attachments import BINARY, Attachment, picture_type
 from raftchat.server.access.identity import is_current, session_of
 from raftchat.server.access.origins import header_of
 from raftchat.server.access.respond import api_headers
+from raftchat.server.access.rights import require_login
 from raftchat.server.files.headers import content_headers, has_tag, wanted_range
 from raftchat.server.files.reading import FileReader
 from raftchat.server.files.rights import readable_file
@@ -78,4 +79,6 @@ class Download(Response):
             or readable_file(self._services, session, self._file["Hash"]) is None
         ):
             raise Problem("file_not_found")
+        if self._file["Hash"] != self._services.replica.state.files.logo:
+            require_login(self._services, session)
         return data

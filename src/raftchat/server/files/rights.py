@@ -17,7 +17,7 @@ _EXAMINED_MAX = 8
 
 def uploader_of(services: Services, session: Session | None) -> Session | None:
     """With `--auth open` a post's name tells no account, so all uploads are those of guests."""
-    return None if services.config.auth == "open" else session
+    return None if services.auth == "open" else session
 
 
 def own_upload(services: Services, session: Session | None, digest: str, *, posted_too: bool) -> Attachment | None:

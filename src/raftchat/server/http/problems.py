@@ -86,7 +86,9 @@ KINDS = {
     "origin_forbidden": Kind(
         403, False, "Pages of this origin may not do this, or the request has a cookie and no `Origin`."
     ),
-    "registration_closed": Kind(403, False, "With `--auth required`, administrators create the accounts."),
+    "registration_closed": Kind(
+        403, False, "In a closed team, and with `--auth required`, administrators create or invite the accounts."
+    ),
     "setup_invalid": Kind(403, False, "This is not the setup link of this chat. Each node logs the link at its start."),
     "setup_done": Kind(403, False, "The setup link is no longer valid: this chat has an administrator."),
     "invite_invalid": Kind(403, False, "This invite link is incomplete, or was revoked. Ask for a new one."),
@@ -204,7 +206,7 @@ KINDS = {
         " `label_…` with `too_long`, `control_character`, `invisible_character`; `rooms_…`; `expires_in_invalid`;"
         " `topic_…`; `users_invalid`; `notification_invalid`;"
         " `create_wrong_type`, `joined_wrong_type`, `starred_wrong_type`, `notify_invalid`, `read_id_invalid`;"
-        " `name_…`, `setup_…`, `invite_…`, `uses_invalid`, `address_…`;"
+        " `name_…`, `setup_…`, `invite_…`, `uses_invalid`, `address_…`, `closed_wrong_type`;"
         " `target_…`, `word_…`, `allowed_invalid`, `enabled_wrong_type`;"
         " `files_invalid`, `files_too_many`, `file_name_invalid`;"
         " `body_wrong_type`, `body_unknown_member`; `retention_unknown_member`, `retention_wrong_type`,"

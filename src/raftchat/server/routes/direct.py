@@ -38,7 +38,7 @@ from raftchat.server.services.services import Services
 async def _open_direct(services: Services, request: Request) -> Response:
     session = own_session(request)
     require_all_rooms(session)
-    if services.config.auth == "open":
+    if services.auth == "open":
         raise auth_open()
     services.post_limit.check(request.scope.get("client"), session)
     names = (await read_object(request, services.config)).get("Users")

@@ -19,7 +19,7 @@ from raftchat.config import Config
 from raftchat.ipc.outcome import Outcome, Posted
 from raftchat.server.access.commits import outcome_of
 from raftchat.server.access.identity import require_current
-from raftchat.server.access.rights import require_name, require_visible
+from raftchat.server.access.rights import require_login, require_name, require_visible
 from raftchat.server.http.api import Json
 from raftchat.server.http.problems import Problem
 from raftchat.server.services.raft_link import KeyedRecord
@@ -78,6 +78,7 @@ async def final_outcome(
         if not services.replica.state.removed_rooms.had(room, outcome.id):
             break
         require_current(services, session)
+        require_login(services, session)
         require_visible(services, session, room)
         require_name(services, orjson.loads(b"{%b}" % value)["User"], session)
         key = key_after(key, outcome.id)

@@ -94,7 +94,7 @@ async def _edit_message(services: Services, request: Request) -> Response:
     idempotency = _limit_and_key(services, request)
     key, message_id = message_in_path(services, request)
     session = session_of(request.scope)
-    if services.config.auth == "open":
+    if services.auth == "open":
         raise auth_open()
     if session is None:
         raise login_required()
@@ -164,7 +164,7 @@ async def _delete_message(services: Services, request: Request) -> Response:
 
 
 def _not_author(services: Services, session: Session | None) -> Problem:
-    is_open = services.config.auth == "open"
+    is_open = services.auth == "open"
     if session is None:
         return login_required("of an administrator: with --auth open nobody else may delete" if is_open else "")
     if is_open:
@@ -184,8 +184,10 @@ def _find(services: Services, key: bytes, message_id: int) -> _Found | None:
 
 def _is_author(services: Services, session: Session, found: _Found) -> bool:
     account = session.account
+    if "Guest" in found.members:
+        return False
     # Before there was the account, others may have posted under its name.
-    return services.config.auth != "open" and account.name == found.user and found.id > account.id
+    return services.auth != "open" and account.name == found.user and found.id > account.id
 
 
 def _limit_and_key(services: Services, request: Request) -> bytes | None:

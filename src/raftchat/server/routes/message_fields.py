@@ -49,6 +49,10 @@ def served_schemas() -> dict[str, Json]:
         "Mentions": {"type": "array", "items": {"type": "string"}, "description": mentions},
         "Hook": api.shape({"ID": api.ID | {"minimum": 0}}, Icon={"type": "string"}, IconURL={"type": "string"})
         | {"description": "An incoming hook posted the message. `Icon` is an emoji. `ID` is 0 after an import."},
+        "Guest": {
+            "type": "boolean",
+            "description": "It was posted without a login, in a team that had an administrator. `User` proves nothing.",
+        },
         "Files": {"type": "array", "items": api.ref("File"), "description": "They stay listed after `MaxFileBytes`."},
     }
 

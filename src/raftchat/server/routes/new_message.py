@@ -20,7 +20,7 @@ from raftchat.config import Config
 from raftchat.ipc.outcome import Failure, Posted
 from raftchat.server.access.commits import outcome_of
 from raftchat.server.access.identity import require_current, session_of
-from raftchat.server.access.rights import require_name, require_room, require_visible, settle_if_hidden
+from raftchat.server.access.rights import require_login, require_name, require_room, require_visible, settle_if_hidden
 from raftchat.server.files.forms import form_boundary, read_form
 from raftchat.server.files.receiving import receiving
 from raftchat.server.files.shapes import FORM
@@ -85,10 +85,14 @@ def value_of_post(
         require_room(session, key)
         if type(body) is dict and "User" not in body:
             body["User"] = session.account.name
+    else:
+        require_login(services, session)
     if services.replica.state.access.rooms:
         require_visible(services, session, key)
     if members is not None:
         members = {**conversation_members(services, key, body), **members}
+    if session is None and services.watches_guests:
+        members = {**(members or {}), "Guest": True}
     try:
         value = post_value(body, services.config, members)
     except Refused as refused:

@@ -41,6 +41,7 @@ from raftchat.server.http.passwords import password_of
 from raftchat.server.http.problems import Problem, refused_name
 from raftchat.server.http.security import Headers
 from raftchat.server.routes.request import own_session, settle_read
+from raftchat.server.routes.team.closing import CLOSED
 from raftchat.server.routes.team.links import CODES, has_code, register_by_link
 from raftchat.server.services.pending import rfc3339
 from raftchat.server.services.services import Services
@@ -161,7 +162,7 @@ def _registrar(services: Services, request: Request, role: Role) -> By | None:
         if role is Role.ADMIN:
             require_password_login(by, request.scope)
         return by
-    if services.config.auth != "required":
+    if services.auth != "required":
         return None
     try:
         return administrator(services, request.scope)
@@ -318,10 +319,13 @@ def role_of(body: dict[str, Any], default: Role | None = None) -> Role:
 def _schemas(config: Config) -> Json:
     name, password = _user_shape(config), password_shape(config)
     account = account_members(config)
+    closed = CLOSED | {
+        "description": "Only with `Setup`: also close the team, as `PUT /team/profile` does, or do neither."
+    }
     credentials = {"User": name, "Password": password}
     return {
         "Credentials": api.shape(credentials),
-        "NewAccount": api.shape(credentials, Role=ROLE | {"default": "member"}, **CODES),
+        "NewAccount": api.shape(credentials, Role=ROLE | {"default": "member"}, **CODES, Closed=closed),
         "Account": api.shape(account),
         "Login": api.shape({**account, "Token": TOKEN, "ExpiresAt": api.TIME}),
         "Me": api.shape({**account, "Session": api.ref("Session")}),

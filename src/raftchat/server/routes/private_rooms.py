@@ -76,14 +76,14 @@ async def _put_room(services: Services, scope: Scope, receive: Receive, send: Se
         raise Problem(f"private_{what}", "Private must be true or false.", kind="invalid_body")
     session = session_of(scope)
     require_room(session, key)
-    if services.config.auth == "open" and (private or create is not True):
+    if services.auth == "open" and (private or create is not True):
         raise auth_open()
     await services.wait_current()
     if private:
         response = await _make_private(services, scope, key, session)
     elif create is True and (private is None or key not in services.replica.state.access.rooms):
         response = await _create(services, key, session)
-    elif services.config.auth == "open":
+    elif services.auth == "open":
         raise auth_open()
     else:
         response = await _make_public(services, scope, key, session)
@@ -238,7 +238,7 @@ async def _prepare_change(services: Services, request: Request) -> tuple[bytes, 
     key = room_of(services, request)
     session = session_of(request.scope)
     require_room(session, key)
-    if services.config.auth == "open":
+    if services.auth == "open":
         raise auth_open()
     await services.wait_current()
     return key, session

@@ -53,6 +53,7 @@ class Audience:
         self._by_room: dict[bytes, dict[Sink, None]] = {}
         """The sockets that asked for each room by name, whether or not they may read it."""
         self._changes: list[_Change] = []
+        self._team_closed = False
 
     def subscribe(self, sink: Sink, rooms: Rooms, login: Login, conversation: bool = False) -> None:
         """Subscribe `sink` to those of `rooms` that its login may read."""
@@ -89,6 +90,11 @@ class Audience:
 
     def applied(self) -> None:
         """Act on the recorded changes. Called after entries are applied and before they are published."""
+        if self._team_closed != self._replica.state.team.closed:
+            # With `--auth open`, private rooms have members only while the team is closed.
+            self._team_closed = self._replica.state.team.closed
+            for sink, each in list(self._listeners.items()):
+                self._regroup(sink, each)
         if not self._changes:
             return
         changes, self._changes = self._changes, []

@@ -7,6 +7,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any
 
+from raftchat.chat.message import GUEST_LEVEL
 from raftchat.config import Config
 from raftchat.server.http.passwords import Passwords
 from raftchat.server.http.problems import Problem, no_leader, unreadable
@@ -23,7 +24,7 @@ from raftchat.server.services.replica import NotApplied, Replica
 from raftchat.server.services.search import Searches
 from raftchat.server.services.social.social import Social
 from raftchat.server.services.socket_login import SocketLogins
-from raftchat.server.services.visibility import RoomVisibility
+from raftchat.server.services.visibility import RoomVisibility, auth_mode
 
 _LEVEL_PAUSE_S = 0.05
 
@@ -62,6 +63,20 @@ class Services:
     """Time of day, milliseconds since 1970-01-01 UTC."""
     random_bytes: Callable[[int], bytes]
     """Cryptographically secure."""
+
+    @property
+    def auth(self) -> str:
+        """The mode that applies now. Rules ask this, never `Config.auth`."""
+        return auth_mode(self.replica, self.config.auth)
+
+    @property
+    def watches_guests(self) -> bool:
+        """Whether an administrator could close the team at any moment, through any node.
+
+        Then a guest's write first catches up with the leader, and a guest's message is marked as such.
+        """
+        state = self.replica.state
+        return state.accounts.admins > 0 and state.level >= GUEST_LEVEL
 
     def counted(self) -> dict[str, int | float]:
         """All counters of this worker by name."""

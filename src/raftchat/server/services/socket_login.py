@@ -1,4 +1,4 @@
-"""Tracks the session of each WebSocket, and closes the socket when its token is revoked or expires."""
+"""Tracks the session of each WebSocket, and closes the socket when its token ends or the team shuts guests out."""
 
 from __future__ import annotations
 
@@ -26,11 +26,15 @@ class SocketLogin:
         self.session: Session | None = None
         """None for a guest."""
         self.revoked = False
-        """The session was revoked or has expired, and the socket was closed. Its earlier posts may still be queued."""
+        """It has lost its right to be here, and the socket was closed. Its earlier posts may still be queued."""
 
     def begin(self, session: Session) -> None:
         self.session = session
         self._logins.add(self)
+
+    def listen_as_guest(self) -> None:
+        """The socket gets rooms that no token of its own covers. It is closed when the team is."""
+        self._logins.add_guest(self)
 
     def forget(self) -> None:
         """Call when the socket has closed."""
@@ -38,23 +42,33 @@ class SocketLogin:
 
 
 class SocketLogins:
-    """All logged-in sockets of one worker."""
+    """The sockets of one worker."""
 
     def __init__(self, replica: Replica) -> None:
         self._replica = replica
         self._open: set[SocketLogin] = set()
+        self._guests: set[SocketLogin] = set()
         self._revision = 0
 
     def add(self, login: SocketLogin) -> None:
+        self._guests.discard(login)
         self._open.add(login)
         # It may have ended since it was looked up.
         self._check(login)
 
+    def add_guest(self, login: SocketLogin) -> None:
+        self._guests.add(login)
+
     def discard(self, login: SocketLogin) -> None:
+        self._guests.discard(login)
         self._open.discard(login)
 
     def changed(self) -> None:
-        """Close the sockets of revoked sessions. Called after each applied slice."""
+        """Close the sockets of revoked sessions and of unwanted guests. Called after each applied slice."""
+        while self._guests and self._replica.state.team.closed:
+            login = self._guests.pop()
+            login.revoked = True
+            login.socket.end(POLICY_VIOLATION, "login_required")
         accounts = self._replica.state.accounts
         if accounts.revision != self._revision:
             self._revision = accounts.revision

@@ -14,6 +14,11 @@ from raftchat.server.services.hub import NONE
 from raftchat.server.services.replica import Replica
 
 
+def auth_mode(replica: Replica, flag: str) -> str:
+    """`flag`: the node's `--auth`. A closed team overrides it."""
+    return "required" if replica.state.team.closed else flag
+
+
 class _Hidden:
     """The keys of the private rooms that a session may not see."""
 
@@ -33,7 +38,11 @@ class RoomVisibility:
     def __init__(self, replica: Replica, auth: str) -> None:
         """`auth`: as in `Config`. With `open` names prove nothing, so nobody is a member of anything."""
         self._replica = replica
-        self._is_open = auth == "open"
+        self._auth = auth
+
+    @property
+    def _is_open(self) -> bool:
+        return self._auth == "open" and auth_mode(self._replica, self._auth) == "open"
 
     def role(self, session: Session | None, key: bytes) -> RoomRole | None:
         """The role in a private room. None if not a member, no such room exists, or the token is for other rooms."""

@@ -46,16 +46,17 @@ class OptionalFrames:
         self._services.files.watch(self._socket)
 
     def follow_team(self) -> None:
-        """Send the team's name, now and after each change."""
-        self._services.replica.state.team.on_rename.add(self._send_team)
+        """Send the team's name and whether it is closed, now and after each change."""
+        self._services.replica.state.team.on_change.add(self._send_team)
         self._send_team()
 
     def _send_team(self) -> None:
-        self._send({"Team": {"Name": self._services.replica.state.team.name}})
+        team = self._services.replica.state.team
+        self._send({"Team": {"Name": team.name, **({"Closed": True} if team.closed else {})}})
 
     def close(self) -> None:
         self._services.files.unwatch(self._socket)
-        self._services.replica.state.team.on_rename.discard(self._send_team)
+        self._services.replica.state.team.on_change.discard(self._send_team)
         for task in (self._heartbeats, self._changes):
             if task is not None:
                 task.cancel()

@@ -113,8 +113,10 @@ class SocketPosts:
             await self._catching_up
 
     def _must_catch_up(self, room: bytes) -> bool:
-        """Whether local state may be too old to judge a post: it may lack a registered name or a new room member."""
+        """Whether local state may be too old to judge a post: it may lack a name, a room's member or the closing."""
         services = self._services
+        if self._login.session is None and services.watches_guests:
+            return True
         return not services.replica.caught_up or services.visibility.is_hidden(self._login.session, room)
 
     async def _catch_up(self) -> None:

@@ -102,7 +102,9 @@ def _node_frames(config: Config) -> dict[str, str]:
             "With `presence`, for accounts whose token is not limited to rooms: first everybody who is online, then"
             " each change. See `GET /me/presence`."
         ),
-        '`{"Team":{"Name":…}}`': "With `team`: the team's name, at the start and after each change.",
+        '`{"Team":{"Name":…}}`': (
+            "With `team`: the team's name, at the start and after each change. A closed team also has `Closed`."
+        ),
         '`{"Account":{…}}`': "With `me`: the answer of `GET /me`, because the role changed while the socket was open.",
         '`{"Reset":{"Reason":…,"Since":…,"Epoch":…}}`': (
             "Messages cannot be sent any more. `Reason` `trimmed`: messages after `Since` were removed, the rest"

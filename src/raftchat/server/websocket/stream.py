@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import asyncio
 import logging
-from contextlib import ExitStack, closing
+from contextlib import ExitStack, closing, suppress
 from typing import NamedTuple
 
 import orjson
@@ -18,7 +18,7 @@ from raftchat.chat.text import room_key
 from raftchat.server.access.identity import Credential, credential_in, digest_of, identify, session_or_guest
 from raftchat.server.access.origins import require_origin
 from raftchat.server.access.respond import reject_socket
-from raftchat.server.access.rights import require_rooms
+from raftchat.server.access.rights import covers, require_rooms, settle_guest
 from raftchat.server.http.problems import Problem, no_leader, refused_name
 from raftchat.server.http.query import Query
 from raftchat.server.services.hub import Rooms, text_frame
@@ -71,6 +71,9 @@ class Stream:
             credential = credential_in(services, scope)
             session = await session_or_guest(services, credential)
             require_rooms(session, options.rooms)
+            if session is None and not options.login and services.is_ready:
+                with suppress(Problem):  # Without a leader, a guest may listen to what this node has.
+                    await settle_guest(services)
             reset = await self._reset(options)
         except Problem as problem:
             await reject_socket(send, problem)
@@ -84,10 +87,12 @@ class Stream:
         try:
             if session is not None:
                 login.begin(session)
-            elif options.login or services.config.auth == "required":
+            elif options.login or services.auth == "required":
                 if not await self._first_frame(socket, login, receive, options):
                     return
                 reset = await self._reset(options)
+            else:
+                login.listen_as_guest()
             await self._serve(scope, receive, login, options, reset)
         except Problem as problem:
             socket.end(TRY_AGAIN_LATER, problem.code)
@@ -156,12 +161,14 @@ class Stream:
             if token is None:
                 return
             session = await identify(self._services, Credential(digest_of(token)))
-            if options.login or self._services.config.auth == "required":
+            if options.login or self._services.auth == "required":
                 require_rooms(session, options.rooms)
         except Problem as problem:
             socket.end(TRY_AGAIN_LATER if problem.status == 503 else POLICY_VIOLATION, problem.code)
             return
         login.begin(session)
+        if not covers(session, options.rooms):
+            login.listen_as_guest()
         self._services.audience.logged_in(socket)
         socket.write(text_frame(orjson.dumps({"Login": {"User": session.account.name}})))
 

@@ -12,7 +12,7 @@ from starlette.responses import Response
 from starlette.types import Scope
 
 from raftchat.chat.account_commands import LOOPBACK, Role, register
-from raftchat.chat.team.commands import accept, code_digest
+from raftchat.chat.team.commands import CLOSED_LEVEL, accept, code_digest, set_up
 from raftchat.chat.team.team import Invite
 from raftchat.config import Config
 from raftchat.server.access.administration import by_of
@@ -22,6 +22,7 @@ from raftchat.server.http import api
 from raftchat.server.http.api import Json
 from raftchat.server.http.body import read_object, text_of
 from raftchat.server.http.problems import Problem, refused_command
+from raftchat.server.routes.team.closing import closed_of, commit_closing
 from raftchat.server.services.services import Services
 
 log = logging.getLogger(__name__)
@@ -93,8 +94,10 @@ async def _require_valid(services: Services, body: dict[str, Any]) -> Invite | N
 )
 async def _check_link(services: Services, request: Request) -> Response:
     invite = await _require_valid(services, await read_object(request, services.config))
-    by, rooms = ("", []) if invite is None else (inviter(services, invite), invite.rooms)
-    return json_response(services, {"InvitedBy": by, "Rooms": rooms})
+    if invite is None:
+        may_close = services.replica.state.level >= CLOSED_LEVEL
+        return json_response(services, {"InvitedBy": "", "Rooms": [], "MayClose": may_close})
+    return json_response(services, {"InvitedBy": inviter(services, invite), "Rooms": invite.rooms})
 
 
 async def register_by_link(services: Services, scope: Scope, body: dict[str, Any], name: str, password: str) -> int:
@@ -107,11 +110,14 @@ async def register_by_link(services: Services, scope: Scope, body: dict[str, Any
         raise Problem("admin_only", "An invite creates a member. An administrator can change the role afterwards.")
     if services.replica.state.accounts.guards(name) is not None:
         raise Problem("name_taken")
+    closed = await closed_of(services, body) if invite is None else None
     password_hash, by = await services.passwords.hash(password), by_of(scope, LOOPBACK)
     if invite is not None:
         return await commit_account_change(services, None, accept(body["Invite"], name, password_hash, by.address))
     try:
         # LOOPBACK loses its right with the first administrator, so only one of several requests succeeds.
+        if closed is not None:
+            return await commit_closing(services, None, set_up(name, password_hash, by, closed=closed))
         return await commit_account_change(services, None, register(name, password_hash, Role.ADMIN, by))
     except Problem as problem:
         raise Problem("setup_done") if problem.code == "admin_only" else problem from None
@@ -120,5 +126,8 @@ async def register_by_link(services: Services, scope: Scope, body: dict[str, Any
 @api.schemas
 def _schemas(config: Config) -> Json:
     facts = {"InvitedBy": {"type": "string"}, "Rooms": {"type": "array", "items": {"type": "string"}}}
-    schemas = {"LinkCode": {"type": "object", "properties": CODES}, "LinkFacts": api.shape(facts)}
-    return schemas
+    may_close = {
+        "type": "boolean",
+        "description": "Of a setup link: all nodes know `Closed`. Ask first, as a node of 0.2.0 ignores it.",
+    }
+    return {"LinkCode": {"type": "object", "properties": CODES}, "LinkFacts": api.shape(facts, MayClose=may_close)}

@@ -1,0 +1,41 @@
+"""The member `Closed` of a request, which setup and `PUT /team/profile` share."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from raftchat.chat.accounts import Session
+from raftchat.chat.commands import Command
+from raftchat.chat.team.commands import CLOSED_LEVEL
+from raftchat.server.access.commits import commit_account_change
+from raftchat.server.http.api import Json
+from raftchat.server.http.problems import Problem
+from raftchat.server.services.services import Services
+
+CLOSED: Json = {
+    "type": "boolean",
+    "description": "Only invited people get in: every node acts as with `--auth required`, whatever its own `--auth`.",
+}
+
+
+async def closed_of(services: Services, body: dict[str, Any]) -> bool | None:
+    """The value to commit; None if there is none. Raises Problem `closed_wrong_type`, `upgrade_pending`."""
+    if "Closed" not in body:
+        return None
+    closed = body["Closed"]
+    if type(closed) is not bool:
+        raise Problem("closed_wrong_type", "Closed must be true or false.", kind="invalid_body")
+    if closed:
+        await services.require_level(CLOSED_LEVEL)
+    else:
+        await services.wait_current()
+    # Below the level every team is open, so a request to leave it open needs no upgrade.
+    return closed if services.replica.state.level >= CLOSED_LEVEL else None
+
+
+async def commit_closing(services: Services, session: Session | None, command: Command) -> int:
+    """`commit_account_change` for a command with the result of `closed_of`."""
+    index = await commit_account_change(services, session, command)
+    # The round of a read carries the commit index to the other nodes, before the client can turn to them.
+    await services.keeps_up()
+    return index
