@@ -32,6 +32,16 @@ TEXT = """\
 """
 
 
+def test_only_what_mentions_somebody_is_highlighted(page: Page, node: Node) -> None:
+    register(node, "ada")
+    node.must_post("general", "> @all\n\\@here lib/@all _ask @ada_ @channel")
+    log_in(page, node, "ada")
+    open_room(page, "general")
+    text = page.locator(".message .text")
+    expect(text.locator(".mention.me")).to_have_text(["@ada", "@channel"])
+    expect(text.locator("> p")).to_have_text("@here lib/@all ask @ada @channel")
+
+
 def test_markdown_is_drawn_accessibly_and_fits_a_phone(page: Page, node: Node) -> None:
     node.must_post("general", TEXT.replace("\n", "\r\n"))
     register(node, "ada")

@@ -16,7 +16,6 @@ from raftchat.chat.commands import KIND_POST, Command, RoomTrim, delete_message,
 from raftchat.chat.conversation import store
 from raftchat.chat.conversation._rows import Rows
 from raftchat.chat.conversation.commands import KIND_PIN, KIND_REACTION, is_emoji, parse_toggle, pin, react
-from raftchat.chat.conversation.mentions import mentions_in
 from raftchat.chat.conversation.store import Changed
 from raftchat.chat.message import encode_post
 from raftchat.chat.rendering import name_json
@@ -26,27 +25,6 @@ from tests.chat.conversation_model import Model, members_by_id
 from tests.chat.memory_log import MemoryLog
 
 EMOJI = [chr(0x1F600 + number) for number in range(60)]
-
-
-@pytest.mark.parametrize(
-    ("text", "names"),
-    [
-        ("@YAN, (@here) @yan. **@All**", ["yan", "here", "all"]),
-        ("@yan.li @all-hands @yann me@yan @yan@example.org @ yan", ["yan.li"]),
-        ("@Ben Okafor's turn, not @ben or @yan/@all", ["ben okafor", "ben", "yan", "all"]),
-        ("`@yan` https://example.org/@yan ```\n@all", []),
-        ("@ben\nokafor", ["ben"]),
-        ("@x " * 100 + "@yan", []),
-        ("@yanさん 你好@ben请看 @all님 @田中さん", ["yan", "ben", "all", "田中"]),
-        ("@田中太郎さん é@yan @yané 用户@yan.org", ["田中太郎"]),
-        ("@Channel @everyone @channels", ["all"]),
-        (r"\@all \\@here \@yan (\@channel)", []),
-    ],
-    ids=range(10),
-)
-def test_mentions(text: str, names: list[str]) -> None:
-    known = {name: name for name in ("yan", "yan.li", "ben", "ben okafor", "田中", "田中太郎")}
-    assert mentions_in(text, lambda typed: known.get(typed.lower())) == names
 
 
 def test_emoji() -> None:
@@ -183,11 +161,3 @@ def test_rows_move_into_the_snapshot_and_damage_there_is_not_passed_on(tmp_path:
     for wrong in (data[:-1], data + data):
         with pytest.raises(ValueError, match="row"):
             Rows(wrong)
-
-
-def test_the_work_for_mentions_is_bounded_but_enough_for_a_list_of_people() -> None:
-    people = {name: name for name in (f"alexandra van der meulen {number}" for number in range(100))}
-    assert mentions_in(", ".join(f"@{name}" for name in people), people.get) == list(people)
-    asked: list[str] = []
-    mentions_in(("@" + "\ufdfa" * 75 + " a b c d e f g ") * 100, asked.append)
-    assert len(asked) < 50

@@ -82,6 +82,11 @@ def test_json_and_forms_are_posted(office: Office) -> None:
     assert refused == ["message_empty", "body_wrong_type", "invalid_json"]
 
 
+def test_a_mention_in_an_attachment_counts_although_it_is_shown_as_a_quote(office: Office) -> None:
+    posted = office.send(office.hook(), attachments=[{"text": "<!channel> disk full"}])
+    assert (posted["Message"], posted["Mentions"]) == ("> @all disk full", ["all"])
+
+
 def test_a_hook_never_has_an_accounts_name(office: Office) -> None:
     member(office.worker, "bob (hook)")
     hook = office.hook(Label="yan")

@@ -68,6 +68,17 @@ def test_mentions_are_readers_and_cannot_be_forged(talk: Talk) -> None:
         assert list(talk.get("hall")[-1]) == ["ID", "PostedAt", "User", "Message"]
 
 
+@pytest.mark.parametrize(
+    ("text", "names"), [("_@yan_", ["yan"]), ("é @channel", ["all"]), ("> @all", None), ("lib/@all", None)]
+)
+def test_posts_and_edits_mention_by_the_same_rules(talk: Talk, text: str, names: list[str] | None) -> None:
+    for _ in range(3):  # A repeated head takes the way in C.
+        talk.send(text)
+    edited = talk.send("@here")
+    talk.ask("PATCH", f"/rooms/hall/messages/{edited}", talk.zoe, {"Message": text})
+    assert [message.get("Mentions") for message in talk.get("hall")[-4:]] == [names] * 4
+
+
 def test_a_retry_has_the_same_digest_although_it_resolves_differently(talk: Talk) -> None:
     root = talk.send("root")
     body, url = {"User": "guest", "Message": "@new", "ReplyTo": root}, f"http://127.0.0.1:{talk.worker.port}/rooms/hall"

@@ -154,6 +154,17 @@ test("a reaction is repeated through an election, before the next change of its 
   assert.deepEqual([request.calls.map(([{ on }]) => on), await results], [[true, true, false], ["", "refused"]]);
 });
 
+test("a name is completed only where it would mention somebody", () => {
+  for (const text of ["_@b", "**@b", "@ann/@b", "> a\n@b"]) assert.equal(unfinished(text)?.query, "b", text);
+  for (const text of ["\\@b", "> @b", "a_@b", "नमस्ते@b", "https://x.org/?a,@b"]) assert.equal(unfinished(text), null, text);
+});
+
+test("an account that is named like a group is offered with the group's note", () => {
+  const offered = (query) => suggestPeople(query, ["Channel", "chang"]).map(({ text, note }) => [text, Boolean(note)]);
+  assert.deepEqual(offered("chan"), [["@chang", false], ["@channel", true]]);
+  assert.deepEqual(offered("c"), [["@chang", false]]);
+});
+
 test("a name is completed right after Chinese text", () => {
   assert.deepEqual(unfinished("你好@zo"), { start: 2, sign: "@", query: "zo" });
 });

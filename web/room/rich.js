@@ -1,14 +1,14 @@
 // Draws the text of a message from the tree of text/markdown.js, whose links are all http or https.
 // Makes elements directly: a text never changes in part, so it needs none of the renderer's bookkeeping.
 
-import { addresses, mentionPattern } from "../state/mentions.js";
-import { blocks, isLong } from "../text/markdown.js";
+import { addresses } from "../state/mentions.js";
+import { blocks, isLong, parsed } from "../text/markdown.js";
+import { markMentions } from "../text/mentions.js";
 import { roomTags } from "../text/room-names.js";
 import { element, permalink } from "../ui/element.js";
 
 const LINK = { target: "_blank", rel: "noopener noreferrer nofollow" };
 const SCROLLER = { tabindex: "0", role: "group" };
-const MENTIONS_MAX = 100; // highlighted in one message
 const ONLY_EMOJI = /^(?:\p{Emoji_Presentation}|\p{Extended_Pictographic}[\ufe0f\p{EMod}]|[\u200d\ufe0f ]){1,16}$/u;
 
 function appendWithRooms(parent, text, { rooms }) {
@@ -20,24 +20,15 @@ function appendWithRooms(parent, text, { rooms }) {
   parent.append(text.slice(end));
 }
 
-function appendText(parent, text, context) {
-  const mentions = context.names && text.includes("@") ? text.matchAll(mentionPattern(...context.names)) : [];
-  let end = 0;
-  for (const { 0: mention, index } of mentions) {
-    if (context.mentions++ >= MENTIONS_MAX) break;
-    const isMe = addresses(mention.slice(1), context.me);
-    context.mentionsMe ||= isMe;
-    appendWithRooms(parent, text.slice(end, index), context);
-    parent.append(element(isMe ? "mark" : "span", { className: isMe ? "mention me" : "mention" }, mention));
-    end = index + mention.length;
-  }
-  appendWithRooms(parent, text.slice(end), context);
+function mention({ text, name }, { me }) {
+  const isMe = addresses(name, me);
+  return element(isMe ? "mark" : "span", { className: isMe ? "mention me" : "mention" }, text);
 }
 
 function inlineElement(tag, attributes, parts, context) {
   const made = element(tag, attributes);
   for (const part of parts) {
-    if (typeof part === "string") appendText(made, part, context);
+    if (typeof part === "string") appendWithRooms(made, part, context);
     else made.appendChild(INLINE[part.kind](part, context));
   }
   return made;
@@ -87,6 +78,7 @@ const INLINE = {
   link: ({ href, inline }) => inlineElement("a", { href, title: href, ...LINK }, inline, {}),
   code: ({ text }) => element("code", { text }),
   silent: ({ text }) => element("span", { text }),
+  mention,
 };
 
 const BLOCKS = {
@@ -114,12 +106,13 @@ function foldButton(body) {
 }
 
 // New nodes on each call, so use it inside `memo`. The `mentioned` names are highlighted, `me` most of all.
-// "#name" is a link if `rooms` has that name.
-export function richText(text, { me = "", mentioned = [me], rooms = null } = {}) {
-  const context = { me, names: mentioned, mentions: 0, mentionsMe: false, outline: [], rooms };
-  const content = drawBlocks(blocks(text), context);
+// "#name" is a link if `rooms` has that name. `byHook`: quotes are the hook's attachments, so mentions count there.
+export function richText(text, { me = "", mentioned = [me], rooms = null, byHook = false } = {}) {
+  const tree = parsed(text);
+  const names = markMentions(tree, mentioned, byHook);
+  const content = drawBlocks(blocks(text, tree), { me, outline: [], rooms });
   const className = ONLY_EMOJI.test(text) ? "text only-emoji" : "text";
   const body = element("div", { className, dir: "auto" }, ...content);
-  if (context.mentionsMe) body.classList.add("mentions-me");
+  if (names.some((name) => addresses(name, me))) body.classList.add("mentions-me");
   return isLong(text) ? [body, foldButton(body)] : body;
 }

@@ -22,7 +22,7 @@ const hookIcon = ({ Icon }) => html`<span class="avatar hook" data-initials=${Ic
 // A grouped row shows only its time, in the margin. Screen readers still get the name.
 export function messageContent(message, time, grouped, { me, rooms }, quote = null, tabIndex = 0) {
   const { User, Message, Mentions, Hook } = message;
-  const text = () => richText(Message, { me, mentioned: Mentions, rooms });
+  const text = () => richText(Message, { me, mentioned: Mentions, rooms, byHook: Boolean(Hook) });
   return html`
     ${!grouped && (Hook?.Icon ? hookIcon(Hook) : avatar(User))}
     <p class=${grouped ? "gutter" : "byline"}>

@@ -1,6 +1,7 @@
 // What the composer offers for "@", "#" and ":". Does not know the document.
 
-import { WORD } from "../state/mentions.js";
+import { parsed } from "../text/markdown.js";
+import { GROUPS, markMentions } from "../text/mentions.js";
 import { lookalikeKey } from "../text/names.js";
 import { isTaggable } from "../text/room-names.js";
 import { matching } from "../text/search.js";
@@ -8,22 +9,25 @@ import { allEmoji, findEmoji, toned } from "./emoji.js";
 
 const SHOWN_MAX = 8;
 // A name may have spaces. An emoji needs two letters, so that ":D" stays as it is.
-const MENTION = new RegExp(`(?<!${WORD}|/)@(?:[^\\s@]+(?: [^\\s@]+){0,2})?$`, "u");
+const MENTION = /@(?:[^\s@]+(?: [^\s@]+){0,2})?$/u;
 const EMOJI = /(?<!\S):(?:[a-z]{2}[\w-]*|[+-]1):?$/;
 // A room needs a letter, so that "#12" and a heading stay as they are.
 const ROOM = /(?<![^\s(])#\p{L}[\p{L}\p{M}\p{N}_.-]*$/u;
 const TYPED_MAX = 64;
-const EVERYONE = [
-  { User: "here", note: "Notify everyone in this room" },
-  { User: "all", note: "Notify everyone in this room" },
-];
+const EVERYONE = [...GROUPS.keys()].map((User) => ({ User, note: "Notify everyone in this room" }));
+const OPEN_UNDERSCORES = /(?<![\p{L}\p{N}_])_{1,3}$/u;
+
+// Whether an @ after this text would mention somebody. NUL stands for the name, because no message has it.
+const mayMention = (before) => markMentions(parsed(`${before.replace(OPEN_UNDERSCORES, "")}@\0`), ["\0"]).includes("\0");
 
 // The unfinished mention, room or emoji at the end of `text`: { start, sign, query }, or null. Code has none.
 export function unfinished(text) {
   const end = text.slice(-TYPED_MAX);
   const typed = (EMOJI.exec(end) ?? ROOM.exec(end) ?? MENTION.exec(end))?.[0];
   if (!typed || text.match(/`+/g)?.length % 2) return null;
-  return { start: text.length - typed.length, sign: typed[0], query: typed.slice(1) };
+  const start = text.length - typed.length;
+  if (typed[0] === "@" && !mayMention(text.slice(0, start))) return null;
+  return { start, sign: typed[0], query: typed.slice(1) };
 }
 
 // Returns [{ text, name, note }]. The exact name comes first, then names that begin so; else `names` gives the order.
@@ -34,8 +38,11 @@ export function suggestPeople(query, names) {
     return Number(key === typed) + Number(` ${key}`.includes(` ${typed}`));
   };
   const byRank = (a, b) => rank(b) - rank(a);
-  const groups = EVERYONE.filter(({ User }) => User.startsWith(typed));
-  const people = matching([...new Set(names)].map((User) => ({ User })), query).sort(byRank);
+  // Slack's words for @all are offered only to those who are typing them.
+  const groups = EVERYONE.filter(({ User }) => User.startsWith(typed) && (GROUPS.get(User) === User || typed.length > 2));
+  // Who is named like a group cannot be mentioned alone, so only the group's entry, with its note, is offered.
+  const others = [...new Set(names)].filter((name) => !GROUPS.has(name.toLowerCase()));
+  const people = matching(others.map((User) => ({ User })), query).sort(byRank);
   const found = [...people.slice(0, SHOWN_MAX - groups.length), ...groups].sort(byRank);
   return found.map(({ User, note }) => ({ text: `@${User}`, name: note ? `@${User}` : User, note }));
 }

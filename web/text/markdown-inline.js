@@ -1,5 +1,6 @@
 // Markdown inside a block: marks, code, links and escapes. Marks pair up as in CommonMark, except where that would eat
 // what people paste into a chat: arithmetic, file patterns, Windows paths, `__init__` and the shrug.
+// The server's chat/conversation/markdown_inline.py follows these rules to find mentions: change both.
 //
 // A part is a string, { kind: "code", text }, { kind: "link", href, inline },
 // { kind: "strong" | "emphasis" | "struck", inline } or { kind: "silent", text }, an escaped @ that mentions nobody.
@@ -30,7 +31,7 @@ const TOKEN = new RegExp(
 
 const SPACE = /\s/;
 const PUNCTUATION = /[\p{P}$+<=>^`|~]/u;
-const WORD = /[\p{L}\p{N}]/u;
+const WORD = /(?![\ufe00-\ufe0f])[\p{L}\p{N}\p{Mn}\p{Mc}]/u; // with vowel signs, but not the end of an emoji
 const UNSPACED_SCRIPT = /[\p{sc=Han}\p{sc=Hiragana}\p{sc=Katakana}\p{sc=Hangul}\p{sc=Thai}]/u;
 
 // A URL without the punctuation after it. A closing parenthesis belongs to it only if it has the opening one.
@@ -52,8 +53,9 @@ function roles(mark, before = " ", after = " ") {
   };
   const isFilePattern = before === "/" ? "./".includes(after) : mark === "*" && "./".includes(after);
   const isPower = mark === "**" && /[A-Za-z\d)]/.test(before) && /\d/.test(after);
+  const isName = before === "@" && mark[0] === "_";
   return {
-    opens: fits(after, before) && !isFilePattern && !isPower && !")],".includes(after),
+    opens: fits(after, before) && !isFilePattern && !isPower && !isName && !")],".includes(after),
     closes: fits(before, after) && !"([".includes(before) && !(before === "/" && (isFilePattern || mark === "*")),
   };
 }
@@ -106,6 +108,10 @@ function partOf({ escaped, silent, code, label, href, enclosed, bracketed, url }
   return typed;
 }
 
+// Whole characters, also those that take two units of a string.
+const characterBefore = (text, at) => [...text.slice(Math.max(0, at - 2), at)].at(-1);
+const characterAt = (text, at) => [...text.slice(at, at + 2)][0];
+
 export function inline(text, inLink = false) {
   const parts = [];
   let openers = [];
@@ -120,7 +126,7 @@ export function inline(text, inLink = false) {
     end = token.index + typed.length;
     // A single mark ends with its line, others with their paragraph.
     if (newline) openers = openers.filter((opener) => opener.mark.length > 1 && !newline.includes("\n", 1));
-    if (mark) addMark({ mark, ...roles(mark, text[token.index - 1], text[end]) }, parts, openers);
+    if (mark) addMark({ mark, ...roles(mark, characterBefore(text, token.index), characterAt(text, end)) }, parts, openers);
     else parts.push(partOf(token.groups, typed, inLink));
   }
 }

@@ -1,6 +1,6 @@
 // Markdown as people type it in a chat, parsed into plain values in linear time. room/rich.js makes elements of them.
 // Unlike in CommonMark, line breaks and indentation are kept, a line without its marker ends a quote or a list, and
-// HTML is text.
+// HTML is text. The server's chat/conversation/markdown.py follows these rules to find mentions: change both.
 //
 // A block is one of these; markdown-inline.js describes `inline`.
 //   { kind: "text", inline }   { kind: "heading", level, inline }   { kind: "code", text }   { kind: "rule" }
@@ -176,10 +176,13 @@ const count = (nodes) => nodes.reduce((sum, node) => sum + (typeof node === "str
 const countNode = (node) => 1 + count(childrenOf(node));
 const LINE_END = /\r\n?|[\n\u2028\u2029]/;
 
-export function blocks(text) {
-  const lines = text.split(LINE_END);
-  const found = parse(lines, 0);
-  return found.length && count(found) <= NODES_MAX ? found : [{ kind: "text", inline: [lines.join("\n")] }];
+// The tree, however large it is.
+export const parsed = (text) => parse(text.split(LINE_END), 0);
+
+// The tree to show.
+export function blocks(text, tree = parsed(text)) {
+  if (tree.length && count(tree) <= NODES_MAX) return tree;
+  return [{ kind: "text", inline: [text.split(LINE_END).join("\n")] }];
 }
 
 function textOf(node) {

@@ -126,6 +126,8 @@ class Accounts:
         command must not depend on it."""
         self._names: list[tuple[str, int]] = []
         """Sorted (name, ID)."""
+        self._alike: list[str] | None = None
+        """The sorted guards, made when a mention needs them."""
         self._expiries: list[tuple[int, int, Session]] = []
         """A heap of (expires_ms, session ID, session). May contain sessions that have ended."""
         self._refusals: dict[int, str] = {}
@@ -173,6 +175,17 @@ class Accounts:
         look = names.looks(name)
         found = [account for account in self._guarding(typed) if names.looks(account.name) == look]
         return found[0] if len(found) == 1 else None
+
+    def begins_name(self, text: str) -> bool:
+        """False if `resolve` finds no account for this text, nor for a longer one that begins with it."""
+        try:
+            beginning = names.alike(text)
+        except Refused:
+            return False
+        if self._alike is None:
+            self._alike = sorted((*self._by_skeleton, *self._typed))
+        at = bisect_left(self._alike, beginning)
+        return at < len(self._alike) and self._alike[at].startswith(beginning)
 
     def resolve_for_login(self, name: str) -> Account | None:
         """The account whose password to check: `resolve`, else one with a confusable name, as Japanese keyboards write
@@ -295,6 +308,7 @@ class Accounts:
         for guard in _missing_guards(account):
             self._typed.setdefault(guard, []).append(account)
         insort(self._names, (account.name, account.id))
+        self._alike = None
         self.admins += account.is_admin
 
     def _password(self, index: int, time_ms: int, given: dict[str, Any]) -> str | None:
@@ -337,6 +351,7 @@ class Accounts:
             if not self._typed[guard]:
                 del self._typed[guard]
         del self._names[bisect_left(self._names, (account.name, account.id))]
+        self._alike = None
         self.revision += 1
         return None
 

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+from bisect import bisect_left
 from collections.abc import Iterator
-from functools import partial
+from functools import cached_property, partial
 from itertools import zip_longest
 from typing import Any
 
@@ -68,9 +69,18 @@ class History:
 
     def _mentions(self, source: int, key: bytes, message: Message) -> list[str]:
         if message.mentions is None:
-            return mentions_in(message.text, partial(self._reader_named, source, key))
+            name_of = partial(self._reader_named, source, key)
+            return mentions_in(message.text, name_of, self._begins_name, quotes_too=message.hook is not None)
         given = message.mentions[:MENTIONS_MAX]
         return list(filter(None, (one if one in EVERYBODY else self._reader_named(source, key, one) for one in given)))
+
+    @cached_property
+    def _sorted_names(self) -> list[str]:
+        return sorted(name.casefold() for _, name in self._roster.accounts)
+
+    def _begins_name(self, typed: str) -> bool:
+        at = bisect_left(self._sorted_names, typed.casefold())
+        return at < len(self._sorted_names) and self._sorted_names[at].startswith(typed.casefold())
 
     def _reader_named(self, source: int, key: bytes, typed: str) -> str | None:
         access, accounts = self._log.state.access, self._roster.accounts

@@ -1,57 +1,165 @@
-"""Finds the mentions in a text. Does not know accounts or who may read a room."""
+"""Finds the mentions in a message. Does not know accounts or who may read a room.
+
+web/text/mentions.js has the same rules. tests/chat/mention_examples.json has examples for both.
+"""
 
 from __future__ import annotations
 
 import re
 import unicodedata
-from collections.abc import Callable
-from itertools import islice
+from collections.abc import Callable, Iterator
+from functools import lru_cache
+from itertools import islice, pairwise
 
+from raftchat.chat.conversation.markdown import texts_with_at
 from raftchat.config import NAME_SIZE_MAX_BYTES
 
 EVERYBODY = ("here", "all")
-_SAME_AS_ALL = ("channel", "everyone")
-"""Slack's words. They are reported as `all`, which every client knows."""
+_GROUPS = {"here": "here", "all": "all", "channel": "all", "everyone": "all"}
+"""Slack's words are reported as `all`, which every client knows."""
 MENTIONS_MAX = 100
 """Per message. Further ones stay plain text."""
-_ENDS_MAX = 8
-"""Names may have spaces and punctuation, so several ends are tried for each `@`."""
 _TRIED_MAX_CHARACTERS = 32_000
 """Of all names tried for one message, once normalised: that makes some 18 times as long, and comparing them is slow."""
 
-_CODE_OR_LINK = re.compile(r"```.*?(?:```|\Z)|``[^\n]+?``|`[^`\n]+`|https?://\S+", re.DOTALL)
-_UNSPACED = r"\u0e00-\u0eff\u1000-\u109f\u1780-\u17ff\u3005-\u9fff\uac00-\ud7a3\uff66-\uff9f\U00020000-\U0003ffff"
-"""Thai, Lao, Burmese, Khmer, Japanese, Chinese and Korean put no space beside a name. As in web/state/mentions.js."""
-_START = re.compile(rf"@(?<![^\W{_UNSPACED}]@)(?<!\\@)(?=\S)")
-_UNSPACED_END = re.compile(rf"\S(?=[.@-]?[{_UNSPACED}])")
-_END = re.compile(r"\S(?![.@-]?\w)")
-"""`@yan.li` and `@all-hands` do not end after `yan` and `all`."""
+_MAY_START = re.compile(r"@(?<![A-Za-z0-9\\@]@)(?=\S)")
+_PATH_BEFORE = re.compile(r"[/\\][A-Za-z0-9_.~%+=&?#-]{0,100}\Z")
+_PATH_AFTER = re.compile("/(?! ?@)")
+_ONE_WORD = re.compile(r"[^\s/\\]+")
+_NEVER_IN_NAME = re.compile("[\n\u00ad\u061c\u200b\u200e\u200f\u202a-\u202e\u2060-\u2069]")
+_QUOTATION_MARKS = frozenset("\"'“”„‘’‚«»‹›「」『』")
+_MARKS_MAX = 32
+"""On one letter."""
+
+_UNSPACED = (
+    (0x0E00, 0x0EFF), (0x1000, 0x109F), (0x1780, 0x17FF), (0x3005, 0x9FFF), (0xAC00, 0xD7A3), (0xF900, 0xFAFF),
+    (0xFF66, 0xFF9F), (0x20000, 0x3FFFF),
+)  # fmt: skip
+"""Thai, Lao, Burmese, Khmer, Japanese, Chinese and Korean put no space beside a name."""
+
+
+@lru_cache(maxsize=4096)
+def _kind(char: str) -> str:
+    """One letter for the part that a character plays in a word. Python's patterns know no Unicode properties."""
+    code = ord(char)
+    if char.isspace():
+        return " "
+    if char in "\ufe0f\u20e3" or 0x1F3FB <= code <= 0x1F3FF or 0xE0020 <= code <= 0xE007F:
+        return "e"  # makes an emoji of the character before, or changes one
+    if unicodedata.category(char)[0] == "M" or char in "ะาำๅະາຳゃゅょ々":
+        return "m"  # a mark, or a letter that cannot begin a syllable
+    if char == "\u200d":
+        return "j"  # joins its neighbours
+    if char in "\u00ad\u061c\u200c\u200e\u200f" or 0x202A <= code <= 0x202E or 0x2060 <= code <= 0x2069:
+        return "i"  # invisible
+    if char in ".@-‐‑·・־׳״":
+        return "-"  # may stand inside a name
+    if 0x30A1 <= code <= 0x30FF or 0xFF66 <= code <= 0xFF9F:
+        return "k"  # katakana, in which a word goes on until the script changes
+    if char.isalnum() or char == "_":
+        return "u" if any(first <= code <= last for first, last in _UNSPACED) else "w"  # unspaced, or in a word
+    return "?"
+
+
+_END = re.compile("(?<=[^ ])(?![ij]{0,4}(?:[me]|-?w)|j[^ ]|(?<=k)-?k)")
+"""Matches kinds. `@yan.li`, `@all-hands`, `@रामू` and `@アンナ` do not end after `yan`, `all`, `राम` and `アン`."""
 
 
 def may_mention(text: str) -> bool:
     """False is certain, and cheap."""
-    return "@" in text and _START.search(text) is not None
+    return "@" in text and _MAY_START.search(text) is not None
 
 
-def mentions_in(text: str, name_of: Callable[[str], str | None]) -> list[str]:
-    """The mentioned names in order, each once. `name_of` gives the exact name for a typed one, if there is any."""
-    if not may_mention(text):
+def mentions_in(
+    message: str,
+    name_of: Callable[[str], str | None],
+    begins_name: Callable[[str], bool] = lambda _: True,
+    *,
+    quotes_too: bool = False,
+) -> list[str]:
+    """The mentioned names in order, each once.
+
+    `name_of` gives the exact name for a typed one, if there is any. `begins_name` is false only if no name is or begins
+    with a typed text, which saves many tries in Chinese or Thai.
+    `quotes_too` is for the messages of hooks, whose attachments are shown as quotes.
+    """
+    if not may_mention(message):
         return []
-    text = _CODE_OR_LINK.sub("\n", text)
-    found: dict[str, None] = {}
-    tried = 0
-    for start in islice(_START.finditer(text), MENTIONS_MAX):
-        rest = text[start.end() : start.end() + NAME_SIZE_MAX_BYTES + 2].partition("\n")[0]
-        rest = _START.split(rest, maxsplit=1)[0]
-        ends = {end.end() for pattern in (_END, _UNSPACED_END) for end in islice(pattern.finditer(rest), _ENDS_MAX)}
-        for end in sorted(ends, reverse=True):
-            typed = rest[:end]
-            tried += len(unicodedata.normalize("NFKC", typed))
-            if tried > _TRIED_MAX_CHARACTERS:
-                return list(found)
-            name = typed.lower() if typed.lower() in EVERYBODY else name_of(typed)
-            names = ["all"] * (typed.lower() in _SAME_AS_ALL) + ([name] if name else [])
-            if names:
-                found |= dict.fromkeys(names)
+    finder = _Finder(name_of, begins_name)
+    texts = texts_with_at(message, quotes_too=quotes_too)
+    return list(dict.fromkeys(name for text in texts for name in finder.names_in(text)))
+
+
+def _starts(text: str) -> Iterator[int]:
+    """The index of each `@` that is not part of a word, as that of a mail address is."""
+    for found in _MAY_START.finditer(text):
+        at = found.start()
+        if not _follows_word(text, at):
+            yield at
+
+
+def _follows_word(text: str, at: int) -> bool:
+    for char in reversed(text[max(0, at - _MARKS_MAX - 1) : at]):
+        if (kind := _kind(char)) not in "mij":
+            return kind == "w"
+    return False
+
+
+def _typed_names(rest: str) -> Iterator[str]:
+    """The beginnings of `rest` that could be a whole name, the shortest first."""
+    longest = min(len(_NEVER_IN_NAME.split(rest, maxsplit=1)[0]), NAME_SIZE_MAX_BYTES)
+    for end in _END.finditer("".join(map(_kind, rest))):
+        if end.start() > longest:
+            return
+        yield rest[: end.start()]
+
+
+class _Finder:
+    """Bounds the work for one message."""
+
+    def __init__(self, name_of: Callable[[str], str | None], begins_name: Callable[[str], bool]) -> None:
+        self._name_of, self._begins_name = name_of, begins_name
+        self._starts_left, self._characters_left = MENTIONS_MAX, _TRIED_MAX_CHARACTERS
+
+    def names_in(self, text: str) -> Iterator[str]:
+        if not self._starts_left:
+            return
+        # The start after the last one still ends a name.
+        starts = [*islice(_starts(text), self._starts_left + 1), len(text)]
+        listed_at = -1  # A slash here separates two mentions, as in @ann/@bob.
+        for at, following in islice(pairwise(starts), self._starts_left):
+            self._starts_left -= 1
+            path = _PATH_BEFORE.search(text, max(0, at - 101), at)
+            if path and not (path[0] == "/" and path.start() == listed_at):
+                continue
+            typed, name = self._longest(text[at + 1 : min(following, at + NAME_SIZE_MAX_BYTES + 8)])
+            end = at + 1 + len(typed)
+            listed_at = following - 1 if _ONE_WORD.fullmatch(text, end, following - 1) and not typed else end
+            if _PATH_AFTER.match(text, end):
+                continue
+            # Who writes "@all" speaks of the word.
+            is_cited = {text[at - 1 : at], text[end : end + 1]} <= _QUOTATION_MARKS
+            if typed.lower() in _GROUPS and not is_cited:
+                yield _GROUPS[typed.lower()]
+            if name is not None:
+                yield name
+
+    def _longest(self, rest: str) -> tuple[str, str | None]:
+        """The longest name or group at the beginning of `rest`, as typed, and the name. Empty and None without one.
+
+        An account named `channel` is found beside the group, so a program that looks for its own name goes on working.
+        """
+        found: tuple[str, str | None] = "", None
+        for typed in _typed_names(rest):
+            if typed.lower() in _GROUPS:
+                found = typed, None
+            if self._characters_left > 0:
+                self._characters_left -= len(unicodedata.normalize("NFKC", typed))
+            if self._characters_left <= 0:
+                # A longer name may be meant, so only a group is certain enough.
+                return found if found[0].lower() in _GROUPS else ("", None)
+            if not self._begins_name(typed):
                 break
-    return list(found)
+            if typed.lower() not in EVERYBODY and (name := self._name_of(typed)) is not None:
+                found = typed, name
+        return found

@@ -84,7 +84,9 @@ async def _post_to_hook(services: Services, request: Request) -> Response:
     if not body["Message"]:
         raise refused_body(Refused("message_empty", "The payload has no text, blocks or attachments to show."))
     value = post_value(
-        body, config, conversation_members(services, hook.key, body) | {"Hook": _hook_member(hook, payload)}
+        body,
+        config,
+        conversation_members(services, hook.key, body, by_hook=True) | {"Hook": _hook_member(hook, payload)},
     )
     await commit_post(services, None, Command(KIND_POST, hook.key, value), key)
     # Senders compare the body with exactly these two bytes.

@@ -39,8 +39,8 @@ def posted_schemas() -> dict[str, Json]:
 def served_schemas() -> dict[str, Json]:
     """The schemas of all `MEMBERS`, as they are served."""
     mentions = (
-        "`here`, `all`, and the accounts that could read the room, if the text has them after `@`, in any case,"
-        f" outside code and links. The first {MENTIONS_MAX} `@` count."
+        "`here`, `all`, and the accounts that could read the room, if the text has them after `@`, in any case, outside"
+        f" code, links, quotes and paths. `@channel` and `@everyone` are `all`. The first {MENTIONS_MAX} `@` count."
     )
     return {
         "EditedAt": api.TIME | {"description": "Only of a message that was edited: the time of the last edit."},
@@ -85,7 +85,9 @@ async def prepare_members(
     return members
 
 
-def conversation_members(services: Services, key: bytes, body: dict[str, Any]) -> dict[str, Any]:
+def conversation_members(
+    services: Services, key: bytes, body: dict[str, Any], *, by_hook: bool = False
+) -> dict[str, Any]:
     """`ReplyTo`, `Thread` and `Mentions` of a post to the room `key`. Raises Problem `unreadable`."""
     state = services.replica.state
     members: dict[str, Any] = {}
@@ -95,12 +97,13 @@ def conversation_members(services: Services, key: bytes, body: dict[str, Any]) -
         root = fields.get("Thread", parent)
         # A thread ends when retention removes its first message.
         members = {"ReplyTo": parent, "Thread": root if root >= state.rooms[key].floor else parent}
-    if type(text := body.get("Message")) is str and "@" in text:
-        members["Mentions"] = _mentions(state, key, text)
+    # A longer text is about to be refused.
+    if type(text := body.get("Message")) is str and "@" in text and len(text) <= services.config.message_size_max_bytes:
+        members["Mentions"] = _mentions(state, key, text, by_hook)
     return members
 
 
-def _mentions(state: ChatState, key: bytes, text: str) -> list[str]:
+def _mentions(state: ChatState, key: bytes, text: str, by_hook: bool) -> list[str]:
     """The `Mentions` of a text in the room `key`."""
     readers: set[str] = set(EVERYBODY)
 
@@ -112,7 +115,8 @@ def _mentions(state: ChatState, key: bytes, text: str) -> list[str]:
             readers.add(account.name)
         return account.name
 
-    return [name for name in mentions_in(text, name_of) if name in readers]
+    found = mentions_in(text, name_of, state.accounts.begins_name, quotes_too=by_hook)
+    return [name for name in found if name in readers]
 
 
 def find_message(services: Services, key: bytes, message_id: int) -> dict[str, Any] | None:

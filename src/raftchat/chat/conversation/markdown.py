@@ -1,0 +1,187 @@
+"""Finds what the web client shows as ordinary text in a message: not code, not a link, and without Markdown's marks.
+
+The web client's Markdown is not CommonMark, so no library reads it the same way. This follows web/text/markdown.js rule
+by rule, and the reasons for the rules are given there. tests/chat/test_mentions.py compares the two.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Iterator
+
+from raftchat.chat.conversation.markdown_inline import pieces_of
+
+_TRIES_MAX = 2000
+"""After so many blocks and lines, the rest is one paragraph."""
+_DEPTH_MAX = 6
+
+_FENCE = re.compile(r"([^`]*)(`{3,8})([^`]*)")
+_TILDE_FENCE = re.compile(r"( *)(~~~)([A-Za-z0-9_]*)")
+_ONE_LINE_FENCE = re.compile(r" *```(?!`)((?:(?!```).)+)``` *")
+_COMMON_LANGUAGE = re.compile(r"|c|cpp|css|diff|go|html|java|js|json|py|python|rust|sh|bash|sql|text|ts|xml|yaml")
+_HEADING = re.compile(r" {0,3}#{1,6}[ \t]+(\S.*)")
+_RULE = re.compile(r" {0,3}([-*_])(?: *\1){2,} *")
+_QUOTE = re.compile(r" {0,3}>(?![=:0-9]|[_.]?<) ?")
+_ITEM = re.compile(r"[ \t]*(?:([-*+•])|[0-9]{1,3}[.)])[ \t]+(?=\S)")
+_EMPTY_ITEM = re.compile(r" *(?:([-*•])|[0-9]{1,3}[.)]) *$")
+_TASK = re.compile(r"^\[[ xX]\] +(?=\S)")
+_HAS_CONTENT = re.compile(r"[^\s*+-]")
+_OUTER_BAR = re.compile(r"^\||(?<!\\)\|$")
+_BAR = re.compile(r"(?<!\\)\|")
+_DASHES = re.compile(r":?-+:?")
+_LINE_END = re.compile("\r\n?|[\n\u2028\u2029]")
+_SPACE_ONLY_IN_PYTHON = re.compile("[\x1c-\x1f\x85]")
+
+_Read = tuple[int, list[str], Iterable[str] | None]
+"""The first line that a reader did not use; the lines of ordinary text before its block; and the block's paragraphs,
+or None if there is no block."""
+
+
+def texts_with_at(message: str, *, quotes_too: bool) -> Iterator[str]:
+    """The runs of ordinary text that have an `@`, in order. Takes linear time."""
+    # Python and JavaScript differ in what is white space.
+    lines = _LINE_END.split(_SPACE_ONLY_IN_PYTHON.sub("\x01", message).replace("\ufeff", "\xa0"))
+    for paragraph in _Blocks(lines, 0, quotes_too).paragraphs():
+        if "@" in paragraph:
+            yield from (piece for piece in pieces_of(paragraph) if "@" in piece)
+
+
+def _indent_of(line: str) -> int:
+    indent = line[: len(line) - len(line.lstrip(" \t"))]
+    return len(indent) + 3 * indent.count("\t")
+
+
+def _dedented(line: str, columns: int) -> str:
+    n = 0
+    while columns > 0 and line.startswith((" ", "\t"), n):
+        columns -= 1 if line[n] == " " else 4
+        n += 1
+    return " " * -columns + line[n:]
+
+
+def _item_at(line: str) -> re.Match[str] | None:
+    return _ITEM.match(line) if _HAS_CONTENT.search(line) and not line.startswith("* * ") else None
+
+
+def _cells_of(line: str) -> list[str]:
+    return [cell.strip().replace("\\|", "|") for cell in _BAR.split(_OUTER_BAR.sub("", line.strip()))]
+
+
+def _closes(line: str, fence: str) -> bool:
+    line = line.rstrip()
+    code = line.rstrip(fence[0])
+    return line.endswith(fence) and (not code.strip(" \t") or not (code[-1].isspace() or fence in code))
+
+
+class _Blocks:
+    """The lines of a message, of a quote or of a list's item."""
+
+    def __init__(self, lines: list[str], depth: int, quotes_too: bool) -> None:
+        self._lines, self._depth, self._quotes_too = lines, depth, quotes_too
+        self._unclosed: set[str] = set()
+
+    def paragraphs(self) -> Iterator[str]:
+        """Paragraphs, headings and cells. Some without an `@` are left out."""
+        lines, n, tries = self._lines, 0, _TRIES_MAX
+        text: list[str] = []
+        while n < len(lines):
+            read = None
+            if lines[n] and tries > 0:
+                tries -= 1
+                read = self._code(n) or self._line_block(n) or self._quote(n) or self._list(n) or self._table(n)
+            n, before, block = read or (n + 1, [lines[n]], None)
+            text += before
+            if block is not None:
+                yield "\n".join(text)
+                yield from block
+                text = []
+        yield "\n".join(text)
+
+    def _inside(self, containers: Iterable[list[str]]) -> Iterator[str]:
+        for lines in containers:
+            if "@" in "".join(lines):
+                yield from _Blocks(lines, self._depth + 1, self._quotes_too).paragraphs()
+
+    def _skip_blank(self, n: int) -> int:
+        while n < len(self._lines) and not self._lines[n].strip():
+            n += 1
+        return n
+
+    def _code(self, start: int) -> _Read | None:
+        line = self._lines[start]
+        if "```" not in line and "~~~" not in line:
+            return None
+        if (single := _ONE_LINE_FENCE.fullmatch(line)) and single[1].strip():
+            return start + 1, [], ()
+        line = line.rstrip()
+        opening = _FENCE.fullmatch(line) or _TILDE_FENCE.fullmatch(line)
+        if opening is None or opening[2] in self._unclosed:
+            return None
+        before, fence, first = opening.groups()
+        if before.strip() and (_ITEM.match(line) or _QUOTE.match(line) or not _COMMON_LANGUAGE.fullmatch(first)):
+            return None
+        for n in range(start + 1, len(self._lines)):
+            if _closes(self._lines[n], fence):
+                return n + 1, [before.rstrip()], ()
+        self._unclosed.add(fence)
+        return None
+
+    def _line_block(self, start: int) -> _Read | None:
+        """A heading or a rule."""
+        if heading := _HEADING.fullmatch(self._lines[start].rstrip()):
+            return start + 1, [], [re.sub(" #+$", "", heading[1]).rstrip()]
+        return (start + 1, [], ()) if len(self._lines) > 1 and _RULE.fullmatch(self._lines[start]) else None
+
+    def _quote(self, start: int) -> _Read | None:
+        lines, end = self._lines, start
+        inner: list[str] = []
+        while self._depth < _DEPTH_MAX and end < len(lines) and (marker := _QUOTE.match(lines[end])):
+            inner.append(lines[end][marker.end() :])
+            end += 1
+        if not inner:
+            return None
+        if not "".join(inner).strip():
+            return end, lines[start:end], None
+        return end, [], self._inside([inner] if self._quotes_too else [])
+
+    def _item(self, start: int, marker: str) -> list[str]:
+        """The item's lines, without marker and indentation."""
+        lines, end = self._lines, start + 1
+        least, indents = _indent_of(marker) + 2, []
+        while (n := self._skip_blank(end)) < len(lines) and (indent := _indent_of(lines[n])) >= least:
+            indents.append(indent)
+            end = n + 1
+        columns = min(indents, default=0)
+        rest = [_dedented(line, columns) for line in lines[start + 1 : end]]
+        return [_TASK.sub("", lines[start][len(marker) :]), *rest]
+
+    def _list(self, start: int) -> _Read | None:
+        lines, end = self._lines, start
+        if self._depth >= _DEPTH_MAX or (first := _item_at(lines[start])) is None:
+            return None
+        items, bullets = [], set()
+        while (n := self._skip_blank(end)) < len(lines):
+            marker = _item_at(lines[n]) or _EMPTY_ITEM.match(lines[n])
+            if marker is None or bool(marker[1]) != bool(first[1]):
+                break
+            items.append(self._item(n, marker[0]))
+            bullets.add(marker[1])
+            end = n + len(items[-1])
+        if "+" in bullets and ("-" in bullets or (not self._depth and end == start + 1)):
+            return end, lines[start:end], None
+        return end, [], self._inside(items)
+
+    def _table(self, start: int) -> _Read | None:
+        lines, end = self._lines, start + 2
+        if end > len(lines) or "|" not in lines[start] or "|" not in lines[start + 1]:
+            return None
+        dashes = _cells_of(lines[start + 1])
+        if not all(map(_DASHES.fullmatch, dashes)) or len(_cells_of(lines[start])) != len(dashes):
+            return None
+        while end < len(lines) and "|" in lines[end]:
+            end += 1
+        rows = [_cells_of(line) for line in (lines[start], *lines[start + 2 : end])]
+        length_in_javascript = len("".join(lines[start:end]).encode("utf-16-le", "surrogatepass")) // 2
+        if max(map(len, rows)) * len(rows) > length_in_javascript:
+            return end, lines[start:end], None
+        return end, [], (cell for row in rows for cell in row)

@@ -1,0 +1,139 @@
+"""Finds the pieces of a paragraph that the web client shows as ordinary text.
+
+This follows web/text/markdown-inline.js rule by rule, and the reasons for the rules are given there.
+tests/chat/test_mentions.py compares the two.
+"""
+
+from __future__ import annotations
+
+import re
+import unicodedata
+from functools import lru_cache
+from typing import NamedTuple
+
+_OPEN_MARKS_MAX = 8
+_BREAK = "\0"
+"""Stands for what ends a piece: a mark, code, a link or an escaped `@`. No message has this character."""
+
+# JavaScript's \w and \d are ASCII. Python's \w is its [\p{L}\p{N}_].
+_W = "[A-Za-z0-9_]"
+_PATH_START = rf"(?<![^\W_])[A-Za-z]:\\|(?<!\S)\.\.?\\|%{_W}{{1,30}}%\\|\\\\?(?=[^\W_])"
+_PATH_REST = rf"(?:[\w.$~()\[\] -]{{1,60}}(?<! )\\)*(?:\*\.\*?|\*(?!\*))?[\w.$-]*(?!{_W}|:)"
+_HREF = r"""https?://(?:[^\s<>"'()]|\([^\s<>"'()]*\))+"""
+_TARGET = rf"(?:{_HREF}|<https?://[^\s<>]+>)"
+_TOKENS = (
+    rf"\\_\(.{{1,12}}?\)_/|(?<!{_W})__[a-z][a-z0-9_]{{0,30}}__(?!{_W})|(?<!\S)[-^>*]_+[-^<*](?!{_W})",
+    f"(?:{_PATH_START}){_PATH_REST}",
+    r"\\(?P<escaped>[*_~`\[\]]|\\(?=[*_~`\[]))|(?P<maybe_escape>\\)(?=[-+#>|.)])",
+    rf"(?<={_W})\\@[A-Za-z0-9_.-]+(?=\\{_W})|\\(?P<silent>@+)",
+    r"(?<!`)(?P<ticks>`{1,8})(?!`)(?P<code>.+?)(?<!`)(?P=ticks)(?!`)",
+    rf"""\[(?:[^\[\]\n]|\[[^\[\]\n]{{0,50}}\]){{1,300}}\]\((?P<href>{_TARGET})(?: "[^"\n]*")?\)""",
+    r"""<(?P<bracketed>https?://[^\s<>"`|]+)>""",
+    r"""(?P<url>https?://(?:[^\W_]|\[)[^\s<>"'`]*)""",
+    r"(?P<mark>\*+|_+|~+)|(?P<newline>\n\s*)",
+)
+# Looking at the first character alone passes ordinary words several times as fast.
+_TOKEN = re.compile(rf"(?=[-\\_^>*.%`\[<~\n]|[A-Za-z]:|http)(?:{'|'.join(_TOKENS)})")
+_BEFORE_BLOCK_ESCAPE = re.compile(r"^ *(?:(?=\\[-+#>|])|[0-9]+(?=\\[.)] ))", re.MULTILINE)
+"""The web client looks behind for this, which Python cannot."""
+_UNSPACED_SCRIPTS = ("CJK", "IDEOGRAPHIC ITERATION", "HIRAGANA", "KATAKANA ", "HALFWIDTH", "HANGUL", "THAI")
+
+
+class _Run(NamedTuple):
+    """Marks in a row, such as `**`."""
+
+    mark: str
+    opens: bool
+    closes: bool
+
+
+def pieces_of(text: str) -> list[str]:
+    """The runs of ordinary text, without marks and escapes. Takes linear time."""
+    block_escapes = {found.end() for found in _BEFORE_BLOCK_ESCAPE.finditer(text)} if "\\" in text else set()
+    parts: list[str] = []
+    openers: list[tuple[_Run, int]] = []
+    end = 0
+    while token := _TOKEN.search(text, end):
+        kind, start = token.lastgroup, token.start()
+        typed = _trimmed_url(token[0]) if kind == "url" else token[0]
+        parts.append(text[end:start])
+        end = start + len(typed)
+        if kind == "mark":
+            _add_mark(
+                _run(typed[:4], text[start - 1 : start] or " ", text[end : end + 1] or " "), typed, parts, openers
+            )
+        elif kind == "newline":
+            openers = [(run, at) for run, at in openers if len(run.mark) > 1 and "\n" not in typed[1:]]
+            parts.append(typed)
+        elif kind == "escaped":
+            parts.append(typed[1])
+        elif kind == "maybe_escape":
+            parts.append("" if start in block_escapes else typed)
+        else:
+            parts.append(_BREAK if kind else typed)
+    return "".join((*parts, text[end:])).split(_BREAK)
+
+
+def _trimmed_url(url: str) -> str:
+    surplus = url.count(")") - url.count("(")
+    end = len(url)
+    while surplus > 0 if url[end - 1] == ")" else url[end - 1] in ".,;:!?]}*_~":
+        surplus -= url[end - 1] == ")"
+        end -= 1
+    return url[:end]
+
+
+def _is_word(char: str) -> bool:
+    return char.isalnum() or (unicodedata.category(char) in ("Mn", "Mc") and not "\ufe00" <= char <= "\ufe0f")
+
+
+@lru_cache(maxsize=1024)
+def _run(mark: str, before: str, after: str) -> _Run:
+    if len(mark) != 2 if mark[0] == "~" else len(mark) > 3:
+        return _Run(mark, opens=False, closes=False)
+    is_strict = mark == "*" or mark[0] == "_"
+
+    def fits(inside: str, outside: str) -> bool:
+        if inside.isspace():
+            return False
+        if not _is_word(outside):
+            return True
+        is_punctuation = unicodedata.category(inside)[0] == "P" or inside in "$+<=>^`|~"
+        return not is_strict and (
+            not is_punctuation or inside == ":" or unicodedata.name(outside, "").startswith(_UNSPACED_SCRIPTS)
+        )
+
+    is_file_pattern = after in "./" and (before == "/" or mark == "*")
+    is_power = mark == "**" and before.isascii() and (before.isalnum() or before == ")") and "0" <= after <= "9"
+    is_name = before == "@" and mark[0] == "_"
+    return _Run(
+        mark,
+        opens=fits(after, before) and not (is_file_pattern or is_power or is_name) and after not in ")],",
+        closes=fits(before, after) and before not in "([" and not (before == "/" and (is_file_pattern or mark == "*")),
+    )
+
+
+def _is_pair(opener: _Run, closer: _Run) -> bool:
+    return opener.mark[0] == closer.mark[0] and not (
+        (opener.closes or closer.opens) and len(opener.mark) + len(closer.mark) == 3
+    )
+
+
+def _add_mark(run: _Run, rest: str, parts: list[str], openers: list[tuple[_Run, int]]) -> None:
+    """`openers` has the runs that are still open, each with the index of its unused marks in `parts`."""
+    n = len(openers) - 1
+    while rest and run.closes and n >= 0:
+        opener, at = openers[n]
+        if not _is_pair(opener, run):
+            n -= 1
+            continue
+        used = min(2, len(rest), len(parts[at]))
+        parts[at], rest = parts[at][used:], rest[used:]
+        parts[at + 1] = _BREAK
+        parts.append(_BREAK)
+        del openers[n + 1 if parts[at] else n :]
+        n = len(openers) - 1
+    if rest and run.opens:
+        openers.append((run, len(parts)))
+        del openers[:-_OPEN_MARKS_MAX]
+    parts += rest, ""  # The second becomes a break if the marks open a span.
