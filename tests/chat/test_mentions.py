@@ -15,7 +15,9 @@ from raftchat.chat import account_commands
 from raftchat.chat.accounts import Accounts
 from raftchat.chat.conversation.markdown import texts_with_at
 from raftchat.chat.conversation.mentions import mentions_in
+from raftchat.chat.names import check_account_name
 from tests.chat.test_accounts import HERE, Story
+from tests.chat.test_names import CONFIG
 from tests.fresh import FRESH
 from tests.repository import ROOT
 from tests.web.nodejs import NODEJS
@@ -72,6 +74,7 @@ LINE_ENDS = ["\n"] * 6 + ["\n\n", "\r\n", "\r", "\u2028"]
 def accounts_named(names: Iterable[str]) -> Accounts:
     story = Story()
     for name in names:
+        check_account_name(name, CONFIG)
         story.register(name)
     return story.accounts
 

@@ -108,4 +108,5 @@ def check_account_name(name: str, config: Config) -> None:
 
 def _script(char: str) -> str:
     """The first word of a letter's Unicode name. For all confusable scripts, this names the script."""
-    return unicodedata.name(char, "UNKNOWN").split(" ")[0].split("-")[0]
+    word = unicodedata.name(char, "UNKNOWN").split(" ")[0].split("-")[0]
+    return "CJK" if word == "IDEOGRAPHIC" else word  # such as the 々 of 佐々木
