@@ -287,7 +287,7 @@ class Config:
     """A post or linearizable read that is not decided after this time is answered 503. 0: 10 s, or six election
     timeouts if that is longer: one election to find a leader, one more if that leader fails, and as much again."""
     view_timeout_ms: int = 500
-    """A follower that is asked `GET /raft` waits this long for what the leader knows. Less than `status_timeout_ms`."""
+    """A node that is asked `GET /raft` waits this long for what the others know. Less than `status_timeout_ms`."""
     status_timeout_ms: int = 2_000
     """A Raft process that does not answer `GET /raft` within this time counts as hung."""
     request_header_timeout_ms: int = 20_000

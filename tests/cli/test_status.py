@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
+from raftchat.cli.complete_members import CompleteMembers
 from raftchat.cli.status import table
 
 
@@ -27,3 +28,33 @@ def test_it_says_which_feature_level_holds_and_who_keeps_it_low() -> None:
     assert "feature level 2" in table(told | {"FeatureLevel": 2})
     members[1]["FeatureLevel"] = 1
     assert "feature level 1: node 2 runs an older version" in table(told | {"FeatureLevel": 1})
+
+
+def with_files(commit_index: int, **third: Any) -> dict[str, Any]:
+    files = {"Count": 9, "Bytes": 9, "Missing": 0, "CheckedIndex": commit_index, "CompleteIndex": commit_index}
+    members = [{"ID": node, "Role": "voter", "Connected": True, "Files": files} for node in (1, 2, 3)]
+    members[2] |= third | {"Files": files | third.get("Files", {})}
+    told = {"ID": 1, "Leader": 1, "Term": 2, "Role": "leader", "CommitIndex": commit_index}
+    return told | {"Members": members, "Files": files}
+
+
+def test_it_names_the_members_that_lack_files() -> None:
+    assert "fetch" not in table(with_files(5))
+    assert "files that node 3 has yet to fetch: 4" in table(with_files(5, Files={"Missing": 6, "Gone": 2}))
+    assert "Replace no other disk" in table(with_files(5, Recovering=True))
+
+
+def test_waiting_ends_when_all_have_what_was_committed_although_posts_go_on() -> None:
+    members = CompleteMembers()
+    assert members.waits_for(with_files(5) | {"Leader": 0}) == ["no leader is known"]
+    assert members.waits_for(with_files(5, Connected=False)) == ["node 3 is down"]
+    assert members.waits_for(with_files(5, Recovering=True)) == ["node 3 is recovering"]
+    assert members.waits_for(with_files(5, Promoting=True)) == ["node 3 is not a voter yet"]
+    silent = with_files(5)
+    del silent["Members"][2]["Files"]
+    assert "does not report its files" in members.waits_for(silent)[0]
+    behind = {"Missing": 1, "CompleteIndex": 19}
+    assert members.waits_for(with_files(20, Files=behind) | {"CommitIndex": 3}) == [
+        "node 3 is behind; files to fetch: 1"
+    ]
+    assert members.waits_for(with_files(90, Files=behind | {"CompleteIndex": 20})) == []

@@ -155,6 +155,9 @@ class _Peer:
     def others(self) -> list[int]:
         return [PEER]
 
+    def are_current(self) -> bool:
+        return True
+
     @contextmanager
     def ask(self, peer: int, request: dict[str, Any]) -> Iterator[Any]:
         self._left = next(content for content in (SMALL, LARGE) if digest_of(content) == request["Hash"])

@@ -131,6 +131,12 @@ class NetworkCluster(Cluster):
         self.cut(one, other)
         self.cut(other, one)
 
+    def limit_rate(self, node: Node, rate: str) -> None:
+        """In both directions, with a queue of 50 ms. `rate` as `tc` writes it: 100mbit."""
+        shape = ["root", "tbf", "rate", rate, "burst", "64kb", "latency", "50ms"]
+        subprocess.run([*self.inside(node.id), "tc", "qdisc", "add", "dev", "eth0", *shape], check=True)
+        subprocess.run(["tc", "qdisc", "add", "dev", f"rc{self._pid}v{node.id}", *shape], check=True)
+
     def lost_packets(self, sender: Node) -> int:
         """How many packets of this node went nowhere so far: the proof that a cut was one."""
         path = "/sys/class/net/hole0/statistics/tx_packets"

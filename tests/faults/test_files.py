@@ -166,13 +166,22 @@ def test_a_new_member_gets_the_files_under_key_and_tls(new_cluster: Callable[...
         assert person.post("/raft/2", content=cluster.peers[1].replace("http", "https")).is_success
         new.start()
         new.wait_ready()
-        wait_for("it votes", lambda: person.get("/raft/2").json()["Role"] == "voter", 60)
+        wait_for(
+            "it tells what it lacks", lambda: "2 files left" in person.get("/raft/2").json().get("Waiting", ""), 30
+        )
         assert other.sees(large), "from the peer"
-        wait_for("it tells what it lacks", lambda: new.metrics().get("raftchat_files_missing") == 2, 30)
-        assert code(person.delete("/raft/1")) == (409, "files_not_copied")
+        assert new.metrics()["raftchat_files_missing"] == 2
+        assert code(person.post("/raft/2/promote")) == (409, "not_caught_up")
+        assert person.get("/raft/2").json()["Role"] == "learner", "the leader has not promoted it either"
+        obstacle.unlink()
+        wait_for("it votes", lambda: person.get("/raft/2").json()["Role"] == "voter", 60)
+        assert len(stored(new)) == 2
+
+        (new.data_dir / "files").rename(aside := new.data_dir / "aside")
+        obstacle.symlink_to("nowhere")
         assert code(person.post("/rooms/a", files={"file": b"on one of two"})) == (503, "file_not_stored")
         obstacle.unlink()
-        wait_for("it has them", lambda: other.sees(large) and other.sees(small) and lacks_nothing(new), 60, 0.2)
+        aside.rename(obstacle)
 
         rotten = new.data_dir / "files" / sha256(small).hexdigest()
         rotten.write_bytes(b"smell")

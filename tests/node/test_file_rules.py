@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import errno
 import io
 import os
 from contextlib import closing
@@ -9,6 +10,7 @@ from cProfile import Profile
 from hashlib import sha256
 from pathlib import Path
 from random import Random
+from types import SimpleNamespace
 
 import pytest
 
@@ -19,7 +21,9 @@ from raftchat.config import Config
 from raftchat.datadir.file_store import FileStore, NewFile
 from raftchat.ipc.file_requests import Holding
 from raftchat.node.files.inventory import Inventory
+from raftchat.node.files.local import LocalFiles
 from raftchat.node.files.majority import Majority
+from raftchat.node.files.membership_rules import why_not_leave
 
 HOUR_MS = 3_600_000
 
@@ -145,3 +149,91 @@ def test_a_majority_is_recent_answers_of_voters() -> None:
     for member in (2, 3):
         majority.answered(member, Holding.DISK_FULL, 113_000)
     assert majority.outcome(voters, 113_000) is Holding.DISK_FULL
+
+
+def test_a_node_is_complete_up_to_the_entry_before_its_first_wanted_file(node: Node) -> None:
+    def show(index: int, digest: str) -> None:
+        node.state.applied_index = index
+        node.state.files.references.add(b"a", index, digest, 5)
+        node.keeps(0)
+
+    inventory, (first, second) = node.inventory, (digit * 64 for digit in "12")
+    for index, digest in ((3, node.digest), (5, first), (9, second)):
+        show(index, digest)
+    assert inventory.complete_index == 3
+    inventory.missing.give_up(first)
+    assert inventory.complete_index == 5, "nobody can send a file that is gone"
+    node.state.files.references.forget_message(b"a", 9)
+    node.keeps(0)
+    assert inventory.complete_index == 9
+    node.store.remove(node.digest)
+    inventory.recheck(node.digest)
+    node.keeps(0)
+    assert inventory.complete_index == 0
+
+
+@pytest.mark.parametrize(
+    ("answers", "is_voter", "refusal"),
+    [
+        ((True, True, True), True, ""),
+        ((False, True, True), True, ""),
+        ((True, True, False), True, "Node 3 still lacks"),
+        ((False, False, False), True, "Nodes 2, 3 still lack"),
+        ((True, False), True, "Node 2 still lacks"),
+        ((True, True, False, None), True, "Node 3 still lacks"),
+        ((True, True, False, True), True, ""),
+        ((None, True, False), True, ""),
+        ((None, False, False), True, "node 1 may have the only copies"),
+        ((None, False, None), True, "node 1 may have the only copies"),
+        ((True, True, False, False), False, ""),
+        ((True, False, False, False), False, "Nodes 2, 3, 4 still lack"),
+    ],
+)
+def test_node_1_leaves_only_if_the_others_have_the_files(answers: tuple, is_voter: bool, refusal: str) -> None:
+    reason = why_not_leave(1, dict(enumerate(answers, 1)), is_voter=is_voter)
+    assert refusal in reason
+    assert bool(reason) == bool(refusal)
+
+
+def alone(directory: Path, *, is_current: bool = True) -> LocalFiles:
+    sources = SimpleNamespace(others=list, are_current=lambda: is_current)
+    local = LocalFiles(Config(), str(directory), sources, lambda: 1, lambda: None)
+    local.puller.catch_up = lambda: None
+    return local
+
+
+@pytest.mark.parametrize("is_current", [True, False])
+def test_a_file_is_gone_only_if_the_members_that_were_asked_are_todays(node: Node, tmp_path: Path, is_current) -> None:
+    local, digest = alone(tmp_path, is_current=is_current), 64 * "0"
+    node.state.files.references.add(b"a", 1, digest, 5)
+    local.round(node.state)
+    local.puller.fetch(digest).result()
+    assert local.status()["Gone"] == is_current
+    holding, _ = local.puller.piece({"Hash": digest, "Size": 5})
+    assert holding is (Holding.NOWHERE if is_current else Holding.FAILED)
+
+
+def test_a_missing_file_makes_the_directory_newer_than_its_post(node: Node, tmp_path: Path) -> None:
+    """Else a restore would take it for a file that came while the copy was made, and end there."""
+    local = alone(tmp_path)
+    node.state.applied_time_ms = ahead_ms = node.store.changed_ms() + HOUR_MS
+    local.round(node.state)
+    assert node.store.changed_ms() < ahead_ms
+    node.state.files.references.add(b"a", 1, 64 * "0", 5)
+    local.round(node.state)
+    assert node.store.changed_ms() > ahead_ms
+
+
+def test_a_failed_flush_of_the_directory_is_final(node: Node, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    def fail(_: int) -> None:
+        raise OSError(errno.EIO, "Input/output error")
+
+    local, failures = alone(tmp_path), []
+    local.on_flush_failed = failures.append
+    with monkeypatch.context() as patched:
+        patched.setattr(os, "fsync", fail)
+        with pytest.raises(OSError, match="Input/output"):
+            local.keep([node.digest], 0)
+    with pytest.raises(OSError, match="Input/output"):
+        local.keep([node.digest], 0)
+    assert len(failures) == 1

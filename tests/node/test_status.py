@@ -21,7 +21,7 @@ def status_with(node: Node, store: Counters, sending: dict[int, tuple[int, int]]
     traffic: Any = SimpleNamespace(
         sent_bytes=5, dropped_frames=6, connected=lambda peer: True, sending=sending.get, level=lambda peer: 1
     )
-    recovery = SimpleNamespace(status=lambda status, connected: None)
+    recovery = SimpleNamespace(status=lambda status, connected: None, as_member=dict)
     return status_of(
         Identity("c", 1, 1, {1: "http://n1"}),
         node.raft,
@@ -32,6 +32,7 @@ def status_with(node: Node, store: Counters, sending: dict[int, tuple[int, int]]
         store,
         None,
         recovery,  # type: ignore[arg-type]
+        {},
         0,
         1000,
     )

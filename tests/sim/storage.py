@@ -137,7 +137,13 @@ class Storage:
         """A lost disk is told from a first start by who asks the others: this cluster is never new again."""
         return False
 
+    def may_end_recovery(self) -> bool:
+        """A run with files replaces this."""
+        return True
+
     def end_recovery(self) -> bool:
+        if not self.may_end_recovery():
+            return False
         self.recovering = False
         self._reached["recovering member healed"] += 1
         return True

@@ -4,11 +4,13 @@ from __future__ import annotations
 
 import os
 from collections import Counter
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from itertools import count, islice
 
 import pytest
 
 from raftchat.ipc.file_requests import Holding
+from raftchat.node.files.completeness import Completeness
 from raftchat.node.files.inventory import Inventory
 from raftchat.node.files.majority import Majority
 
@@ -19,6 +21,7 @@ from .faults.cut import Cut
 from .faults.noise import Noise
 from .faults.partition import Partition
 from .faults.pause import Pause
+from .plan import draw
 from .run import run_seed
 from .simulation import Result
 from .uploader import Uploader
@@ -40,6 +43,28 @@ def test_acknowledged_files_stay_and_all_others_go(figure: Callable[[str], None]
     names = ("file posted", "file deleted", "upload: failed", "file refused by a full disk", "disk lost")
     figure(f"files in {SEEDS} simulated runs: { ({name: reached[name] for name in names}) }")
     assert min(reached["file posted"], reached["file deleted"]) > SEEDS
+
+
+def replacing_seeds() -> Iterator[int]:
+    return islice((seed for seed in count() if draw(seed).wiping), SEEDS)
+
+
+def run_replacing(seed: int) -> Result:
+    """With few other faults, so that the operator gets through all disks."""
+    return run_seed(seed, checkers=(StateMachineSafety, ChatStates), faults=(Noise, Uploader))
+
+
+@pytest.mark.deep
+def test_disks_that_are_replaced_in_turn_lose_no_file() -> None:
+    results = list(map(run_replacing, replacing_seeds()))
+    assert {result.seed: result.violation for result in results if result.violation} == {}
+    reached = sum((Counter(result.reached) for result in results), Counter())
+    assert min(reached["disk lost"], reached["operator waits for files"]) > SEEDS
+
+
+def test_a_member_that_calls_itself_complete_too_early_is_found(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(Completeness, "waits_for", lambda _: "")
+    assert any("has 0 copies left" in run_replacing(seed).violation for seed in replacing_seeds())
 
 
 @pytest.mark.parametrize(

@@ -1,7 +1,8 @@
 """A simulated client that uploads, posts and deletes files, against each node's real `Inventory` and `Majority`.
 
 A disk is a set of digests, and a transfer is a delay over a link that may be cut. Raft, the read index and the chat
-state come from the simulator. The client runs as an optional fault, so runs without it are unchanged.
+state come from the simulator. An operator replaces a disk as soon as no member says that it is recovering. The client
+runs as an optional fault, so runs without it are unchanged.
 """
 
 from __future__ import annotations
@@ -17,6 +18,7 @@ from raftchat.chat.long_json import dumps
 from raftchat.chat.message import encode_post
 from raftchat.chat.policy import Policy
 from raftchat.ipc.file_requests import Holding
+from raftchat.node.files.completeness import Completeness
 from raftchat.node.files.inventory import Inventory
 from raftchat.node.files.majority import Majority
 from tests.reference_log.log import pack
@@ -55,11 +57,17 @@ class Uploader(Fault):
         super().__init__(simulation, random)
         self._config = replace(simulation.plan.config, request_timeout_ms=4_000, file_answer_age_ms=1_000)
         self._disks = {node: Disk() for node in simulation.membership.voters}
-        self._inventories: dict[tuple[int, int], Inventory] = {}
+        self._inventories: dict[int, Inventory] = {}
+        self._completeness: dict[int, Completeness] = {}
+        self._fetch_ends_us = dict.fromkeys(self._disks, 0)
+        self._wiped: set[str] = set()
+        """Files that lost a copy with a replaced disk, and may be on less than a majority since."""
+        self._replaces = random.random() < 0.7
         self._posted: list[tuple[bytes, int, str]] = []
         self._uploads = 0
         self._reached = simulation.trace.reached
         simulation.observers.ended.append(self._ended)
+        simulation.observers.booted.append(self._booted)
 
     def start(self) -> None:
         self.again(TICK_US)
@@ -78,25 +86,40 @@ class Uploader(Fault):
         links = self.simulation.network.links
         return one is other or not (links[one.id, other.id].cuts or links[other.id, one.id].cuts)
 
+    def _booted(self, node: SimNode) -> None:
+        """As the Raft process wires its files."""
+        if node.id in self._disks:
+            inventory = self._inventories[node.id] = Inventory(
+                self._config, self._disks[node.id], node.clock.monotonic_ms()
+            )
+            completeness = self._completeness[node.id] = Completeness(node.raft, inventory)
+            node.storage.may_end_recovery = completeness.may_end_recovery
+
     def _inventory(self, node: SimNode) -> Inventory:
-        if (node.id, node.life) not in self._inventories:
-            new = Inventory(self._config, self._disks[node.id], node.clock.monotonic_ms())
-            self._inventories[node.id, node.life] = new
-        return self._inventories[node.id, node.life]
+        return self._inventories[node.id]
 
     def _tick(self) -> None:
         for node in self._running():
             inventory, disk = self._inventory(node), self._disks[node.id]
             inventory.follow(node.maintenance.state, *node.clock.read_ms(), scarce=disk.is_full)
-            for digest in sorted(inventory.missing):
-                self._fetch(node, digest)
+            self._catch_up(node)
             for digest in inventory.deletable():
                 inventory.delete(digest)
                 self._reached["file deleted"] += 1
             if inventory.due_ms <= node.clock.monotonic_ms():
                 self._confirm(node)
         self._require_on_majority()
+        self._replace_a_disk()
         self.simulation.scheduler.after(TICK_US, self._tick)
+
+    def _catch_up(self, node: SimNode) -> None:
+        """One file at a time, over a slow link."""
+        missing, now_us = self._inventory(node).missing, self.simulation.scheduler.now_us
+        for digest in sorted([*missing.wanted, *missing.gone]):
+            if not self._copies(digest) and node.driver.caught_up and missing.give_up(digest):
+                self._reached["file given up"] += 1
+            elif now_us >= self._fetch_ends_us[node.id] and self._fetch(node, digest) is Holding.FETCHING:
+                self._fetch_ends_us[node.id] = now_us + TICK_US
 
     def _confirm(self, node: SimNode) -> None:
         inventory, asked_ms = self._inventory(node), node.clock.monotonic_ms()
@@ -132,9 +155,7 @@ class Uploader(Fault):
         if not nodes:
             return
         node, chance = random.choice(nodes), random.random()
-        if chance < 0.03:
-            self._wipe(node)
-        elif chance < 0.08:
+        if chance < 0.05:
             for number, disk in self._disks.items():
                 disk.is_full = number == node.id and not disk.is_full
         elif chance < 0.1:
@@ -148,13 +169,20 @@ class Uploader(Fault):
             self._place(node, node.life, digest)
             self._ask(node, node.life, digest, Majority(self._config, node.clock.monotonic_ms()))
 
-    def _wipe(self, node: SimNode) -> None:
-        """Only if the majorities do not depend on this disk, so that they can be required at all times."""
-        spare = all(self._copies(digest) - 1 > len(self._disks) // 2 for digest in self._disks[node.id])
-        if self.simulation.plan.wiping and may_lose(self.simulation) and spare:
+    def _replace_a_disk(self) -> None:
+        simulation, nodes = self.simulation, self._running()
+        if not (self._replaces and simulation.plan.wiping and simulation.faulty and len(nodes) == len(self._disks)):
+            return
+        if not may_lose(simulation) or not all(node.driver.caught_up for node in nodes):
+            return
+        if any(self._completeness[node.id].waits_for() for node in nodes):
+            self._reached["operator waits for files"] += 1
+        elif len(self._posted) >= 5:
+            node = min(nodes, key=lambda node: node.storage.incarnation)
             lose(node, None)
+            self._wiped |= self._disks[node.id]
             self._disks[node.id].clear()
-            self.simulation.restart_later(node)
+            simulation.restart_later(node, 50 * MS)
 
     def _ask(self, node: SimNode, life: int, digest: str, majority: Majority) -> None:
         if node not in self._running() or node.life != life:
@@ -181,7 +209,7 @@ class Uploader(Fault):
 
         def answered() -> None:
             if post.outcome == "ok":
-                require(self._copies(digest) > len(self._disks) // 2, f"{digest} is on no majority at its 201")
+                require(self._is_safe(digest), f"{digest} is on no majority at its 201")
                 self._posted.append((room, post.index, digest))
                 self._reached["file posted"] += 1
 
@@ -197,13 +225,16 @@ class Uploader(Fault):
     def _copies(self, digest: str) -> int:
         return sum(digest in disk for disk in self._disks.values())
 
+    def _is_safe(self, digest: str) -> bool:
+        return self._copies(digest) > (0 if digest in self._wiped else len(self._disks) // 2)
+
     def _require_on_majority(self) -> None:
         for node in self._running():
             if node.maintenance.state.applied_index == self.simulation.committed.last_index:
                 for room, index, digest in self._posted:
-                    if self._copies(digest) <= len(self._disks) // 2:
+                    if not self._is_safe(digest):
                         is_shown = node.maintenance.state.files.references.shows(room, index, digest)
-                        require(not is_shown, f"the file of message {index} is on no majority any more")
+                        require(not is_shown, f"the file of message {index} has {self._copies(digest)} copies left")
 
     def _ended(self) -> None:
         """In the end each node has exactly the files that messages show."""

@@ -4,6 +4,8 @@
 import { errorText } from "../text/words.js";
 import { element } from "../ui/element.js";
 
+const ABSENT = { 404: "file_not_found", 410: "file_gone" };
+
 export class Source {
   url;
   failure = ""; // why it cannot be shown
@@ -28,7 +30,7 @@ export class Source {
   // An element does not tell why it failed. Call this to find out, and to try the other way.
   async recover() {
     const status = await this.#status();
-    if (status === 404) this.#fail(errorText({ code: "file_not_found" }));
+    if (status in ABSENT) this.#fail(errorText({ code: ABSENT[status] }));
     // A picture is small enough for a second try.
     else if (status !== 200 || (!this.#isFetched && this.#file.Type.startsWith("image/"))) await this.#fetch();
     else this.#fail("This browser cannot show it. Download it instead.");
@@ -37,7 +39,8 @@ export class Source {
   // Handles a click on a download link. isAway: the page has left its own node.
   async download(event, isAway) {
     if (!isAway) {
-      if ((await this.#status()) === 404) this.#fail(errorText({ code: "file_not_found" }));
+      const status = await this.#status();
+      if (status in ABSENT) this.#fail(errorText({ code: ABSENT[status] }));
       return;
     }
     event.preventDefault();

@@ -51,7 +51,8 @@ const actions = (id) => ({
   },
 });
 
-function roleText({ Leader, Role, Promoting }) {
+function roleText({ Leader, Role, Promoting, Recovering }) {
+  if (Recovering && Role === "voter") return Leader ? "Leader, recovering" : "Recovering";
   if (Leader) return "Leader";
   if (Role === "voter") return "Voting";
   return Promoting ? "Catching up, will vote" : "Non-voting";
@@ -116,7 +117,7 @@ export class ClusterPage {
       title: "Add a node",
       yes: "Add",
       fields: (form) => html`
-        <p class="help">A new node first copies all messages, and then starts to vote.</p>
+        <p class="help">A new node first copies all messages and files, and then starts to vote.</p>
         ${[form.field(NUMBER), form.field(ADDRESS), checkbox("learner", "Only keep a copy, without voting")]}
       `,
       send: ({ node, url, learner }) => app.cluster.add(Number(node), url.trim(), Boolean(learner)),

@@ -44,6 +44,7 @@ const ERRORS = {
   room_not_found: "This room does not exist, or you do not have access to it.",
   room_private: "This is a private room, and you are not in it.",
   file_not_found: "This file was removed.",
+  file_gone: "This file is lost: no server has it.",
   file_unknown: "The upload has expired. Trying again repeats it.",
   file_not_stored: "Too few servers could store the file.",
   too_many_rooms: "This chat has reached its limit of rooms. An administrator can delete some.",

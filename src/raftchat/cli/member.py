@@ -37,6 +37,9 @@ def member() -> None:
 
 
 json_option = click.option("--json", "as_json", is_flag=True, help="Print the change as a JSON object.")
+force_option = click.option(
+    "--force", is_flag=True, help="Go ahead although the other voters lack files. Those that only ID has may be lost."
+)
 
 
 def _change(url: str, path: str, method: str = "POST", body: bytes = b"") -> None:
@@ -88,10 +91,11 @@ def add(url: str, node: int, peer_url: str, learner: bool, as_json: bool) -> Non
 @member.command(epilog=example("raft-chat member remove 3"), short_help="Remove node ID permanently.")
 @api.url_option
 @json_option
+@force_option
 @click.argument("node", metavar="ID", type=NODE)
-def remove(url: str, node: int, as_json: bool) -> None:
+def remove(url: str, node: int, force: bool, as_json: bool) -> None:
     """Remove node ID. The node stops, and cannot start again as that member."""
-    _change(url, f"/raft/{node}", "DELETE")
+    _change(url, f"/raft/{node}" + ("?force=true" if force else ""), "DELETE")
     _report(as_json, f"Node {node} is no member any more.", {"Change": "remove", "ID": node})
 
 
@@ -108,10 +112,11 @@ def promote(url: str, node: int, as_json: bool) -> None:
 @member.command(epilog=example("raft-chat member demote 5"))
 @api.url_option
 @json_option
+@force_option
 @click.argument("node", metavar="ID", type=NODE)
-def demote(url: str, node: int, as_json: bool) -> None:
+def demote(url: str, node: int, force: bool, as_json: bool) -> None:
     """Make voter ID a learner."""
-    _change(url, f"/raft/{node}/demote")
+    _change(url, f"/raft/{node}/demote" + ("?force=true" if force else ""))
     _report(as_json, f"Node {node} is a learner.", {"Change": "demote", "ID": node, "Role": "learner"})
 
 

@@ -1,6 +1,6 @@
 """`raft-chat status`, and the table that `member list` also prints.
 
-The data comes from `GET /raft`. A follower gets the members' progress from the leader.
+The data comes from `GET /raft`. The node gets the members' progress from the leader, and their files from each.
 """
 
 from __future__ import annotations
@@ -13,11 +13,13 @@ from typing import Any
 import click
 
 from raftchat.cli import api, output
+from raftchat.cli.complete_members import CompleteMembers, files_to_fetch
 from raftchat.console import terminal
 from raftchat.console.exits import RUNTIME
 from raftchat.units import format_size
 
 WATCH_INTERVAL_S = 1.0
+PROGRESS_INTERVAL_S = 10.0
 STATUS_FIELDS = ("ID", "Leader", "Term", "Role", "CommitIndex", "Members")
 
 EPILOG = """
@@ -25,13 +27,14 @@ EPILOG = """
 Examples:
   raft-chat status
   raft-chat status --watch
+  raft-chat status --wait && echo "the next disk may be replaced"
   raft-chat status --url http://127.0.0.1:12380
   raft-chat status --json | jq .Leader
 
 MATCH, LAG and LAST CONTACT come from the leader, whichever node you ask. In the leader's row, LAST CONTACT is the time
 since the asked node heard from it.
 
-Exit codes: 0 done, 1 no node answered, or there is no leader, 2 wrong usage.
+Exit codes: 0 done, 1 no node answered, there is no leader, or --wait was interrupted, 2 wrong usage.
 """
 
 
@@ -39,8 +42,12 @@ Exit codes: 0 done, 1 no node answered, or there is no leader, 2 wrong usage.
 @api.url_option
 @click.option("--json", "as_json", is_flag=True, help="Print the node's answer as JSON.")
 @click.option("--watch", is_flag=True, help="Refresh every second, until Ctrl-C.")
-def status(url: str, as_json: bool, watch: bool) -> None:
+@click.option("--wait", is_flag=True, help="First wait until every member is up, and has all messages and files.")
+def status(url: str, as_json: bool, watch: bool, wait: bool) -> None:
     """Show the leader, and the role, lag and last contact of every member."""
+    if wait:
+        with output.exit_on_error(), api.exit_on_error():
+            _wait_until_complete(url)
     with contextlib.suppress(KeyboardInterrupt):  # Ctrl-C ends --watch.
         while True:
             try:
@@ -61,6 +68,26 @@ def status(url: str, as_json: bool, watch: bool) -> None:
             time.sleep(WATCH_INTERVAL_S)
 
 
+def _wait_until_complete(url: str) -> None:
+    """Raises RequestFailed if asking again cannot help."""
+    members, show_at_s = CompleteMembers(), time.monotonic()
+    shown: list[str] = []
+    while True:
+        try:
+            reasons = members.waits_for(api.require_object(url, api.ask(url, "/raft"), *STATUS_FIELDS))
+        except api.RequestFailed as error:
+            if error.code not in ("", "raft_process_silent", "shutting_down"):
+                raise
+            reasons = [str(error)]
+        if not reasons:
+            return
+        if reasons != shown and time.monotonic() >= show_at_s:
+            shown, show_at_s = reasons, time.monotonic() + PROGRESS_INTERVAL_S
+            for reason in reasons:
+                output.echo(f"waiting: {reason}", err=True)
+        time.sleep(WATCH_INTERVAL_S)
+
+
 def _guest_status(url: str) -> str:
     """The status that needs no login, so that an operator in a hurry needs no token."""
     try:
@@ -69,6 +96,7 @@ def _guest_status(url: str) -> str:
         return str(error)
     return (
         f"the node is ready, and node {ready['Leader']} leads, term {ready['Term']}, committed {ready['CommitIndex']}"
+        ". That does not say whether a member is still recovering."
     )
 
 
@@ -97,16 +125,30 @@ def table(info: dict[str, Any]) -> str:
         if held := member.get("RemovalHeldBack"):
             until = f" until {held['Until']}" if held["Until"] else ""
             lines.append(f"removal by age is held back{until}: {held['Reason']}")
-    files = info.get("Files", {})
-    if files.get("Count") or files.get("Missing"):
-        lines.append(
-            f"files: {files['Count']}, {format_size(files['Bytes'])}; missing on this node: {files['Missing']}"
-        )
+    lines += _file_notes(info)
     if note := _feature_level_note(info):
         lines.append(note)
     if info["Leader"] and info.get("ProgressFrom", info["Leader"]) is None:
         lines.append(f"(node {info['Leader']}, who knows how far the members are, could not be asked)")
     return "\n".join(lines)
+
+
+def _file_notes(info: dict[str, Any]) -> list[str]:
+    files, members, notes = info.get("Files", {}), info["Members"], []
+    if files.get("Count") or files.get("Missing"):
+        notes.append(
+            f"files: {files['Count']}, {format_size(files['Bytes'])}; missing on this node: {files['Missing']}"
+        )
+        for member in members:
+            if count := files_to_fetch(member):
+                notes.append(f"files that node {member['ID']} has yet to fetch: {count}")
+            elif "Files" not in member:
+                notes.append(f"node {member['ID']} did not report its files")
+    if gone := files.get("Gone"):
+        notes.append(output.red(f"files that no member has: {gone}; `raft-chat verify` names them"))
+    if any(member.get("Recovering") for member in members):
+        notes.append("Replace no other disk until `raft-chat status --wait` has returned.")
+    return notes
 
 
 def _feature_level_note(info: dict[str, Any]) -> str:

@@ -87,6 +87,22 @@ class FileStore:
     def sync(self) -> None:
         sync_directory(self.directory)
 
+    def note_lacking(self, time_ms: int) -> None:
+        """Record in the directory's modification time that a file of an entry with this log time is missing.
+
+        A restore can then tell a file that the node lacked from one that came after a copy had listed the directory.
+        """
+        time_ns = max(time.time_ns(), (time_ms + 1) * 1_000_000)
+        with contextlib.suppress(FileNotFoundError):
+            os.utime(self.directory, ns=(time_ns, time_ns))
+
+    def changed_ms(self) -> int | None:
+        """When a file was last added, removed or found missing; None: there is no directory."""
+        try:
+            return os.stat(self.directory).st_mtime_ns // 1_000_000
+        except FileNotFoundError:
+            return None
+
     def add(self, source: IO[bytes]) -> tuple[str, int]:
         """Store a stream durably, in a directory that no node runs on. Returns digest and size."""
         with contextlib.closing(NewFile(self)) as new:

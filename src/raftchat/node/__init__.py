@@ -15,6 +15,7 @@ Does not know HTTP, nor what an entry means, apart from membership and idempoten
     membership/         adding and removing members
     files/              uploaded files
     maintenance_thread  runs `maintenance/` beside the event loop
-    status, leader_view `GET /raft`
+    status              `GET /raft`
+    member_reports      what other members add to it
     event_logger        log lines about leadership and members
 """

@@ -38,12 +38,13 @@ from raftchat.node.disk import Disk
 from raftchat.node.driver import Driver
 from raftchat.node.driver_interfaces import NodeLog
 from raftchat.node.event_logger import EventLogger
+from raftchat.node.files.completeness import Completeness
 from raftchat.node.files.members import Members
 from raftchat.node.files.service import FileService
 from raftchat.node.idempotency_keys import KeyTable, follow_keys
-from raftchat.node.leader_view import LeaderView
 from raftchat.node.login_attempts import LoginLimiter
 from raftchat.node.maintenance_thread import LogOwnerProxy, MaintenanceThread, boot_ms
+from raftchat.node.member_reports import MemberReports
 from raftchat.node.membership import rules
 from raftchat.node.membership.cluster_list import ClusterList
 from raftchat.node.membership.existing_cluster import ExistingCluster
@@ -107,7 +108,7 @@ class RaftProcess:
             opened.log.segments,
             lambda sequence: sequence in self._log_owner.indexed_segments,
             lambda: orjson.dumps(self._status()),
-            lambda reply: self._leader_view.ask(reply),
+            lambda reply: self._reports.ask(reply),
             self._turns.wake,
             lambda number: self._send_control({"Type": "serving", "Number": number}),
             lambda sequence: self._maintenance.distrust(sequence),
@@ -175,9 +176,7 @@ class RaftProcess:
         self._peers = Peers(
             self._config, node, events, random, _log.parse_batch, snapshot_files, new_throttle, self._security
         )
-        self._leader_view = LeaderView(
-            self._config, child.node_id, self._status, lambda: self._raft.leader, self._peers, self._loop.call_later
-        )
+        self._reports = MemberReports(self._config, child.node_id, self._status, self._peers, self._loop.call_later)
         self._signals = SignalRelay(self._raft, self._peers, self._workers.signal)
         self._workers.on_signal = self._signals.from_worker
         self._attempts = LoginLimiter(
@@ -254,10 +253,12 @@ class RaftProcess:
         self._notified_disk = self._driver.disk_state
 
     def _wire_files(self) -> None:
-        members = Members(self._config, self._opened.identity, self._raft, self._peers, self._security)
+        members = Members(self._config, self._opened.identity, self._raft, self._driver, self._peers, self._security)
         files = FileService(self._config, self._child.data_dir, self._raft, self._driver, members, self._turns.wake)
         self._files = files.local
         self._files.wake = self._maintenance.committed
+        self._files.on_flush_failed = lambda error: self._loop.call_soon_threadsafe(self._disk_failed, error)
+        self._recovery.files = Completeness(self._raft, self._files.inventory)
         self._maintenance.keep_files = self._files.round
         self._peers.file_server = files.server
         self._workers.on_files = files.ask
@@ -313,7 +314,7 @@ class RaftProcess:
         if isinstance(message, Signal):
             self._signals.from_peer(message)
             return
-        for_driver = self._leader_view.take(sender, message)
+        for_driver = self._reports.take(sender, message)
         if for_driver is not None and self._driver.receive(sender, for_driver, now_ms()):
             self._turns.wake()
 
@@ -352,9 +353,10 @@ class RaftProcess:
             self._maintenance.counters,
             self._catch_up.status,
             self._recovery,
+            self._files.status(),
             now_ms(),
             self._config.election_timeout_ms,
-        ) | {"Files": self._files.status()}
+        )
 
     # The supervisor
 

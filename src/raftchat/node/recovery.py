@@ -1,6 +1,7 @@
 """The recovery state of a member that may have lost data: stores it, and explains what the member waits for.
 
-`Recovery` is the driver's `IncarnationStore`. `raft/recovery.py` has the rule for when recovery ends.
+`Recovery` is the driver's `IncarnationStore`. `raft/recovery.py` has the rule for when the log has recovered, and
+`files/completeness.py` for when the files have.
 """
 
 from __future__ import annotations
@@ -12,6 +13,7 @@ from typing import Any
 
 from raftchat.datadir import incarnation
 from raftchat.datadir.incarnation import Incarnation
+from raftchat.node.files.completeness import COMPARING, Completeness
 from raftchat.raft import Status
 from raftchat.raft.quorum import majority
 
@@ -19,6 +21,8 @@ log = logging.getLogger(__name__)
 
 ELECTION_S = 1.5
 """Advice is logged only after this long without a leader."""
+LACKS_FILES = "files are missing"
+"""The reason of a member that votes again."""
 
 
 class Recovery:
@@ -44,6 +48,8 @@ class Recovery:
         """When a leader was last known, or else when this process started."""
         self._logged = ""
         self._failed = ""
+        self._logged_files = False
+        self.files: Completeness | None = None
 
     @property
     def recovering(self) -> bool:
@@ -68,6 +74,8 @@ class Recovery:
         return self._incarnation.recovering == incarnation.NEW and all(self._new.get(other) for other in self._others)
 
     def end_recovery(self) -> bool:
+        if self.files is not None and not self.files.may_end_recovery():
+            return False
         try:
             self._incarnation = incarnation.end_recovery(self._data_dir, self._incarnation)
         except OSError as error:
@@ -95,7 +103,16 @@ class Recovery:
 
     def log_progress(self, status: Callable[[], Status], connected: Callable[[int], bool]) -> None:
         """Log what this member waits for, whenever that changes."""
+        if lacking := self._waits_for_files():
+            # The number changes with every file.
+            if not self._logged_files and lacking != COMPARING:
+                self._logged_files = True
+                log.warning("This node is not complete: %s. Do not replace another node's disk yet", lacking)
+            return
         if not self.recovering:
+            if self._logged_files:
+                self._logged_files = False
+                log.info("This node is complete: it has fetched every file that another member has")
             return
         now = status()
         if now.leader:
@@ -112,9 +129,21 @@ class Recovery:
 
     def status(self, status: Status, connected: Callable[[int], bool]) -> dict[str, Any] | None:
         """For `GET /raft`; None: not recovering."""
+        lacking = self._waits_for_files()
         if not self.recovering:
-            return None
-        return {"Reason": self._incarnation.recovering, "Waiting": self.waits_for(status, connected)}
+            return {"Reason": LACKS_FILES, "Waiting": lacking} if lacking else None
+        return {"Reason": self._incarnation.recovering, "Waiting": lacking or self.waits_for(status, connected)}
+
+    def as_member(self) -> dict[str, Any]:
+        """What the leader cannot know of this member, for `Members` of `GET /raft`."""
+        if lacking := self._waits_for_files():
+            return {"Recovering": True, "Waiting": lacking}
+        return {"Recovering": True} if self.recovering and not self.may_be_new else {}
+
+    def _waits_for_files(self) -> str:
+        if self.files is None or (self.recovering and not self.files.has_recovered_log):
+            return ""
+        return self.files.waits_for()
 
     def waits_for(self, status: Status, connected: Callable[[int], bool], *, lasts: bool = True) -> str:
         """Describe what this member waits for. `lasts`: there has been no leader for longer than an election takes."""

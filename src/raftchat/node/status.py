@@ -4,9 +4,9 @@ It runs between turns, so it only reads memory and never touches a file.
 
 `Lag`: in entries.
 `LastContactMs`, `LeaderContactMs`: milliseconds ago; null if never, and the latter also on the leader.
-`ProgressFrom`: the node that reported the members' progress (`leader_view.py`), or null.
+`ProgressFrom`: the node that reported the members' progress (`member_reports.py`), or null.
 `CatchUp`: the snapshot being fetched, or null. `Snapshot`: progress of one that the leader sends.
-`Recovery`: why this member does not count and what it waits for, or null.
+`Recovery`: why this member is not complete and what it waits for, or null.
 `DiskFull`: for other members, known only to the leader. `RemovalHeldBack`: only on the leader.
 `Contradicts`: a member's claim that conflicts with this node's state.
 `FeatureLevel`: the cluster's level; for a member, the highest it understands, or null if it is unreachable.
@@ -41,12 +41,14 @@ def status_of(
     store: Counters,
     catch_up: dict[str, Any] | None,
     recovery: Recovery,
+    files: dict[str, Any],
     now_ms: float,
     timeout_ms: float,
 ) -> dict[str, Any]:
     """The status as a JSON object. `timeout_ms`: the election timeout, by which learners are judged."""
     status = raft.status()
     disk_full = driver.disk_state[0]
+    itself = {"DiskFull": disk_full, **_held_back(status, store), **recovery.as_member(), "Files": files}
     return {
         "ID": status.node_id,
         "Leader": status.leader,
@@ -66,7 +68,7 @@ def status_of(
         "Members": [
             _member(status, node, url, peers, now_ms, timeout_ms)
             | ({"Contradicts": raft.contradictions[node]} if node in raft.contradictions else {})
-            | ({"DiskFull": disk_full, **_held_back(status, store)} if node == status.node_id else {})
+            | (itself if node == status.node_id else {})
             for node, url in sorted(status.membership.members.items())
         ],
         "Log": {"Segments": len(log.segments()), "Bytes": log.size_bytes},
@@ -81,6 +83,7 @@ def status_of(
         "CatchUp": catch_up,
         "Incarnation": f"{status.incarnation:016x}",
         "Recovery": recovery.status(status, peers.connected),
+        "Files": files,
         "Counters": _counters(driver, workers, peers, store),
     }
 

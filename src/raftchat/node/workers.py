@@ -58,7 +58,7 @@ class Workers:
     ) -> None:
         """`hello()`: the greeting for a new worker. `segments()`: all segments, in order.
         `indexed(sequence)`: whether that segment's index is usable. `on_bad_index(sequence)` rebuilds it.
-        `status()`: this node's status. `view(reply)`: see `LeaderView.ask`.
+        `status()`: this node's status. `view(reply)`: see `MemberReports.ask`.
         `on_serving(worker number)`. `now_ms()`: the clock of the driver's turns."""
         self.config = config
         self.hello = hello

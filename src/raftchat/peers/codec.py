@@ -111,7 +111,7 @@ class ViewRequest:
 
 @dataclass(frozen=True, slots=True)
 class ViewAnswer:
-    """The members' progress (`node/leader_view.py`). Empty from a node that does not lead."""
+    """What the sender knows of the members (`node/member_reports.py`): a follower only of itself."""
 
     request: int
     members: dict[str, dict[str, Any]]

@@ -271,6 +271,7 @@ _STATUSES = {
     404: "Not found",
     408: "The request did not arrive in time",
     409: "The idempotency key belongs to another message, or the request conflicts with the current state",
+    410: "No node has the file",
     413: "The body is too large; refused before it was read",
     415: "With a cookie, the body has to be application/json; no body may have a `Content-Encoding`",
     416: "The `Range` begins after the end of the file",

@@ -19,6 +19,7 @@ from typing import Protocol
 
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
+from raftchat.node.files.missing import MissingFiles
 
 
 class Store(Protocol):
@@ -33,7 +34,7 @@ class Inventory:
     """`follow`, `deletable` and `delete` belong to the thread that applies entries. Any thread may call the others."""
 
     def __init__(self, config: Config, store: Store, now_ms: float) -> None:
-        self.missing: set[str] = set()
+        self.missing = MissingFiles()
         self.damaged: set[str] = set()
         """These count as missing, but stay until an intact copy replaces them."""
         self.checked_index: int | None = None
@@ -51,6 +52,11 @@ class Inventory:
         self._confirmed: tuple[float, int] | None = None
         self._is_scarce = False
         self._lock = threading.Lock()
+
+    @property
+    def complete_index(self) -> int:
+        """This node has the files of all entries up to here, except those that are gone."""
+        return self.missing.complete_index(self.checked_index or 0)
 
     def has(self, digest: str) -> bool:
         return digest not in self.damaged and self._store.has(digest)
@@ -78,14 +84,20 @@ class Inventory:
         files = state.files
         if everything or files.changed is None:
             self._unchecked.update(self._store.hashes(), files.shown(), (digest for digest, _ in files.uploads.waiting))
-        self._unchecked.update(files.changed or ())
-        files.changed = set()
+        changed, files.changed = files.changed or set(), set()
+        self._unchecked.update(changed)
         if scarce != self._is_scarce:
             self._is_scarce = scarce
             self.due_ms = min(map(self._due_ms, self.surplus), default=inf)
         while self._unchecked:
             digest = self._unchecked.pop()
-            self._check(digest, files.kept_until_ms(digest) - max(wall_ms, state.applied_time_ms), now_ms)
+            needed_for_ms = files.kept_until_ms(digest) - max(wall_ms, state.applied_time_ms)
+            if needed_for_ms > 0 and not self.has(digest):
+                # A file that was damaged or removed may belong to any earlier entry.
+                self.missing.add(digest, (self.checked_index or 0) if digest in changed else 0)
+            else:
+                self.missing.discard(digest)
+            self._check_surplus(digest, needed_for_ms, now_ms)
         self.checked_index = state.applied_index
         with self._lock:
             # A promise matters until a confirmation is newer than its end.
@@ -93,11 +105,7 @@ class Inventory:
                 digest: end_ms for digest, end_ms in self._promised.items() if end_ms > now_ms or digest in self.surplus
             }
 
-    def _check(self, digest: str, needed_for_ms: float, now_ms: float) -> None:
-        if needed_for_ms > 0 and not self.has(digest):
-            self.missing.add(digest)
-        else:
-            self.missing.discard(digest)
+    def _check_surplus(self, digest: str, needed_for_ms: float, now_ms: float) -> None:
         if needed_for_ms == inf or not self._store.has(digest):
             self.surplus.pop(digest, None)
             return

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import errno
 import logging
 import threading
 import time
@@ -26,6 +27,8 @@ _KEEP_WAIT_S = 0.4
 _CONFIRM_INTERVAL_MS = 1_000
 _DELETING_MAX_MS = 500
 """Time for deleting in one maintenance round."""
+_NOT_OPENED = (errno.ENOENT, errno.EMFILE, errno.ENFILE, errno.ENOMEM, errno.EACCES)
+"""These errors of a directory's flush come from opening it, and lose nothing."""
 
 
 class LocalFiles:
@@ -45,6 +48,10 @@ class LocalFiles:
         self.puller = Puller(self._store, self.inventory, sources, commit_index, self.place)
         self.wake: Callable[[], None] = lambda: None
         """Asks for a maintenance round."""
+        self.on_flush_failed: Callable[[OSError], object] = lambda error: None
+        """Has to end the process. Called in any thread."""
+        self._flush_error: OSError | None = None
+        self._flushing = threading.Lock()
         self._count = self._size_bytes = 0
         self._scan_ms = self._check_ms = self._confirm_ms = self._retry_ms = -inf
         self._is_scarce = self._has_temporary = False
@@ -60,9 +67,11 @@ class LocalFiles:
         return {
             "Count": self._count,
             "Bytes": self._size_bytes,
-            "Missing": None if index is None else len(missing) + arriving,
+            "Missing": None if index is None else len(missing.wanted) + len(missing.gone) + arriving,
+            "Gone": len(missing.gone),
             "Unused": len(inventory.surplus),
             "CheckedIndex": index or 0,
+            "CompleteIndex": inventory.complete_index,
             "FetchedBytes": self.puller.fetched_bytes,
         }
 
@@ -70,9 +79,22 @@ class LocalFiles:
         """Raises OSError."""
         self.inventory.promise(digest, boot_ms())
         self._store.place(temporary, digest)
+        self._sync()
         self.inventory.arrived(digest)
         self.wake()
-        self._store.sync()
+
+    def _sync(self) -> None:
+        """A second flush may succeed although the names are not on the disk, so the first failure is final."""
+        with self._flushing:
+            if self._flush_error is not None:
+                raise self._flush_error
+            try:
+                self._store.sync()
+            except OSError as error:
+                if error.errno not in _NOT_OPENED:
+                    self._flush_error = error
+                    self.on_flush_failed(error)
+                raise
 
     def keep(self, digests: Sequence[str], source: int) -> Holding:
         """Promise to keep these files, and fetch the missing ones, from `source` if it has them. Raises OSError."""
@@ -80,11 +102,15 @@ class LocalFiles:
         done, running = wait([self.puller.fetch(digest, source) for digest in lacking], _KEEP_WAIT_S)
         holding = max([Holding.FETCHING if running else Holding.STORED, *(fetch.result() for fetch in done)])
         if holding is Holding.STORED:
-            self._store.sync()  # Another thread, or an earlier process, may have renamed a file without flushing yet.
+            self._sync()  # Another thread, or an earlier process, may have renamed a file without flushing yet.
         return holding
 
     def open(self, digest: str) -> IO[bytes] | None:
-        return open(self._store.path(digest), "rb", buffering=0) if self.inventory.has(digest) else None
+        if self.inventory.has(digest):
+            return open(self._store.path(digest), "rb", buffering=0)
+        self.inventory.recheck(digest)  # This node may not know yet that it lacks the file.
+        self.wake()
+        return None
 
     def check(self, digest: str) -> None:
         """Have a file fetched again if it is damaged or has disappeared."""
@@ -128,6 +154,8 @@ class LocalFiles:
         inventory.follow(state, now_ms, time.time_ns() // 1_000_000, scarce=self._is_scarce, everything=scans)
         self._count, self._size_bytes = state.files.references.files, state.files.references.size_bytes
         self.puller.catch_up()
+        if inventory.missing.wanted or inventory.missing.gone:
+            self._store.note_lacking(state.applied_time_ms)
         if now_ms >= self._check_ms:
             self._check_ms = now_ms + config.store_retry_ms
             self._has_temporary = self._store.remove_abandoned()

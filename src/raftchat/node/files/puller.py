@@ -6,7 +6,7 @@ import logging
 import os
 import threading
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import AbstractContextManager, closing, suppress
 from typing import Any, Protocol
@@ -23,6 +23,8 @@ log = logging.getLogger(__name__)
 
 _THREADS = 8
 _RETRY_MIN_S, _RETRY_MAX_S = 0.5, 10.0
+_GONE_RETRY_MAX_S = 60.0
+"""An operator may put a file that is gone back from a backup, on any member."""
 _FAILURE_PAUSE_S = 0.05
 _FAILURE_KNOWN_S = 1.0
 """A failed fetch is not repeated for this long, so that the node that waits for it learns of the failure."""
@@ -31,6 +33,7 @@ _LOG_INTERVAL_S = 60.0
 
 class Sources(Protocol):
     def others(self) -> list[int]: ...
+    def are_current(self) -> bool: ...
     def ask(self, peer: int, request: dict[str, Any]) -> AbstractContextManager[Answer]: ...
 
 
@@ -56,7 +59,8 @@ class Puller:
         """Inode and change time of each damaged file when it was last hashed."""
         self._lock = threading.Lock()
         self._threads = ThreadPoolExecutor(_THREADS, "file puller")
-        self._is_catching_up = False
+        self._running: set[str] = set()
+        """The names of the threads of `catch_up`."""
         self._throttle = LogThrottle(_LOG_INTERVAL_S, 16)
 
     def fetch(self, digest: str, source: int = 0) -> Future[Holding]:
@@ -72,25 +76,31 @@ class Puller:
 
     def catch_up(self) -> None:
         """Fetch the inventory's missing files in the background, until there are none."""
-        with self._lock:
-            if self._inventory.missing and not self._is_catching_up:
-                self._is_catching_up = True
-                threading.Thread(target=self._catch_up, name="file catch-up", daemon=True).start()
+        self._start("file catch-up", self._inventory.missing.wanted, _RETRY_MAX_S)
+        self._start("gone files", self._inventory.missing.gone, _GONE_RETRY_MAX_S)
 
-    def _catch_up(self) -> None:
-        missing, retry_s = self._inventory.missing, _RETRY_MIN_S
+    def _start(self, name: str, digests: Collection[str], retry_max_s: float) -> None:
+        with self._lock:
+            if digests and name not in self._running:
+                self._running.add(name)
+                arguments = name, digests, retry_max_s
+                threading.Thread(target=self._fetch_all, args=arguments, name=name, daemon=True).start()
+
+    def _fetch_all(self, name: str, digests: Collection[str], retry_max_s: float) -> None:
+        """Other threads change `digests` meanwhile."""
+        retry_s = _RETRY_MIN_S
         while True:
-            for digest in missing.copy():
-                if digest not in missing or self.fetch(digest).result() is Holding.STORED:
+            for digest in list(digests):
+                if digest not in digests or self.fetch(digest).result() is Holding.STORED:
                     retry_s = _RETRY_MIN_S
-                else:
+                elif digest in digests:
                     time.sleep(_FAILURE_PAUSE_S)
             with self._lock:
-                if not missing:
-                    self._is_catching_up = False
+                if not digests:
+                    self._running.remove(name)
                     return
             time.sleep(retry_s)
-            retry_s = min(_RETRY_MAX_S, 2 * retry_s)
+            retry_s = min(retry_max_s, 2 * retry_s)
 
     def _fetch(self, digest: str, source: int) -> Holding:
         holding = Holding.FAILED
@@ -119,7 +129,7 @@ class Puller:
         return False
 
     def _fetch_from_any(self, digest: str, source: int) -> Holding:
-        holding, reason = Holding.NOWHERE, "no member has it"
+        holding, reason, asks_all = Holding.NOWHERE, "", self._sources.are_current()
         for peer in sorted(self._sources.others(), key=lambda peer: peer != source):
             try:
                 if self._fetch_from(peer, digest):
@@ -129,8 +139,16 @@ class Puller:
                 if isinstance(error, OSError) and error.errno in DISK_FULL:
                     holding, reason = Holding.DISK_FULL, "the disk is full"
                     break
-        if self._throttle.seen(holding, time.monotonic()) is not None:
-            log.warning("Cannot fetch a file: %s", reason, extra={"file": digest})
+        if holding is not Holding.NOWHERE:
+            if self._throttle.seen(holding, time.monotonic()) is not None:
+                log.warning("Cannot fetch a file: %s", reason, extra={"file": digest})
+        elif asks_all and self._inventory.missing.give_up(digest):
+            self.catch_up()
+            if self._throttle.seen(holding, time.monotonic()) is not None:
+                log.error(
+                    "A file is gone: no member has an intact copy. Copy it from a backup to any member",
+                    extra={"path": self._store.path(digest)},
+                )
         return holding
 
     def _fetch_from(self, peer: int, digest: str) -> bool:
@@ -155,10 +173,11 @@ class Puller:
 
     def piece(self, request: dict[str, Any]) -> tuple[Holding, bytes]:
         """Read a part of a file from any peer, without storing it. Blocks."""
-        peers, lacking = self._sources.others(), 0
+        asks_all, peers, lacking = self._sources.are_current(), self._sources.others(), 0
         for peer in peers:
             with suppress(*FAILURES), self._sources.ask(peer, request) as answer:
                 if (data := answer.piece(request["Size"])) is not None:
                     return Holding.STORED, data
                 lacking += 1
-        return Holding.NOWHERE if lacking == len(peers) else Holding.FAILED, b""
+        is_gone = asks_all and lacking == len(peers) and not self._inventory.has(request["Hash"])
+        return Holding.NOWHERE if is_gone else Holding.FAILED, b""

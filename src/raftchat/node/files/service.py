@@ -9,7 +9,6 @@ from collections import defaultdict
 from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
-from math import inf
 from typing import Any, TypeVar
 
 from raftchat.config import Config
@@ -19,7 +18,8 @@ from raftchat.ipc.frames import Accepted, Refusal
 from raftchat.node.driver import Driver
 from raftchat.node.files.local import LocalFiles
 from raftchat.node.files.majority import Majority
-from raftchat.node.files.members import Members
+from raftchat.node.files.members import Members, NotConnected
+from raftchat.node.files.membership_rules import why_not_leave
 from raftchat.node.maintenance_thread import boot_ms
 from raftchat.peers.file_transfer import FAILURES, FileServer
 from raftchat.raft import Raft
@@ -82,7 +82,11 @@ class FileService:
                 self._threads[_ANY_PEER].submit(self.local.scrub, digest)
                 return Holding.STORED, b""
             case {"Want": "spare", "Node": node}:
-                return await self._can_remove(node), b""
+                reason = await self._why_not_leave(node)
+                return Holding.FETCHING if reason else Holding.STORED, reason.encode()
+            case {"Want": "complete", "Node": node}:
+                answer = await self._in_thread(node, self._is_complete, node, self._raft.commit_index)
+                return Holding.FETCHING if answer is False else Holding.STORED, b""
         raise ValueError("an unknown request")
 
     def _in_thread(self, member: int, function: Callable[..., T], *arguments: Any) -> asyncio.Future[T]:
@@ -118,32 +122,35 @@ class FileService:
         except FAILURES:
             return Holding.FAILED
 
-    async def _can_remove(self, leaving: int) -> Holding:
-        """FETCHING if too many of the other voters lack more files than `leaving`.
+    async def _why_not_leave(self, leaving: int) -> str:
+        index, membership = self._raft.commit_index, self._raft.membership
+        if leaving not in membership:
+            return ""  # The leader refuses that.
+        members = list({leaving, *membership.voters})
+        answers = await asyncio.gather(*(self._in_thread(each, self._is_complete, each, index) for each in members))
+        return why_not_leave(leaving, dict(zip(members, answers, strict=True)), is_voter=leaving in membership.voters)
 
-        Files that are lost everywhere, and members that do not answer, must not block a removal for ever.
-        """
-        index, staying = self._raft.commit_index, self._raft.membership.voters.keys() - {leaving}
-        asked = (self._in_thread(member, self._missing, member, index) for member in (leaving, *staying))
-        own, *others = await asyncio.gather(*asked)
-        behind = sum(own is not None and missing is not None and missing > own for missing in others)
-        return Holding.FETCHING if behind and 2 * behind >= len(staying) else Holding.STORED
-
-    def _missing(self, member: int, index: int) -> float | None:
-        """How many files a member lacks as of an entry; inf if it is not that far, None if it does not answer."""
+    def _is_complete(self, member: int, index: int) -> bool | None:
+        """Whether a member has the files of the entries up to `index`, or soon has; None if it is down."""
         until_ms = boot_ms() + self._config.leader_wait_max_ms
-        while boot_ms() < until_ms:
-            status = self.local.status()
-            if member != self._raft.node_id:
-                try:
-                    with self._members.ask(member, {"Want": "status"}) as answer:
-                        status = {name: answer.number(name) for name in ("CheckedIndex", "Missing")}
-                except FAILURES:
-                    return None
-            if (status["CheckedIndex"] or 0) >= index:
-                return int(status["Missing"] or 0)
-            time.sleep(_ASK_INTERVAL_MS / 1000)
-        return inf
+        try:
+            while self._complete_index(member) < index:
+                if boot_ms() >= until_ms:
+                    return False
+                time.sleep(_ASK_INTERVAL_MS / 1000)
+        except NotConnected:
+            return None
+        except FAILURES:
+            return False
+        return True
+
+    def _complete_index(self, member: int) -> int:
+        if member == self._raft.node_id:
+            return self.local.inventory.complete_index
+        with self._members.ask(member, {"Want": "status"}) as answer:
+            if (index := answer.number("CompleteIndex")) is not None:
+                return index
+            return (answer.number("CheckedIndex") or 0) if answer.number("Missing") == 0 else 0  # Version 0.2.0.
 
     # A client of the driver, for the read index that comes before deleting
 

@@ -19,7 +19,7 @@ from raftchat.server.services.services import Services
 
 
 class FileReader:
-    """For one request. Its methods raise Problem `file_unavailable`."""
+    """For one request. Its methods raise Problem `file_unavailable` or `file_gone`."""
 
     def __init__(self, services: Services, file: Attachment) -> None:
         self._link = services.link
@@ -94,6 +94,8 @@ class FileReader:
         part = self._part(number)
         request = {"Want": "piece", "Hash": self._digest, "Offset": part.start, "Size": len(part)}
         holding, data = await self._link.files(request)
+        if holding is Holding.NOWHERE:
+            raise Problem("file_gone")
         if holding is not Holding.STORED or len(data) != len(part) or not accepts(data):
             raise Problem("file_unavailable")
         return data

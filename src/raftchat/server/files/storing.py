@@ -82,8 +82,16 @@ async def store_on_majority(services: Services, new: Sequence[IncomingFile] = ()
 
 
 async def require_copied(services: Services, leaving: int) -> None:
-    """Raises Problem `files_not_copied` if removing this member could lose files."""
+    """Raises Problem `files_not_copied` if removing or demoting this member could lose files."""
     if services.replica.state.files:
-        holding, _ = await services.link.files({"Want": "spare", "Node": leaving})
-        if holding is Holding.FETCHING:
-            raise Problem("files_not_copied")
+        holding, reason = await services.link.files({"Want": "spare", "Node": leaving})
+        if holding is not Holding.STORED:
+            raise Problem("files_not_copied", reason.decode() or "This node could not ask the others for their files.")
+
+
+async def require_complete(services: Services, learner: int) -> None:
+    """Raises Problem `not_caught_up` if this member lacks files."""
+    if services.replica.state.files:
+        holding, _ = await services.link.files({"Want": "complete", "Node": learner})
+        if holding is not Holding.STORED:
+            raise Problem("not_caught_up", f"Node {learner} cannot vote yet: it still lacks files.")

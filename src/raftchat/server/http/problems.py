@@ -174,7 +174,7 @@ KINDS = {
     "files_not_copied": Kind(
         409,
         True,
-        "The other voters still lack files that this member has. `Files` of their `GET /raft` tells how many.",
+        "The other voters still lack files. `Members` of `GET /raft` tells how many.",
     ),
     "last_voter": Kind(409, False, "The node is the only voter: without it nothing could be committed any more."),
     "upgrade_pending": Kind(
@@ -190,6 +190,7 @@ KINDS = {
     "change_refused": Kind(409, False, "The leader refused the change; `detail` says why."),
     "would_lose_quorum": Kind(409, True, "After this change, too few voters would be reachable for a majority."),
     "transfer_failed": Kind(409, True, "The other voter does not answer, has a full disk, or did not take over."),
+    "file_gone": Kind(410, False, "No node has an intact copy of this file. Only a backup can bring it back."),
     "body_too_large": Kind(
         413, False, f"The body is above {_LIMITS.body_size_max_bytes // KIB} KiB. It is refused before it is read."
     ),

@@ -52,6 +52,7 @@ _FILE_GAUGES = {
     "Count": ("files", "Different files that messages show."),
     "Bytes": ("files_bytes", "Size of the files that messages show."),
     "Missing": ("files_missing", "Files that this node lacks, and tries to fetch."),
+    "Gone": ("files_gone", "Missing files that no member has."),
     "Unused": ("files_unused", "Files on this node that wait for their post, or for deletion."),
 }
 _RAFT_COUNTERS = {

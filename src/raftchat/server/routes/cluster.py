@@ -16,7 +16,7 @@ from raftchat.ipc.membership_requests import NODE_LIMIT, URL_SIZE_MAX_BYTES, Act
 from raftchat.ipc.outcome import Failure
 from raftchat.server.access.administration import administrator, cluster_manager, require_administrator_if_any
 from raftchat.server.access.respond import json_response, no_content
-from raftchat.server.files.storing import require_copied
+from raftchat.server.files.storing import require_complete, require_copied
 from raftchat.server.http import api
 from raftchat.server.http.api import Json
 from raftchat.server.http.body import read_body
@@ -44,6 +44,8 @@ _FILES: Json = {
         "Count": {"type": "integer", "description": "Different files that messages show."},
         "Bytes": {"type": "integer", "description": "Their size."},
         "Missing": {"type": ["integer", "null"], "description": "Files that this node lacks; null: not known yet."},
+        "Gone": {"type": "integer", "description": "Missing files that no member has."},
+        "CompleteIndex": {"type": "integer", "description": "Up to this entry, it lacks only files that are gone."},
         "Unused": {"type": "integer", "description": "Files here that wait for their post, or for deletion."},
         "CheckedIndex": {"type": "integer", "description": "The numbers hold as of this entry."},
         "FetchedBytes": {"type": "integer", "description": "Fetched from other members since the start."},
@@ -60,13 +62,18 @@ _TRANSFER: Json = {
     "anyOf": [{"required": ["To"]}, {"maxProperties": 0}],
 }
 _MEMBER_ID = api.path("id", _NODE, "The member's number.")
+_FORCE = api.query(
+    "force",
+    {"type": "boolean", "default": False},
+    "Go ahead although the other voters lack files. Those that only this member has may be lost.",
+)
 _CHANGE_ERRORS = (401, 403, 404, 409, 503, 507)
 
 
 def _view_description(config: Config) -> str:
     return (
-        "Open until there is an administrator, then for administrators. A follower asks the leader, for at most"
-        f" {format_duration(config.view_timeout_ms)}, for what only the leader knows."
+        "Open until there is an administrator, then for administrators. The node asks the others, for at most"
+        f" {format_duration(config.view_timeout_ms)}, for what only they know."
     )
 
 
@@ -114,8 +121,8 @@ async def _member(services: Services, request: Request) -> Response:
     answers=api.COMMITTED,
     errors=(*_CHANGE_ERRORS, 400, 413, 415, 422),
     description=(
-        f"{api.ADMINISTRATORS} Then start the node with `--join`. It is a learner until a round of catching up"
-        " takes less than an election timeout; then it becomes a voter."
+        f"{api.ADMINISTRATORS} Then start the node with `--join`. It is a learner until it has all files, and a"
+        " round of catching up takes less than an election timeout; then it becomes a voter."
     ),
     parameters=[
         _MEMBER_ID,
@@ -158,13 +165,18 @@ async def _add_member(services: Services, request: Request) -> Response:
         f"{api.ADMINISTRATORS} The node ends with exit code 0, and does not start again as that member. A leader"
         " hands over first."
     ),
-    parameters=[_MEMBER_ID],
+    parameters=[_MEMBER_ID, _FORCE],
 )
 async def _remove_member(services: Services, request: Request) -> Response:
+    return await _change(services, request, Change(Action.REMOVE, await _leaving_node(services, request)))
+
+
+async def _leaving_node(services: Services, request: Request) -> int:
     node = _node(request)
     administrator(services, request.scope)
-    await require_copied(services, node)
-    return await _change(services, request, Change(Action.REMOVE, node))
+    if not query_of(services, request).flag("force", strict=True):
+        await require_copied(services, node)
+    return node
 
 
 @api.Route(
@@ -177,7 +189,10 @@ async def _remove_member(services: Services, request: Request) -> Response:
     parameters=[_MEMBER_ID],
 )
 async def _promote(services: Services, request: Request) -> Response:
-    return await _change(services, request, Change(Action.PROMOTE, _node(request)))
+    node = _node(request)
+    administrator(services, request.scope)
+    await require_complete(services, node)
+    return await _change(services, request, Change(Action.PROMOTE, node))
 
 
 @api.Route(
@@ -185,12 +200,12 @@ async def _promote(services: Services, request: Request) -> Response:
     "demoteMember",
     "A voter becomes a learner",
     answers=api.COMMITTED,
-    errors=_CHANGE_ERRORS,
+    errors=(*_CHANGE_ERRORS, 400),
     description=f"{api.ADMINISTRATORS} A leader hands over first.",
-    parameters=[_MEMBER_ID],
+    parameters=[_MEMBER_ID, _FORCE],
 )
 async def _demote(services: Services, request: Request) -> Response:
-    return await _change(services, request, Change(Action.DEMOTE, _node(request)))
+    return await _change(services, request, Change(Action.DEMOTE, await _leaving_node(services, request)))
 
 
 @api.Route(
@@ -282,9 +297,10 @@ def _member_shape() -> Json:
             },
             "CaughtUp": yes_no | {"description": "Whether a learner has caught up; known to the leader."},
             "Rounds": number | {"description": "Finished rounds of replication to a learner."},
-            "Recovering": yes_no | {"description": "It counts in no majority; known to the leader."},
+            "Recovering": yes_no | {"description": "It is not complete: it lacks its log or its files."},
+            "Files": _FILES | {"description": "Its uploaded files. Missing: it did not answer, or is of version 0.2."},
             "DiskFull": yes_no | {"description": "It has no space for posts; known to the leader."},
-            "Waiting": {"type": "string", "description": "Why it cannot vote yet."},
+            "Waiting": {"type": "string", "description": "Why it cannot vote yet, or is not complete."},
             "Contradicts": {
                 "type": "string",
                 "description": "A claim of the member that contradicts this node's state.",
@@ -332,7 +348,7 @@ def _status_shape() -> Json:
             "Incarnation": {"type": "string", "description": "Random; changes when this node may have lost data."},
             "Recovery": {
                 "type": ["object", "null"],
-                "description": "Why this node neither votes nor counts, and what it waits for.",
+                "description": "Why this node is not complete. If it lacks only files, a voter votes already.",
                 "properties": recovery,
             },
             "Log": {"type": "object", "properties": {"Segments": number, "Bytes": number}},

@@ -82,7 +82,7 @@ async def _upload_file(services: Services, request: Request) -> Response:
     answers=api.answer(BYTES, "The file", media_type="*/*")
     | api.answer(BYTES, "The one `Range` that was asked for", status=206, media_type="*/*")
     | {"304": {"description": "`If-None-Match` has its `ETag`"}},
-    errors=(400, 401, 404, 416, 503),
+    errors=(400, 401, 404, 410, 416, 503),
     description=(
         "For all who may read a message that shows the file, and for the account that has not posted it yet."
         " Raster images, audio, video and plain text are inline. All else is an attachment. A node that lacks the"

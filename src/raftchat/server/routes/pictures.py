@@ -96,7 +96,7 @@ async def _delete_avatar(services: Services, request: Request) -> Response:
     "The team's logo",
     answers=api.answer(BYTES, "The picture", media_type="image/*")
     | {"304": {"description": "`If-None-Match` has its `ETag`"}},
-    errors=(400, 401, 404, 503),
+    errors=(400, 401, 404, 410, 503),
     description="Needs no login.",
     parameters=api.CONSISTENCY,
     access=api.Access.GUESTS,

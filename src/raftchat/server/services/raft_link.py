@@ -156,7 +156,7 @@ class RaftLink(asyncio.Protocol):
         return future
 
     async def status(self, timeout_ms: int, *, view: bool = False) -> dict[str, Any]:
-        """The Raft process's status. `view` adds the leader's view of the members, if the leader can be reached.
+        """The Raft process's status. `view` adds what the other members report, if they can be reached.
 
         Raises TimeoutError or ConnectionError if there is no answer.
         """

@@ -1,4 +1,4 @@
-"""A follower fetches the leader's view of the members on request, and still answers if the leader does not."""
+"""A node asks the leader for the members' progress and each member for its files, and answers even if they do not."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from typing import Any
 import orjson
 
 from raftchat.config import Config
-from raftchat.node.leader_view import LeaderView
+from raftchat.node.member_reports import MemberReports
 from raftchat.peers.codec import AnyMessage, ChangeAnswer, ViewAnswer, ViewRequest
 
 CONFIG = Config()
@@ -30,21 +30,23 @@ class Timer:
 class Node:
     """Node 2 of three; who leads is the test's to say."""
 
-    def __init__(self, leader: int, id: int = 2) -> None:
-        self.id, self.leader = id, leader
+    def __init__(self, leader: int, id: int = 2, level: int = 2) -> None:
+        self.id, self.leader, self.level = id, leader, level
+        self.itself: dict[str, Any] = {}
         self.sent: list[tuple[int, AnyMessage]] = []
         self.flushed = 0
         self.up = True
         self.told: list[dict[str, Any]] = []
         self.timers: list[Timer] = []
-        self.views = LeaderView(CONFIG, id, self.own, lambda: self.leader, self, self.call_later)
+        self.views = MemberReports(CONFIG, id, self.own, self, self.call_later)
 
     def own(self) -> dict[str, Any]:
         leads = self.leader == self.id
-        members = [{"ID": id, "URL": f"http://n{id}", "Connected": True} for id in (1, 2, 3)]
+        members = [{"ID": id, "URL": f"http://n{id}", "FeatureLevel": self.level} for id in (1, 2, 3)]
         if leads:
             members = [{**member, "Lag": member["ID"], "LastContactMs": None} for member in members]
-        return {"ID": self.id, "ProgressFrom": self.id if leads else None, "Members": members}
+        members[self.id - 1] |= self.itself
+        return {"ID": self.id, "Leader": self.leader, "ProgressFrom": self.id if leads else None, "Members": members}
 
     def send(self, to: int, message: AnyMessage) -> bool:
         if self.up:
@@ -76,13 +78,13 @@ def test_a_follower_tells_what_the_leader_knows_and_who_told_it() -> None:
     (told,) = node.told
     assert told["ProgressFrom"] == 1
     assert told["Members"] == [
-        {"ID": id, "URL": f"http://n{id}", "Connected": True, "Lag": id, "LastContactMs": None} for id in (1, 2, 3)
+        {"ID": id, "URL": f"http://n{id}", "FeatureLevel": 2, "Lag": id, "LastContactMs": None} for id in (1, 2, 3)
     ]
     node.timers[0].go_off()
     assert len(node.told) == 1
 
 
-def test_the_leader_and_who_knows_none_answer_at_once() -> None:
+def test_older_followers_are_not_asked() -> None:
     for node in (Node(2), Node(0)):
         node.ask()
         assert node.told == [node.own()]
@@ -142,3 +144,39 @@ def test_what_else_the_leader_says_is_not_believed() -> None:
     (told,) = node.told
     assert [(member["ID"], member["URL"]) for member in told["Members"]] == [(id, f"http://n{id}") for id in (1, 2, 3)]
     assert node.views.take(1, DONE) is DONE
+
+
+def ask_all(node: Node, *others: Node) -> list[dict[str, Any]]:
+    """The members, after these have answered and the time for the rest is over."""
+    node.ask()
+    for other in others:
+        other.views.take(node.id, next(message for to, message in reversed(node.sent) if to == other.id))
+        node.views.take(other.id, other.sent[-1][1])
+    for timer in node.timers:
+        timer.go_off()
+    return node.told[-1]["Members"]
+
+
+def test_every_node_shows_what_each_member_says_of_its_files() -> None:
+    nodes = [Node(1, id, level=3) for id in (1, 2, 3)]
+    for node in nodes:
+        node.itself = {"Files": {"Missing": node.id}}
+    nodes[2].itself |= {"Recovering": True, "Waiting": "it has 3 files left to fetch"}
+    for node in nodes:
+        members = ask_all(node, *(other for other in nodes if other is not node))
+        assert [member["Files"]["Missing"] for member in members] == [1, 2, 3]
+        assert [member.get("Recovering") for member in members] == [None, None, True]
+        assert node.told[-1]["ProgressFrom"] == 1
+
+
+def test_a_recovering_member_that_answers_late_stays_recovering_and_delays_one_request() -> None:
+    leader, second, third = (Node(1, id, level=3) for id in (1, 2, 3))
+    third.itself = {"Recovering": True, "Files": {}}
+    ask_all(leader, second, third)
+    late = ask_all(leader, second)[2]
+    assert (late["Recovering"], "Files" in late) == (True, False)
+    leader.ask()
+    leader.views.take(2, ViewAnswer(3, {}))
+    assert len(leader.told) == 3, "without its timer"
+    third.itself = {"Files": {}}
+    assert "Recovering" not in ask_all(leader, third, second)[2]
