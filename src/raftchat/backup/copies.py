@@ -22,9 +22,10 @@ from __future__ import annotations
 import os
 from collections import defaultdict
 from collections.abc import Iterator
+from contextlib import closing
 from dataclasses import dataclass, replace
 
-from raftchat._log import LogError, Segment
+from raftchat._log import LogError, LogReader, Segment
 from raftchat.datadir import hard_state, identity, incoming, lock, segment_files, snapshot
 from raftchat.datadir.errors import CorruptFile, StorageError
 from raftchat.datadir.identity import Identity
@@ -70,6 +71,21 @@ class RecoveryCandidate:
     """Evidence that the directory held more entries."""
     snapshot_path: str = ""
 
+    @property
+    def snapshot_index(self) -> int:
+        return self.snapshot.index if self.snapshot is not None else 0
+
+    def tail_reader(self, log_directory: str) -> closing[LogReader]:
+        reader = LogReader(log_directory)
+        for segment in self.tail:
+            reader.add_segment(segment.sequence, segment.base_index, segment.revision)
+        return closing(reader)
+
+    def up_to(self, index: int, term: int, time_ms: int, because: str) -> RecoveryCandidate:
+        """Without the entries after `index`, which must not be before the snapshot."""
+        tail = [each._replace(last_index=min(each.last_index, index)) for each in self.tail if each.base_index <= index]
+        return replace(self, tail=tail, last_index=index, last_term=term, last_time_ms=time_ms, ends_because=because)
+
 
 @dataclass(slots=True)
 class _End:
@@ -91,9 +107,9 @@ class Copy:
     def __init__(self, directory: str) -> None:
         """Raises StorageError if it is no copy of a node's directory, CorruptFile, OSError."""
         self.directory = directory
-        self._copied = lock.is_copy(directory)
+        self.is_copy = lock.is_copy(directory)
         # A received snapshot may await installation. A copy may lack any part of it, so there it is ignored.
-        places = [name if self._copied else incoming.current_path(directory, name) for name in ("log", "snapshots")]
+        places = [name if self.is_copy else incoming.current_path(directory, name) for name in ("log", "snapshots")]
         self.log_directory, self._snapshots_directory = (os.path.join(directory, place) for place in places)
         found = identity.load(directory)
         if found is None:
@@ -107,7 +123,7 @@ class Copy:
         """With their sequence."""
         self._bad_snapshots: list[tuple[int, Loss]] = []
         """With their index."""
-        self._hint = 0 if self._copied else self._commit_hint()
+        self._hint = 0 if self.is_copy else self._commit_hint()
         self._snapshots = dict(self._loaded_snapshots())
         """By path, the newest first, without states and keys: there may be many of them."""
         self._files = list(self._segment_files())
@@ -255,7 +271,7 @@ class Copy:
             yield Loss(end.file.path, f"byte {end.fault.offset}: entry {end.fault.index}: {end.fault.reason}")
         yield from (loss for sequence, loss in self._bad_segments if sequence > end.sequence)
         yield from (loss for index, loss in self._bad_snapshots if index > last_index)
-        if self._copied:
+        if self.is_copy:
             return
         for file in self._files:
             if file.sequence > end.sequence:
@@ -271,7 +287,7 @@ class Copy:
         """Whether the unreadable record at `end` had been durable."""
         with Records(file) as records:
             records.place = end.place
-            if self._copied and records.copied_too_early():
+            if self.is_copy and records.copied_too_early():
                 return False
             sealed = end.following is not None and end.following.base_index > end.place.index
             if sealed or end.place.index <= self._hint:

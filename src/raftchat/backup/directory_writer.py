@@ -162,17 +162,14 @@ class DirectoryWriter:
                     raise ValueError(f"it says entry {state.applied_index} and not {loaded.index}")
                 self._keys += loaded.keys
             if candidate.tail:
-                reader = _log.LogReader(self._copy.log_directory)
-                for segment in candidate.tail:
-                    reader.add_segment(segment.sequence, segment.base_index, segment.revision)
-                first_index = state.applied_index + 1
-                if self._gaps is None:
-                    advance(state, reader, first_index, candidate.last_index)
-                else:
-                    gaps = [gap for gap in self._gaps if gap.last_index >= first_index]
-                    replay(state, reader, candidate.last_index, gaps)
-                self._keys += _keys_of(reader, first_index, candidate.last_index)
-                reader.close()
+                with candidate.tail_reader(self._copy.log_directory) as reader:
+                    first_index = state.applied_index + 1
+                    if self._gaps is None:
+                        advance(state, reader, first_index, candidate.last_index)
+                    else:
+                        gaps = [gap for gap in self._gaps if gap.last_index >= first_index]
+                        replay(state, reader, candidate.last_index, gaps)
+                    self._keys += _keys_of(reader, first_index, candidate.last_index)
         except (NewerState, UnknownKind) as error:
             raise StorageError(f"{self._copy.directory}: {error}; restore with that version of raft-chat") from error
         except ValueError as error:

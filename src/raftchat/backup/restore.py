@@ -19,14 +19,16 @@ from raftchat.backup import salvage
 from raftchat.backup.backup import LOST_AND_FOUND, OnProgress, require_empty
 from raftchat.backup.copies import CLEAN_END, NO_CANDIDATE, Copy, Loss, RecoveryCandidate
 from raftchat.backup.directory_writer import CandidateRejected, DirectoryWriter, NewCluster
+from raftchat.backup.late_files import shortened
 from raftchat.backup.salvage import CopyView
-from raftchat.backup.uploaded_files import restore_files
+from raftchat.backup.uploaded_files import LATE, copied_files, restore_files
 from raftchat.chat.state import ChatState
 from raftchat.datadir import identity, lock
 from raftchat.datadir.errors import CorruptFile, StorageError
 from raftchat.datadir.files import make_directory_durably, write_durably
 
 _ADVICE = "acknowledged messages are lost there: restore another copy, or all that can be read with --up-to-fault"
+_NOT_KEPT = "it ends before that, or its snapshots are all newer"
 _VIEW = "salvage"
 """A temporary subdirectory of the new directory."""
 
@@ -49,6 +51,8 @@ class Restored:
     """The number of messages before the last entry that are known to be lost."""
     lost_files: list[str] = field(default_factory=list)
     """Uploaded files that are missing or damaged in the copy."""
+    left_out: int = 0
+    """The number of entries at the end of the copy that were readable, and not taken."""
 
 
 def restore(
@@ -58,11 +62,13 @@ def restore(
     on_progress: OnProgress = lambda done, total: None,
     *,
     up_to_fault: bool = False,
+    up_to_entry: int | None = None,
 ) -> Restored:
     """Durable on return. Raises StorageError, CorruptFile, LogError, OSError; then `data_dir` has no identity, and the
     call may be repeated.
 
     `on_progress(bytes done, bytes in all)`. `up_to_fault`: accept the loss of entries that were provably durable.
+    `up_to_entry`: the last entry to take. None: all, except what came too late for its files (`late_files.py`).
     """
     old, identity_fault = salvage.identity_of(source, incomplete=up_to_fault)
     inside, outside = sorted((os.path.realpath(source) + os.sep, os.path.realpath(data_dir) + os.sep), key=len)
@@ -80,7 +86,9 @@ def restore(
         write_durably(marker, b"A restore is under way here, or was broken off: give the command again.\n")
         attempts = _Attempts(source, data_dir, cluster, old, epoch, on_progress)
         try:
-            restored = attempts.lossless(identity_fault, up_to_fault=up_to_fault) or attempts.salvaged()
+            restored = attempts.lossless(identity_fault, up_to_entry, up_to_fault=up_to_fault) or attempts.salvaged()
+            if up_to_entry not in (None, restored.last_index):
+                raise StorageError(f"{source} cannot be restored up to entry {up_to_entry}: {_NOT_KEPT}")
         finally:
             shutil.rmtree(os.path.join(data_dir, _VIEW), ignore_errors=True)
         restored.lost_files.extend(
@@ -126,7 +134,7 @@ class _Attempts:
         self.state = ChatState()
         """That of the restored directory."""
 
-    def lossless(self, identity_fault: str, *, up_to_fault: bool) -> Restored | None:
+    def lossless(self, identity_fault: str, up_to_entry: int | None, *, up_to_fault: bool) -> Restored | None:
         """Restore without loss; None if that fails and `up_to_fault` is set.
 
         `identity_fault`: why the file `identity` is unusable, or empty.
@@ -139,10 +147,14 @@ class _Attempts:
         copy = Copy(view.path)
         self._faults = [identity_fault] if identity_fault else []
         self._faults += map(view.with_source_paths, copy.faults)
+        index = copied_files(self._source).whole_index if up_to_entry is None else up_to_entry
+        because = LATE if up_to_entry is None else "as asked"
+        if index is not None and (restored := self._up_to(view, copy, index, because)) is not None:
+            return restored
         refused: list[Loss] = []
         newest = 0
         for candidate in copy.candidates():
-            newest = max(newest, candidate.snapshot.index if candidate.snapshot is not None else 0)
+            newest = max(newest, candidate.snapshot_index)
             if up_to_fault and (candidate.last_index < newest or candidate.ends_because != CLEAN_END):
                 continue  # Salvaging may recover later entries.
             if candidate.lost:
@@ -154,6 +166,14 @@ class _Attempts:
         if refused:
             raise CorruptFile(view.with_source_paths(refused[0].path), f"{refused[0].reason}; {_ADVICE}")
         raise self._failure(f"; {_ADVICE}" if self._rejections else "")
+
+    def _up_to(self, view: CopyView, copy: Copy, index: int, because: str) -> Restored | None:
+        """None: no candidate can end at this entry."""
+        for candidate in copy.candidates():
+            short = None if candidate.lost else shortened(copy, candidate, index, because)
+            if short is not None and (restored := self._try(view, copy, short)) is not None:
+                return replace(restored, left_out=candidate.last_index - index)
+        return None
 
     def salvaged(self) -> Restored:
         """Restore everything readable, starting from the newest usable snapshot."""
@@ -200,9 +220,7 @@ class _Attempts:
         except (CandidateRejected, _log.CorruptLog) as error:
             self._rejections.append(view.with_source_paths(str(error)))
             return None
-        missing = directory.missing + view.posts_after(
-            candidate.snapshot.index if candidate.snapshot is not None else 0
-        )
+        missing = directory.missing + view.posts_after(candidate.snapshot_index)
         lost = [str(gap) for gap in view.gaps if gap.offset is not None or missing]
         lost += [f"{path}: nothing of it can be read" for path in view.unknown]
         lost += [view.with_source_paths(str(loss)) for loss in candidate.lost]

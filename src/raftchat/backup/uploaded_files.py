@@ -1,7 +1,7 @@
 """Finds the uploaded files that a copy's messages need, and copies them into a restored directory.
 
 A copy of a running node has the files of everything that was committed before it began, if the node lacked none. A
-later post may be in the copy without its file, if `files/` was copied before `log/`.
+later post may be in the copy without its file: see `late_files.py`.
 """
 
 from __future__ import annotations
@@ -10,10 +10,11 @@ import os
 import re
 import shutil
 from collections.abc import Callable
-from contextlib import closing
+from typing import NamedTuple
 
 from raftchat import _log
-from raftchat.backup.copies import Copy
+from raftchat.backup.copies import Copy, RecoveryCandidate
+from raftchat.backup.late_files import last_whole_index
 from raftchat.chat.apply import advance
 from raftchat.chat.errors import NewerState, UnknownKind
 from raftchat.chat.state import ChatState
@@ -23,33 +24,50 @@ from raftchat.datadir.file_store import FileStore
 
 DAMAGED = "its bytes do not match its name, which is their SHA-256"
 MISSING = "a message or picture shows this file, and it is not here"
-COPY_AGAIN = "copy files/ once more, from any member; a running node fetches what it lacks"
+COPY_AGAIN = "copy it into files/ of any member, from another member or a backup; a running node fetches what it lacks"
+LATE = "later entries came while the copy was made, and their files are not in it"
 
 
-def missing_files(directory: str) -> list[str]:
-    """The paths of files that the directory's last state shows, and lacks. Empty if that state cannot be read."""
+class CopiedFiles(NamedTuple):
+    missing: list[str]
+    """The paths of files that the directory's last state shows, and lacks."""
+    whole_index: int | None = None
+    """A restore ends at this entry, and `missing` is as of then. None: it takes the whole log."""
+
+
+def copied_files(directory: str) -> CopiedFiles:
+    """Nothing is missing if the directory's state cannot be read."""
     try:
-        return _missing_files(directory)
+        return _copied_files(directory)
     except (StorageError, _log.LogError, OSError, ValueError, NewerState, UnknownKind):
-        return []  # `verify` reports these itself, or they come from a node that replaces its files meanwhile.
+        # `verify` and `restore` report these themselves, or they come from a node that replaces its files meanwhile.
+        return CopiedFiles([])
 
 
-def _missing_files(directory: str) -> list[str]:
+def _copied_files(directory: str) -> CopiedFiles:
     copy, store = Copy(directory), FileStore(directory)
     if (candidate := next(copy.candidates(), None)) is None:
-        return []
+        return CopiedFiles([])
+    state = _state_at(copy, candidate, candidate.last_index)
+    whole_index = None if all(map(store.has, state.files.shown())) else last_whole_index(copy, state)
+    if whole_index is not None:
+        candidate = next(each for each in copy.candidates() if each.snapshot_index <= whole_index <= each.last_index)
+        state = _state_at(copy, candidate, whole_index)
+    return CopiedFiles(sorted({store.path(each) for each in state.files.shown() if not store.has(each)}), whole_index)
+
+
+def _state_at(copy: Copy, candidate: RecoveryCandidate, index: int) -> ChatState:
+    """An empty state if there is no sign of any file: decoding a state takes many times its size in memory."""
     state = ChatState()
     if candidate.snapshot is not None:
         encoded = snapshot.load(candidate.snapshot_path).state
-        if not os.path.isdir(store.directory) and not re.search(rb'"Files":\{', encoded):
-            return []  # No sign of any file, and decoding a state takes many times its size in memory.
+        if not os.path.isdir(FileStore(copy.directory).directory) and not re.search(rb'"Files":\{', encoded):
+            return state
         state = ChatState.decode(encoded)
-    if candidate.tail:
-        with closing(_log.LogReader(copy.log_directory)) as reader:
-            for segment in candidate.tail:
-                reader.add_segment(segment.sequence, segment.base_index, segment.revision)
-            advance(state, reader, state.applied_index + 1, candidate.last_index)
-    return sorted({store.path(digest) for digest in state.files.shown() if not store.has(digest)})
+    if index > state.applied_index:
+        with candidate.tail_reader(copy.log_directory) as reader:
+            advance(state, reader, state.applied_index + 1, index)
+    return state
 
 
 def restore_files(

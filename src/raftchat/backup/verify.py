@@ -361,10 +361,14 @@ class _Verifier:
             self._found.snapshots[path] = replace(found, state=b"", keys=()), oldest_message
 
     def _uploads(self) -> None:
-        if not self._report.corrupt and not self._report.unreadable:
-            for path in uploaded_files.missing_files(self._directory):
-                self._report.warnings.append(Finding(path, None, uploaded_files.MISSING, uploaded_files.COPY_AGAIN))
         store = file_store.FileStore(self._directory)
+        if not self._report.corrupt and not self._report.unreadable:
+            missing, whole_index = uploaded_files.copied_files(self._directory)
+            for path in missing:
+                self._report.warnings.append(Finding(path, None, uploaded_files.MISSING, uploaded_files.COPY_AGAIN))
+            if whole_index is not None:
+                reason = f"a restore ends at entry {whole_index}: {uploaded_files.LATE}"
+                self._report.warnings.append(Finding(store.directory, None, reason, "to keep them, copy files/ again"))
         for digest in sorted(store.hashes()):
             with self._recording_errors(name := f"{file_store.DIRECTORY}/{digest}"):
                 if not store.is_intact(digest, self._count):

@@ -57,7 +57,7 @@ def backup(destination: str, node_id: int, data_dir: str | None, keep: int | Non
     with output.exit_on_error():
         if keep is None:
             _report(destination, _copy(source, destination))
-            if missing := uploaded_files.missing_files(destination):
+            if missing := uploaded_files.copied_files(destination).missing:
                 output.echo(f"files missing: {len(missing)} ({uploaded_files.COPY_AGAIN})", is_bad=True)
             return
         with rotation.staged(source, Path(destination)) as new:

@@ -36,6 +36,9 @@ SRC may be a backup, the directory of a stopped node, or a copy (cp -a, rsync, t
 cluster are not changed, and refuse the new nodes. Clients see a new epoch. If a restore is interrupted, its directory
 is unusable: run the same command again.
 
+A copy of a running node may end with posts whose files were uploaded while it was made. The restore then ends before
+the first of them, and says so. It has everything that was acknowledged before the copy began.
+
 Exit codes: 0 done, 2 wrong usage, 3 cannot read or write, 4 the copy is corrupt: file and reason are named. With
 --up-to-fault, everything readable before and after a fault is restored, and the losses are listed.
 """
@@ -52,6 +55,7 @@ Exit codes: 0 done, 2 wrong usage, 3 cannot read or write, 4 the copy is corrupt
 )
 @click.option("--epoch", type=Number(2, 2**53), help="The epoch that the first node's restore printed.")
 @click.option("--up-to-fault", is_flag=True, help="Skip the messages that cannot be read.")
+@click.option("--up-to-entry", metavar="N", type=Number(1, 2**63 - 1), help="The last entry of the copy to take.")
 @click.option("--no-retention", is_flag=True, help="Drop the retention policies of the copy.")
 def restore(
     source: str,
@@ -60,6 +64,7 @@ def restore(
     data_dir: str | None,
     epoch: int | None,
     up_to_fault: bool,
+    up_to_entry: int | None,
     no_retention: bool,
 ) -> None:
     """Create the data directory for one node of a new cluster, with the messages, rooms and policies of a copy."""
@@ -74,13 +79,18 @@ def restore(
         retention=not no_retention,
     )
     with output.exit_on_error(), output.progress(f"Restoring {source}") as on_progress:
-        made = restore_directory(source, target, new, on_progress, up_to_fault=up_to_fault)
+        made = restore_directory(source, target, new, on_progress, up_to_fault=up_to_fault, up_to_entry=up_to_entry)
     for fault in made.faults:
         output.echo(f"not used: {fault}")
     for loss in [*made.lost, *made.lost_files]:
         output.echo(f"lost: {loss}", is_bad=True)
     if made.lost_files:
-        output.echo(f"files missing: {len(made.lost_files)} ({COPY_AGAIN})")
+        output.echo(f"files missing: {len(made.lost_files)} (for each: {COPY_AGAIN})")
+    if made.left_out and up_to_entry is None:
+        output.echo(
+            f"entries left out: {made.left_out}. To take them without their files, restore with "
+            f"--up-to-entry {made.last_index + made.left_out}"
+        )
     if made.lost:
         output.echo(f"messages known to be missing: {made.missing}")
     output.echo(
@@ -89,6 +99,9 @@ def restore(
     )
     urls = ",".join(cluster)
     flags = [flag for flag, given in (("--up-to-fault", up_to_fault), ("--no-retention", no_retention)) if given]
+    if made.left_out or made.lost_files:
+        # Where a copy ends by itself depends on its files' times, which may be lost on the way to the other servers.
+        flags += ["--up-to-entry", str(made.last_index)]
     if epoch is None:
         place = " --data-dir DIR" if data_dir else ""
         for other in range(1, len(cluster) + 1):

@@ -1,0 +1,76 @@
+"""Finds where a plain copy of a running node stops being whole.
+
+A copy tool lists `files/` once. If it copies `log/` afterwards, the log has posts whose files came too late. They were
+acknowledged after the copy began, and so was everything that follows them. A restore therefore ends before the first.
+
+It must not end at a file that the node itself lacked, which may be years old. The modification time of `files/` tells
+the two apart: the node advances it whenever it lacks a file (`FileStore.note_lacking`), and `cp -a`, `rsync -a` and
+`tar` read it before they list the directory. A tool that does not preserve it makes no file look late.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from contextlib import suppress
+
+from raftchat import _log
+from raftchat.backup.copies import Copy, RecoveryCandidate
+from raftchat.chat.files.attachments import sizes_of
+from raftchat.chat.files.commands import KIND_PICTURE, parse
+from raftchat.chat.message import members_in
+from raftchat.chat.state import ChatState
+from raftchat.datadir import snapshot
+from raftchat.datadir.file_store import FileStore
+
+LEVEL = 3
+"""Older nodes do not advance that time."""
+
+
+def last_whole_index(copy: Copy, last_state: ChatState) -> int | None:
+    """The entry before the first one whose file came too late; None if there is none. Raises as reading a log does."""
+    store = FileStore(copy.directory)
+    listed_ms = store.changed_ms()
+    if not copy.is_copy or listed_ms is None or last_state.level < LEVEL:
+        return None
+    chosen = None
+    for chosen in copy.candidates():
+        if chosen.snapshot is None or chosen.snapshot.time_ms < listed_ms or _is_whole(chosen.snapshot_path, store):
+            break
+    if chosen is None or not chosen.tail:
+        return None
+    with chosen.tail_reader(copy.log_directory) as reader:
+        runs = reader.scan(chosen.snapshot_index + 1, chosen.last_index)
+        for index in sorted(index for run in runs for index in (run.indexes if run.kind == KIND_PICTURE else run.rich)):
+            (entry,) = reader.entries(index, index)
+            if entry.time_ms >= listed_ms and not all(map(store.has, _files_of(entry))):
+                return index - 1
+    return None
+
+
+def _is_whole(snapshot_path: str, store: FileStore) -> bool:
+    return all(map(store.has, ChatState.decode(snapshot.load(snapshot_path).state).files.shown()))
+
+
+def _files_of(entry: _log.Entry) -> Iterable[str]:
+    with suppress(ValueError):  # The state ignores the files of a malformed post, too.
+        if entry.kind != KIND_PICTURE:
+            return sizes_of(members_in(entry.value).get("Files", []))
+        if digest := parse(entry.kind, entry.key, entry.value)[0].get("Hash"):
+            return [digest]
+    return []
+
+
+def shortened(copy: Copy, candidate: RecoveryCandidate, index: int, because: str) -> RecoveryCandidate | None:
+    """The candidate without the entries after `index`; None unless it has some and can lose them."""
+    if not candidate.snapshot_index <= index < candidate.last_index:
+        return None
+    if (taken := candidate.snapshot) is not None:
+        # A later revision may lack text that was edited or deleted after `index`.
+        named = {(name.sequence, name.revision) for name in taken.segments}
+        if any(each.revision and (each.sequence, each.revision) not in named for each in candidate.base):
+            return None
+        if index == taken.index:
+            return candidate.up_to(index, taken.term, taken.time_ms, because)
+    with candidate.tail_reader(copy.log_directory) as reader:
+        (entry,) = reader.entries(index, index)
+        return candidate.up_to(index, entry.term, entry.time_ms, because)
