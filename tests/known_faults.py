@@ -404,6 +404,16 @@ OWN = (
         ("test_objects_in_a_view_arrive_and_version_0_1_0_can_read_the_frame",),
         "real processes",
     ),
+    Fault(
+        "disks that were replaced one at a time lost most files, because a node without them said it had recovered",
+        ("test_a_member_that_calls_itself_complete_too_early_is_found", "tests/faults/test_replaced_disks.py"),
+        "real processes",
+    ),
+    Fault(
+        "a plain copy of a busy node restored messages without their files",
+        ("test_a_restore_ends_before_the_first_late_file",),
+        "real processes",
+    ),
 )
 """Of this program, before these tests held it off."""
 
