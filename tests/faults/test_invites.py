@@ -46,6 +46,7 @@ def test_links_count_once_in_the_whole_cluster(new_cluster: Callable[..., Cluste
     def invite(*arguments: str) -> str:
         done = CliRunner().invoke(main, ["invite", *arguments, "--url", leader.url], env={"RAFTCHAT_TOKEN": token})
         assert done.exit_code == 0, done.output
+        assert ("--host" in done.stderr) == (arguments[0] == "create"), "a local link comes with advice"
         return done.stdout
 
     link = invite("create", "--uses", "2", "--qr").strip()

@@ -46,6 +46,8 @@ class Worker:
             pack=lambda kind, key, value: key,
             link=SimpleNamespace(propose=self._propose),
             wait_current=self._wait_current,
+            auth="optional",
+            watches_guests=False,
         )
 
     def _propose(self, record: bytes, decide: Callable[[Outcome], None]) -> None:

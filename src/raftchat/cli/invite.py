@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import sys
+from urllib.parse import urlsplit
 
 import click
 import segno
@@ -11,6 +12,7 @@ from raftchat.cli import api, lookalikes, output
 from raftchat.cli.api import example
 from raftchat.cli.param_types import Number
 from raftchat.console import terminal
+from raftchat.peers.listen import is_loopback
 
 EPILOG = """
 \b
@@ -52,6 +54,9 @@ def create(
     if qr:
         segno.make_qr(made["URL"]).terminal(sys.stderr, compact=True)
     output.echo(f"Invite {made['ID']} lasts until {made['ExpiresAt']}. Its link is shown only once.", err=True)
+    if is_loopback(urlsplit(str(made["URL"])).hostname or ""):
+        advice = "For others, start the node with --host 0.0.0.0, and give its address on the network as --address."
+        output.echo(f"The link works only on this computer. {advice}", err=True)
 
 
 @invite.command("list", epilog=example("raft-chat invite list"))
