@@ -12,6 +12,8 @@ services:
       RAFTCHAT_AUTH: required
       # The address that people use, for setup and invite links:
       # RAFTCHAT_PUBLIC_URLS: https://chat.example.org
+      # Behind a proxy, the address from which it reaches the container:
+      # RAFTCHAT_TRUSTED_PROXIES: 172.18.0.1
     ports: ["12380:12380"]
     volumes: ["data:/var/lib/raft-chat"]
     read_only: true

@@ -246,7 +246,7 @@ class Config:
     """`open`: anybody may use any name. `optional`: an account's name needs its login. `required`: reading and writing
     need a token."""
     local_admin: bool = False
-    """Clients on the node's machine may administer without a token. For when no administrator can log in."""
+    """Root and the node's user may administer without a token. For when no administrator can log in."""
     password_memory_kib: int = 19 * KIB
     """Memory of one argon2id hash. At least 8. Memory and passes are OWASP's minimum (Password Storage Cheat Sheet)."""
     password_passes: int = 2
@@ -347,6 +347,8 @@ class Config:
     """Origins of other pages that may use the API once there are accounts."""
     public_urls: Sequence[str] = ()
     """`http://host:port` of each node's HTTP API as browsers reach it. The web client fails over to these."""
+    trusted_proxies: Sequence[str] = ()
+    """Addresses and networks of the proxies whose `X-Forwarded-For` names the client."""
 
     def __post_init__(self) -> None:
         # Timeouts that are not set derive from the election timeout.
@@ -458,7 +460,8 @@ FLAGS = (
         "--connections-per-address",
         "connections_per_address_max",
         "Connections that one worker accepts from one address, WebSockets included. More get 429 and are closed. The "
-        "node's own machine is exempt, because a proxy there carries all clients. 0: no limit.",
+        "node's own machine and --trusted-proxies are exempt, but the WebSockets and running requests of a trusted "
+        "proxy count for the clients that it names. 0: no limit.",
     ),
     Flag(
         "--login-attempts",
@@ -473,7 +476,7 @@ FLAGS = (
         "--registrations",
         "registrations_per_hour",
         "New accounts per hour that one worker accepts from one address. More get 429. Administrators are exempt. So "
-        "is the node's own machine: a proxy there must limit POST /users itself. 0: no limit.",
+        "is the node's own machine, with all clients of a proxy there that is not in --trusted-proxies. 0: no limit.",
     ),
     Flag(
         "--post-rate",

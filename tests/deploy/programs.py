@@ -16,6 +16,17 @@ from tests.faults.cluster import Cluster, wait_for
 from tests.repository import ROOT
 
 DEPLOY = ROOT / "deploy"
+AROUND_NGINX = """
+daemon off; pid nginx.pid; error_log stderr;
+events {{}}
+http {{
+    access_log access.log;
+    client_body_temp_path body; proxy_temp_path proxy;
+    fastcgi_temp_path fastcgi; uwsgi_temp_path uwsgi; scgi_temp_path scgi;
+    {}
+}}
+"""
+"""What a distribution's own nginx.conf has around the files of conf.d, and where this one may write."""
 
 
 def require(*programs: str) -> None:
@@ -27,6 +38,8 @@ def require(*programs: str) -> None:
 def adapted(name: str, cluster: Cluster, changes: Mapping[str, str]) -> str:
     text = (DEPLOY / name).read_text()
     nodes = {f"10.0.0.{node.id}:12380": node.url.removeprefix("http://") for node in cluster}
+    if name.startswith("one-server/"):
+        nodes = {"127.0.0.1:12380": cluster[1].url.removeprefix("http://")}
     for old, new in {**nodes, **changes}.items():
         assert old in text, f"{name} has no {old!r}"
         text = text.replace(old, new)
@@ -37,9 +50,11 @@ def adapted(name: str, cluster: Cluster, changes: Mapping[str, str]) -> str:
 
 @contextlib.contextmanager
 def running(command: list[str], directory: Path, ask: Callable[[], httpx2.Response]) -> Iterator[None]:
-    """The block begins when `ask` gets 200."""
+    """The block begins when `ask` gets 200. The program's output goes to `output.log` in `directory`."""
     homes = dict.fromkeys(("HOME", "XDG_CONFIG_HOME", "XDG_DATA_HOME"), str(directory))
-    process = subprocess.Popen(command, cwd=directory, env=os.environ | homes)
+    log = directory / "output.log"
+    with log.open("wb") as output:
+        process = subprocess.Popen(command, cwd=directory, env=os.environ | homes, stdout=output, stderr=output)
 
     def answers() -> bool:
         assert process.poll() is None, f"{command[0]} has ended"
@@ -56,3 +71,4 @@ def running(command: list[str], directory: Path, ask: Callable[[], httpx2.Respon
             process.wait(20)
         process.kill()
         process.wait()
+        print(log.read_text(errors="replace"))

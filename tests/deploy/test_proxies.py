@@ -1,16 +1,18 @@
-"""The nginx, Caddy and HAProxy configurations, each in front of three nodes, work for browsers and programs."""
+"""The files for nginx, Caddy and HAProxy, in front of three nodes or beside one, work for browsers and programs."""
 
 from __future__ import annotations
 
+import contextlib
 import hashlib
 import os
 import re
 import shutil
 import ssl
+import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import NamedTuple
-from urllib.parse import urljoin
+from urllib.parse import urljoin, urlsplit
 
 import httpx2
 import orjson
@@ -19,25 +21,14 @@ from websockets.exceptions import InvalidStatus
 from websockets.sync.client import connect
 
 from tests.certificates import Authority
-from tests.deploy.programs import adapted, require, running
-from tests.faults.cluster import HOST, Cluster, free_port, wait_for
+from tests.deploy.programs import AROUND_NGINX, adapted, require, running
+from tests.faults.cluster import HOST, Cluster, free_port, raft_chat, wait_for
 
 pytestmark = [pytest.mark.process, pytest.mark.deep]
 
 ACCOUNT = {"User": "zoe", "Password": "correct horse"}
 UPLOAD_BYTES = int(os.environ.get("PROXY_UPLOAD_MIB", "12")) << 20
 """More than the 1 MiB that nginx takes by default, and the 10 MiB that people often allow."""
-AROUND_NGINX = """
-daemon off; pid nginx.pid; error_log stderr;
-events {{}}
-http {{
-    access_log off;
-    client_body_temp_path body; proxy_temp_path proxy;
-    fastcgi_temp_path fastcgi; uwsgi_temp_path uwsgi; scgi_temp_path scgi;
-    {}
-}}
-"""
-"""What a distribution's own nginx.conf has around the files of conf.d, and where this one may write."""
 
 
 class Site(NamedTuple):
@@ -52,29 +43,41 @@ class Site(NamedTuple):
         return f"https://localhost:{self.port}"
 
     def adapted(self, name: str, changes: dict[str, str]) -> str:
-        return adapted(name, self.cluster, changes | {"/etc/ssl/chat": str(self.directory)})
+        folder = "one-server/" if len(self.cluster.nodes) == 1 else ""
+        return adapted(folder + name, self.cluster, changes | {"/etc/ssl/chat": str(self.directory)})
+
+    def listening(self, ipv4: str, ipv6: str, word: str) -> dict[str, str]:
+        """The changes that move the ports 443 and 80 to loopback. `ipv4`, `ipv6`: what stands before them."""
+        return {
+            f"{word} {every}{usual}": f"{word} {loopback}:{port}"
+            for every, loopback in ((ipv4, HOST), (ipv6, "[::1]"))
+            for usual, port in ((443, self.port), (80, self.plain_port))
+        }
 
 
 def nginx(site: Site) -> list[str]:
-    """Also serves the chat below /chat/, as the file's comment says."""
-    ports = {"listen 443": f"listen {HOST}:{site.port}", "listen 80": f"listen {HOST}:{site.plain_port}"}
-    text = site.adapted("nginx.conf", ports | {"chat.example.org": "localhost"})
-    path, target, prefix = re.findall(r"`([^`]+)`", text)
-    (location,) = re.findall(r"    location / \{.*?\n    \}\n", text, re.DOTALL)
-    below = re.sub(r"proxy_pass .*?;", f"{target} {prefix}", location).replace("location /", path)
-    (site.directory / "nginx.conf").write_text(AROUND_NGINX.format(text.replace(location, location + below)))
+    """With several nodes, it also serves the chat below /chat/, as the file's comment says."""
+    changes = {"chat.example.org": "localhost", "/var/log/nginx": str(site.directory)}
+    text = site.adapted("nginx.conf", site.listening("", "[::]:", "listen") | changes)
+    if len(site.cluster.nodes) > 1:
+        path, rewrite, prefix = re.findall(r"`([^`]+)`", text)
+        (location,) = re.findall(r"    location / \{.*?\n    \}\n", text, re.DOTALL)
+        below = location.replace("proxy_pass", f"{rewrite} {prefix} proxy_pass").replace("location /", path)
+        text = text.replace(location, location + below)
+    (site.directory / "nginx.conf").write_text(AROUND_NGINX.format(text))
     return ["nginx", "-p", str(site.directory), "-c", "nginx.conf"]
 
 
 def caddy(site: Site) -> list[str]:
-    around = f"admin off\nskip_install_trust\ndefault_bind {HOST}\nhttp_port {site.plain_port}\nhttps_port {site.port}"
-    text = site.adapted("Caddyfile", {"chat.example.org": "localhost", "# tls ": "tls "})
-    (site.directory / "Caddyfile").write_text(f"{{\n{around}\n}}\n{text}")
+    ports = f"default_bind {HOST}\nhttp_port {site.plain_port}\nhttps_port {site.port}"
+    text = site.adapted("Caddyfile", {"chat.example.org": "localhost", "# tls ": f"bind {HOST} [::1]\ntls "})
+    text += "http:// {\n}\n"  # Else the redirects are served on only one of the two addresses.
+    (site.directory / "Caddyfile").write_text(f"{{\nadmin off\nskip_install_trust\n{ports}\n}}\n{text}")
     return ["caddy", "run"]
 
 
 def haproxy(site: Site) -> list[str]:
-    changes = {"bind :443": f"bind {HOST}:{site.port}", "bind :80": f"bind {HOST}:{site.plain_port}"}
+    changes = site.listening(":", "[::]:", "bind")
     if os.geteuid() != 0:
         changes["    user haproxy\n    group haproxy\n"] = ""
     (site.directory / "haproxy.cfg").write_text(site.adapted("haproxy.cfg", changes))
@@ -83,13 +86,17 @@ def haproxy(site: Site) -> list[str]:
     return ["haproxy", "-db", "-f", "haproxy.cfg"]
 
 
+each_file = pytest.mark.parametrize(("proxy", "size"), [(nginx, 3), (caddy, 3), (haproxy, 3), (nginx, 1), (caddy, 1)])
+
+
 @pytest.fixture
-def site(new_cluster: Callable[..., Cluster], tmp_path: Path) -> Site:
+def site(new_cluster: Callable[..., Cluster], tmp_path: Path, size: int) -> Site:
     authority = Authority(tmp_path)
     own = authority.issue()
     shutil.copy(own.cert, tmp_path / "fullchain.pem")
     shutil.copy(own.key, tmp_path / "privkey.pem")
-    return Site(new_cluster(3), tmp_path, free_port(), free_port(), ssl.create_default_context(cafile=authority.path))
+    cluster = new_cluster(size, "--trusted-proxies", HOST)
+    return Site(cluster, tmp_path, free_port(), free_port(), ssl.create_default_context(cafile=authority.path))
 
 
 @pytest.fixture
@@ -100,22 +107,91 @@ def browser(site: Site) -> Iterator[httpx2.Client]:
         yield client
 
 
-@pytest.mark.parametrize("proxy", [nginx, caddy, haproxy])
+@each_file
 def test_everything_works_through_the_proxy(
-    proxy: Callable[[Site], list[str]], site: Site, browser: httpx2.Client
+    proxy: Callable[[Site], list[str]], size: int, site: Site, browser: httpx2.Client
 ) -> None:
     require(proxy.__name__)
     site.cluster.start()
     with running(proxy(site), site.directory, lambda: browser.get("/readyz")):
         check_strangers(site, browser)
-        for below in ("/chat/", "/") if proxy is nginx else ("/",):
+        for below in ("/chat/", "/") if proxy is nginx and size > 1 else ("/",):
             check_chatting(site, browser, below)
         check_large_upload(browser)
-        check_failover(site, browser)
-        if proxy is not caddy:
+        if size > 1:
+            check_failover(site, browser)
+        if size > 1 and proxy is not caddy:
             # Malformed, so that no limit of a node counts them.
             assert any(browser.post("/login", json={}).status_code == 429 for _ in range(200))
             assert browser.get("/rooms").status_code == 200
+
+
+@each_file
+def test_nodes_learn_the_clients_address_and_logs_learn_no_secret(
+    proxy: Callable[[Site], list[str]], site: Site, browser: httpx2.Client
+) -> None:
+    require(proxy.__name__)
+    node = site.cluster.start()[1]
+    assert httpx2.post(f"{node.url}/users", json=ACCOUNT | {"Role": "admin"}).status_code == 201
+    with running(proxy(site), site.directory, lambda: browser.get("/readyz")):
+        token = {"Authorization": f"Bearer {browser.post('/login', json=ACCOUNT).json()['Token']}"}
+        for source, target in (("127.0.0.5", HOST), ("::1", "[::1]")):
+            with httpx2.Client(transport=httpx2.HTTPTransport(verify=site.trust, local_address=source)) as client:
+                answer = client.put(
+                    f"https://{target}:{site.port}/retention",
+                    json={"MaxMessages": 100},
+                    headers=token | {"Host": "localhost", "X-Forwarded-For": "192.0.2.1"},
+                    extensions={"sni_hostname": "localhost"},
+                )
+            assert answer.status_code == 200
+            assert browser.get("/audit", headers=token).json()[-1]["From"] == source
+
+        hook = browser.post("/rooms/general/hooks", json={"Label": "alerts"}, headers=token).json()
+        path = urlsplit(hook["URL"]).path
+        assert browser.post(path, json={"text": "up"}).status_code == 200
+        assert browser.post(f"http://localhost:{site.plain_port}{path}", json={"text": "up"}).status_code == 308
+        for node in site.cluster:
+            node.kill()
+        assert browser.post(path, json={"text": "down"}).status_code in (502, 503)
+    logs = {log.name: log.read_text() for log in site.directory.glob("*.log")}
+    assert not [name for name, text in logs.items() if path.rpartition("/")[2] in text]
+    assert proxy is not nginx or "POST 502" in logs["raft-chat.log"]
+
+
+@pytest.mark.parametrize("size", [3])
+@pytest.mark.parametrize("proxy", [nginx, caddy, haproxy])
+def test_a_node_without_a_leader_gets_no_requests(
+    proxy: Callable[[Site], list[str]], site: Site, browser: httpx2.Client
+) -> None:
+    require(proxy.__name__)
+    site.cluster.start()
+    # In the place of a follower runs the only started node of another cluster. It answers, and never has a leader.
+    replaced = site.cluster.followers()[0]
+    replaced.stop()
+    peers = ",".join(f"http://{HOST}:{free_port()}" for _ in range(3))
+    replaced.command = [*raft_chat(), "--cluster", peers, "--data-dir", "alone", "--port", replaced.url.split(":")[2]]
+    replaced.start()
+
+    def is_alone() -> bool:
+        with contextlib.suppress(httpx2.TransportError):
+            return replaced.get("/readyz").status_code == 503
+        return False
+
+    wait_for("it answers", is_alone, 60)
+    with running(proxy(site), site.directory, lambda: browser.get("/readyz")):
+        if proxy is not nginx:
+            wait_for("the check has run", lambda: all(browser.get("/readyz").is_success for _ in range(6)), 60)
+        texts = [str(number) for number in range(30)]
+        for text in texts:  # Only posts, as hooks send them: nginx learns nothing from their failures.
+            assert browser.post("/rooms/a", json={"User": "u", "Message": text}).status_code == 201
+            time.sleep(0.2)  # The node's time out of the rotation ends meanwhile.
+        for _ in range(6):
+            assert [message["Message"] for message in browser.get("/rooms/a").json()] == texts
+
+        # Without a majority, the nodes' own answer still comes through.
+        next(node for node in site.cluster if node is not replaced).kill()
+        if proxy is not caddy:
+            wait_for("a node's refusal", lambda: '"no_leader"' in browser.get("/rooms/a").text, 60)
 
 
 def check_strangers(site: Site, browser: httpx2.Client) -> None:

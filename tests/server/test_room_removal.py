@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from types import SimpleNamespace
+
 import pytest
 
 from raftchat import _log
@@ -9,6 +11,7 @@ from raftchat.chat.commands import KIND_REMOVE_ROOM
 from raftchat.ipc.frames import Refusal
 from raftchat.server.access.administration import require_loopback
 from raftchat.server.http.problems import Problem
+from raftchat.server.http.socket_owner import PEER
 from tests.server.support import Worker, wait_for
 from tests.server.test_posts import later, problem
 from tests.server.test_socket import messages, watching
@@ -103,7 +106,7 @@ def test_what_a_new_leader_overwrote_was_not_done(worker: Worker) -> None:
 
 
 def scope(client: str | None, *headers: tuple[bytes, bytes]) -> dict[str, object]:
-    return {"client": client and (client, 50_000), "headers": list(headers)}
+    return {"client": client and (client, 50_000), "headers": list(headers), PEER: SimpleNamespace(uid=0)}
 
 
 @pytest.mark.parametrize("address", ["127.0.0.1", "127.8.9.10", "::1", "::ffff:127.0.0.1"])

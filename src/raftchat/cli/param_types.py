@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import ipaddress
 import math
 import os
 import re
@@ -85,6 +86,30 @@ class Hosts(click.ParamType):  # type: ignore[type-arg]  # generic only in newer
         if not all(hosts):
             self.fail("an address is empty; write 10.0.0.1,127.0.0.1", param, ctx)
         return hosts
+
+
+class Networks(click.ParamType):  # type: ignore[type-arg]  # generic only in newer versions
+    """Comma-separated IP addresses and networks of proxies, or a list of them in TOML. An empty text means none."""
+
+    name = "address,network"
+
+    def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> tuple[str, ...]:
+        given = value if isinstance(value, list | tuple) else str(value).split(",")
+        networks = []
+        for text in filter(None, (str(entry).strip() for entry in given)):
+            try:
+                interface = ipaddress.ip_interface(text)
+            except ValueError:
+                self.fail(f"{text!r} is not an IP address or a network; write 127.0.0.1,::1,10.0.0.0/24", param, ctx)
+            network = interface.network
+            if not network.prefixlen:
+                self.fail(f"with {text}, every client could claim any address; name only your proxies", param, ctx)
+            if int(interface.ip) != int(network.network_address):
+                self.fail(f"{text} is ambiguous; write {interface.ip} or {network}", param, ctx)
+            if isinstance(interface, ipaddress.IPv6Interface) and interface.ip.ipv4_mapped is not None:
+                self.fail(f"write {text} in IPv4's own form, such as {interface.ip.ipv4_mapped}", param, ctx)
+            networks.append(str(network))
+        return tuple(networks)
 
 
 class Size(click.ParamType):  # type: ignore[type-arg]  # generic only in newer versions

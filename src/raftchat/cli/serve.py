@@ -23,7 +23,7 @@ import click
 from raftchat.certificates import BadCertificate, server_context
 from raftchat.cli import local_nodes
 from raftchat.cli.node_options import DEFAULT_CLUSTER, DEFAULT_PORT, data_dir_of, require_no_gaps
-from raftchat.cli.param_types import Duration, GivenPath, Hosts, Number, PeerUrls, PublicUrls
+from raftchat.cli.param_types import Duration, GivenPath, Hosts, Networks, Number, PeerUrls, PublicUrls
 from raftchat.cli.serve_options import (
     PEER_EPILOG,
     STORE_EPILOG,
@@ -128,6 +128,15 @@ taken, another node's directory, a newer format, a permission), 4 corrupt data, 
     "Requests to a host listed with https:// count as HTTPS, even if a proxy terminates TLS.",
 )
 @option(
+    "--trusted-proxies",
+    type=Networks(),
+    default=(),
+    show_default=False,
+    help="Addresses or networks from which your proxies connect, such as 127.0.0.1 or 10.0.0.8/30. Limits, the audit "
+    "trail and the log then use the last address in X-Forwarded-For that is not one of these. Each listed proxy must "
+    "set that header or append to it, or its clients can claim any address.",
+)
+@option(
     "--allow-origins",
     type=PublicUrls(),
     default=(),
@@ -146,8 +155,8 @@ taken, another node's directory, a newer format, a permission), 4 corrupt data, 
 @option(
     "--local-admin",
     is_flag=True,
-    help="Let clients on this machine administer without a token, for example with `raft-chat user reset NAME`. Use it"
-    " when no administrator can log in, then restart without it. The log warns while it is on.",
+    help="Let root and the node's user administer from this machine without a token, for example with `raft-chat user "
+    "reset NAME`. Use it when no administrator can log in, then restart without it. The log warns while it is on.",
 )
 @option("--workers", type=Number(1, 64), default=1, help="Processes that serve HTTP.")
 @limit_options

@@ -20,6 +20,7 @@ from raftchat.server.fast_path.posts import fast_posts
 from raftchat.server.fast_path.request_head_cache import RequestHeadCache
 from raftchat.server.fast_path.selection import cycle_selector
 from raftchat.server.http.rate_limits import Connections
+from raftchat.server.http.trusted_proxies import TrustedProxies
 from raftchat.server.services.services import Services
 from raftchat.server.websocket.protocol import SocketProtocol, socket_protocol
 
@@ -85,6 +86,7 @@ def _settings(services: Services, app: App) -> uvicorn.Config:
     """Also connects the fast path to the pending posts, so that it answers committed batches."""
     config = services.config
     connections = Connections(config)
+    proxies = TrustedProxies(config.trusted_proxies)
     head_cache = RequestHeadCache(config)
     fast = fast_posts(services, head_cache)
     services.link.pending.resolve_posts = fast.resolve_posts
@@ -95,10 +97,11 @@ def _settings(services: Services, app: App) -> uvicorn.Config:
             (HttpProtocol,),
             {
                 "limits": config,
-                "select_cycle": staticmethod(cycle_selector(services)),
+                "select_cycle": staticmethod(cycle_selector(services, proxies)),
                 "head_cache": head_cache,
                 "fast_posts": fast,
                 "addresses": connections,
+                "proxies": proxies,
                 "slow_clients": services.slow_clients,
             },
         ),

@@ -165,7 +165,8 @@ _ADMINISTRATION = {
         " 401 `login_required`."
     ),
     "Before the first administrator": (
-        "Clients at a loopback address of the node administer. Others get 403 `loopback_only`: also the machine's"
+        "Root and the node's user administer, at a loopback address of the node. Others get 403 `loopback_only`: also"
+        " the machine's other users, such as a proxy's, and its"
         " other addresses (forwarded ports of containers come from there), requests with `Forwarded`,"
         " `X-Forwarded-…`, `X-Real-IP` or `Via`, pages of other origins than `localhost`, and GET over plain HTTP"
         " with another `Host` than `localhost` or a loopback address. With `--auth required`, rooms still need a"
@@ -179,7 +180,12 @@ _ADMINISTRATION = {
 _ORIGINS = {
     "TLS": (
         "A request counts as TLS by the node's own TLS; by `X-Forwarded-Proto` or `proto=` of `Forwarded` from a"
-        " proxy on the node's machine; by a `Host` that `--public-urls` has with `https://`."
+        " proxy on the node's machine or in `--trusted-proxies`; by a `Host` that `--public-urls` has with `https://`."
+    ),
+    "The client's address": (
+        "Limits, `/audit` and the log use the address that connects. If that is in `--trusted-proxies`, they use the"
+        " last address in `X-Forwarded-For` that is not. `Forwarded` and `X-Real-IP` are not read. For limits, all"
+        " IPv6 addresses of one /64 count as one."
     ),
     "Other origins, without accounts": (
         "While nobody can log in (`--auth open`, or no account), responses have `Access-Control-Allow-Origin: *`,"

@@ -392,7 +392,7 @@ async def warn_of_local_admin(config: Config, sleep: Callable[[float], Awaitable
     """Warn periodically, until cancelled, if the emergency option --local-admin is on."""
     while config.local_admin:
         log.warning(
-            "Anyone on this machine can administer the cluster without a login: start this node again without "
+            "Root and this node's user can administer the cluster without a login: start this node again without "
             "--local-admin as soon as an administrator can log in"
         )
         await sleep(LOCAL_ADMIN_WARNING_INTERVAL_S)

@@ -1,14 +1,11 @@
-"""Decides who may administer: administrators, loopback clients, and owners for their own private room.
+"""Decides who may administer: administrators, local clients, and owners for their own private room.
 
 Does not know the administrative actions (`server/routes/`), nor their effects (`chat/`).
 """
 
 from __future__ import annotations
 
-from functools import lru_cache
-from ipaddress import IPv6Address, ip_address
 from typing import NamedTuple
-from urllib.parse import urlsplit
 
 from starlette.types import Scope
 
@@ -17,14 +14,11 @@ from raftchat.chat.accounts import Session
 from raftchat.chat.rooms.access_commands import RoomRole, note
 from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.identity import session_of
+from raftchat.server.access.local_clients import is_local_client, is_loopback_host
 from raftchat.server.access.rights import login_required, refuse_api_token
-from raftchat.server.http.host_and_tls import is_tls
 from raftchat.server.http.problems import Problem
 from raftchat.server.http.query import Query
 from raftchat.server.services.services import Services
-
-_PROXY_HEADERS = (b"forwarded", b"via", b"x-forwarded-", b"x-real-ip")
-"""Prefixes of the headers that reveal a proxy (RFC 7239, RFC 9110, and convention)."""
 
 _ACCOUNTS = b"/users/"
 _ADMINISTRATIVE = frozenset((b"/audit", b"/raft", b"/retention"))
@@ -32,59 +26,14 @@ _ADMINISTRATIVE = frozenset((b"/audit", b"/raft", b"/retention"))
 
 
 def require_loopback(scope: Scope) -> None:
-    """Until there is an administrator, every client on this machine is one. Raises Problem `loopback_only`."""
-    if not _is_local_client(scope):
+    """Until there is an administrator, every local client is one. Raises Problem `loopback_only`."""
+    if not is_local_client(scope):
         raise Problem(
             "loopback_only",
-            "Only clients on the node's own machine may do this. Connect without a proxy to localhost or a loopback "
-            "address (127.0.0.1). The node's --host has to include that address.",
+            "Only root and the node's user may do this, on the node's own machine. Connect without a proxy to "
+            "localhost or a loopback address (127.0.0.1). The node's --host has to include that address. Or create an "
+            "administrator with the setup link in the node's log.",
         )
-
-
-def _is_local_client(scope: Scope) -> bool:
-    """Whether the request comes from loopback, and no header reveals a remote client behind it.
-
-    A local proxy connects from loopback for any client. So does a local browser for a page of any origin, whose name
-    may resolve to 127.0.0.1 (DNS rebinding). The node's other addresses do not count: port forwarders of rootless
-    containers connect from there for any client.
-
-    Browsers send no Origin with same-origin reads, so Host is checked for these. Over TLS any Host is accepted, because
-    the browser has verified it against the certificate.
-    """
-    client = scope.get("client")
-    if client is None or not _is_loopback(client[0]):
-        return False
-    check_host = scope.get("method", "GET") in ("GET", "HEAD") and not is_tls(scope.get("scheme"))
-    return not any(
-        name.startswith(_PROXY_HEADERS)
-        or (name == b"origin" and not _is_loopback_origin(value))
-        or (name == b"host" and check_host and not _is_loopback_host(value))
-        for name, value in scope["headers"]
-    )
-
-
-@lru_cache(maxsize=256)
-def _is_loopback(host: str) -> bool:
-    try:
-        address = ip_address(host)
-    except ValueError:
-        return False
-    if isinstance(address, IPv6Address) and address.ipv4_mapped is not None:
-        address = address.ipv4_mapped
-    return address.is_loopback
-
-
-def _is_loopback_origin(origin: bytes) -> bool:
-    try:
-        host = urlsplit(origin.decode("latin-1")).hostname
-    except ValueError:
-        return False
-    return host is not None and (host == "localhost" or _is_loopback(host))
-
-
-def _is_loopback_host(host: bytes) -> bool:
-    """`host`: the header's value, with or without a port."""
-    return _is_loopback_origin(b"http://" + host)
 
 
 def is_local_admin(services: Services, scope: Scope) -> bool:
@@ -93,10 +42,10 @@ def is_local_admin(services: Services, scope: Scope) -> bool:
     Host must be a loopback name, even over TLS. That detects a proxy which passes on its client's Host and adds no
     forwarding header.
     """
-    if not services.config.local_admin or session_of(scope) is not None or not _is_local_client(scope):
+    if not services.config.local_admin or session_of(scope) is not None or not is_local_client(scope):
         return False
     hosts = [value for name, value in scope["headers"] if name == b"host"]
-    return len(hosts) == 1 and _is_loopback_host(hosts[0])
+    return len(hosts) == 1 and is_loopback_host(hosts[0])
 
 
 def administers_as_guest(services: Services, scope: Scope) -> bool:
@@ -107,7 +56,7 @@ def administers_as_guest(services: Services, scope: Scope) -> bool:
     path: bytes = scope["raw_path"]
     if services.replica.state.accounts.admins:
         return path.startswith(_ACCOUNTS) and is_local_admin(services, scope)
-    return (path in _ADMINISTRATIVE or path.startswith((_ACCOUNTS, b"/raft/"))) and _is_local_client(scope)
+    return (path in _ADMINISTRATIVE or path.startswith((_ACCOUNTS, b"/raft/"))) and is_local_client(scope)
 
 
 def by_of(scope: Scope, account_id: int) -> By:
@@ -143,7 +92,7 @@ async def settled_administrator(services: Services, scope: Scope, query: Query) 
 def require_password_login(by: By, scope: Scope) -> None:
     """Guards actions that would extend the life or rights of an administrator's API token. Raises Problem `api_token`.
 
-    Loopback clients pass: their right comes from their address, not from a token.
+    Loopback clients pass: their right comes from their connection, not from a token.
     """
     if by.account not in (LOOPBACK, LOCAL_ADMIN):
         refuse_api_token(session_of(scope))

@@ -16,7 +16,7 @@ from raftchat.chat.errors import Refused
 from raftchat.chat.names import alike
 from raftchat.ipc.frames import WHO_SIZE_BYTES
 from raftchat.server.http.problems import Problem, no_leader
-from raftchat.server.http.rate_limits import address_key, is_local_address
+from raftchat.server.http.rate_limits import address_key, is_near
 from raftchat.server.services.services import Services
 
 
@@ -43,7 +43,7 @@ async def begin_attempt(services: Services, name: str, scope: Scope) -> Attempt:
     services.passwords.require_capacity()
     client = scope.get("client")
     host = str(client[0]) if client is not None else ""
-    attempt = Attempt(services, _account(name), _digest(address_key(host)), is_local_address(host))
+    attempt = Attempt(services, _account(name), _digest(address_key(host)), client is None or is_near(client))
     try:
         wait_ms = await services.link.attempt(
             attempt.account, attempt.address, near=attempt.near, timeout_ms=services.config.request_timeout_ms

@@ -32,6 +32,7 @@ class Connection(Protocol):
     client: Any
     headers: Any
     parser: Any
+    proxy: Any
     scheme: Any
     transport: Any
     url: Any

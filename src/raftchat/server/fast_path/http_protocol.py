@@ -21,9 +21,11 @@ from raftchat.server.fast_path.request_head_cache import RequestHeadCache
 from raftchat.server.http.body import IS_UPLOAD, TRANSPORT, carries_files
 from raftchat.server.http.host_and_tls import require_host
 from raftchat.server.http.problems import Problem
-from raftchat.server.http.rate_limits import Connections
+from raftchat.server.http.rate_limits import Connections, is_local_address
 from raftchat.server.http.security import API_HEADERS, Headers
 from raftchat.server.http.slow_clients import Progress, SlowClients
+from raftchat.server.http.socket_owner import PEER, Peer
+from raftchat.server.http.trusted_proxies import ForwardedClient, TrustedProxies
 from raftchat.server.services._fast_connection import FastConnection
 from raftchat.server.services._fast_posts import FastPosts
 
@@ -52,6 +54,7 @@ class HttpProtocol(FastConnection, HttpToolsProtocol):
     fast_posts: ClassVar[FastPosts]
     addresses: ClassVar[Connections]
     slow_clients: ClassVar[SlowClients]
+    proxies: ClassVar[TrustedProxies]
     parser: Any
 
     def __init__(self, *arguments: Any, **keywords: Any) -> None:
@@ -76,26 +79,41 @@ class HttpProtocol(FastConnection, HttpToolsProtocol):
         """The latest head is a WebSocket handshake."""
         self._head_to_reparse: bytes | None = None
         """The latest head without its unsupported `Upgrade` header, waiting to be parsed again."""
+        self.proxy: tuple[str, int] | None = None
+        """The other end, if it is a trusted proxy. `client` then changes with each head that is parsed."""
+        self._counted_as = ""
+        """The address against whose limit the connection counts."""
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
         super().connection_made(transport)  # type: ignore[arg-type]
         self.flow = _Flow(self.transport, self.pipeline)
         self.arriving_since_s = self.loop.time()
-        if not self.addresses.enter(self.client[0] if self.client else ""):
-            retry_after = [(b"retry-after", b"60")]
-            self._refuse(
-                Problem("too_many_connections", "This address has too many connections already.", headers=retry_after)
-            )
+        self._peer = Peer(transport)
+        self._counted_as = host = self.client[0] if self.client else ""
+        if self.client and host in self.proxies:
+            # Scripts on this machine have the same address as a proxy there, and stay local clients.
+            self.proxy = self.client if is_local_address(host) else ForwardedClient(host)
+            self.addresses.enter(host, exempt=True)
+        elif not self.addresses.enter(host):
+            self._refuse(_too_many_connections())
 
     def connection_lost(self, exc: Exception | None) -> None:
         super().connection_lost(exc)
         self.slow_clients.end(self)
         # After an upgrade, `SocketProtocol` does this instead.
-        self.addresses.leave(self.client[0] if self.client else "")
+        self.addresses.leave(self._counted_as)
 
     def handle_websocket_upgrade(self) -> None:
         self.slow_clients.end(self)
         super().handle_websocket_upgrade()
+        if self.proxy is not None:
+            cast("Any", self.transport.get_protocol()).serve_for(self.client)
+
+    def _count_as(self, host: str, *, exempt: bool) -> bool:
+        """Move a proxy's connection to the limit of another address. Returns whether that allows it."""
+        self.addresses.leave(self._counted_as)
+        self._counted_as = host
+        return self.addresses.enter(host, exempt=exempt)
 
     def pause_writing(self) -> None:
         super().pause_writing()
@@ -200,6 +218,10 @@ class HttpProtocol(FastConnection, HttpToolsProtocol):
             if not self._opens_socket:
                 self._head_to_reparse = _head_without_upgrade(*head)
                 return
+        named = None
+        if self.proxy is not None:
+            named = self.proxies.named_client(self.headers)
+            self.client = named or self.proxy
         answered = self.cycle is None or self.cycle.response_complete
         if answered and not self.flow.write_paused and not upgrades:
             make = type(self).select_cycle(self)
@@ -207,12 +229,16 @@ class HttpProtocol(FastConnection, HttpToolsProtocol):
                 self._make = make
                 self.cycle = make(self)
                 return
+        # Uploads, downloads and WebSockets can hold a proxy's connection for long, so it counts as the client's.
+        if self.proxy is not None and not self._count_as((named or self.proxy)[0], exempt=named is None):
+            raise _too_many_connections()
         # Only ASGI needs a scope, so the base class builds it this late.
         url, headers, expects = self.url, self.headers, self.expect_100_continue
         super().on_message_begin()
         self.url, self.expect_100_continue = url, expects
         self.headers += headers
-        cast("dict[str, Any]", self.scope)[TRANSPORT] = self.transport
+        scope = cast("dict[str, Any]", self.scope)
+        scope[TRANSPORT], scope[PEER] = self.transport, self._peer
         super().on_headers_complete()
 
     @property
@@ -253,6 +279,8 @@ class HttpProtocol(FastConnection, HttpToolsProtocol):
     def on_response_complete(self) -> None:
         # Like the base class, but without a keep-alive timer per request: `expire` closes idle connections.
         self.server_state.total_requests += 1
+        if self.proxy is not None and not self.pipeline and not self.transport.is_closing():
+            self._count_as(self.proxy[0], exempt=True)
         self.start_next()
 
     def start_next(self) -> None:
@@ -322,6 +350,11 @@ class HttpProtocol(FastConnection, HttpToolsProtocol):
         head = status_line(problem.status) + self.default_lines + lines([*problem.headers(), *API_HEADERS])
         self.transport.write(b"%bcontent-length: %d\r\nconnection: close\r\n\r\n%b" % (head, len(body), body))
         self.transport.close()
+
+
+def _too_many_connections() -> Problem:
+    retry_after = [(b"retry-after", b"60")]
+    return Problem("too_many_connections", "This address has too many connections already.", headers=retry_after)
 
 
 def _is_socket_handshake(method: bytes, url: bytes, version: str, headers: Headers) -> bool:

@@ -17,6 +17,7 @@ from raftchat.server.fast_path.cycle import NO_EVENT, Connection, FastCycle, lin
 from raftchat.server.fast_path.request_head_cache import RequestHeadCache
 from raftchat.server.http.json_body import json_of
 from raftchat.server.http.problems import Problem
+from raftchat.server.http.trusted_proxies import ForwardedClient
 from raftchat.server.routes.message_fields import needs_preparing
 from raftchat.server.routes.new_message import CREATED, command_of_post, created, failed, value_of_post
 from raftchat.server.services._fast_posts import FastPosts, PostHead
@@ -33,10 +34,14 @@ _CLOSE = b"connection: close\r\n"
 class PostCycle(FastCycle):
     changes = True
 
+    def __init__(self, services: Services, named: ForwardedClient | None, *arguments: Any) -> None:
+        super().__init__(services, *arguments)
+        self._named = named
+
     def _run(self, session: Session | None) -> None:
         services = self._services
         self._began_s = services.clock_s()
-        services.post_limit.check(self._protocol.client, session)
+        services.post_limit.check(self._client(), session)
         key, body = services.room_of_segment(self._segment), json_of(self.body)
         if needs_preparing(body) or services.visibility.is_hidden(session, key):
             # The loop keeps only a weak reference to the task.
@@ -44,6 +49,11 @@ class PostCycle(FastCycle):
         else:
             value = value_of_post(services, key, body, session)
             services.link.propose(services.pack(KIND_POST, key, value), self._decided)
+
+    def _client(self) -> Any:
+        """A cached head is not parsed again, and may come from anybody. Only a trusted proxy is believed."""
+        proxy = self._protocol.proxy
+        return self._protocol.client if proxy is None else self._named or proxy
 
     async def _settle(self, key: bytes, body: Any, session: Session | None) -> None:
         """Propose a post that must wait for this worker to catch up with the leader."""
@@ -80,13 +90,15 @@ class PostCycle(FastCycle):
         )
 
 
-def post_head(services: Services, segment: bytes, keep_alive: bool, credential: Credential | None) -> PostHead:
-    """The cycle factory for posts with this head."""
+def post_head(
+    services: Services, segment: bytes, keep_alive: bool, credential: Credential | None, named: ForwardedClient | None
+) -> PostHead:
+    """The cycle factory for posts with this head. `named`: the client that the head names."""
     try:
         key = services.room_of_segment(segment)
     except Problem:
         key = None
-    return PostHead(segment, keep_alive, credential, key, partial(PostCycle, services))
+    return PostHead(segment, keep_alive, credential, key, partial(PostCycle, services, named))
 
 
 def fast_posts(services: Services, head_cache: RequestHeadCache) -> FastPosts:
@@ -111,7 +123,7 @@ def fast_posts(services: Services, head_cache: RequestHeadCache) -> FastPosts:
         return True
 
     def end(head: PostHead, keep_alive: bool, protocol: Connection, began_s: float, outcome: Outcome) -> None:
-        PostCycle(services, head.segment, keep_alive, head.credential, protocol).end(outcome, began_s)
+        PostCycle(services, None, head.segment, keep_alive, head.credential, protocol).end(outcome, began_s)
 
     return FastPosts(
         head_cache.find,

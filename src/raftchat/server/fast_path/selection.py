@@ -10,6 +10,7 @@ from raftchat.server.fast_path.pages import page_head
 from raftchat.server.fast_path.posts import post_head
 from raftchat.server.http.host_and_tls import is_tls, is_tls_at_proxy
 from raftchat.server.http.query import whole_number
+from raftchat.server.http.trusted_proxies import TrustedProxies
 from raftchat.server.routes.history import Pages
 from raftchat.server.services.services import Services
 
@@ -18,7 +19,7 @@ _CREDENTIALS = frozenset((b"authorization", b"cookie"))
 _UNUSUAL = frozenset((b"content-encoding", b"expect", b"idempotency-key", b"transfer-encoding", b"x-forwarded-prefix"))
 
 
-def cycle_selector(services: Services) -> CycleSelector:
+def cycle_selector(services: Services, proxies: TrustedProxies) -> CycleSelector:
     """Build the function that picks a request's cycle factory.
 
     The choice is cached by the bytes of the head, so cycles check rights themselves. Until the worker's state is ready,
@@ -70,7 +71,8 @@ def cycle_selector(services: Services) -> CycleSelector:
         if method == b"POST" and not question and size_bytes is not None and size_bytes <= size_max_bytes:
             if not replica.caught_up or (credential is not None and credential.is_cookie):
                 return None  # Browsers send cookies automatically, so these posts need the cross-site checks.
-            return post_head(services, segment, keep_alive, credential)
+            named = proxies.named_client(protocol.headers) if config.post_rate_per_s else None
+            return post_head(services, segment, keep_alive, credential, named)
         if method == b"GET" and size_bytes is None and replica.replayed:
             return page_head(pages, query, services, segment, keep_alive, credential)
         return None

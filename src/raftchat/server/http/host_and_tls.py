@@ -1,8 +1,8 @@
 """Checks a request's `Host`, and detects whether the client used TLS, directly or up to a proxy.
 
-A proxy on this machine is trusted: `X-Forwarded-Proto` counts, or else `Forwarded` (RFC 7239). From other addresses
-anybody could send these headers. There, a request counts as TLS if `--public-urls` lists its host with https. A client
-that lies only gets its own cookie under another name. `Host` is needed to recognise this node's own pages.
+From this machine and from `--trusted-proxies`, `X-Forwarded-Proto` counts, or else `Forwarded` (RFC 7239). From other
+addresses anybody could send these headers. There, a request counts as TLS if `--public-urls` lists its host with https.
+A client that lies only gets its own cookie under another name. `Host` is needed to recognise this node's own pages.
 """
 
 from __future__ import annotations
@@ -15,6 +15,7 @@ from starlette.types import Scope
 from raftchat.config import Config
 from raftchat.server.http.problems import Problem
 from raftchat.server.http.rate_limits import is_local_address
+from raftchat.server.http.trusted_proxies import ForwardedClient
 
 _BY_TLS = frozenset(("https", "wss"))
 _NOT_IN_HOST = re.compile(rb"[\s,/?#@\\]")
@@ -44,7 +45,8 @@ def uses_tls(config: Config, scope: Scope) -> bool:
     if is_tls(scope.get("scheme")):
         return True
     client = scope.get("client")
-    return is_tls_at_proxy(config, scope["headers"], near=client is not None and is_local_address(str(client[0])))
+    near = isinstance(client, ForwardedClient) or (client is not None and is_local_address(str(client[0])))
+    return is_tls_at_proxy(config, scope["headers"], near=near)
 
 
 def request_origin(config: Config, scope: Scope) -> str:
@@ -54,7 +56,7 @@ def request_origin(config: Config, scope: Scope) -> str:
 
 
 def is_tls_at_proxy(config: Config, headers: Iterable[tuple[bytes, bytes]], *, near: bool) -> bool:
-    """Whether a plain HTTP request reached a proxy over TLS. `near`: the connection is from this machine."""
+    """Whether a plain HTTP request reached a proxy over TLS. `near`: from this machine or a trusted proxy."""
     # The first header of each name counts. A client that adds one harms only itself.
     head = dict(reversed(list(headers)))
     if near:

@@ -70,7 +70,7 @@ KINDS = {
         "These nodes run with `--auth open`, where names prove nothing: nobody may do this, logged in or not.",
     ),
     "loopback_only": Kind(
-        403, False, "There is no administrator yet: only clients at a loopback address of the node may do this."
+        403, False, "There is no administrator yet: only root and the node's user may do this, at a loopback address."
     ),
     "not_author": Kind(
         403,

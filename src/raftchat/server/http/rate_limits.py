@@ -1,13 +1,14 @@
 """Per-client limits of one worker: open connections, posts per second, and new accounts per hour.
 
-The limits apply to the connecting address, so all clients behind a proxy share them. Posts also count per account.
+The limits apply to the connecting address, or to the client that a trusted proxy names (`trusted_proxies.py`). All
+clients of another proxy share them. Posts also count per account.
 """
 
 from __future__ import annotations
 
 import ipaddress
 import math
-from collections.abc import Callable, Hashable, Iterator
+from collections.abc import Callable, Hashable, Iterator, Sequence
 from contextlib import contextmanager
 from functools import lru_cache
 
@@ -15,6 +16,7 @@ from raftchat.chat.accounts import Session
 from raftchat.chat.rate_limit import RateLimit
 from raftchat.config import Config
 from raftchat.server.http.problems import Problem
+from raftchat.server.http.trusted_proxies import ForwardedClient
 
 
 @lru_cache(4096)
@@ -43,6 +45,11 @@ def is_local_address(host: str) -> bool:
     return address.is_loopback
 
 
+def is_near(client: Sequence[object], is_local: Callable[[str], bool] = is_local_address) -> bool:
+    """Whether ASGI's `client` is this machine itself. An address that a proxy names is one client, even 127.0.0.1."""
+    return not isinstance(client, ForwardedClient) and is_local(str(client[0]))
+
+
 class Connections:
     """Counts the open connections of each address."""
 
@@ -52,11 +59,14 @@ class Connections:
         self._counts: dict[str, int] = {}
         self.refused = 0
 
-    def enter(self, host: str) -> bool:
-        """Count a connection and return whether it is allowed. Call `leave` once afterwards in either case."""
+    def enter(self, host: str, *, exempt: bool | None = None) -> bool:
+        """Count a connection and return whether it is allowed. Call `leave` once afterwards in either case.
+
+        `exempt`: whether it may exceed the limit. By default, the address decides.
+        """
         key = address_key(host)
         count = self._counts[key] = self._counts.get(key, 0) + 1
-        if self._max and count > self._max and not self._exempt(host):
+        if self._max and count > self._max and not (self._exempt(host) if exempt is None else exempt):
             self.refused += 1
             return False
         return True
@@ -102,9 +112,8 @@ class PostLimit:
         buckets: list[tuple[str, RateLimit, Hashable]] = []
         if session is not None:
             buckets.append(("account", self._accounts, session.account.id))
-        host = None if client is None else str(client[0])
-        if host is not None and (session is None or not self._is_near(host)):
-            buckets.append(("address", self._addresses, address_key(host)))
+        if client is not None and (session is None or not is_near(client, self._is_near)):
+            buckets.append(("address", self._addresses, address_key(str(client[0]))))
         now_s = self._clock_s()
         waits = [limit.take(key, now_s) for _, limit, key in buckets]
         wait_s = max(waits, default=0.0)
@@ -136,10 +145,10 @@ class RegistrationLimit:
     @contextmanager
     def one(self, client: tuple[str, int] | list[object] | None) -> Iterator[None]:
         """Count the registration in the block, unless it fails. Raises Problem `too_many_registrations`."""
-        host = None if client is None else str(client[0])
-        if self._addresses is None or host is None or self._is_near(host):
+        if self._addresses is None or client is None or is_near(client, self._is_near):
             yield
             return
+        host = str(client[0])
         wait_s = self._addresses.take(address_key(host), self._clock_s())
         if wait_s:
             seconds = math.ceil(wait_s)

@@ -66,6 +66,12 @@ class SocketProtocol(WebSocketsSansIOProtocol):
         # `HttpProtocol` counted the connection before the upgrade.
         self.addresses.leave(self.client[0] if self.client else "")
 
+    def serve_for(self, client: tuple[str, int]) -> None:
+        """Take the client that a trusted proxy named. Called before the application's task runs."""
+        self.client = client
+        if not self.close_sent and self.handshake_initiated:
+            self.scope["client"] = client
+
     def handle_connect(self, event: Request) -> None:
         super().handle_connect(event)
         if not self.close_sent:
