@@ -104,7 +104,8 @@ def test_two_exports_are_merged_by_time(tmp_path):
         {"RoomName": "undescribed", "PostedAt": "2020-09-13", "User": "zoe", "Message": "may be private"},
     )
     out = Outcome(tmp_path, slack(tmp_path, said(1, "a"), said(3, "c"), more=BOARD), ("jsonl", own))
-    assert out.column("Message") == ["a", "b", "c", "secret"]
+    assert out.column("Message") == ["may be private", "a", "b", "c", "secret"]
+    assert out.rooms["undescribed"]["Kind"] == "private"
     assert (out.rooms["board"]["Kind"], out.rooms["board-2"]["Kind"]) == ("private", "public")
     assert out.accounts["zoe"] == {"Account": "zoe", "Role": "admin", "PasswordHash": "kept"}
     assert "one account reads all its private rooms\tzoe\n" in out.report

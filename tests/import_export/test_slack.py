@@ -61,15 +61,16 @@ def test_private_conversations_stay_private(tmp_path):
         "board/1.json": [said(1, "a", reactions=[{"name": "tada", "users": ["U2"]}])],
         "D1/1.json": [said(2, "b")],
         "D2/1.json": [said(3, "c", "USLACKBOT")],
-        "left/1.json": [said(4, "nobody may read this")],
-        "unlisted/1.json": [said(5, "nor this")],
+        "left/1.json": [said(4, "for its author")],
+        "unlisted/1.json": [said(5, "this too", "U2")],
     }
     out = Outcome(tmp_path, slack(tmp_path, more=more))
-    assert out.access() == [("direct", "yan", "zoe"), ("private", "yan"), ("private", "zoe"), ("public", "yan", "zoe")]
-    assert out.column("Message") == ["a", "b", "c"]
+    private = [("private", name) for name in ("yan", "yan", "zoe", "zoe")]
+    assert out.access() == [("direct", "yan", "zoe"), *private, ("public", "yan", "zoe")]
+    assert out.column("Message") == ["a", "b", "c", "for its author", "this too"]
     assert out.messages[2]["RoomName"] == "yan,slackbot"
     assert out.messages[0]["Reactions"][0]["Users"] == ["yan"]
-    assert "unlisted/1.json" in out.report
+    assert "private for its last author\tunlisted, for yan" in out.report
 
 
 def test_what_does_not_fit_is_split_or_named(tmp_path):

@@ -24,12 +24,13 @@ Add Slack's history to a team that runs raft-chat:
   raft-chat export team.jsonl --data-dir ./old
   raft-chat import jsonl team.jsonl slack export.zip --data-dir ./new
 
-People with the same name become one account, and public rooms with the same name become one room. Messages get new IDs,
-and count as read. For several nodes, import the same files on each, with its --id and the same --passwords file. If an
-import is interrupted, the same command goes on. Full names, mail addresses, Slack's avatars and integrations stay
-behind.
+Exports may overlap: a message that several have comes once. Of one Slack workspace, the newest export gives names and
+members. People with the same name become one account, and public rooms with the same name become one room. Messages get
+new IDs, and count as read. For several nodes, import the same files on each, with its --id and the same --passwords
+file. If an import is interrupted, the same command goes on. Full names, mail addresses and integrations stay behind.
 
-Exit codes: 0 done (what could not come along is listed), 2 wrong usage, 3 cannot read or write.
+Exit codes: 0 done (what could not come along is listed), 1 done without the messages of some rooms, 2 wrong usage,
+3 cannot read or write.
 """
 
 
@@ -81,6 +82,11 @@ def import_(
     start = ["raft-chat", "--id", str(node_id), "--cluster", ",".join(cluster), "--data-dir", target]
     output.echo(f"start it: {shlex.join(start)} --auth required --port PORT")
     output.echo("  without --auth required, anybody who reaches it can read the public rooms")
+    if made.without_room:
+        raise click.ClickException(
+            f"{made.without_room} messages were left out, because their rooms could not be made; {REPORT} says why. "
+            "Give these rooms members in the export, or make them public there, and import into a new directory."
+        )
 
 
 def _pairs(words: tuple[str, ...]) -> list[tuple[str, str]]:

@@ -7,21 +7,34 @@ import errno
 import io
 import json
 import os
-import unicodedata
+import re
 import zipfile
 import zlib
 from collections.abc import Callable, Iterable, Iterator
 from functools import partial
+from itertools import chain
 from pathlib import Path
 from typing import IO, Any
 
 import orjson
 
+from raftchat.import_export.garbled_names import composed, garbled
 from raftchat.import_export.model import BadExport, Item, Part, checked
 
 DOCUMENT_MAX_BYTES = 256 << 20
 """Of one line or one JSON file, which is held in memory."""
+CONTAINERS_MAX = 2_000_000
+VALUES_MAX = 10_000_000
+"""Of one line or one JSON file. In memory, an object or a value takes up to sixty times its size."""
+PACKING_MAX = 100
+"""How much larger than in a ZIP its JSON may be. Real exports have 5 to 20."""
+_PACKING_FREE_BYTES = 16 << 20
+_METHODS = (zipfile.ZIP_STORED, zipfile.ZIP_DEFLATED)
+"""`zipfile` unpacks the others into memory without any bound."""
+_UNPACK = "unpack it, and import the folder"
 DAMAGED = (zipfile.BadZipFile, zlib.error, EOFError)
+_METADATA = re.compile(r"(?:^|/)(?:\._[^/]*$|\.DS_Store$|\.git/)")
+"""What macOS and Git add to a folder."""
 _PART_CHARACTERS = 1 << 20
 _UTF8_NAME = 0x800
 """The flag of a ZIP entry whose name is declared as UTF-8."""
@@ -33,27 +46,42 @@ class Archive:
         self.path = path
         self._zip: zipfile.ZipFile | None = None
         self._folder = Path(path).resolve()
+        self._counted: set[str] = set()
+        self._excess_bytes = 0
         if os.path.isdir(path):
             files = (file for file in self._folder.rglob("*") if file.is_file())
             found = [(str(file.relative_to(self._folder)), file.stat().st_size) for file in files]
-            self._files = {_composed(name): (name, size) for name, size in found}
+            self._files = {composed(name): (name, size) for name, size in found}
         elif not os.path.isfile(path):
             raise BadExport(f"{path} is not a regular file: save the export first")
         elif zipfile.is_zipfile(path):
-            self._zip = zipfile.ZipFile(path)
-            entries = (entry for entry in self._zip.infolist() if not entry.is_dir())
+            try:
+                self._zip = zipfile.ZipFile(path)
+            except (UnicodeError, NotImplementedError) as error:
+                raise BadExport(f"{path}: {error}; {_UNPACK}") from None
+            entries = [entry for entry in self._zip.infolist() if not entry.filename.endswith("/")]
+            if sum(entry.compress_size for entry in entries) > os.path.getsize(path):
+                self._zip.close()
+                raise BadExport(f"{path} is damaged: its files overlap; download it again")
             self._files = {_name_of(entry): (entry.filename, entry.file_size) for entry in entries}
         elif path.lower().endswith(".zip"):
             raise BadExport(f"{path} is not a whole ZIP file: download it again")
         else:
             self._files = {self._folder.name: (self._folder.name, os.path.getsize(path))}
             self._folder = self._folder.parent
-        # macOS adds a file of metadata for each file.
-        self.names = sorted(name for name in self._files if not os.path.basename(name).startswith("._"))
+        self.names = sorted(name for name in self._files if not _METADATA.search(name))
 
     def close(self) -> None:
         if self._zip is not None:
             self._zip.close()
+
+    def __contains__(self, name: str) -> bool:
+        return name in self._files
+
+    def find(self, folder: str, path: str) -> str | None:
+        """The name of the file that a record refers to, even if a ZIP program garbled it."""
+        names = (os.path.normpath(os.path.join(folder, one)) for one in chain([composed(path)], garbled(path)))
+        return next((name for name in names if name in self._files), None)
 
     def size_of(self, name: str) -> int:
         return self._files[name][1]
@@ -65,13 +93,15 @@ class Archive:
 
     def open(self, name: str) -> IO[bytes]:
         """Raises OSError, also for a name that leads out of the export."""
-        stored = self._files.get(_composed(name), (name,))[0]
+        stored = self._files.get(composed(name), (name,))[0]
         if self._zip is not None:
             try:
                 with contextlib.suppress(KeyError):
+                    if self._zip.getinfo(stored).compress_type not in _METHODS:
+                        raise BadExport(f"{self.path}: {name} is not packed with Deflate; {_UNPACK}")
                     return self._zip.open(stored)
             except RuntimeError as error:  # A password, or an unknown compression.
-                raise BadExport(f"{self.path}: {error}; unpack it, and import the folder") from None
+                raise BadExport(f"{self.path}: {error}; {_UNPACK}") from None
         elif "\0" not in stored:
             path = (self._folder / stored).resolve()
             if path.is_relative_to(self._folder) and path.is_file():
@@ -79,11 +109,35 @@ class Archive:
         raise FileNotFoundError(errno.ENOENT, "it is not in the export")
 
     def document(self, name: str) -> Any:
-        """A JSON file. Raises ValueError."""
+        """A JSON file. Raises ValueError, or BadExport if it is unlike any real one."""
+        self._check_packing(name)
         if self.size_of(name) > DOCUMENT_MAX_BYTES:
             raise ValueError(f"it is larger than {DOCUMENT_MAX_BYTES >> 20} MiB")
         with self.open(name) as file:
-            return _decoded(file.read())
+            # Without a size, `zipfile` unpacks up to 2 GiB before it notices that the entry's own size is false.
+            data = file.read(self.size_of(name) + 1)
+        self._check_values(data, name)
+        return _decoded(data)
+
+    def _check_packing(self, name: str) -> None:
+        if self._zip is None or name in self._counted:
+            return
+        self._counted.add(name)
+        entry = self._zip.getinfo(self._files[name][0])
+        self._excess_bytes += max(0, entry.file_size - PACKING_MAX * entry.compress_size)
+        if self._excess_bytes > _PACKING_FREE_BYTES:
+            raise BadExport(
+                f"{self.path}: {name} unpacks to more than {PACKING_MAX} times its size, which real exports do not; "
+                f"if you trust the ZIP, {_UNPACK}"
+            )
+
+    def _check_values(self, data: bytes, where: str) -> None:
+        if len(data) > CONTAINERS_MAX and (
+            data.count(b"{") + data.count(b"[") > CONTAINERS_MAX or data.count(b",") > VALUES_MAX
+        ):
+            raise BadExport(
+                f"{self.path}: {where} has more than {CONTAINERS_MAX:,} objects and lists, or {VALUES_MAX:,} values"
+            )
 
     def lines_name(self) -> str:
         """The JSON Lines file of the export."""
@@ -98,12 +152,15 @@ class Archive:
         """`read(value, line number)` for each line of a JSON Lines file in UTF-8, UTF-16 or UTF-32."""
 
         def one(line: str, number: int) -> Iterator[Item]:
+            if len(line) > CONTAINERS_MAX:
+                self._check_values(line.encode(), f"{name}, line {number}")
             yield from read(_decoded(line), number)
 
         def items(lines: list[tuple[str, int]]) -> Iterator[Item]:
             for line, number in lines:
                 yield from checked(one(line, number), f"{name}, line {number}")
 
+        self._check_packing(name)
         with self.open(name) as start:
             encoding = json.detect_encoding(start.read(4))
         lines: list[tuple[str, int]] = []
@@ -141,8 +198,4 @@ def _name_of(entry: zipfile.ZipInfo) -> str:
     if not entry.flag_bits & _UTF8_NAME:
         with contextlib.suppress(UnicodeError):  # Many programs write UTF-8 without saying so.
             name = name.encode("cp437").decode()
-    return _composed(name.replace("\\", "/"))
-
-
-def _composed(name: str) -> str:
-    return unicodedata.normalize("NFC", name)
+    return composed(name.replace("\\", "/"))

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from bisect import bisect_left
-from collections.abc import Iterator
+from collections.abc import Hashable, Iterable, Iterator
 from functools import cached_property, partial
 from itertools import zip_longest
 from typing import Any
@@ -14,11 +14,14 @@ from raftchat.chat.conversation.mentions import EVERYBODY, MENTIONS_MAX, mention
 from raftchat.chat.files.attachments import ATTACHMENTS_MAX
 from raftchat.chat.hooks.emoji_names import usual_form
 from raftchat.chat.message import encode_post
-from raftchat.import_export.model import Message
+from raftchat.import_export.model import MISSING_FILE, Message
 from raftchat.import_export.new_log import NewLog
+from raftchat.import_export.overlap import Copies, distinct
 from raftchat.import_export.roster import Lose, Roster
 from raftchat.import_export.staging import Ref
 from raftchat.units import rfc3339
+
+WITHOUT_ROOM = "message of a room that could not be made"
 
 
 class History:
@@ -27,44 +30,74 @@ class History:
         self._threads: dict[Ref, dict[str, int]] = {}
         """For each parent that is written: the members of a reply to it."""
 
-    def add(self, source: int, message: Message) -> None:
-        """Messages must come in order of time."""
+    def add_all(self, messages: Iterable[tuple[int, Message]], *, may_overlap: bool) -> None:
+        """Messages must come in order of time, each with the number of its export."""
+        for copies in distinct(messages, self._place) if may_overlap else ([one] for one in messages):
+            self._add(copies)
+
+    def _place(self, source: int, message: Message) -> Hashable:
+        account = self._roster.accounts.get((source, message.user))
+        author = None if message.hook is not None else account.name if account else message.user
+        return self._roster.keys.get((source, message.room)) or (source, message.room), author
+
+    def _add(self, copies: Copies) -> None:
+        source, message = copies[0]
         key = self._roster.keys.get((source, message.room))
-        text = message.text.replace("\0", "")
         if key is None:
-            self._lose("message of a room that is missing", _where(message.room.encode(), message))
+            self._lose(WITHOUT_ROOM, _where(message.room.encode(), message))
             return
-        if not text.strip() and not message.files:
+        text, stored = self._content(key, message)
+        if not text.strip() and not stored:
             self._lose("empty message", _where(key, message))
             return
         self._log.time_ms = message.time_ms
         user = self._roster.author(source, message.user, is_program=message.hook is not None)
         id = self._log.last_index + 1
-        members: dict[str, Any] = {**self._thread(source, key, message, id), "Hook": message.hook}
+        members: dict[str, Any] = {**self._thread(key, copies, id), "Hook": message.hook}
         members["Guest"] = message.guest
         members["Mentions"] = self._mentions(source, key, message)
         if message.edited_ms:  # Not as an edit, which would count against the author's quota.
             members["EditedAt"] = rfc3339(message.edited_ms).decode()
-        files = (message.files[at : at + ATTACHMENTS_MAX] for at in range(0, len(message.files), ATTACHMENTS_MAX))
+        files = (stored[at : at + ATTACHMENTS_MAX] for at in range(0, len(stored), ATTACHMENTS_MAX))
         for piece, shown in zip_longest(_pieces(text, self._log.config.message_size_max_bytes), files):
             self._log.append(Command(KIND_POST, key, encode_post(user, piece or "", {**members, "Files": shown})))
             members.pop("Mentions", None)
         if self._log.last_index > id:
             self._lose("long message: split into several", _where(key, message))
-        for emoji, name in message.reactions:
-            if refusal := self._react(source, key, id, emoji, name):
+        if len(copies) > 1:
+            self._lose("copy of a message that several exports have", _where(key, message))
+        reactions = {(emoji, name): number for number, copy in copies for emoji, name in copy.reactions}
+        for (emoji, name), number in reactions.items():
+            if refusal := self._react(number, key, id, emoji, name):
                 self._lose(f"reaction: {refusal}", f"{emoji} by {name} to {_where(key, message)}")
-        if message.pinned and (refusal := self._log.commit(pin(key, id, 0))):
+        if any(copy.pinned for _, copy in copies) and (refusal := self._log.commit(pin(key, id, 0))):
             self._lose(f"pin: {refusal}", _where(key, message))
 
-    def _thread(self, source: int, key: bytes, message: Message, id: int) -> dict[str, int]:
-        own, parent, root = ((source, message.room, ref) for ref in (message.ref, message.reply_to, message.thread))
-        members = self._threads.get(parent) or self._threads.get(root) or {}
-        if message.reply_to and not members:
-            self._lose("first message of a thread: its first reply takes its place", _where(key, message))
-            self._threads[root if message.thread else parent] = {"ReplyTo": id, "Thread": id}
-        if own in self._parents:
-            self._threads[own] = {"ReplyTo": id, "Thread": members.get("Thread", id)}
+    def _content(self, key: bytes, message: Message) -> tuple[str, list[dict[str, Any]]]:
+        """The text, which names the files that are missing, and the other files."""
+        lines, stored = [message.text] if message.text else [], []
+        for file in message.files:
+            if "Missing" in file:
+                self._lose(f"file: {file['Missing']}", f"{file['Name']} in {_where(key, message)}")
+                lines += filter(None, (f"{MISSING_FILE}{file['Name']})", file["Excerpt"]))
+            else:
+                stored.append({name: value for name, value in file.items() if name != "ID"})
+        return "\n".join(lines).replace("\0", ""), stored
+
+    def _thread(self, key: bytes, copies: Copies, id: int) -> dict[str, int]:
+        replies = [(source, copy) for source, copy in copies if copy.reply_to or copy.thread]
+        above = ((source, copy.room, ref) for source, copy in replies for ref in (copy.reply_to, copy.thread))
+        members = next(filter(None, map(self._threads.get, above)), {})
+        if not members and any(copy.reply_to for _, copy in replies):
+            self._lose("first message of a thread: its first reply takes its place", _where(key, copies[0][1]))
+        first = members.get("Thread", id)
+        for source, copy in replies:  # For later replies, also in an export that lacks the thread's beginning.
+            self._threads.setdefault(
+                (source, copy.room, copy.thread or copy.reply_to), {"ReplyTo": first, "Thread": first}
+            )
+        for source, copy in copies:
+            if (own := (source, copy.room, copy.ref)) in self._parents:
+                self._threads[own] = {"ReplyTo": id, "Thread": first}
         return members
 
     def _mentions(self, source: int, key: bytes, message: Message) -> list[str]:

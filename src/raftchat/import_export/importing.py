@@ -10,7 +10,7 @@ import os
 import shutil
 import sqlite3
 from collections import Counter
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import AbstractContextManager, ExitStack, closing
 from dataclasses import dataclass
 from pathlib import Path
@@ -31,23 +31,20 @@ from raftchat.datadir.file_store import FileStore
 from raftchat.datadir.files import make_directory_durably
 from raftchat.datadir.segment_files import new_segment_id
 from raftchat.import_export.archive import DAMAGED, Archive
-from raftchat.import_export.history import History
+from raftchat.import_export.history import WITHOUT_ROOM, History
 from raftchat.import_export.jsonl import JsonlReader
 from raftchat.import_export.mattermost import MattermostReader
-from raftchat.import_export.model import BadExport, Counts, Loss, Person, Reader, Room, Team
+from raftchat.import_export.model import BadExport, Counts, Loss, Message, Person, Reader, Room, Team
 from raftchat.import_export.new_log import NewLog
 from raftchat.import_export.passwords import FirstPasswords, private_opener
 from raftchat.import_export.roster import Roster
 from raftchat.import_export.slack import SlackReader
-from raftchat.import_export.staging import Staging
+from raftchat.import_export.slack_export import SlackExport, are_of_one_workspace, exports_in
+from raftchat.import_export.staging import LAYOUT, Staging
 
 log = logging.getLogger(__name__)
 
-FORMATS: dict[str, Callable[[Archive], Reader]] = {
-    "slack": SlackReader,
-    "mattermost": MattermostReader,
-    "jsonl": JsonlReader,
-}
+FORMATS = ("slack", "mattermost", "jsonl")
 REPORT = "import-report.txt"
 
 Step = Callable[[str], AbstractContextManager[OnProgress]]
@@ -73,6 +70,17 @@ class Imported(NamedTuple):
     identity: identity.Identity
     without_password: int
 
+    @property
+    def without_room(self) -> int:
+        """How many messages were left out because their room could not be made."""
+        return self.losses[WITHOUT_ROOM]
+
+
+class _Source(NamedTuple):
+    kind: str
+    path: str
+    reader: Reader
+
 
 def import_exports(plan: Plan, step: Step, on_found: Callable[[Counts], None]) -> Imported:
     """Durable on return. Raises StorageError, LogError, OSError; then the call may be repeated, and goes on."""
@@ -81,30 +89,29 @@ def import_exports(plan: Plan, step: Step, on_found: Callable[[Counts], None]) -
             return _import(plan, step, on_found, stack)
     except DAMAGED as error:
         raise BadExport(f"an export is damaged: {error}; download it again") from None
+    except MemoryError:
+        raise BadExport("an export needs more memory than this machine has") from None
     except sqlite3.Error as error:
         raise StorageError(f"{plan.data_dir}/{identity.IMPORTING}: {error}") from None
 
 
 def _import(plan: Plan, step: Step, on_found: Callable[[Counts], None], stack: ExitStack) -> Imported:
     archives = [stack.enter_context(closing(Archive(path))) for _, path in plan.sources]
-    readers = [
-        SlackReader(archive, download=plan.download) if kind == "slack" else FORMATS[kind](archive)
-        for (kind, _), archive in zip(plan.sources, archives, strict=True)
-    ]
+    sources = _sources(plan, archives)
     _require_free(plan.data_dir)
     passwords = None if plan.passwords is None else FirstPasswords(plan.passwords, Config())
     make_directory_durably(plan.data_dir)
     stack.enter_context(closing(lock.DirectoryLock(plan.data_dir)))
     work, store = Path(plan.data_dir, identity.IMPORTING), FileStore(plan.data_dir)
     inputs = [plan.download, [kind for kind, _ in plan.sources], [archive.fingerprint() for archive in archives]]
-    database = work / f"{xxhash.xxh3_64_hexdigest(ascii(inputs).encode())}.sqlite"
+    database = work / f"{xxhash.xxh3_64_hexdigest(ascii(inputs).encode())}-{LAYOUT}.sqlite"
     if database.exists():
         log.info("Going on with the import that was interrupted")
     else:
         shutil.rmtree(work, ignore_errors=True)
         make_directory_durably(str(work))
     with closing(Staging(str(database), store)) as staging:
-        for source, (reader, (kind, path)) in enumerate(zip(readers, plan.sources, strict=True)):
+        for source, (kind, path, reader) in enumerate(sources):
             with step(f"Reading {path}") as on_progress:
                 staging.read(source, reader, _summing(on_progress, reader.size_bytes))
             _require_content(staging, source, kind, path)
@@ -113,7 +120,7 @@ def _import(plan: Plan, step: Step, on_found: Callable[[Counts], None], stack: E
         people = {person.name for _, person in staging.items(Person)}
         on_found(Counts(len(people), len(rooms), staging.totals()[0], len(store.hashes())))
         with open(Path(plan.data_dir, REPORT), "w", encoding="utf-8", opener=private_opener) as report:
-            losses = _write_log(plan, staging, passwords, report, step)
+            losses = _write_log(plan, staging, passwords, report, step, is_single=len(sources) == 1)
     with step(f"Writing {plan.data_dir}") as on_progress:
         state, new = _restore(plan, on_progress)
     pictures = {digest for digest, _ in state.files.pictures.values()}
@@ -125,6 +132,23 @@ def _import(plan: Plan, step: Step, on_found: Callable[[Counts], None], stack: E
     listed = len(state.my_rooms.created) + len(state.access.rooms)
     locked_out = sum(not (account.password_hash or account.disabled) for account in state.accounts.by_id.values())
     return Imported(Counts(len(state.accounts), listed, state.messages, len(store.hashes())), losses, new, locked_out)
+
+
+def _sources(plan: Plan, archives: list[Archive]) -> list[_Source]:
+    """The exports of one Slack workspace are one source, in the place of the first."""
+    sources: dict[int, _Source] = {}
+    workspaces: dict[int, list[SlackExport]] = {}
+    for place, ((kind, path), archive) in enumerate(zip(plan.sources, archives, strict=True)):
+        if kind != "slack":
+            sources[place] = _Source(kind, path, (JsonlReader if kind == "jsonl" else MattermostReader)(archive))
+            continue
+        exports = exports_in(archive)
+        same = [other for other, theirs in workspaces.items() if are_of_one_workspace(exports, theirs)]
+        workspaces[min(same, default=place)] = [one for other in same for one in workspaces.pop(other)] + exports
+    for place, exports in workspaces.items():
+        paths = ", ".join(dict.fromkeys(export.archive.path for export in exports))
+        sources[place] = _Source("slack", paths, SlackReader(exports, download=plan.download))
+    return [sources[place] for place in sorted(sources)]
 
 
 def _require_free(data_dir: str) -> None:
@@ -154,7 +178,7 @@ def _summing(on_progress: OnProgress, total: int) -> Callable[[int], None]:
 
 
 def _write_log(
-    plan: Plan, staging: Staging, passwords: FirstPasswords | None, report: IO[str], step: Step
+    plan: Plan, staging: Staging, passwords: FirstPasswords | None, report: IO[str], step: Step, *, is_single: bool
 ) -> Counter[str]:
     """Make the work folder a copy that can be restored. Returns the losses."""
     losses: Counter[str] = Counter()
@@ -168,26 +192,35 @@ def _write_log(
     work = Path(plan.data_dir, identity.IMPORTING)
     shutil.rmtree(work / "log", ignore_errors=True)
     (work / "log").mkdir()
-    _, size_bytes, first_ms = staging.totals()
+    first_ms = staging.totals()[2]
     with closing(NewLog(str(work / "log"), Config(), first_ms)) as new:
         new.commit(feature_level.raise_level(feature_level.KNOWN))
         roster = Roster(new, staging, lose)
         log.info("Creating accounts and rooms")
-        roster.add_people(lambda name: passwords.hash_of(name, new.digest.digest()) if passwords else "")
+        people = {person.name for _, person in staging.items(Person)}
+        roster.add_people(
+            lambda name, former: passwords.hash_of(name, former, people, new.digest.digest()) if passwords else ""
+        )
         if passwords:
+            for line in passwords.unused([*people, *(account.name for account in roster.accounts.values())]):
+                lose("first password of somebody who has a password or is disabled", line)
             passwords.save()
         roster.add_rooms()
         history = History(new, roster, staging.parents(), lose)
         with step("Merging messages by time") as on_progress:
-            done = 0
-            for number, (source, message, size) in enumerate(staging.messages()):
-                history.add(source, message)
-                done += size
-                if number % 1000 == 0 or done == size_bytes:
-                    on_progress(done, size_bytes)
-        roster.finish(retention=len(plan.sources) == 1)
+            history.add_all(_messages(staging, on_progress), may_overlap=not is_single)
+        roster.finish(retention=is_single)
     identity.store(str(work), identity.bootstrap(1, plan.urls, new.digest.hexdigest()))
     return losses
+
+
+def _messages(staging: Staging, on_progress: OnProgress) -> Iterator[tuple[int, Message]]:
+    done, size_bytes = 0, staging.totals()[1]
+    for number, (source, message, size) in enumerate(staging.messages()):
+        yield source, message
+        done += size
+        if number % 1000 == 0 or done == size_bytes:
+            on_progress(done, size_bytes)
 
 
 def _restore(plan: Plan, on_progress: OnProgress) -> tuple[ChatState, identity.Identity]:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from datetime import UTC, datetime, timedelta
 from typing import IO, Any
 
@@ -28,6 +28,10 @@ class JsonlReader:
 
     def open(self, path: str) -> IO[bytes]:
         return self._archive.open(os.path.join(os.path.dirname(self._name), path))
+
+    def unused(self, opened: Iterable[str]) -> Iterable[str]:
+        """None: the lines may be anybody's, in a folder with other things."""
+        return ()
 
     def _line(self, line: dict[str, Any], number: int) -> Iterator[Item]:
         if "Export" in line:
@@ -97,7 +101,8 @@ def _message(room: str, post: dict[str, Any], number: int) -> Message:
 
 
 def _file(given: dict[str, Any]) -> dict[str, Any]:
-    file = {**given, **{name: text(given.get(name)) for name in ("Path", "PreviewPath", "Type", "Alt")}}
+    file: dict[str, Any] = {name: given[name] for name in ("Hash", "Width", "Height") if name in given}
+    file |= {name: text(given.get(name)) for name in ("Path", "PreviewPath", "Type", "Alt")}
     return {**file, "Name": text(given.get("Name")) or os.path.basename(file["Path"])}
 
 

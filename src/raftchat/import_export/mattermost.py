@@ -7,13 +7,13 @@ from __future__ import annotations
 
 import os
 import re
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from typing import IO, Any
 
 from raftchat.chat.hooks.emoji_names import emoji_of, with_emoji
 from raftchat.chat.hooks.slack import markdown_of
 from raftchat.import_export.archive import Archive
-from raftchat.import_export.model import Item, Loss, Member, Message, Part, Person, Room, Team, text
+from raftchat.import_export.model import SECOND_TOPIC, Item, Loss, Member, Message, Part, Person, Room, Team, text
 
 _CODE = re.compile(r"(```.*?(?:```|\Z)|~~~.*?(?:~~~|\Z)|`[^`\n]+`)", re.DOTALL)
 _RANDOM_NAME = re.compile("[a-z0-9]{26}|[a-f0-9]{32}")
@@ -30,11 +30,21 @@ class MattermostReader:
         return self._archive.line_parts(self._name, self._line)
 
     def open(self, path: str) -> IO[bytes]:
+        if (name := self._find(path)) is not None:
+            return self._archive.open(name)
         folder = os.path.dirname(self._name)
-        try:
+        try:  # The neighbours of a single file are not listed.
             return self._archive.open(os.path.join(folder, "data", path))
         except FileNotFoundError:
             return self._archive.open(os.path.join(folder, path))
+
+    def _find(self, path: str) -> str | None:
+        folder = os.path.dirname(self._name)
+        return self._archive.find(os.path.join(folder, "data"), path) or self._archive.find(folder, path)
+
+    def unused(self, opened: Iterable[str]) -> Iterable[str]:
+        read = {self._name, *map(self._find, opened)}
+        return (name for name in self._archive.names if name not in read)
 
     def _line(self, line: dict[str, Any], number: int) -> Iterator[Item]:
         kind, where = line["type"], f"{self._name}, line {number}"
@@ -42,14 +52,10 @@ class MattermostReader:
         if kind == "team":
             ref = text(given["name"])
             yield Team(text(given.get("display_name")) or ref, ref=ref, is_open=bool(given.get("allow_open_invite")))
+            if given.get("description"):
+                yield Loss("description of a team", f"{ref}: {text(given['description'])}")
         elif kind == "channel":
-            access = "public" if given["type"] == "O" else "private"
-            topic = text(given.get("header") or given.get("purpose"))
-            team, name = text(given["team"]), text(given["name"])
-            shown = text(given.get("display_name")) if _RANDOM_NAME.fullmatch(name) else ""
-            yield Room(
-                f"{team}/{name}", shown or name, access, topic, team=team, archived=bool(given.get("deleted_at"))
-            )
+            yield from _channel(given)
         elif kind in ("user", "bot"):
             yield from _user(given, is_bot=kind == "bot")
         elif kind == "direct_channel":
@@ -64,6 +70,26 @@ class MattermostReader:
             yield Loss("custom emoji", f":{given['name']}:")
         elif kind != "version":
             yield Loss(f"line of the type {kind}", where)
+
+
+def _channel(given: dict[str, Any]) -> Iterator[Item]:
+    team, name, shown = text(given["team"]), text(given["name"]), text(given.get("display_name"))
+    ref, header, purpose = f"{team}/{name}", text(given.get("header")), text(given.get("purpose"))
+    topic = header or purpose
+    if shown and _RANDOM_NAME.fullmatch(name):
+        name = shown
+    elif shown and _letters(shown) != _letters(name):
+        # Links, hooks and earlier imports know the channel by its name. People know it by the other one.
+        topic = f"{shown}: {topic}" if topic else shown
+        yield Loss("display name of a channel: now in the room's topic", f"{shown} is {name}")
+    if header and purpose and header != purpose:
+        yield Loss(SECOND_TOPIC, f"{name}: {purpose}")
+    access = "public" if given["type"] == "O" else "private"
+    yield Room(ref, name, access, topic, team=team, archived=bool(given.get("deleted_at")))
+
+
+def _letters(name: str) -> str:
+    return "".join(filter(str.isalnum, name.casefold()))
 
 
 def _user(given: dict[str, Any], *, is_bot: bool) -> Iterator[Item]:
@@ -109,6 +135,10 @@ def _thread(room: str, first: dict[str, Any], number: int, where: str) -> Iterat
         parts = [_with_emoji_outside_code(text(post.get("message")))]
         if props.get("attachments"):
             parts.append(markdown_of({"attachments": props["attachments"]}))
+        if type(props.get("card")) is str:
+            parts.append(props["card"])
+        if post.get("flagged_by"):
+            yield Loss("mark of a saved message", where)
         markdown = "\n\n".join(filter(None, parts))
         message = Message(room, f"{number}.{place}", int(post["create_at"]), text(post["user"]), markdown)
         if props.get("from_webhook") in ("true", True):  # `user` is who made the hook.

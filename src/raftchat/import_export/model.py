@@ -10,6 +10,13 @@ from raftchat.datadir.errors import StorageError
 
 MALFORMED = (ValueError, KeyError, IndexError, TypeError, AttributeError, ArithmeticError)
 """What reading JSON of an unexpected shape raises."""
+UNREADABLE = "unreadable record"
+SECOND_TOPIC = "description of a channel that also has a topic"
+DELETED = "it was deleted"
+"""Why a file is `Missing` that no older export may bring back."""
+NAMELESS_BOT = "bot"
+MISSING_FILE = "(file not imported: "
+"""Begins the line that stands for a file in a message's text."""
 
 
 class BadExport(StorageError):
@@ -90,7 +97,20 @@ class Message:
     reactions: list[tuple[str, str]] = field(default_factory=list)
     """(emoji, user)"""
     files: list[dict[str, Any]] = field(default_factory=list)
-    """As they are served, but with `Path` for `Reader.open` in place of `Hash` and `Size`."""
+    """As they are served, but with `Path` for `Reader.open` in place of `Hash` and `Size`. `ID` identifies a file
+    whose path differs between exports. `Missing` says why there are no bytes, and `Excerpt` is then shown instead."""
+    is_partial: bool = False
+    """It comes from an edit or a quotation, which may lack reactions and files."""
+
+
+@dataclass(slots=True)
+class Alias:
+    """The name of an author whom some messages give only by an ID."""
+
+    id: str
+    name: str
+    rank: int
+    """The lowest counts."""
 
 
 @dataclass(slots=True)
@@ -110,7 +130,7 @@ class Loss:
     where: str
 
 
-Item = Team | Person | Room | Member | Message | Deletion | Loss
+Item = Team | Person | Room | Member | Message | Alias | Deletion | Loss
 
 
 class Counts(NamedTuple):
@@ -139,6 +159,9 @@ class Reader(Protocol):
     def open(self, path: str) -> IO[bytes]:
         """An attached file. Raises OSError."""
 
+    def unused(self, opened: Iterable[str]) -> Iterable[str]:
+        """The files of the export that were not read, given the paths that `open` has opened."""
+
 
 def text(value: Any) -> str:
     """A JSON string; null counts as empty. Raises TypeError."""
@@ -147,9 +170,14 @@ def text(value: Any) -> str:
     return value or ""
 
 
+def printable(name: str) -> str:
+    """A file's name, whose bytes need not be UTF-8."""
+    return name.encode(errors="replace").decode()
+
+
 def checked(items: Iterable[Item], where: str) -> list[Item]:
     """All items of one record, or a loss if the record is malformed."""
     try:
         return list(items)
     except MALFORMED as error:
-        return [Loss("unreadable record", f"{where}: {f'{error} is missing' if type(error) is KeyError else error}")]
+        return [Loss(UNREADABLE, f"{where}: {f'{error} is missing' if type(error) is KeyError else error}")]

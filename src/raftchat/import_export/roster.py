@@ -1,7 +1,7 @@
 """Writes the accounts and rooms of an import, and finds their new names.
 
 People of the same name in several exports become one account, and public rooms of the same name one room. Private rooms
-are never merged: that would show messages to other people.
+become one only if they also have the same members and share a message: nobody may come to read other people's.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ from raftchat.chat.rooms import access_commands, direct, my_rooms, topics
 from raftchat.chat.rooms.access_commands import RoomRole
 from raftchat.chat.team.commands import set_closed, set_name
 from raftchat.config import NAME_SIZE_MAX_BYTES
-from raftchat.import_export.model import Member, Person, Room, Team
+from raftchat.import_export.model import NAMELESS_BOT, Member, Person, Room, Team
 from raftchat.import_export.new_log import NewLog
 from raftchat.import_export.staging import Staging
 
@@ -49,10 +49,14 @@ class Roster:
         self._marks: dict[tuple[int, bytes], Member] = {}
         self._sessions: dict[int, int] = {}
         self._visitors: list[tuple[bytes, int]] = []
+        self._aliases = staging.aliases()
+        self._nameless: set[str] = set()
+        self._private: dict[tuple[str, frozenset[int]], list[tuple[int, str]]] = defaultdict(list)
+        """The private rooms of each name and set of members."""
         self._authors: dict[tuple[str, bool], str] = {}
 
-    def add_people(self, hash_of: Callable[[str], str]) -> None:
-        """`hash_of`: the hash of an account's first password; empty: none."""
+    def add_people(self, hash_of: Callable[[str, str], str]) -> None:
+        """`hash_of(new name, name in the export)`: the hash of an account's first password; empty: none."""
         # Those with a password first, so that a merged account keeps it.
         people = sorted(self._staging.items(Person), key=lambda found: not found[1].password_hash)
         enabled = {person.name for _, person in people if not person.disabled}
@@ -64,14 +68,14 @@ class Roster:
             if (account := by_name.get(person.name) or self._register(person, hash_of)) is not None:
                 self.accounts[source, person.name] = by_name[person.name] = account
 
-    def _register(self, person: Person, hash_of: Callable[[str], str]) -> Account | None:
+    def _register(self, person: Person, hash_of: Callable[[str, str], str]) -> Account | None:
         accounts, wanted = self._state.accounts, " ".join(_readable(person.name).split())
         try:
             check_account_name(wanted, self._log.config)
         except Refused:
             wanted = wanted.encode("ascii", "ignore").decode().replace(" ", "").strip(".") or "person"
         name = next(name for name in _variants(wanted) if accounts.guards(name) is None)
-        password_hash = person.password_hash or ("" if person.disabled else hash_of(name))
+        password_hash = person.password_hash or ("" if person.disabled else hash_of(name, person.name))
         # An administrator who cannot log in would close the setup link, and lock everybody out.
         role = Role.ADMIN if person.admin and password_hash and not person.disabled else Role.MEMBER
         if refusal := self._log.commit(account_commands.register(name, password_hash, role, _IMPORT)):
@@ -99,6 +103,10 @@ class Roster:
         """The name to post under. A program never gets an account's name, and nobody gets a look-alike of one."""
         if not is_program and (account := self.accounts.get((source, name))) is not None:
             return account.name
+        given, name = name, self._aliases.get((source, name), name)
+        if name == NAMELESS_BOT != given and given not in self._nameless:
+            self._nameless.add(given)
+            self._lose("name of a bot: the export does not have it", f"{given} is now {name}")
         if (found := self._authors.get((name, is_program))) is None:
             found = _readable(name)
             like = self._state.accounts.guards(found)
@@ -122,11 +130,14 @@ class Roster:
         self._leave_all_rooms(sorted({one.id for (source, _), one in self.accounts.items() if source in with_members}))
         described = {source for source, _ in self._staging.items(Team)}
         closed = self._closed_teams()
+        # A whole export describes every room. If a description is missing or damaged, the room may be private.
+        rooms = [one for one in self._staging.items(Room) if one[1].kind != "implied" or one[0] not in described]
+        rooms.sort(key=lambda found: found[1].kind == "implied")
+        used = dict.fromkeys(self._staging.rooms_with_messages())
+        rooms += [(source, Room(ref, ref, "private")) for source, ref in used]
         seen = set()
-        for source, room in sorted(self._staging.items(Room), key=lambda found: found[1].kind == "implied"):
-            ref = source, room.ref
-            # A whole export describes every room. If a description is damaged, the room may be private.
-            if ref in seen or (room.kind == "implied" and source in described):
+        for source, room in rooms:
+            if (ref := (source, room.ref)) in seen:
                 continue
             seen.add(ref)
             if room.kind == "public" and (team := closed.get((source, room.team))) is not None:
@@ -134,15 +145,28 @@ class Roster:
                 room.kind = "private"
                 for account in team:
                     members[ref].setdefault(account.id, Member(room.ref, account.name, joined=False))
-            key, refusal = self._add_room(room, members[ref], has_strangers=ref in with_strangers)
+            if room.kind in ("private", "direct") and not members[ref] and ref in used:
+                members[ref] = self._last_author(source, room)
+            key, refusal = self._add_room(source, room, members[ref], has_strangers=ref in with_strangers)
             if refusal is not None:
                 self._lose(f"room: {refusal}", room.name)
                 continue
             self.keys[ref] = key
             self._describe(key, room)
+            if room.archived:
+                self._lose("archived channel: it is in nobody's list of rooms, but takes posts", key.decode())
             for id, member in members[ref].items():
                 member.joined &= not room.archived
                 self._marks.setdefault((id, key), member)
+
+    def _last_author(self, source: int, room: Room) -> dict[int, Member]:
+        """The member for a room whose members are unknown. Only the last author is sure to have seen all of it."""
+        for name in self._staging.last_authors(source, room.ref):
+            if (account := self.accounts.get((source, name))) is not None:
+                what = "who may read a room: the export does not say, so it is private for its last author"
+                self._lose(what, f"{room.name}, for {account.name}")
+                return {account.id: Member(room.ref, name, owner=True)}
+        return {}
 
     def _closed_teams(self) -> dict[tuple[int, str], list[Account]]:
         """The people of each team that somebody of another team could not join. Here, public means for everybody."""
@@ -167,7 +191,9 @@ class Roster:
             self._log.append(my_rooms.set_marks([my_rooms.Mark(id, self._sessions[id], _NO_ROOM, posting=True)]))
         self._log.commit(commands.remove_room(_NO_ROOM.encode()))
 
-    def _add_room(self, room: Room, members: dict[int, Member], *, has_strangers: bool) -> tuple[bytes, str | None]:
+    def _add_room(
+        self, source: int, room: Room, members: dict[int, Member], *, has_strangers: bool
+    ) -> tuple[bytes, str | None]:
         """The room's key, and why it could not be made."""
         state, is_public = self._state, room.kind in ("public", "implied")
         wanted = _readable(room.name).replace("/", "-")
@@ -176,6 +202,16 @@ class Roster:
         is_direct = is_direct and not has_strangers
         if is_direct and (existing := state.directs.key_of(members)) is not None:
             return existing, None
+        if not is_public and not is_direct:
+            alike = self._private[room.name, frozenset(members)]
+            for other in alike:
+                if (
+                    other[0] != source
+                    and other in self.keys
+                    and self._staging.share_a_message(other, (source, room.ref))
+                ):
+                    return self.keys[other], None
+            alike.append((source, room.ref))
         if is_direct and not wanted.startswith("dm-"):
             wanted = direct.new_key(lambda size: xxhash.xxh3_128_digest(self._log.digest.digest())[:size]).decode()
         keys = (name.encode() for name in _variants(wanted))
@@ -205,7 +241,7 @@ class Roster:
         if room.topic and not self._state.topics.text(key):
             self._log.commit(topics.set_topic(key, topics.fitted(room.topic)))
         if self._state.topics.text(key).split() != room.topic.split() and room.topic:
-            self._lose("topic: too long, or the room has another one", room.name)
+            self._lose("topic: too long, or the room has another one", f"{room.name}: {room.topic}")
 
     def admit(self, key: bytes, account: int) -> None:
         """Let a former member into a private room until `finish`, so that its reactions count."""
@@ -219,7 +255,8 @@ class Roster:
         log = self._log
         for key, id in self._visitors:
             log.append(access_commands.remove_member(key, id, _IMPORT))
-        for number, ((id, key), member) in enumerate(self._marks.items()):
+        marks = (found for found in self._marks.items() if found[0][0] in self._sessions)  # The others join all rooms.
+        for number, ((id, key), member) in enumerate(marks):
             if number >= my_rooms.RECORDS_MAX // 2:  # The other half is for what people join later.
                 self._lose("place in somebody's list of rooms: too many", f"{member.user} in {key.decode()}")
                 continue
@@ -233,6 +270,9 @@ class Roster:
         if any(each.closed for _, each in self._staging.items(Team)):
             log.append(set_closed(_IMPORT, closed=True))
         self._set_picture(LOGO, team.logo)
+        for name in dict.fromkeys(other.name for _, other in self._staging.items(Team)):
+            if name not in ("", team.name):
+                self._lose("name of a further team", name)
         rooms = self._staging.items(Room)
         policies = [(self.keys.get((source, room.ref)), room.retention) for source, room in rooms]
         for place, policy in [*((b"", team.retention) for _, team in self._staging.items(Team)), *policies]:

@@ -1,30 +1,33 @@
-"""Reads a Slack export: lists of people and conversations, and a folder for each conversation with a file a day.
+"""Reads the exports of one Slack workspace as one.
 
-The format is described in Slack's help article "How to read Slack data exports". An export holds only links to files.
-Some tools add the files as `__uploads/ID/NAME`.
+People, conversations and messages are the same if their IDs are. The newest export that has one of them says how it is.
 """
 
 from __future__ import annotations
 
 import errno
+import html
 import http.client
 import os
 import re
 import shutil
 import tempfile
-import unicodedata
 import urllib.error
 import urllib.request
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from decimal import Decimal
 from functools import partial
 from time import sleep
 from typing import IO, Any
 
 from raftchat.chat.hooks.emoji_names import emoji_of
+from raftchat.chat.hooks.mrkdwn import fenced
 from raftchat.chat.hooks.slack import markdown_of
-from raftchat.import_export.archive import Archive
 from raftchat.import_export.model import (
+    DELETED,
+    NAMELESS_BOT,
+    SECOND_TOPIC,
+    Alias,
     BadExport,
     Deletion,
     Item,
@@ -35,17 +38,25 @@ from raftchat.import_export.model import (
     Person,
     Room,
     checked,
+    printable,
     text,
 )
+from raftchat.import_export.slack_export import DOCUMENTS, INTEGRATIONS, SlackExport
 
 FILES_URL = "https://files.slack.com/"
 """Links to other places are not downloaded."""
 ATTEMPTS = 5
 """For one download. Among thousands, some fail for a moment."""
 _PAUSE_MAX_S = 120
-_DOCUMENTS = ("canvases.json", "lists.json", "huddle_transcripts.json")
 _CANVAS = "application/vnd.slack-docs"
-_KINDS = {"channels.json": "public", "groups.json": "private", "dms.json": "direct", "mpims.json": "direct"}
+_ABSENT = {"tombstone": DELETED, "hidden_by_limit": "Slack's free plan hides it"}
+"""By a file's `mode`."""
+_OF_BOTS = ("bot_add", "bot_remove", "bot_enable", "bot_disable")
+_ADDED = re.compile(r"/services/(B[A-Z0-9]+)\|([^<>]+)>")
+"""In the notice that somebody added, removed, enabled or disabled an integration."""
+_ID_DIGITS = "0123456789ABCDEFGHJKLMNPQRSTUVWXYZ"
+# Where the name of an author comes from, the best first.
+_ACCOUNT, _PROFILE, _NOTICE, _LOG, _OTHER_MESSAGE, _NOWHERE = range(6)
 _NOTICES = ("channel_", "group_", "pinned_item", "unpinned_item", "bot_add", "bot_remove")
 _GONE = frozenset(range(400, 500)) - {407, 408, 429}
 """Asking again would not help, and one file must not hold up the import for ever."""
@@ -54,13 +65,23 @@ _TOKEN = re.compile(r"[?&](?:t|token)=xoxe-[0-9a-z-]+")
 
 
 class SlackReader:
-    def __init__(self, archive: Archive, *, download: bool = False) -> None:
-        self._archive, self._download = archive, download
-        lists = [name for name in archive.names if os.path.basename(name) in _KINDS]
-        if not lists:
-            raise BadExport(f"{archive.path} is not a Slack export: it has no channels.json")
-        self._root = os.path.dirname(min(lists, key=lambda name: name.count("/")))
-        self._people = {user["id"]: user for name in ("org_users.json", "users.json") for user in self._list(name)}
+    def __init__(self, exports: Sequence[SlackExport], *, download: bool = False) -> None:
+        self._download = download
+        # Of equally recent exports, the one named last counts as the newest.
+        self._exports = (sorted(exports, key=SlackExport.recency) if len(exports) > 1 else list(exports))[::-1]
+        self._people: dict[str, dict[str, Any]] = {}
+        self._rooms: dict[str, tuple[dict[str, Any], str]] = {}
+        self._uploads: dict[str, str] = {}
+        self._avatars: dict[str, str] = {}
+        self._packed: dict[str, tuple[SlackExport, str]] = {}
+        """The files that the exports hold, by their paths for `open`."""
+        for number, export in enumerate(self._exports):
+            self._people |= {id: user for id, user in export.people.items() if id not in self._people}
+            self._rooms |= {room["id"]: (room, kind) for room, kind in export.rooms if room["id"] not in self._rooms}
+            paths = {name: f"{number}:{at}" for at, name in enumerate(export.others)}
+            self._packed |= {path: (export, name) for name, path in paths.items()}
+            self._uploads |= {id: paths[name] for id, name in export.uploads.items() if id not in self._uploads}
+            self._avatars |= {id: paths[name] for id, name in export.avatars.items() if id not in self._avatars}
         self._names = {"USLACKBOT": "slackbot"}
         self._taken = {"slackbot"}
         # People of other workspaces may have the same name. It stays with the workspace's own.
@@ -68,56 +89,65 @@ class SlackReader:
             name = str(user.get("name") or id)
             self._names[id] = f"{name}-{id}" if id not in self._names and name in self._taken else name
             self._taken.add(self._names[id])
-        self._rooms = [(room, kind) for name, kind in _KINDS.items() for room in self._list(name)]
-        self._channels = {room["id"]: str(room.get("name") or room["id"]) for room, _ in self._rooms}
-        uploads = os.path.join(self._root, "__uploads/")
-        self._uploads = {name.split("/")[-2]: name for name in archive.names if name.startswith(uploads)}
-        self._days = [
-            name
-            for name in archive.names
-            if name.endswith(".json") and os.path.dirname(name) != self._root and not name.startswith(uploads)
-        ]
-        self.size_bytes = sum(map(archive.size_of, self._days))
-
-    def _list(self, name: str) -> list[dict[str, Any]]:
-        name = os.path.join(self._root, name)
-        try:
-            found = self._archive.document(name) if name in self._archive.names else []
-        except ValueError as error:
-            raise BadExport(f"{self._archive.path}: {name} is not JSON: {error}") from None
-        if type(found) is not list or not all(type(one) is dict and type(one.get("id")) is str for one in found):
-            raise BadExport(f"{self._archive.path}: {name} is not a list of objects with an id")
-        return found
+        self._channels = {id: str(room.get("name") or id) for id, (room, _) in self._rooms.items()}
+        self._pins = {
+            (id, str(pin.get("id")))
+            for id, (room, _) in self._rooms.items()
+            if type(room.get("pins")) is list
+            for pin in room["pins"]
+            if type(pin) is dict
+        }
+        self.size_bytes = sum(export.archive.size_of(name) for export in self._exports for name in export.days)
 
     def parts(self) -> Iterator[Part]:
         yield Part(0, self._people_and_rooms)
-        folders = {
-            os.path.join(self._root, unicodedata.normalize("NFC", folder)): room
-            for room, _ in self._rooms
-            for folder in (room["id"], self._channels[room["id"]])
-        }
-        for name in self._days:
-            yield Part(self._archive.size_of(name), partial(self._day, name, folders.get(os.path.dirname(name))))
+        for export in self._exports:
+            for name in export.days:
+                yield Part(export.archive.size_of(name), partial(self._day, export, name))
+
+    def unused(self, opened: Iterable[str]) -> Iterable[str]:
+        read = set(opened)
+        for export in self._exports:
+            # Another export may have given the same file.
+            pairs = (export.uploads, self._uploads), (export.avatars, self._avatars)
+            known = {name for own, chosen in pairs for id, name in own.items() if chosen[id] in read}
+            yield from (self._where(export, name) for name in export.others if name not in known)
+
+    def _where(self, export: SlackExport, name: str) -> str:
+        return printable(name if len(self._exports) == 1 else f"{export.archive.path}: {name}")
 
     def _people_and_rooms(self) -> Iterator[Item]:
         for id, user in self._people.items():
-            if not self._is_bot(id):
-                # Guests saw only some channels. Here they would see every public room.
-                is_guest = bool(user.get("is_restricted") or user.get("is_stranger"))
-                if is_guest and not user.get("deleted"):
-                    yield Loss("guest's account is disabled, as it would see all public rooms", self._names[id])
-                is_admin = bool(user.get("is_admin") or user.get("is_owner"))
-                yield Person(self._names[id], admin=is_admin, disabled=is_guest or bool(user.get("deleted")))
-        for room, kind in self._rooms:
-            yield from checked(self._room(room, kind), f"conversation {room['id']}")
-        for name in (os.path.join(self._root, name) for name in _DOCUMENTS):
-            if name in self._archive.names:
-                yield from checked(self._documents(name), name)
+            yield from checked(self._person(id, user), f"user {id}")
+        newest = self._exports[0].archive
+        listed = {room["id"] for export in self._exports if export.archive is newest for room, _ in export.rooms}
+        for id, (room, kind) in self._rooms.items():
+            yield from checked(self._room(room, kind), f"conversation {id}")
+            if id not in listed and kind == "public":
+                yield Loss("channel that the newest export lacks: it stays public", self._channels[id])
+        for export in self._exports:
+            for base in (*DOCUMENTS, INTEGRATIONS):
+                if (name := os.path.join(export.root, base)) in export.archive:
+                    read = _integrations if base == INTEGRATIONS else _documents
+                    yield from checked(read(export, name), self._where(export, name))
 
-    def _documents(self, name: str) -> Iterator[Item]:
-        for one in filter(None, self._archive.document(name)):
-            title = one.get("title") or one.get("name") or "untitled"
-            yield Loss("canvas, list or transcript, unless a message has it as a file", f"{title} ({one.get('id')})")
+    def _person(self, id: str, user: dict[str, Any]) -> Iterator[Item]:
+        name, profile = self._names[id], user["profile"] if type(user.get("profile")) is dict else {}
+        if self._is_bot(id):
+            if profile.get("bot_id"):
+                yield Alias(text(profile["bot_id"]), name, _ACCOUNT)
+            return
+        # Guests saw only some channels. Here they would see every public room.
+        is_guest = bool(user.get("is_restricted") or user.get("is_stranger"))
+        if is_guest and not user.get("deleted"):
+            yield Loss("guest's account is disabled, as it would see all public rooms", name)
+        is_admin = bool(user.get("is_admin") or user.get("is_owner"))
+        person = Person(name, admin=is_admin, disabled=is_guest or bool(user.get("deleted")))
+        if id in self._avatars:
+            person.avatar = {"Path": self._avatars[id], "Name": f"the avatar of {name}"}
+        elif profile.get("image_original"):
+            yield Loss("avatar: the export has only a link", name)
+        yield person
 
     def _is_bot(self, id: str) -> bool:
         return id == "USLACKBOT" or bool(self._people.get(id, {}).get("is_bot"))
@@ -131,69 +161,103 @@ class SlackReader:
         yield Room(room["id"], name, kind, topic, archived=bool(room.get("is_archived")))
         for id, user in users.items():
             yield Member(room["id"], user, owner=id == room.get("creator"))
+        if all(about) and about[0] != about[1] and kind != "direct":
+            yield Loss(SECOND_TOPIC, f"{name}: {about[1]}")
 
-    def _day(self, name: str, room: dict[str, Any] | None) -> Iterator[Item]:
-        if room is None:  # It may be private.
-            yield Loss("messages of a conversation that the export does not list", name)
-            return
+    def _day(self, export: SlackExport, name: str) -> Iterator[Item]:
+        # A conversation that no list has gets a private room, named as its folder.
+        room = export.room_of(name) or printable(os.path.basename(os.path.dirname(name)))
         try:
-            events = self._archive.document(name)
+            events = export.archive.document(name)
             if type(events) is not list:
                 raise ValueError("it is not a list")
         except ValueError as error:
-            yield Loss("unreadable file of messages", f"{name}: {error}")
+            yield Loss("unreadable file of messages", f"{self._where(export, name)}: {error}")
             return
         for number, event in enumerate(events, 1):
-            where = f"{name}, message {number}"
-            yield from checked(self._event(room, event, where), where)
+            # Without the export's name, so that the report has what several exports share only once.
+            where = f"{printable(name)}, message {number}"
+            yield from checked(self._event(room, event, where), f"{self._where(export, name)}, message {number}")
 
-    def _event(self, room: dict[str, Any], event: dict[str, Any], where: str) -> Iterator[Item]:
+    def _event(self, room: str, event: dict[str, Any], where: str) -> Iterator[Item]:
         subtype = text(event.get("subtype"))
+        if subtype in _OF_BOTS and (added := _ADDED.search(text(event.get("text")))):
+            yield Alias(added[1], html.unescape(added[2]), _NOTICE)
         if subtype.startswith(_NOTICES):
             yield Loss("notice of the old server, such as who joined", where)
         elif subtype in ("message_deleted", "tombstone"):
             ref = event.get("deleted_ts") or event.get("original_ts") or (event.get("original") or event)["ts"]
-            yield Deletion(room["id"], str(ref))
+            yield Deletion(room, str(ref))
         elif subtype == "message_changed":
             # Workspaces that keep all versions list each edit as an event of its own.
             ref = event.get("original_ts") or (event.get("message") or event["original"])["ts"]
             now = event.get("message") or {"thread_ts": (event.get("original") or {}).get("thread_ts"), **event}
-            yield from self._message(room, {"edited": {"ts": event["ts"]}, **now, "ts": ref}, where)
+            yield from self._message(room, {"edited": {"ts": event["ts"]}, **now, "ts": ref}, where, is_partial=True)
         else:
             yield from self._message(room, event, where)
+            # A reply that was also sent to the channel quotes the thread's first message, which may be too old.
+            root = event.get("root")
+            if type(root) is dict and root.get("ts") and root.get("subtype") != "tombstone":
+                yield from checked(self._message(room, root, where, is_partial=True), where)
 
-    def _message(self, room: dict[str, Any], event: dict[str, Any], where: str) -> Iterator[Item]:
+    def _message(self, room: str, event: dict[str, Any], where: str, *, is_partial: bool = False) -> Iterator[Item]:
         ts = str(event["ts"])
         user, is_bot = self._author(event)
+        yield from self._aliases(event, user)
         content = event
         if not is_bot and event.get("attachments"):  # Slack made the previews of links, not the author.
             own = [one for one in event["attachments"] if one.get("is_share") or "from_url" not in one]
             content = {**event, "attachments": own}
-        message = Message(room["id"], ts, _ms(ts), user, markdown_of(content, self._names, self._channels))
+            if len(own) < len(event["attachments"]):
+                yield Loss("preview of a link", where)
+        message = Message(room, ts, _ms(ts), user, markdown_of(content, self._names, self._channels))
+        message.is_partial = is_partial
         message.hook = {"ID": 0} if is_bot else None
         message.reply_to = "" if (parent := str(event.get("thread_ts") or ts)) == ts else parent
         message.edited_ms = _ms((event.get("edited") or {}).get("ts") or 0)
-        message.pinned = bool(event.get("pinned_to")) or any(pin.get("id") == ts for pin in room.get("pins") or ())
-        for reaction in event.get("reactions") or ():
+        message.pinned = bool(event.get("pinned_to")) or (room, ts) in self._pins
+        shared = [event["file"]] if event.get("file") and event.get("subtype") != "file_comment" else []
+        # Until 2018, reactions belonged to the file or the comment.
+        subject = shared[0] if shared else event.get("comment") or {}
+        for reaction in event.get("reactions") or subject.get("reactions") or ():
             emoji = emoji_of(reaction["name"]) or f":{reaction['name']}:"
             users = reaction.get("users") or ()
             message.reactions += [(emoji, self._names.get(id) or text(id)) for id in users]
             if (reaction.get("count") or 0) > len(users):
                 yield Loss("reactions whose people the export does not name", where)
-        shared = [event["file"]] if event.get("file") and event.get("subtype") != "file_comment" else []
         for file in event.get("files") or shared:
-            name = text(file.get("name") or file.get("title") or file.get("id"))
+            message.pinned |= (room, file.get("id")) in self._pins
             if file.get("is_external") and file.get("url_private"):
-                message.text = f"{message.text}\n{name}: {file['url_private']}".lstrip()
-                continue
-            path = self._uploads.get(file.get("id")) or file.get("url_private_download") or file.get("url_private")
-            about = {"Type": text(file.get("mimetype")), "Alt": text(file.get("alt_txt"))}
-            if about["Type"] == _CANVAS:  # It is downloaded as HTML, and its name is often "Untitled".
-                name, about["Type"] = f"{text(file.get('title')) or name}.html", "text/html"
-            size = {"Width": file.get("original_w"), "Height": file.get("original_h")}
-            message.files.append({"Path": text(path), "Name": name, **about, **size})
+                message.text = f"{message.text}\n{_file_name(file)}: {file['url_private']}".lstrip()
+            else:
+                message.files.append(self._file(file))
         message.text = _TOKEN.sub("", message.text)
         yield message
+
+    def _file(self, file: dict[str, Any]) -> dict[str, Any]:
+        id, mode = text(file.get("id")), text(file.get("mode"))
+        path = self._uploads.get(id) or file.get("url_private_download") or file.get("url_private")
+        found: dict[str, Any] = {"ID": id, "Path": text(path), "Name": _file_name(file)}
+        found |= {"Type": text(file.get("mimetype")), "Alt": text(file.get("alt_txt"))}
+        if found["Type"] == _CANVAS:  # It is downloaded as HTML, and its name is often "Untitled".
+            found |= {"Name": f"{text(file.get('title')) or found['Name']}.html", "Type": "text/html"}
+        if mode == "tombstone" or (mode in _ABSENT and not path):
+            found["Missing"] = _ABSENT[mode]
+        elif mode == "snippet" and file.get("preview"):
+            found["Excerpt"] = fenced(text(file["preview"]).replace("\r\n", "\n"))
+        return found | {"Width": file.get("original_w"), "Height": file.get("original_h")}
+
+    def _aliases(self, event: dict[str, Any], author: str) -> Iterator[Item]:
+        """What a message tells about the name behind an ID. Other messages of that author may have only the ID."""
+        if id := text(event.get("bot_id")):
+            if name := text((event.get("bot_profile") or {}).get("name")):
+                yield Alias(id, name, _PROFILE)
+            elif author == id:
+                yield Alias(id, NAMELESS_BOT, _NOWHERE)
+            elif author == event.get("username"):
+                yield Alias(id, author, _OTHER_MESSAGE)
+        elif (id := text(event.get("user"))) and id not in self._names and author != id:
+            yield Alias(id, author, _PROFILE)
 
     def _author(self, event: dict[str, Any]) -> tuple[str, bool]:
         """The name, and whether it is a program's."""
@@ -201,7 +265,7 @@ class SlackReader:
         is_bot = bool(event.get("bot_id")) and id not in self._people
         if is_bot or not id or self._is_bot(id):
             name = event.get("username") or (event.get("bot_profile") or {}).get("name") or self._names.get(id)
-            return text(name or event.get("bot_id")) or "bot", True
+            return text(name or event.get("bot_id")) or NAMELESS_BOT, True
         if id in self._names:
             return self._names[id], False
         # Somebody of another workspace, in a shared channel.
@@ -211,7 +275,8 @@ class SlackReader:
 
     def open(self, path: str) -> IO[bytes]:
         if not path.startswith(FILES_URL):
-            return self._archive.open(path)
+            export, name = self._packed.get(path) or (self._exports[0], path)
+            return export.archive.open(name)
         if not self._download:
             raise FileNotFoundError(errno.ENOENT, "the export has only a link; --download-files fetches it")
         pause_s = 0
@@ -232,6 +297,30 @@ class SlackReader:
             except (OSError, http.client.HTTPException) as error:
                 why = str(error)
         raise BadExport(f"cannot download from {FILES_URL}: {why}; the same command goes on from here")
+
+
+def _documents(export: SlackExport, name: str) -> Iterator[Item]:
+    for one in filter(None, export.archive.document(name)):
+        title = one.get("title") or one.get("name") or "untitled"
+        yield Loss("canvas, list or transcript, unless a message has it as a file", f"{title} ({one.get('id')})")
+
+
+def _integrations(export: SlackExport, name: str) -> Iterator[Item]:
+    for one in export.archive.document(name):
+        if title := text(one.get("service_type") or one.get("app_type")):
+            yield Loss("integration", title)
+            if re.fullmatch("[0-9]{1,30}", number := str(one.get("service_id"))):
+                yield Alias(_bot_id(int(number)), title, _LOG)
+
+
+def _bot_id(service_id: int) -> str:
+    """Messages write each three decimal digits of an integration's number as two of base 34."""
+    groups = map(int, f"{service_id:015,}".split(","))
+    return "B" + "".join(_ID_DIGITS[group // 34] + _ID_DIGITS[group % 34] for group in groups)
+
+
+def _file_name(file: dict[str, Any]) -> str:
+    return text(file.get("name") or file.get("title") or file.get("id"))
 
 
 def _downloaded(url: str) -> IO[bytes]:

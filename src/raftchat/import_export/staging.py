@@ -6,6 +6,7 @@ on. Attached files go straight into the new directory's store.
 
 from __future__ import annotations
 
+import os
 import sqlite3
 import time
 from collections.abc import Callable, Iterator
@@ -18,15 +19,34 @@ import orjson
 from raftchat.chat.errors import Refused
 from raftchat.chat.files.attachments import attachment, chosen_by_client
 from raftchat.datadir.file_store import FileStore
-from raftchat.import_export.model import Deletion, Item, Loss, Message, Person, Reader, Team
+from raftchat.import_export.model import (
+    DELETED,
+    UNREADABLE,
+    Alias,
+    BadExport,
+    Deletion,
+    Item,
+    Loss,
+    Message,
+    Person,
+    Reader,
+    Team,
+    printable,
+)
 
+LAYOUT = 2
+"""Of the file. An import that another version began starts again."""
+UNREADABLE_MAX = 50_000
+"""Records of one export. With more it is something else, and naming each would take long."""
 _COMMIT_EVERY_S = 2.0
 _SCHEMA = """
 CREATE TABLE IF NOT EXISTS progress (source INTEGER PRIMARY KEY, parts INTEGER);
 CREATE TABLE IF NOT EXISTS items (kind TEXT, source INTEGER, body BLOB, UNIQUE (kind, source, body));
-CREATE TABLE IF NOT EXISTS files (source INTEGER, path TEXT, digest TEXT, size INTEGER, PRIMARY KEY (source, path));
+CREATE TABLE IF NOT EXISTS files (
+    source INTEGER, id BLOB, path BLOB, digest TEXT, size INTEGER, PRIMARY KEY (source, id)
+);
 CREATE TABLE IF NOT EXISTS messages (
-    source INTEGER, room TEXT, ref TEXT, time_ms INTEGER, body BLOB, UNIQUE (source, room, ref)
+    source INTEGER, room TEXT, ref TEXT, time_ms INTEGER, user TEXT, body BLOB, UNIQUE (source, room, ref)
 );
 CREATE TABLE IF NOT EXISTS parents (source INTEGER, room TEXT, ref TEXT, PRIMARY KEY (source, room, ref));
 """
@@ -52,14 +72,24 @@ class Staging:
         (done,) = self._db.execute("SELECT parts FROM progress WHERE source = ?", (source,)).fetchone() or (0,)
         parts = reader.parts()
         on_bytes(sum(part.size_bytes for part in islice(parts, done)))
+        unreadable = 0
         for count, part in enumerate(parts, done + 1):
             for item in part.read():
+                if (
+                    isinstance(item, Loss)
+                    and item.what == UNREADABLE
+                    and (unreadable := unreadable + 1) > UNREADABLE_MAX
+                ):
+                    raise BadExport(f"more than {UNREADABLE_MAX:,} records cannot be read, such as {item.where}")
                 self._add(source, reader, item)
             self._db.execute("REPLACE INTO progress VALUES (?, ?)", (source, count))
             if time.monotonic() - self._committed_s >= _COMMIT_EVERY_S:
                 self._db.commit()
                 self._committed_s = time.monotonic()
             on_bytes(part.size_bytes)
+        paths = self._db.execute("SELECT path FROM files WHERE source = ?", (source,)).fetchall()
+        for name in reader.unused(os.fsdecode(path) for (path,) in paths):
+            self._add(source, reader, Loss("file of the export that nothing refers to", printable(name)))
         self._db.commit()
 
     def _add(self, source: int, reader: Reader, item: Item) -> None:
@@ -67,9 +97,9 @@ class Staging:
             self._add_message(source, reader, item)
             return
         if isinstance(item, Person) and item.avatar:
-            item.avatar = self._file(source, reader, item.avatar, f"the picture of {item.name}")
+            item.avatar = self._picture(source, reader, item.avatar, f"the picture of {item.name}")
         elif isinstance(item, Team) and item.logo:
-            item.logo = self._file(source, reader, item.logo, "the logo")
+            item.logo = self._picture(source, reader, item.logo, "the logo")
         row = type(item).__name__, source, orjson.dumps(item)
         self._db.execute("INSERT OR IGNORE INTO items VALUES (?, ?, ?)", row)
 
@@ -79,32 +109,34 @@ class Staging:
         if not (0 < message.time_ms <= time.time() * 1000 and 0 <= message.edited_ms <= time.time() * 1000):
             self._add(source, reader, Loss("message dated before 1970 or in the future", where))
             return
-        given, message.files = message.files, []
-        for file in given:
-            if (stored := self._file(source, reader, file, where)) is not None:
-                message.files.append(stored)
-            else:
-                message.text = f"{message.text}\n(file not imported: {file['Name']})".lstrip()
+        message.files = [self._file(source, reader, file, where) for file in message.files]
         for parent in filter(None, (message.reply_to, message.thread)):
             self._db.execute("INSERT OR IGNORE INTO parents VALUES (?, ?, ?)", (source, message.room, parent))
         ref = source, message.room, message.ref
-        row = *ref, message.time_ms, orjson.dumps(message)
-        if self._db.execute("INSERT OR IGNORE INTO messages VALUES (?, ?, ?, ?, ?)", row).rowcount:
+        row = *ref, message.time_ms, message.user, orjson.dumps(message)
+        if self._db.execute("INSERT OR IGNORE INTO messages VALUES (?, ?, ?, ?, ?, ?)", row).rowcount:
             return
         old = Message(**orjson.loads(self._db.execute(f"SELECT body FROM messages {_ONE_MESSAGE}", ref).fetchone()[0]))
         if old.time_ms != message.time_ms:
             self._add(source, reader, Loss("message with the ID of another one", where))
-        elif message.edited_ms > old.edited_ms:
-            new = replace(old, text=message.text, edited_ms=message.edited_ms)
-            self._db.execute(f"UPDATE messages SET body = ? {_ONE_MESSAGE}", (orjson.dumps(new), *ref))
+        elif (new := _merged(old, message)) != old:
+            self._db.execute(
+                f"UPDATE messages SET user = ?, body = ? {_ONE_MESSAGE}", (new.user, orjson.dumps(new), *ref)
+            )
 
-    def _file(self, source: int, reader: Reader, given: dict[str, Any], where: str) -> dict[str, Any] | None:
-        """Store a file and its preview. Returns it as it is served, or None if it is lost."""
-        found = self._stored(source, reader, given["Path"])
+    def _picture(self, source: int, reader: Reader, given: dict[str, Any], where: str) -> dict[str, Any] | None:
+        file = self._file(source, reader, given, where)
+        if "Missing" not in file:
+            return file
+        self._add(source, reader, Loss(f"file: {file['Missing']}", f"{given['Name']} in {where}"))
+        return None
+
+    def _file(self, source: int, reader: Reader, given: dict[str, Any], where: str) -> dict[str, Any]:
+        """Store a file and its preview. Returns it as it is served, or with `Missing`; either keeps its `ID`."""
+        found = given.get("Missing") or self._stored(source, reader, given["Path"], given.get("ID"))
         if isinstance(found, str) or given.get("Hash", found[0]) != found[0]:
             why = found if isinstance(found, str) else "its bytes have changed"
-            self._add(source, reader, Loss(f"file: {why}", f"{given['Name']} in {where}"))
-            return None
+            return {name: given.get(name) for name in ("ID", "Name", "Excerpt")} | {"Missing": why}
         file = attachment(found[0], given["Name"], found[1], given.get("Type", ""))
         for name in ("Alt", "Width", "Height"):
             try:
@@ -113,12 +145,13 @@ class Staging:
                 self._add(source, reader, Loss(f"invalid {name} of a file", f"{given['Name']} in {where}"))
         if given.get("PreviewPath") and type(preview := self._stored(source, reader, given["PreviewPath"])) is tuple:
             file["Preview"], file["PreviewSize"] = preview
-        return file
+        return file | {"ID": given.get("ID")}
 
-    def _stored(self, source: int, reader: Reader, path: str) -> tuple[str, int] | str:
+    def _stored(self, source: int, reader: Reader, path: str, id: str | None = None) -> tuple[str, int] | str:
         """Digest and size, or why the file is missing."""
-        query = "SELECT digest, size FROM files WHERE source = ? AND path = ?"
-        found: tuple[str, int] | None = self._db.execute(query, (source, path)).fetchone()
+        key = source, os.fsencode(id or path)
+        query = "SELECT digest, size FROM files WHERE source = ? AND id = ?"
+        found: tuple[str, int] | None = self._db.execute(query, key).fetchone()
         if found is None:
             try:
                 file = reader.open(path)
@@ -126,7 +159,7 @@ class Staging:
                 return str(error.strerror)
             with file:
                 found = self.store.add(file)
-            self._db.execute("INSERT INTO files VALUES (?, ?, ?, ?)", (source, path, *found))
+            self._db.execute("INSERT INTO files VALUES (?, ?, ?, ?, ?)", (*key, os.fsencode(path), *found))
         return found
 
     def finish(self) -> None:
@@ -147,6 +180,26 @@ class Staging:
         rows = self._db.execute("SELECT source, body FROM messages ORDER BY time_ms, rowid")
         return ((source, Message(**orjson.loads(body)), len(body)) for source, body in rows)
 
+    def aliases(self) -> dict[tuple[int, str], str]:
+        """Names by the number of an export and an author's ID."""
+        names: dict[tuple[int, str], str] = {}
+        for source, alias in sorted(self.items(Alias), key=lambda found: found[1].rank):
+            names.setdefault((source, alias.id), alias.name)
+        return names
+
+    def rooms_with_messages(self) -> list[tuple[int, str]]:
+        return self._db.execute("SELECT DISTINCT source, room FROM messages ORDER BY source, room").fetchall()
+
+    def last_authors(self, source: int, room: str) -> list[str]:
+        """The people who wrote in a room, the last one first."""
+        query = "SELECT user, body FROM messages WHERE source = ? AND room = ? ORDER BY time_ms DESC, rowid DESC"
+        rows = self._db.execute(query, (source, room))
+        return list(dict.fromkeys(user for user, body in rows if orjson.loads(body)["hook"] is None))
+
+    def share_a_message(self, room: tuple[int, str], other: tuple[int, str]) -> bool:
+        query = "SELECT time_ms, user FROM messages WHERE source = ? AND room = ?"
+        return self._db.execute(f"{query} INTERSECT {query} LIMIT 1", (*room, *other)).fetchone() is not None
+
     def parents(self) -> set[Ref]:
         """The messages that have replies."""
         return set(self._db.execute("SELECT * FROM parents"))
@@ -156,3 +209,20 @@ class Staging:
         query = "SELECT count(*), total(length(body)), min(time_ms) FROM messages"
         count, size_bytes, first_ms = self._db.execute(query).fetchone()
         return count, int(size_bytes), first_ms or 1
+
+
+def _is_hidden(file: dict[str, Any]) -> bool:
+    """Whether another export may know more of a file: its bytes, or its name."""
+    return file.get("Missing") != DELETED and ("Missing" in file or file["Name"] == file["ID"])
+
+
+def _merged(first: Message, later: Message) -> Message:
+    """Of two records of a message, the first one read counts, because readers begin with the newest export.
+
+    The other may still have a later edit, or a file that the first has lost.
+    """
+    base, other = (later, first) if first.is_partial and not later.is_partial else (first, later)
+    edited = other if other.edited_ms > base.edited_ms else base
+    theirs = {file["ID"]: file for file in other.files if file["ID"]}
+    files = [theirs.get(file["ID"], file) if _is_hidden(file) else file for file in base.files]
+    return replace(base, text=edited.text, edited_ms=edited.edited_ms, files=files)

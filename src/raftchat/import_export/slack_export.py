@@ -1,0 +1,135 @@
+"""The layout of Slack's exports, and which of several belong to one workspace.
+
+An export has lists of people and conversations, and a folder for each conversation with a file a day ("How to read
+Slack data exports"). It holds only links to files. Some tools add the files, as `__uploads/ID/NAME` or as
+`CONVERSATION/attachments/ID-NAME`, and the avatars as `__avatars/ID/NAME`.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import re
+from collections import Counter, defaultdict
+from collections.abc import Iterator, Sequence
+from functools import cached_property
+from typing import Any
+
+from raftchat.import_export.archive import Archive
+from raftchat.import_export.garbled_names import composed, garbled
+from raftchat.import_export.model import MALFORMED, BadExport
+
+KINDS = {"channels.json": "public", "groups.json": "private", "dms.json": "direct", "mpims.json": "direct"}
+DOCUMENTS = ("canvases.json", "lists.json", "huddle_transcripts.json")
+INTEGRATIONS = "integration_logs.json"
+_PEOPLE = ("org_users.json", "users.json")
+_UPLOAD = re.compile(r"(?:^|/)(?:__uploads/([^/]+)/|(F[A-Z0-9]+)-)[^/]*$")
+_AVATAR = re.compile(r"(?:^|/)__avatars/([^/]+)/[^/]+$")
+_DAY = re.compile(r"\d{4}-\d\d-\d\d\.json")
+
+
+class SlackExport:
+    def __init__(self, archive: Archive, root: str, names: list[str]) -> None:
+        """`names`: the files below the folder `root`. Raises BadExport."""
+        self.archive, self.root = archive, root
+        self.people = {user["id"]: user for name in _PEOPLE for user in self._list(name)}
+        self.rooms = [(room, kind) for name, kind in KINDS.items() for room in self._list(name)]
+        self.uploads: dict[str, str] = {}
+        self.avatars: dict[str, str] = {}
+        self.days: list[str] = []
+        self.others: list[str] = []
+        """Files that are neither lists nor messages."""
+        for name in names:
+            folder, base = os.path.split(name)
+            if folder == root and base in (*KINDS, *DOCUMENTS, INTEGRATIONS, *_PEOPLE):
+                continue
+            if upload := _UPLOAD.search(name):
+                self.uploads[upload[1] or upload[2]] = name
+            elif avatar := _AVATAR.search(name):
+                self.avatars[avatar[1]] = name
+            elif folder != root and os.path.dirname(folder) == root and name.endswith(".json"):
+                self.days.append(name)
+                continue
+            self.others.append(name)
+
+    def _list(self, name: str) -> list[dict[str, Any]]:
+        name = os.path.join(self.root, name)
+        try:
+            found = self.archive.document(name) if name in self.archive else []
+        except ValueError as error:
+            raise BadExport(f"{self.archive.path}: {name} is not JSON: {error}") from None
+        if type(found) is not list or not all(type(one) is dict and type(one.get("id")) is str for one in found):
+            raise BadExport(f"{self.archive.path}: {name} is not a list of objects with an id")
+        return found
+
+    def room_of(self, day: str) -> str | None:
+        """The ID of the conversation that a file of messages belongs to."""
+        return self._folders.get(os.path.basename(os.path.dirname(day)))
+
+    @cached_property
+    def _folders(self) -> dict[str, str | None]:
+        names = [(composed(str(room.get("name") or room["id"])), room["id"]) for room, _ in self.rooms]
+        guessed: dict[str, str | None] = {}
+        for name, id in names:
+            for folder in garbled(name):
+                # Messages must not reach another conversation, so a folder that fits two belongs to neither.
+                guessed[folder] = id if guessed.get(folder, id) == id else None
+        return {**guessed, **{id: id for _, id in names}, **dict(names)}
+
+    @cached_property
+    def _team(self) -> str:
+        own = (user.get("team_id") for user in self.people.values() if not user.get("is_stranger"))
+        return next((team for team, _ in Counter(filter(None, map(_string, own))).most_common(1)), "")
+
+    def is_of_workspace(self, other: SlackExport) -> bool:
+        """Shared channels bring IDs of one workspace into the exports of another, so the team's ID goes first."""
+        if self._team and other._team:
+            return self._team == other._team
+        if self.people and other.people:
+            both = self.people.keys() & other.people.keys()
+            return any(self.people[id].get("name") == other.people[id].get("name") for id in both - {"USLACKBOT"})
+        return not {room["id"] for room, _ in self.rooms}.isdisjoint(room["id"] for room, _ in other.rooms)
+
+    def recency(self) -> tuple[float, int]:
+        """Greater for a later export. An export does not say when it was made, but it is later than all it holds."""
+        stamps = [user.get("updated") for user in self.people.values()]
+        for room, _ in self.rooms:
+            about = (room.get(name) for name in ("topic", "purpose"))
+            stamps += [room.get("created"), *(one.get("last_set") for one in about if type(one) is dict)]
+        last = max(filter(_DAY.fullmatch, map(os.path.basename, self.days)), default="")
+        days = [name for name in self.days if name.endswith(last)]
+        for name in days:
+            with contextlib.suppress(*MALFORMED):  # The reader reports it.
+                for event in self.archive.document(name):
+                    stamps += [event.get("ts"), (event.get("edited") or {}).get("ts")]
+        return max(_seconds(stamps), default=0), sum(map(self.archive.size_of, self.days))
+
+
+def exports_in(archive: Archive) -> list[SlackExport]:
+    """An organisation's export has a folder for each workspace, with lists of its own. Raises BadExport."""
+    lists = (name for name in archive.names if os.path.basename(name) in KINDS and not _UPLOAD.search(name))
+    roots = set(map(os.path.dirname, lists))
+    if not roots:
+        raise BadExport(f"{archive.path} is not a Slack export: it has no channels.json")
+    top = min(roots, key=lambda root: (len(root), root))
+    below = defaultdict(list)
+    for name in archive.names:
+        folder = os.path.dirname(name)
+        while folder not in roots and folder.strip("/"):
+            folder = os.path.dirname(folder)
+        below[folder if folder in roots else top].append(name)
+    return [SlackExport(archive, root, below[root]) for root in sorted(roots)]
+
+
+def are_of_one_workspace(some: Sequence[SlackExport], others: Sequence[SlackExport]) -> bool:
+    return any(one.is_of_workspace(other) for one in some for other in others)
+
+
+def _string(value: Any) -> str:
+    return value if type(value) is str else ""
+
+
+def _seconds(stamps: list[Any]) -> Iterator[float]:
+    for stamp in stamps:
+        with contextlib.suppress(*MALFORMED):
+            yield float(stamp)
