@@ -21,7 +21,7 @@ from tests.sim.mutants.planted import MUTANTS
 
 PACKAGE = ROOT / "src" / "raftchat"
 
-# What each package may import of ours, besides itself, `config` and `units`. None of it makes a circle.
+# What each package may import of ours, besides itself and `FOR_ALL`. None of it makes a circle.
 MAY_IMPORT = {
     "log": set(),
     "_log": {"log"},
@@ -30,6 +30,7 @@ MAY_IMPORT = {
     "console": set(),
     "config": set(),
     "units": set(),
+    "retry_after": set(),
     "client": set(),
     "ipc": {"console"},
     "datadir": {"_log", "log", "console", "text_files"},
@@ -78,7 +79,7 @@ MAY_IMPORT = {
     "__main__": {"cli"},
     "__init__": set(),
 }
-FOR_ALL = {"config", "units"}
+FOR_ALL = {"config", "units", "retry_after"}
 NEVER_ASYNCIO = {"raft", "chat", "log", "_log", "config", "units"}
 ENTRY_POINTS = {"raftchat", "raftchat.__main__", "raftchat.cli", "raftchat.client"}
 

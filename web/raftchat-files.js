@@ -32,7 +32,8 @@ function sendWithProgress(io, url, { method, headers, body, signal }, onProgress
     request.onloadend = () => {
       io.clearTimeout(timer);
       signal?.removeEventListener("abort", abort);
-      const answer = { status: request.status, headers: { "Retry-After": request.getResponseHeader("Retry-After") } };
+      const headers = ["Retry-After", "Date"].map((name) => [name, request.getResponseHeader(name) ?? ""]);
+      const answer = { status: request.status, headers };
       if (request.status) resolve(new Response(request.responseText || null, answer));
       else reject(new Error("no answer"));
     };

@@ -31,6 +31,7 @@ class Receiver(ThreadingHTTPServer):
             self.socket = tls.wrap_socket(self.socket, server_side=True)
         self.url = f"{'https' if tls else 'http'}://127.0.0.1:{self.server_port}"
         self.status = 200
+        self.header_lines = b"Location: /elsewhere\r\n"
         self.got: list[Received] = []
         self.answers = threading.Event()
         self.answers.set()
@@ -54,4 +55,4 @@ class _Handler(BaseHTTPRequestHandler):
         self.server.got.append(Received(self.path, dict(self.headers), body))
         self.server.answers.wait()
         with suppress(OSError):
-            self.wfile.write(b"HTTP/1.1 %d X\r\nLocation: /elsewhere\r\n\r\n" % status)
+            self.wfile.write(b"HTTP/1.1 %d X\r\n%b\r\n" % (status, self.server.header_lines))

@@ -65,7 +65,7 @@ SAMPLES = {
             ],
         },
         "> 🟢 **[[RESOLVED] DiskFull (db1:9100)](http://am.example/#/alerts?receiver=chat)**\n"
-        "> [Runbook 📖](https://wiki.example/Disk%20%28full%29)",
+        "> [Runbook 📖](https://wiki.example/Disk%20(full))",
     ),
     # slackapi/slack-github-action: README.md. GitHub's own Slack app cannot be given a webhook URL.
     "GitHub": Sample(

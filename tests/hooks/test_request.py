@@ -84,3 +84,22 @@ def test_an_hour_of_failures_takes_twenty_attempts() -> None:
     pauses = [pause_s(attempts, 0) for attempts in range(1, 21)]
     assert sum(pauses[:-1]) < 3600 < sum(pauses)
     assert (pause_s(1, 30), pause_s(1, 10**9)) == (30, 300)
+
+
+@pytest.mark.parametrize(
+    ("said", "seconds"),
+    [
+        (b"90", 90),
+        (b"Sun, 06 Nov 1994 08:51:07 GMT", 90),
+        (b"Sunday, 06-Nov-94 08:51:07 GMT", 90),
+        (b"Sun Nov  6 08:51:07 1994", 90),
+        (b"Fri, 31 Dec 9999 23:59:59 GMT", 300),
+        (b"Sat, 05 Nov 1994 08:51:07 GMT", 1),
+        (b"\xff soon", 1),
+    ],
+)
+def test_retry_after_is_seconds_or_a_date_on_the_receivers_clock(said: bytes, seconds: int) -> None:
+    with Receiver() as receiver:
+        receiver.status = 429
+        receiver.header_lines = b"Date: Sun, 06 Nov 1994 08:49:37 GMT\r\nRetry-After: %b\r\n" % said
+        assert pause_s(1, post(receiver.url).retry_after_s) == seconds

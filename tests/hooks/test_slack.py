@@ -26,7 +26,7 @@ def test_what_programs_send(sender: str) -> None:
         ("<@U1> <@U2|yan> <@U3> <#C1|old> <!subteam^S1|@ops>", "@zoe @yan @U3 #hall @ops"),
         ("<!date^1790000000^{date}|21 September>", "21 September"),
         ("<mailto:z@a.example|z@a.example> <https://a.example> <|no link>", "z@a.example https://a.example no link"),
-        ("&lt;@U1&gt; &amp;lt;", "<@U1> &lt;"),
+        ("&lt;@U1&gt; &amp;lt;", "<\\@U1> &lt;"),
         ("run```a &amp;&amp; *b* :x:```then `*c*`", "run\n```\na && *b* :x:\n```\nthen `*c*`"),
         ("&gt;&gt;&gt;a\nb", "> a\n> b"),
         ("# of errors", "\\# of errors"),
@@ -116,4 +116,4 @@ VALUES = st.recursive(
 @given(VALUES)
 @settings(deadline=None, suppress_health_check=list(HealthCheck))
 def test_any_json_gives_a_valid_text(value: Any) -> None:
-    assert "\0" not in markdown_of({"text": value, "blocks": value, "attachments": value})
+    assert not set("\0\1\2\3") & set(markdown_of({"text": value, "blocks": value, "attachments": value}))

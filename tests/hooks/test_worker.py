@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import json
+import re
 from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
@@ -85,6 +86,31 @@ def test_json_and_forms_are_posted(office: Office) -> None:
 def test_a_mention_in_an_attachment_counts_although_it_is_shown_as_a_quote(office: Office) -> None:
     posted = office.send(office.hook(), attachments=[{"text": "<!channel> disk full"}])
     assert (posted["Message"], posted["Mentions"]) == ("> @all disk full", ["all"])
+
+
+def test_a_large_group_of_alerts_is_shortened_and_still_mentions(office: Office) -> None:
+    hook = office.hook()
+    alert = "Labels:\n - instance = db{0}\nSilence: https://g.example/silence/new?{1}&last={0}\n"
+    text = "".join(alert.format(number, "matcher=a%3Db&" * 70) for number in range(200))
+    post = office.send(hook, attachments=[{"title": "[FIRING:200]", "text": text, "footer": "<!here>"}])
+    assert post["Message"].startswith("> **[FIRING:200]**\n> Labels:")
+    assert post["Message"].endswith("\n… (shortened)")
+    assert post["Mentions"] == ["here"]
+    blocks = [{"type": "section", "text": f"alert {number}"} for number in range(20_000)]
+    post = office.send(hook, blocks=blocks, text="<!channel>", username="Monitor")
+    assert re.fullmatch(r"(alert \d+\n){3000,}… \(shortened\)", post["Message"])
+    assert (post["User"], post["Mentions"]) == ("Monitor", ["all"])
+    log = office.send(hook, text="Log:```" + "*line*\n" * 100_000 + "```")["Message"]
+    assert re.fullmatch(r"Log:\n```\n(\*line\*\n)+```\n… \(shortened\)", log)
+    too_large = b" " * (FAST.hook_body_size_max_bytes + 1)
+    answers = [office.worker.client.post(url, content=too_large) for url in (hook["URL"], hook["URL"] + "0")]
+    assert [answer.json()["code"] for answer in answers] == ["body_too_large", "hook_not_found"]
+
+
+def test_typed_names_mention_only_with_link_names(office: Office) -> None:
+    hook = office.hook()
+    assert sorted(office.send(hook, text="@channel, @zoe", link_names=1)["Mentions"]) == ["all", "zoe"]
+    assert not office.send(hook, text="Fwd: @all, @zoe").get("Mentions")
 
 
 def test_a_hook_never_has_an_accounts_name(office: Office) -> None:

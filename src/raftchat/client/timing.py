@@ -3,13 +3,12 @@
 from __future__ import annotations
 
 import asyncio
-from datetime import UTC, datetime
-from email.utils import parsedate_to_datetime
 from random import Random
 from typing import Protocol
 
-RETRY_AFTER_MAX_S = 3600.0
-"""A longer Retry-After comes from a wrong clock or a fault."""
+from raftchat.retry_after import RETRY_AFTER_MAX_S, retry_after_s
+
+__all__ = ["RETRY_AFTER_MAX_S", "Backoff", "Clock", "LoopClock", "retry_after_s"]
 
 
 class Clock(Protocol):
@@ -52,25 +51,3 @@ class Backoff:
 
     def succeeded(self) -> None:
         self.failures = 0
-
-
-def retry_after_s(retry_after: str | None, date: str | None) -> float:
-    """The delay that a Retry-After header asks for, in seconds or as a date (RFC 9110, section 10.2.3). 0 if invalid.
-
-    `date` is the same answer's Date header, used because the clocks may differ.
-    """
-    said = (retry_after or "").strip()
-    if said.isascii() and said.isdecimal():
-        return min(float(said), RETRY_AFTER_MAX_S)
-    until = _time(said)
-    if until is None:
-        return 0.0
-    return min(max(0.0, (until - (_time(date or "") or datetime.now(UTC))).total_seconds()), RETRY_AFTER_MAX_S)
-
-
-def _time(http_date: str) -> datetime | None:
-    try:
-        time = parsedate_to_datetime(http_date)
-    except (ValueError, TypeError, IndexError, OverflowError):
-        return None
-    return time if time.tzinfo is not None else time.replace(tzinfo=UTC)

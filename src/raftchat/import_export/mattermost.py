@@ -134,7 +134,7 @@ def _thread(room: str, first: dict[str, Any], number: int, where: str) -> Iterat
         props = post.get("props") or {}
         parts = [_with_emoji_outside_code(text(post.get("message")))]
         if props.get("attachments"):
-            parts.append(markdown_of({"attachments": props["attachments"]}))
+            parts.append(markdown_of({"attachments": props["attachments"], "link_names": True}))
         if type(props.get("card")) is str:
             parts.append(props["card"])
         if post.get("flagged_by"):

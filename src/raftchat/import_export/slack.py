@@ -21,7 +21,7 @@ from time import sleep
 from typing import IO, Any
 
 from raftchat.chat.hooks.emoji_names import emoji_of
-from raftchat.chat.hooks.mrkdwn import fenced
+from raftchat.chat.hooks.markdown import fenced
 from raftchat.chat.hooks.slack import markdown_of
 from raftchat.import_export.model import (
     DELETED,
@@ -154,7 +154,9 @@ class SlackReader:
 
     def _room(self, room: dict[str, Any], kind: str) -> Iterator[Item]:
         about = [(room.get(name) or {}).get("value") for name in ("topic", "purpose")]
-        topic = markdown_of({"text": about[0] or (about[1] if kind != "direct" else "")}, self._names, self._channels)
+        # A topic is shown as plain text, so its @ must get no backslash.
+        said = {"text": about[0] or (about[1] if kind != "direct" else ""), "link_names": True}
+        topic = markdown_of(said, self._names, self._channels)
         kind = "private" if kind == "public" and room.get("is_private") else kind
         users = {id: self._names.get(id) or text(id) for id in room.get("members") or ()}
         name = str(room.get("name") or ",".join(users.values()) or room["id"])

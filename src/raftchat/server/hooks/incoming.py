@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
+import asyncio
 import hmac
-import re
 from itertools import chain, count
 from typing import Any
-from urllib.parse import unquote_to_bytes
 
 from starlette.requests import Request
 from starlette.responses import Response
@@ -15,18 +14,21 @@ from raftchat.chat.commands import KIND_POST, Command
 from raftchat.chat.errors import Refused
 from raftchat.chat.hooks.addresses import URL_SIZE_MAX
 from raftchat.chat.hooks.emoji_names import emoji_of
+from raftchat.chat.hooks.markdown import shortened
+from raftchat.chat.hooks.mrkdwn import string_of
 from raftchat.chat.hooks.registry import Hook
-from raftchat.chat.hooks.slack import markdown_of, string_of
+from raftchat.chat.hooks.slack import Converted, converted
 from raftchat.chat.message import post_value
 from raftchat.chat.text import check_user
 from raftchat.config import Config
 from raftchat.server.access.identity import digest_of
 from raftchat.server.access.respond import api_headers, text_headers
+from raftchat.server.hooks.clipping import Clipper
+from raftchat.server.hooks.payload import payload_of
 from raftchat.server.hooks.status import hook_status, session_for
 from raftchat.server.http import api
 from raftchat.server.http.api import Json
 from raftchat.server.http.body import read_body
-from raftchat.server.http.json_body import json_of
 from raftchat.server.http.problems import Problem, refused_body
 from raftchat.server.http.query import whole_number
 from raftchat.server.routes.idempotency import key_parameter
@@ -36,9 +38,9 @@ from raftchat.server.services.services import Services
 
 HOOK_ID = api.path("id", api.INDEX | api.ID)
 
-_FORM = re.compile(rb"(?:\w+=[^&]*&)*?payload=")
 _NAME_SIZE_MAX_BYTES = 100
-_CUT = "\n… (shortened)"
+_READ_MESSAGES = 8
+"""So many messages' worth of a payload is read, since much of it is not text."""
 
 
 @api.Route(
@@ -48,8 +50,9 @@ _CUT = "\n… (shortened)"
     answers=api.answer({"const": "ok"}, "Committed", media_type="text/plain"),
     errors=(400, 403, 404, 408, 409, 413, 415, 422, 429, 503, 507),
     description=(
-        "Needs no token. The body is JSON, or a form with the JSON as `payload`. It becomes one message in"
-        " Markdown, shortened if it is too long. A payload with nothing to read: 422 `message_empty`."
+        "Needs no token. The body is JSON, or a form with the JSON as `payload`. Faults that shell scripts"
+        " make, such as a line break inside a string, are mended. It becomes one message in Markdown,"
+        " shortened if it is too long. A payload with nothing to read: 422 `message_empty`."
     ),
     parameters=lambda config: [
         HOOK_ID,
@@ -63,9 +66,31 @@ async def _post_to_hook(services: Services, request: Request) -> Response:
     request.scope["path"] = "/hooks/{id}/{secret}"  # A fault logs the path, which must not reveal the secret.
     config = services.config
     key = idempotency_key(request.scope["headers"], config.key_size_max_bytes)
-    payload = _payload(await read_body(request.scope, request.receive, config.body_size_max_bytes))
     # The hook may just have been created or removed through another node.
     await services.wait_current()
+    # Before the body, so that no stranger makes a worker hold megabytes.
+    services.post_limit.check(request.scope.get("client"), session_for(services, _active_hook(services, request)))
+    sent = await read_body(request.scope, request.receive, config.hook_body_size_max_bytes)
+    # A large one would hold up the worker's other clients.
+    is_large = len(sent) > config.message_size_max_bytes
+    payload, message = await asyncio.to_thread(_read, sent, config) if is_large else _read(sent, config)
+    hook = _active_hook(services, request)
+    if not message.markdown:
+        raise refused_body(Refused("message_empty", "The payload has no text, blocks or attachments to show."))
+    body = {
+        "User": _author(services, string_of(payload.get("username")), hook.label),
+        "Message": message.markdown,
+        "ReplyTo": whole_number(string_of(payload.get("thread_ts")).partition(".")[0]),
+    }
+    members = conversation_members(services, hook.key, body | {"Message": message.mentions}, by_hook=True)
+    value = post_value(body, config, members | {"Hook": _hook_member(hook, payload)})
+    await commit_post(services, None, Command(KIND_POST, hook.key, value), key)
+    # Senders compare the body with exactly these two bytes.
+    return Response(b"ok", media_type="text/plain", headers=text_headers(api_headers(services)))
+
+
+def _active_hook(services: Services, request: Request) -> Hook:
+    """Raises Problem."""
     hook = services.replica.state.hooks.by_id.get(whole_number(request.path_params["id"]) or 0)
     digest = digest_of(request.path_params["secret"].encode("latin-1")).hex()
     if hook is None or hook.url or not hmac.compare_digest(hook.secret, digest):
@@ -75,35 +100,16 @@ async def _post_to_hook(services: Services, request: Request) -> Response:
         raise Problem("hook_off", f"This hook is off, because the chat was restored from a backup. {advice}")
     if hook_status(services, hook) != "active":
         raise Problem("account_disabled", "The account that created this hook is disabled, or cannot see its room.")
-    services.post_limit.check(request.scope.get("client"), session_for(services, hook))
-    body = {
-        "User": _author(services, string_of(payload.get("username")), hook.label),
-        "Message": _shortened(markdown_of(payload), config.message_size_max_bytes),
-        "ReplyTo": whole_number(string_of(payload.get("thread_ts")).partition(".")[0]),
-    }
-    if not body["Message"]:
-        raise refused_body(Refused("message_empty", "The payload has no text, blocks or attachments to show."))
-    value = post_value(
-        body,
-        config,
-        conversation_members(services, hook.key, body, by_hook=True) | {"Hook": _hook_member(hook, payload)},
-    )
-    await commit_post(services, None, Command(KIND_POST, hook.key, value), key)
-    # Senders compare the body with exactly these two bytes.
-    return Response(b"ok", media_type="text/plain", headers=text_headers(api_headers(services)))
+    return hook
 
 
-def _payload(body: bytes) -> dict[str, Any]:
-    """Content-Type is ignored, because curl calls every body a form. Raises Problem."""
-    if form := _FORM.match(body):
-        body = body[form.end() :]
-        # `curl -d 'payload={"text":"1+1 & more"}'` does not encode the field.
-        if not (b'"' in body and body.rstrip().endswith(b"}")):
-            body = unquote_to_bytes(body.partition(b"&")[0].replace(b"+", b" "))
-    payload = json_of(body)
-    if type(payload) is not dict:
-        raise refused_body(Refused("body_wrong_type", 'The payload must be a JSON object like {"text":"hello"}.'))
-    return payload
+def _read(body: bytes, config: Config) -> tuple[dict[str, Any], Converted]:
+    """The beginning of a long alert is worth more than a refusal that nobody reads. Raises Problem."""
+    payload, size_max_bytes = payload_of(body), config.message_size_max_bytes
+    clipper = Clipper(_READ_MESSAGES * size_max_bytes)
+    markdown, mentions = converted(clipper.clipped(payload) if len(body) > config.body_size_max_bytes else payload)
+    markdown = shortened(markdown.rstrip(), size_max_bytes, is_cut=clipper.has_cut)
+    return payload, Converted(markdown, mentions[:size_max_bytes])
 
 
 def _author(services: Services, *candidates: str) -> str:
@@ -126,14 +132,6 @@ def _truncated(text: str, size_max_bytes: int) -> str:
     return text.encode()[:size_max_bytes].decode(errors="ignore")
 
 
-def _shortened(text: str, size_max_bytes: int) -> str:
-    """The beginning of a long alert is worth more than a refusal that nobody reads."""
-    text = text.rstrip()
-    return (
-        text if len(text.encode()) <= size_max_bytes else _truncated(text, size_max_bytes - len(_CUT.encode())) + _CUT
-    )
-
-
 def _hook_member(hook: Hook, payload: dict[str, Any]) -> dict[str, Any]:
     member: dict[str, Any] = {"ID": hook.id}
     if icon := emoji_of(string_of(payload.get("icon_emoji"))):
@@ -147,8 +145,12 @@ def _hook_member(hook: Hook, payload: dict[str, Any]) -> dict[str, Any]:
 def _schemas(config: Config) -> Json:
     members = {
         "text": "Slack's mrkdwn. Not shown beside `blocks`.",
-        "blocks": "Block Kit. Pictures and buttons become links.",
+        "blocks": "Block Kit. Pictures and buttons become links. Unknown blocks show their words.",
         "attachments": "Each becomes a quote, and its colour a dot.",
+        "markdown_text": "Markdown, posted as it is.",
+        "title": "Not Slack's. Becomes a bold first line.",
+        "message": "Not Slack's. Shown like `text`.",
+        "link_names": "True or 1: a typed `@name` or `@channel` is a mention. `<!channel>` always is.",
         "username": "Missing: the hook's label. A name like an account's gets ` (hook)` appended.",
         "icon_emoji": "Becomes `Hook.Icon`.",
         "icon_url": "Becomes `Hook.IconURL`. The web client does not load it.",

@@ -21,7 +21,7 @@ import h11
 
 from raftchat import __version__
 from raftchat.chat.hooks.addresses import Target, may_connect
-from raftchat.server.http.query import whole_number
+from raftchat.retry_after import retry_after_s
 
 SECRET_PREFIX = "whsec_"
 TIMEOUT_S = 15
@@ -38,7 +38,7 @@ class Answer(NamedTuple):
     """0: there was none."""
     error: str
     """For people. Empty if the receiver took the message."""
-    retry_after_s: int = 0
+    retry_after_s: float = 0
 
 
 def signed(secret: str, webhook_id: str, time_s: int, body: bytes) -> Headers:
@@ -134,4 +134,5 @@ def _answer_of(response: h11.Response) -> Answer:
     error = f"The receiver answered {status} {responses.get(status, '')}".rstrip() + "."
     if status // 100 == 3:
         error += " Redirects are not followed."
-    return Answer(status, error, whole_number(dict(response.headers).get(b"retry-after", b"")) or 0)
+    headers = {name: value.decode("latin-1") for name, value in response.headers}
+    return Answer(status, error, retry_after_s(headers.get(b"retry-after"), headers.get(b"date")))

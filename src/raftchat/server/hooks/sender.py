@@ -43,7 +43,7 @@ _UNREPORTED_MAX = 10_000
 """How far a hook's position may move without a report if nothing was sent. A new leader searches these again."""
 
 
-def pause_s(attempts: int, retry_after_s: int) -> float:
+def pause_s(attempts: int, retry_after_s: float) -> float:
     """The time until the next attempt: 1 s, 2 s, 4 s, …, or longer if the receiver asks for it."""
     return min(PAUSE_MAX_S, max(1 << min(attempts - 1, 20), retry_after_s))
 

@@ -192,7 +192,10 @@ KINDS = {
     "transfer_failed": Kind(409, True, "The other voter does not answer, has a full disk, or did not take over."),
     "file_gone": Kind(410, False, "No node has an intact copy of this file. Only a backup can bring it back."),
     "body_too_large": Kind(
-        413, False, f"The body is above {_LIMITS.body_size_max_bytes // KIB} KiB. It is refused before it is read."
+        413,
+        False,
+        f"The body is above {_LIMITS.body_size_max_bytes // KIB} KiB, or {_LIMITS.hook_body_size_max_bytes >> 20} MiB"
+        " for a hook. It is refused before it is read.",
     ),
     "file_too_large": Kind(413, False, "The file is above `--max-upload`, `MaxFileBytes`, or the limit for pictures."),
     "body_encoded": Kind(415, False, "The body is compressed, by its `Content-Encoding`: send it as it is."),

@@ -1,0 +1,41 @@
+"""JSON as shell scripts make it."""
+
+from __future__ import annotations
+
+import pytest
+
+from raftchat.server.hooks.payload import payload_of
+from raftchat.server.http.problems import Problem
+
+
+@pytest.mark.parametrize(
+    ("body", "text"),
+    [
+        (b'{"text":"backup failed:\nno space"}', "backup failed:\nno space"),
+        (b'{"text":"a\tb\r\n\x1b[31mc\\nd"}', "a\tb\r\n\x1b[31mc\nd"),
+        (b'payload={"text":"a\nb"}', "a\nb"),
+        (b"payload=%7B%22text%22%3A%22a%0Ab%22%7D", "a\nb"),
+        (rb'{"text":"C:\Users\me \d+ it\'s \u00fc \\"}', "C:\\Users\\me \\d+ it's ü \\"),
+        (b'{"text":"a, ]", "list":[1,],\n}', "a, ]"),
+        (b"{'text': 'say \"hi\"'}", 'say "hi"'),
+        (b'{text: "it\'s: 1", mrkdwn: false}', "it's: 1"),
+        (b'{"text":"cannot open "a.txt": gone"}', 'cannot open "a.txt": gone'),
+        (b'{"username":"cron","text":"got {"a":"b","c":"d"}\n", "icon_emoji":":x:"}', 'got {"a":"b","c":"d"}\n'),
+        ('{"text":"größe €"}'.encode("cp1252"), "größe €"),
+        ('{"text":"größe"}'.encode("utf-16"), "größe"),
+        ('\ufeff{"text":"größe\n"}'.encode(), "größe\n"),
+        (b'{"text":"\xc3\xbc cut \xc3"}', "ü cut Ã"),
+        (rb'{"text":"cut \ud83d"}', "cut \ud83d"),
+    ],
+)
+def test_faults_of_scripts_are_mended(body: bytes, text: str) -> None:
+    assert payload_of(body)["text"] == text
+
+
+@pytest.mark.parametrize(
+    "body", [b"", b"disk full", b'{"text":"cut', b'{"text":"a"', b"\x1f\x8b\x08\0\0", b"[" * 5000, b'{"a":"b"c"}']
+)
+def test_what_could_only_be_guessed_is_refused(body: bytes) -> None:
+    with pytest.raises(Problem) as refused:
+        payload_of(body)
+    assert refused.value.code == "invalid_json"
