@@ -7,7 +7,6 @@ A request is a JSON object. An answer is one byte of `Holding`, which bytes of a
 | `{"Want":"keep","Hashes":[…],"New":{hash: temporary file}}` | names the new files, and has a majority store all |
 | `{"Want":"piece","Hash":…,"Offset":n,"Size":n}` | reads these bytes from a peer, and fetches the whole file |
 | `{"Want":"check","Hash":…}` | hashes its copy, and replaces it if it is damaged |
-| `{"Want":"scrub","Hash":…}` | answers at once, and does the same unless it has done so lately or is busy |
 | `{"Want":"spare","Node":n}` | FETCHING, and the reason, if the other voters lack files for that member to leave |
 | `{"Want":"complete","Node":n}` | FETCHING if that member lacks files |
 """

@@ -55,8 +55,6 @@ class LocalFiles:
         self._count = self._size_bytes = 0
         self._scan_ms = self._check_ms = self._confirm_ms = self._retry_ms = -inf
         self._is_scarce = self._has_temporary = False
-        self._scrubbed: set[str] = set()
-        self._scrubbing = threading.Lock()
 
     # In any thread. Only `status` never blocks.
 
@@ -124,15 +122,6 @@ class LocalFiles:
         self.inventory.recheck(digest)
         self.wake()
 
-    def scrub(self, digest: str) -> None:
-        """`check` without a suspicion: one file at a time, and each at most once between two scans."""
-        if digest not in self._scrubbed and self._scrubbing.acquire(blocking=False):
-            try:
-                self._scrubbed.add(digest)
-                self.check(digest)
-            finally:
-                self._scrubbing.release()
-
     # In the maintenance thread
 
     def round(self, state: ChatState) -> float:
@@ -150,7 +139,6 @@ class LocalFiles:
         config, inventory = self._config, self.inventory
         if scans := now_ms >= self._scan_ms:
             self._scan_ms = now_ms + config.file_scan_interval_ms
-            self._scrubbed.clear()
         inventory.follow(state, now_ms, time.time_ns() // 1_000_000, scarce=self._is_scarce, everything=scans)
         self._count, self._size_bytes = state.files.references.files, state.files.references.size_bytes
         self.puller.catch_up()

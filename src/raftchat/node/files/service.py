@@ -78,9 +78,6 @@ class FileService:
             case {"Want": "check", "Hash": digest}:
                 await self._in_thread(_ANY_PEER, self.local.check, digest)
                 return Holding.STORED, b""
-            case {"Want": "scrub", "Hash": digest}:
-                self._threads[_ANY_PEER].submit(self.local.scrub, digest)
-                return Holding.STORED, b""
             case {"Want": "spare", "Node": node}:
                 reason = await self._why_not_leave(node)
                 return Holding.FETCHING if reason else Holding.STORED, reason.encode()
