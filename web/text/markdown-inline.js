@@ -11,7 +11,7 @@ const either = (...patterns) => patterns.map((pattern) => pattern.source ?? patt
 const PATH_START = either(/(?<![\p{L}\p{N}])[A-Za-z]:\\|(?<!\S)\.\.?\\/u, /%\w{1,30}%\\|\\\\?(?=[\p{L}\p{N}])/u);
 const PATH_REST = /(?:[\p{L}\p{N}_.$~()[\] -]{1,60}(?<! )\\)*(?:\*\.\*?|\*(?!\*))?[\p{L}\p{N}_.$-]*(?![\w:])/u.source;
 const HREF = /https?:\/\/(?:[^\s<>"'()]|\([^\s<>"'()]*\))+/.source;
-const TARGET = String.raw`(?:(?<href>${HREF})|<(?<enclosed>https?://[^\s<>]+)>)`;
+const TARGET = String.raw`(?:(?<href>${HREF})|<(?<enclosed>https?:\/\/[^\s<>]+)>)`;
 const TOKEN = new RegExp(
   either(
     // These have no named group, so they stay as typed.
