@@ -139,6 +139,27 @@ def test_the_token_of_the_export_reaches_no_message(tmp_path):
     assert out.column("Message") == ["plan: https://example.org/a?b=c"]
 
 
+def test_links_stay_whole(tmp_path):
+    url = "https://a.example/item?size=9&colour=red"
+    span = {"type": "link", "url": url.replace("&", "&amp;"), "text": url}
+    blocks = [{"type": "rich_text", "elements": [{"type": "rich_text_section", "elements": [span]}]}]
+    events = [
+        said(1, "", blocks=blocks),
+        said(2, "<https://a.example/f?t=xoxe-1-2f&amp;page=2>"),
+        said(3, "", files=[{"name": "plan", "is_external": True, "url_private": "https://a.example/Ada's plan"}]),
+        said(4, "", attachments=[{"from_url": url, "title": "Shoes", "title_link": url}]),
+        said(5, "x" * 32_740 + f" <{url}|the shoes>"),
+    ]
+    assert Outcome(tmp_path, slack(tmp_path, *events)).column("Message") == [
+        url,
+        "https://a.example/f?page=2",
+        "plan: <https://a.example/Ada's%20plan>",
+        f"> **[Shoes]({url})**",
+        "x" * 32_740 + " ",
+        f"[the shoes]({url})",
+    ]
+
+
 def test_a_stranger_does_not_take_the_name_of_a_colleague(tmp_path):
     more = {"users.json": [{"id": "W9", "name": "zoe", "is_stranger": True}, *USERS]}
     out = Outcome(tmp_path, slack(tmp_path, said(1, "a"), said(2, "b", "W9"), more=more))

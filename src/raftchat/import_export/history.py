@@ -13,6 +13,7 @@ from raftchat.chat.conversation.commands import is_emoji, pin, react
 from raftchat.chat.conversation.mentions import EVERYBODY, MENTIONS_MAX, mentions_in
 from raftchat.chat.files.attachments import ATTACHMENTS_MAX
 from raftchat.chat.hooks.emoji_names import usual_form
+from raftchat.chat.hooks.markdown import without_half_link
 from raftchat.chat.message import encode_post
 from raftchat.import_export.model import MISSING_FILE, Message
 from raftchat.import_export.new_log import NewLog
@@ -138,5 +139,7 @@ def _pieces(text: str, size_max_bytes: int) -> Iterator[str]:
     start = 0
     while start < len(text):
         piece = text[start : start + size_max_bytes].encode()[:size_max_bytes].decode(errors="ignore")
+        if start + len(piece) < len(text) and (whole := without_half_link(piece)).strip():
+            piece = whole
         start += len(piece)
         yield piece

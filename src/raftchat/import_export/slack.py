@@ -21,7 +21,8 @@ from time import sleep
 from typing import IO, Any
 
 from raftchat.chat.hooks.emoji_names import emoji_of
-from raftchat.chat.hooks.markdown import fenced
+from raftchat.chat.hooks.markdown import fenced, finished, link, literal
+from raftchat.chat.hooks.mrkdwn import url_of
 from raftchat.chat.hooks.slack import markdown_of
 from raftchat.import_export.model import (
     DELETED,
@@ -42,6 +43,7 @@ from raftchat.import_export.model import (
     text,
 )
 from raftchat.import_export.slack_export import DOCUMENTS, INTEGRATIONS, SlackExport
+from raftchat.retry_after import retry_after_s
 
 FILES_URL = "https://files.slack.com/"
 """Links to other places are not downloaded."""
@@ -60,7 +62,7 @@ _ACCOUNT, _PROFILE, _NOTICE, _LOG, _OTHER_MESSAGE, _NOWHERE = range(6)
 _NOTICES = ("channel_", "group_", "pinned_item", "unpinned_item", "bot_add", "bot_remove")
 _GONE = frozenset(range(400, 500)) - {407, 408, 429}
 """Asking again would not help, and one file must not hold up the import for ever."""
-_TOKEN = re.compile(r"[?&](?:t|token)=xoxe-[0-9a-z-]+")
+_TOKEN = re.compile(r"(?<=[?&]){0}&|[?&]{0}(?!&)".format("(?:t|token)=xoxe-[0-9a-z-]++"))
 """Slack adds it to the links in an export. It opens the export's files, also those of private conversations."""
 
 
@@ -207,7 +209,8 @@ class SlackReader:
         user, is_bot = self._author(event)
         yield from self._aliases(event, user)
         content = event
-        if not is_bot and event.get("attachments"):  # Slack made the previews of links, not the author.
+        # Slack made the previews of links, not the author. Without a text, though, only the preview has the link.
+        if not is_bot and event.get("attachments") and (event.get("text") or event.get("blocks")):
             own = [one for one in event["attachments"] if one.get("is_share") or "from_url" not in one]
             content = {**event, "attachments": own}
             if len(own) < len(event["attachments"]):
@@ -230,7 +233,8 @@ class SlackReader:
         for file in event.get("files") or shared:
             message.pinned |= (room, file.get("id")) in self._pins
             if file.get("is_external") and file.get("url_private"):
-                message.text = f"{message.text}\n{_file_name(file)}: {file['url_private']}".lstrip()
+                line = f"{literal(_file_name(file))}: {finished(link(url_of(file['url_private']), ''))}"
+                message.text = f"{message.text}\n{line}".lstrip()
             else:
                 message.files.append(self._file(file))
         message.text = _TOKEN.sub("", message.text)
@@ -281,7 +285,7 @@ class SlackReader:
             return export.archive.open(name)
         if not self._download:
             raise FileNotFoundError(errno.ENOENT, "the export has only a link; --download-files fetches it")
-        pause_s = 0
+        pause_s = 0.0
         for attempt in range(ATTEMPTS):
             if pause_s:
                 sleep(min(pause_s, _PAUSE_MAX_S))
@@ -292,8 +296,7 @@ class SlackReader:
                 if error.code in _GONE:
                     raise FileNotFoundError(errno.ENOENT, f"Slack answers {error.code}") from None
                 why = f"it answers {error.code}"
-                if retry_after := re.fullmatch("[0-9]{1,9}", error.headers.get("Retry-After", "")):
-                    pause_s = max(pause_s, int(retry_after[0]))
+                pause_s = max(pause_s, retry_after_s(error.headers.get("Retry-After"), error.headers.get("Date")))
             except (FileNotFoundError, http.client.InvalidURL, UnicodeError):
                 raise FileNotFoundError(errno.ENOENT, "its link is not valid any more") from None
             except (OSError, http.client.HTTPException) as error:
