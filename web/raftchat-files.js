@@ -32,8 +32,8 @@ function sendWithProgress(io, url, { method, headers, body, signal }, onProgress
     request.onloadend = () => {
       io.clearTimeout(timer);
       signal?.removeEventListener("abort", abort);
-      const headers = ["Retry-After", "Date"].map((name) => [name, request.getResponseHeader(name) ?? ""]);
-      const answer = { status: request.status, headers };
+      const times = ["Retry-After", "Date"].map((name) => [name, request.getResponseHeader(name) ?? ""]);
+      const answer = { status: request.status, headers: times };
       if (request.status) resolve(new Response(request.responseText || null, answer));
       else reject(new Error("no answer"));
     };
