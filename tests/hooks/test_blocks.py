@@ -122,6 +122,8 @@ def test_what_apprise_sends_as_json() -> None:
         ({"text": "@channel", "link_names": "1", "mrkdwn": False}, ["all"]),
         ({"attachments": [{"text": "@channel"}], "parse": "full"}, ["all"]),
         ({"attachments": [{"fields": [{"value": "<!here> <@zoe>"}]}]}, ["here", "zoe"]),
+        ({"text": "@zoe, look at @all of it"}, ["zoe"]),
+        ({"attachments": [{"text": "@zoe"}]}, ["zoe"]),
         ({"text": "cc<!channel>s"}, ["all"]),
         ({"text": "<!channel>", "blocks": [mrkdwn("down")]}, ["all"]),
         ({"blocks": [mrkdwn("@here, @zoe, but not @all")]}, ["here", "zoe"]),
@@ -129,14 +131,14 @@ def test_what_apprise_sends_as_json() -> None:
         ({"blocks": [{"type": "markdown", "text": "ask @zoe"}]}, ["zoe"]),
     ],
 )
-def test_who_slack_would_notify_is_mentioned(payload: dict[str, Any], names: list[str]) -> None:
+def test_who_is_meant_is_mentioned(payload: dict[str, Any], names: list[str]) -> None:
     assert sorted(mentions_in(converted(payload).mentions, {"zoe": "zoe"}.get)) == names
 
 
 @pytest.mark.parametrize(
     "payload",
     [
-        {"text": "Fwd: @all @channel @here @zoe 请@all"},
+        {"text": "Fwd: @all @Channel _@here_ @everyone 请@all一下"},
         {"text": "@all", "link_names": "false"},
         {"text": "@all", "mrkdwn": False},
         {"text": "&lt;@zoe&gt; &lt;!channel&gt; <https://a.example|@all> <!date^1^{date}|@all>"},

@@ -28,6 +28,7 @@ _LABEL_MAX = 300
 _NO_HEADING = re.compile(r"^(?=# )", re.MULTILINE)
 _MARK = re.compile(rf"{URL}|(`|(?<!\s)\*|\*(?!\s)|~(?=~)|(?<!\w)_(?=\S))")
 _AT = re.compile(rf"{URL}|(?<![^\W_\u0e00-\U0010ffff])(@+)(?=\S)")
+_AT_EVERYBODY = re.compile(rf"{_AT.pattern}(?=(?i:all|here|channel|everyone)(?![A-Za-z0-9]))")
 """Not in an email address. From Thai on, there are scripts that put no space before a name."""
 _TICKS = re.compile("`+")
 _FENCE = re.compile(r"^((?:> ?)*)(`{3,})[^`\n]*$", re.MULTILINE)
@@ -82,6 +83,11 @@ def literal(text: str) -> str:
 def silenced(text: str) -> str:
     """`text` has no code."""
     return _AT.sub(_escaped, text) if "@" in text else text
+
+
+def everybody_silenced(text: str) -> str:
+    """Like `silenced`, but people's names still mention them."""
+    return _AT_EVERYBODY.sub(_escaped, text) if "@" in text else text
 
 
 def _escaped(found: re.Match[str]) -> str:

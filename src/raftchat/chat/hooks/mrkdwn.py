@@ -9,7 +9,17 @@ from datetime import UTC, datetime
 from typing import Any
 
 from raftchat.chat.hooks.emoji_names import with_emoji
-from raftchat.chat.hooks.markdown import code, fenced, joined, link, literal, no_headings, quoted, silenced
+from raftchat.chat.hooks.markdown import (
+    code,
+    everybody_silenced,
+    fenced,
+    joined,
+    link,
+    literal,
+    no_headings,
+    quoted,
+    silenced,
+)
 from raftchat.config import NAME_SIZE_MAX_BYTES
 
 Part = Mapping[str, Any]
@@ -47,7 +57,7 @@ class Reading:
     """Names by Slack's IDs."""
     channels: Mapping[str, str]
     link_names: bool = False
-    """The sender asked that a typed `@name` be a mention."""
+    """The sender asked that a typed `@channel` be a mention."""
     mentions: list[str] = field(default_factory=list)
     """Pieces of Markdown with what Slack would have taken for a mention."""
     is_incomplete: bool = False
@@ -92,7 +102,7 @@ def from_unformatted(text: str, reading: Reading) -> str:
 
 
 def from_mrkdwn(text: str, reading: Reading, *, finds_names: bool = False) -> str:
-    """`text` is from `string_of`. `finds_names`: as in a block, a typed `@name` counts without `link_names`."""
+    """`text` is from `string_of`. `finds_names`: as in a block, a typed `@here` counts without `link_names`."""
     if not _HAS_MARKUP.search(text):
         return text
     if text.startswith("```") and text.count("```") == 1 and not _REFERENCE.search(text):
@@ -110,12 +120,11 @@ def from_mrkdwn(text: str, reading: Reading, *, finds_names: bool = False) -> st
         return f"\0{len(kept) - 1}\0{rest}"
 
     text = _marks(_VERBATIM.sub(set_aside, text))
-    if reading.link_names or finds_names:
-        if not reading.link_names:  # To Slack it is a word like any other.
-            text = _TYPED_ALL.sub(r"\\@", text)
-        reading.mentions += _TYPED_NAME.findall(text)
-    else:
-        text = silenced(text)
+    if not reading.link_names:
+        # Slack would not notify a typed name either, but scripts that page somebody rely on it here.
+        text = _TYPED_ALL.sub(r"\\@", text) if finds_names else everybody_silenced(text)
+        text = text.replace("<@", "<\\@")  # The sender escaped this reference.
+    reading.mentions += _TYPED_NAME.findall(text)
     text = no_headings(_STRAY_FENCE.sub(lambda found: "\\" + "\\".join(found[0]), text))
     before, *quotation = _LONG_QUOTE.split(text)
     before, *quotation = (_PLACEHOLDER.sub(lambda found: kept[int(found[1])], part) for part in (before, *quotation))

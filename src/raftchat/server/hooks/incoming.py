@@ -150,7 +150,7 @@ def _schemas(config: Config) -> Json:
         "markdown_text": "Markdown, posted as it is.",
         "title": "Not Slack's. Becomes a bold first line.",
         "message": "Not Slack's. Shown like `text`.",
-        "link_names": "True or 1: a typed `@name` or `@channel` is a mention. `<!channel>` always is.",
+        "link_names": "True or 1: a typed `@channel`, `@here` or `@all` is a mention. `<!channel>` always is.",
         "username": "Missing: the hook's label. A name like an account's gets ` (hook)` appended.",
         "icon_emoji": "Becomes `Hook.Icon`.",
         "icon_url": "Becomes `Hook.IconURL`. The web client does not load it.",
