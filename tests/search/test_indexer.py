@@ -11,6 +11,7 @@ import pytest
 from xxhash import xxh3_64_hexdigest
 
 from raftchat import _log
+from raftchat._log import CorruptLog
 from raftchat.chat.message import encode_post
 from raftchat.search import index_file, indexer
 from raftchat.search._runs import Damaged, build_tables
@@ -132,12 +133,15 @@ def test_a_corrupt_record_is_named_and_other_segments_are_indexed(
         file.write(b"N")
     history.index()
     assert len(history.files()) == 1
-    assert history.find("needle") == history.find("needle") == newer[:-1] + older
-    assert caplog.text.count("Searches leave out damaged records") == 1
+    assert "A segment cannot be indexed for search" in caplog.text
+    with pytest.raises(CorruptLog) as raised:
+        history.find("needle")
+    assert raised.value.path == history.log.segments()[-1].path
+    assert history.find("needle", before=newer[-1]) == older
 
 
 @pytest.mark.parametrize("indexed", [False, True])
-def test_a_damaged_byte_hides_only_its_own_message(history: History, indexed: bool) -> None:
+def test_a_search_fails_at_any_damaged_byte_of_a_message_that_it_would_find(history: History, indexed: bool) -> None:
     ids, ends = zip(*((history.post("needle"), history.log.active_used_bytes) for _ in range(5)), strict=True)
     path = Path(history.log.segments()[-1].path)
     if indexed:
@@ -146,8 +150,24 @@ def test_a_damaged_byte_hides_only_its_own_message(history: History, indexed: bo
         for number in (2, 4):
             for at in range(ends[number - 1], data.find(b"needle", ends[number - 1])):
                 data[at] ^= 0x10
-                assert history.find("needle") == [id for id in reversed(ids) if id != ids[number]]
+                with pytest.raises(CorruptLog):
+                    history.find("needle")
                 data[at] ^= 0x10
+    assert history.find("needle") == list(reversed(ids))
+
+
+def test_a_search_that_does_not_need_a_damaged_record_succeeds(history: History) -> None:
+    history.post("needle spoiled")
+    other = history.post("other")
+    history.seal()
+    newest = [history.post("needle") for _ in range(2)]
+    with Path(history.log.segments()[0].path).open("r+b") as file:
+        file.seek(file.read().index(b"spoiled"))
+        file.write(b"S")
+    assert history.find("other") == [other]
+    assert history.find("needle", limit=2) == newest[::-1]
+    with pytest.raises(CorruptLog):
+        history.find("needle", limit=3)
 
 
 def test_a_run_ends_early_if_every_word_is_new(tmp_path: Path) -> None:

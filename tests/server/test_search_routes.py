@@ -70,6 +70,18 @@ def test_a_result_is_the_message_as_it_is_now(team: Team) -> None:
     assert team.ask("GET", "/search?q=fix*").json() == [{"RoomName": "hall", "Post": post, "Marks": [[2, 7]]}]
 
 
+def test_a_search_that_meets_a_damaged_record_answers_like_a_page(team: Team, tmp_path: Path) -> None:
+    team.say("hall", "needle spoiled")
+    team.say("hall", "needle")
+    (path,) = tmp_path.rglob("*.log")
+    with path.open("r+b") as file:
+        file.seek(file.read().index(b"spoiled"))
+        file.write(b"S")
+    for url in ("/rooms/hall", "/search?q=needle", "/search?q=spoiled", "/me/mentions"):
+        answer = team.ask("GET", url, team.zoe)
+        assert (answer.status_code, answer.json()["code"]) == (503, "unreadable"), url
+
+
 def test_a_row_that_is_deleted_while_the_page_is_made_is_left_out(team: Team, monkeypatch: pytest.MonkeyPatch) -> None:
     older, newer = team.say("hall", "needle"), team.say("hall", "needle")
     render, replica = route._Page._row, team.worker.server._replica

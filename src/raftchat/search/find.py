@@ -3,7 +3,7 @@
 An edit is indexed where it lies, which is after its post. The search goes from the newest entry to the oldest, so it
 has seen a message's edits when it reaches the post. The state tells which of these records holds the present text.
 
-A damaged record is left out and logged, so that it does not fail every search.
+A search fails if it comes to a damaged record, which might have matched. The index leads most searches past it.
 
 Does not know clocks or event loops. State and log may change between two steps.
 """
@@ -15,7 +15,6 @@ import logging
 from bisect import bisect_left
 from collections.abc import Callable, Generator, Iterator, Sequence
 from contextlib import AbstractContextManager
-from functools import lru_cache
 from typing import NamedTuple, Protocol
 
 import orjson
@@ -110,8 +109,6 @@ class Search:
             records = Records(segment)
             with self._index_of(segment) as index:
                 for hits in self._in_segment(segment, records, index):
-                    if records.has_damage:
-                        _log_damage_once(segment.path)
                     for entry, key, is_edit in hits:
                         if self._is_done(entry):
                             self.resume_before = None
@@ -158,7 +155,7 @@ class Search:
         except Damaged as error:
             _discard(segment, index, error)
             runs = []
-        yield from self._scan(records, *after(segment, runs), len(segment.data))
+        yield from self._scan(segment, *after(segment, runs), len(segment.data))
         while runs and not self._is_done(runs[-1].last_index):
             run = runs.pop()
             start, first_index = after(segment, runs)
@@ -166,9 +163,10 @@ class Search:
                 yield from self._in_run(records, index, run, first_index)
             except Damaged as error:
                 _discard(segment, index, error)
-                yield from self._scan(records, start, first_index, run.end)
+                yield from self._scan(segment, start, first_index, run.end)
             except CorruptLog:
-                yield from self._scan(records, start, first_index, run.end)
+                # The index may be wrong, or the page may be full before the damage.
+                yield from self._scan(segment, start, first_index, run.end)
             self.resume_before = min(self._before, first_index)
             yield ()
 
@@ -180,9 +178,9 @@ class Search:
                 hits, below = self._matcher.among(records, steps, bits, below, _STEP_BYTES)
                 yield hits
 
-    def _scan(self, records: Records, offset: int, first_index: int, end: int) -> Iterator[_Hits]:
+    def _scan(self, segment: Mapped, offset: int, first_index: int, end: int) -> Iterator[_Hits]:
         """Without an index. Records can only be walked forwards, so they are first divided into pieces."""
-        pieces = []
+        records, pieces = Records(segment), []
         while offset < end:
             size_bytes = min(_STEP_BYTES, end - offset)
             try:
@@ -191,20 +189,20 @@ class Search:
                 stop, next_index = records.skip_damaged(offset, first_index, size_bytes)
             if stop == offset:
                 break
-            pieces.append((offset, stop, first_index, next_index - 1))
+            # A piece may have damaged records only.
+            pieces.append((offset, stop, first_index, max(first_index, next_index - 1)))
             offset, first_index = stop, next_index
             yield ()
         for start, stop, first, last in reversed(pieces):
             if self._is_done(last):
                 return
             if first < self._before or self._state.changes.between(first, last):
-                yield self._matcher.scan(records, start, stop)
+                piece = Records(segment)
+                hits = self._matcher.scan(piece, start, stop)
+                if piece.has_damage:
+                    raise CorruptLog(segment.path, None, f"a record between bytes {start} and {stop} is damaged")
+                yield hits
             self.resume_before = min(self._before, first)
-
-
-@lru_cache
-def _log_damage_once(path: str) -> None:
-    log.error("Searches leave out damaged records of a segment. Run `raft-chat verify`", extra={"path": path})
 
 
 def _discard(segment: Mapped, index: IndexFile, error: Damaged) -> None:

@@ -64,7 +64,8 @@ def _paging(config: Config) -> list[Json]:
     description=lambda config: (
         "Searches texts as they are now, and the names and descriptions of files. Case, accents, width and"
         " punctuation do not matter. Chinese, Japanese, Korean and Thai are found inside a sentence. After"
-        f" {config.search_time_max_ms / 1000:g} s a page ends early, perhaps empty, with a `Link` to the rest."
+        f" {config.search_time_max_ms / 1000:g} s a page ends early, perhaps empty, with a `Link` to the rest. A"
+        " search that meets a damaged record fails with 503 `unreadable`, as a page does."
     ),
     parameters=lambda config: [
         _WORDS | {"required": True},
