@@ -265,6 +265,10 @@ CHANGES = (
         ),
     ),
     Fault(
+        "the text of a removed room, or expired text, stays in a segment that is mostly live",
+        ("sim:removed-text-never-swept", "test_removed_text_leaves_an_idle_node_by_the_deadline"),
+    ),
+    Fault(
         "compaction removes a text that is still shown, or that a node at the older snapshot still shows",
         ("sim:shown-edit-dropped-by-compaction", "sim:text-blanked-before-both-snapshots-know"),
     ),

@@ -12,7 +12,7 @@ from playwright.sync_api import Locator, Page, expect
 from tests.browser import axe
 from tests.browser.conftest import NewContext, enter, log_in, open_room, post_all, register, token_of, visit
 from tests.browser.test_failover import refuse_posts
-from tests.faults.cluster import Cluster, Node
+from tests.faults.cluster import Cluster, Node, wait_for
 from tests.plain import NO_TLS
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
@@ -156,6 +156,26 @@ def test_threads_reactions_and_pins_stay_live_when_the_node_is_killed(
     expect(replies).to_have_count(2)
     page.keyboard.press("Enter")
     expect(replies).to_have_text(["At noon", "Fine", "a draft"])
+    assert node.history("general")[-1]["Thread"] == first
+
+
+@pytest.mark.deep
+def test_a_thread_goes_on_after_retention_removed_its_first_message(page: Page, node: Node) -> None:
+    ben = Colleague(node, "Ben")
+    first = ben.say("Lunch?")
+    for text in ("At noon", "Fine"):
+        ben.say(text, ReplyTo=first)
+    httpx2.put(f"{node.url}/rooms/general/retention", json={"MaxMessages": 2}, verify=NO_TLS).raise_for_status()
+    wait_for("the first message has expired", lambda: len(node.history("general")) == 2, 60, 0.2)
+    httpx2.delete(f"{node.url}/rooms/general/retention", verify=NO_TLS).raise_for_status()
+    as_ada(page, node)
+    choose(page.locator("#log .message", has_text="Fine"), "Open thread")
+    replies = page.get_by_role("region", name="Thread").locator(".message .text")
+    expect(replies).to_have_text(["At noon", "Fine"])
+    page.get_by_role("textbox", name="Reply in thread").fill("Me too")
+    page.keyboard.press("Enter")
+    expect(replies).to_have_text(["At noon", "Fine", "Me too"])
+    wait_for("the reply is posted", lambda: len(node.history("general")) == 3, 60, 0.2)
     assert node.history("general")[-1]["Thread"] == first
 
 

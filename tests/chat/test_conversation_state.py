@@ -118,6 +118,21 @@ def test_random_talk_agrees_with_the_model_through_snapshots_and_removals(seed: 
     assert not chat.state.conversation.rows
 
 
+def test_replies_to_an_expired_message_are_found_among_many_rows_of_several_rooms() -> None:
+    chat = Chat()
+    roots = [(key, chat.post(key)) for key in (b"a", b"b", b"c") for _ in range(2)]
+    replies: dict[int, list[int]] = {root: [] for _, root in roots}
+    for _ in range(200):
+        for key, root in roots:
+            replies[root].append(chat.post(key, root))
+    conversation = chat.state.conversation
+    for key, root in roots:
+        conversation.forget_below(key, root + 1)
+    for key, root in roots:
+        assert conversation.replies_to_expired(key, root) == replies[root]
+        assert not conversation.replies_to_expired(b"a" if key == b"b" else b"b", root)
+
+
 def test_limits(monkeypatch: pytest.MonkeyPatch) -> None:
     chat = Chat()
     first, second, (ann, bob, *_) = chat.post(b"a"), chat.post(b"a"), chat.people

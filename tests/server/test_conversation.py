@@ -14,6 +14,7 @@ import pytest
 from websockets.sync.client import ClientConnection, connect
 
 from raftchat.chat import account_commands
+from raftchat.chat.commands import RoomTrim, trim_json, trim_rooms
 from raftchat.chat.conversation import store
 from raftchat.chat.conversation.commands import react
 from raftchat.chat.feature_level import raise_level
@@ -107,6 +108,40 @@ def test_threads(talk: Talk) -> None:
     assert talk.get(f"hall/messages/{root}") == top | {"Replies": 1, "LastReplyID": first}
     talk.ask("DELETE", f"/rooms/hall/messages/{root}", talk.zoe)
     assert talk.ids(f"hall?thread={root}") == [first]
+
+
+def expire_first(talk: Talk, next_id: int) -> None:
+    floor = talk.state.rooms[b"hall"].floor
+    talk.commit(trim_rooms([trim_json(RoomTrim(b"hall", floor, next_id, 1, 8, next_id))]))
+    assert talk.ids("hall")[0] == next_id
+
+
+def test_a_thread_lists_its_replies_after_retention_removed_its_first_message(talk: Talk) -> None:
+    root, other = talk.send("root"), talk.send("other")
+    first, deleted, aside, last = (talk.send("reply", ReplyTo=parent) for parent in (root, root, other, root))
+    talk.send("reply", "vault", ReplyTo=talk.send("root", "vault"))
+    expire_first(talk, other)
+    assert talk.ids(f"hall?thread={root}") == talk.ids(f"hall?thread={last}") == [first, deleted, last]
+    talk.ask("DELETE", f"/rooms/hall/messages/{deleted}", talk.zoe)
+    assert talk.ids(f"hall?thread={root}") == [first, last]
+    newest = talk.ask("GET", f"/rooms/hall?thread={root}&limit=1")
+    assert talk.ids(newest.links["prev"]["url"].removeprefix("/rooms/")) == [first]
+    assert talk.ids(f"vault?thread={root}") == talk.ids("hall?thread=0") == []
+    expire_first(talk, first)
+    expire_first(talk, aside)
+    assert [talk.ids(f"hall?thread={number}") for number in (root, other, first)] == [[last], [aside], []]
+
+
+def test_an_expired_thread_takes_replies_from_feature_level_3_on(talk: Talk) -> None:
+    root = talk.send("root")
+    first, second = talk.send("first", ReplyTo=root), talk.send("second", ReplyTo=root)
+    expire_first(talk, first)
+    branch = talk.send("at level 2", ReplyTo=first)
+    talk.commit(raise_level(3))
+    in_branch, late = talk.send("goes on", ReplyTo=first), talk.send("late", ReplyTo=second)
+    assert talk.ids(f"hall?thread={first}") == [first, branch, in_branch]
+    assert talk.ids(f"hall?thread={root}") == talk.ids(f"hall?thread={late}") == [first, second, late]
+    assert talk.get(f"hall/messages/{late}")["Thread"] == root
 
 
 def test_reactions_and_pins(talk: Talk, monkeypatch: pytest.MonkeyPatch) -> None:

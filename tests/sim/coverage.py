@@ -69,6 +69,7 @@ EXPECTED = (
     "old text blanked",
     "old text found",
     "old text gone",
+    "removed text gone",
     "post overwritten",
     "post went with its room, and is posted anew",
     "post repeated under its key",

@@ -86,6 +86,12 @@ class SimMaintenance:
         return self._snapshots[-2].index if len(self._snapshots) > 1 else 0
 
     @property
+    def compacted_floors(self) -> Mapping[bytes, int]:
+        """The floors of that snapshot's rooms."""
+        kept = self._snapshots[-2].kept if len(self._snapshots) > 1 else None
+        return {} if kept is None else kept.floors
+
+    @property
     def state(self) -> ChatState:
         state: ChatState = self.production.state
         return state

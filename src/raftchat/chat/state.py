@@ -18,7 +18,7 @@ from typing import Any, NamedTuple
 import orjson
 import xxhash
 
-from raftchat.chat import feature_level
+from raftchat.chat import feature_level, leftovers
 from raftchat.chat.account_commands import KIND_ACCOUNT, LOOPBACK
 from raftchat.chat.accounts import Accounts
 from raftchat.chat.commands import (
@@ -38,7 +38,7 @@ from raftchat.chat.commands import (
 )
 from raftchat.chat.conversation.commands import KIND_PIN, KIND_REACTION, parse_toggle
 from raftchat.chat.conversation.commands import LEVEL as TOGGLE_LEVEL
-from raftchat.chat.conversation.store import Conversation
+from raftchat.chat.conversation.store import LATE_REPLIES_LEVEL, Conversation
 from raftchat.chat.entries import Entry, Run
 from raftchat.chat.errors import BadCommand, NewerState, UnknownKind
 from raftchat.chat.feature_level import KIND_LEVEL
@@ -245,8 +245,11 @@ class ChatState:
         """Called for each rich post in order, after `apply`. So the room's numbers may include later posts."""
         if "Files" in members:
             self.files.apply_post(entry, members["Files"], self.accounts, self.policies)
-        if self._rooms[entry.key].floor <= members.get("Thread", -1) < entry.index:
-            self.conversation.add_reply(entry.key, members["Thread"], entry.index)
+        root, floor = members.get("Thread", -1), self._rooms[entry.key].floor
+        if floor <= root < entry.index:
+            self.conversation.add_reply(entry.key, root, entry.index)
+        elif 0 < root < floor and self.level >= LATE_REPLIES_LEVEL:
+            self.conversation.add_reply_to_expired(entry.key, root, entry.index)
 
     def _add_sorted_keys(self, keys: Iterable[bytes]) -> None:
         keys = list(keys)
@@ -288,6 +291,10 @@ class ChatState:
 
     def apply_picture(self, entry: Entry) -> str | None:
         return self.files.apply_picture(entry, self.accounts)
+
+    def apply_forgetting(self, entry: Entry) -> None:
+        self.files.forget_leftovers(entry.time_ms, leftovers.parse(entry.key, entry.value))
+        self.conversation.forget_unused_emoji()
 
     def apply_account(self, entry: Entry) -> None:
         if registers_uninvited(self, entry):
@@ -587,6 +594,7 @@ COMMANDS = {
     KIND_TOPIC: CommandKind(ChatState.apply_topic, topics.LEVEL, may_change_rights=False, needs_space=True),
     KIND_UPLOAD: CommandKind(ChatState.apply_upload, FILE_LEVEL, may_change_rights=False),
     KIND_PICTURE: CommandKind(ChatState.apply_picture, FILE_LEVEL),
+    leftovers.KIND_FORGET: CommandKind(ChatState.apply_forgetting, leftovers.LEVEL, may_change_rights=False),
     KIND_TEAM: CommandKind(apply_team, TEAM_LEVEL),
     KIND_HOOK: CommandKind(ChatState.apply_hook, HOOK_LEVEL, may_change_rights=False),
     KIND_DELIVERIES: CommandKind(ChatState.apply_deliveries, HOOK_LEVEL, may_change_rights=False),

@@ -79,7 +79,8 @@ def store_options(function: F) -> F:
                 help="Removed and replaced files stay on disk this long, so that a copy in progress is complete. Make "
                 "it longer than copying takes. Younger segments are not compacted, so a member that was away for "
                 "less time gets entries instead of all files. Plan disk space for the posts of three times this "
-                "period. It does not apply on a nearly full disk.",
+                "period. It does not apply on a nearly full disk. Removed text leaves the disk within 24 times "
+                "this period.",
             ),
             option(
                 "--segment-size",

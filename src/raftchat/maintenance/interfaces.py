@@ -6,6 +6,7 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple, Protocol
 
+from raftchat._log import Mapped
 from raftchat.chat import apply, retention
 from raftchat.chat.commands import Command
 from raftchat.chat.entries import Entry as ChatEntry
@@ -203,6 +204,8 @@ class Files(Protocol):
 class Entry(ChatEntry, Protocol):
     @property
     def term(self) -> int: ...
+    @property
+    def meta(self) -> bytes: ...
 
 
 class Reader(apply.Source, retention.Source, Protocol):
@@ -210,6 +213,7 @@ class Reader(apply.Source, retention.Source, Protocol):
 
     def entries(self, first_index: int, last_index: int) -> Sequence[Entry]: ...
 
+    def mapped(self, last_index: int) -> Sequence[Mapped]: ...
     def add_segment(self, sequence: int, base_index: int, revision: int = 0) -> list[object]: ...
     def drop_prefix(self, first_index: int) -> list[object]: ...
     def use_index(self, sequence: int) -> bool: ...

@@ -31,9 +31,11 @@ from raftchat.maintenance.interfaces import (
     Segment,
     StoredSnapshot,
 )
+from raftchat.maintenance.leftovers import Leftovers
 from raftchat.maintenance.reclaim import Reclaim
 from raftchat.maintenance.retention import Retention
 from raftchat.maintenance.retry_tracker import RetryTracker
+from raftchat.maintenance.sweep import Sweep, may_erase
 
 log = logging.getLogger(__name__)
 
@@ -72,7 +74,9 @@ class Maintenance:
         self._membership = start.membership
         self._snapshots = start.snapshots
         self._retries = RetryTracker(config.store_retry_ms, clock.monotonic_ms, self.counters)
-        self._reclaim = Reclaim(config, files, owner, clock, self._retries, self.counters)
+        sweep = Sweep(config, start, reader, files.faults, clock)
+        self._reclaim = Reclaim(config, files, owner, clock, self._retries, self.counters, sweep)
+        self._leftovers = Leftovers(config, owner, clock)
         self._ballast = Ballast(config, files, owner, clock, self._retries)
         self._feature_level = FeatureLevel(config, owner, clock, setup_code)
         self._retention = Retention(config, start.log_time_ms, reader, files, owner, clock, self.counters)
@@ -137,6 +141,7 @@ class Maintenance:
         self._feature_level.round(view, self.state)
         self.counters.level = self.state.level
         self._retention.round(view, self.state)
+        self._leftovers.round(view, self.state)
         scarce |= self._ballast.lacks_space
         self._reclaim.round(
             view,
@@ -155,6 +160,7 @@ class Maintenance:
         dues = [
             self._feature_level.due_ms,
             self._retention.due_ms,
+            self._leftovers.due_ms,
             self._reclaim.due_ms,
             self._retries.due_ms,
             self._ballast.due_ms,
@@ -229,7 +235,8 @@ class Maintenance:
                 (entry,) = self._reader.entries(self._source.memberships[-1], self._source.memberships[-1])
                 self._membership = entry.value
             changed = len(state.changes.between(first_index, stop))
-            self._reclaim.applied(self._source.post_bytes, before + self._source.post_bytes - state.bytes + changed)
+            removed_bytes = before + self._source.post_bytes - state.bytes + changed
+            self._reclaim.applied(self._source.post_bytes, removed_bytes, self._source.erasing)
             self.counters.applied_index, self.counters.live_bytes = state.applied_index, state.bytes
             self._clock.pause()
 
@@ -404,7 +411,7 @@ class Maintenance:
 
 
 class _RecordingSource:
-    """Wraps the reader to record what the state does not keep: membership entries and the bytes posted."""
+    """Wraps the reader to record what the state does not keep: memberships, bytes posted, and erasing commands."""
 
     def __init__(self, reader: Reader) -> None:
         self.entries = reader.entries
@@ -414,6 +421,7 @@ class _RecordingSource:
     def begin(self) -> None:
         self.memberships: list[int] = []
         self.post_bytes = 0
+        self.erasing = 0
         self._noted = False
 
     def scan(self, first_index: int, last_index: int) -> Any:
@@ -422,5 +430,6 @@ class _RecordingSource:
             # The first scan covers the whole range. A range with commands is then scanned again in parts.
             self._noted = True
             self.post_bytes = sum(run.bytes for run in runs if run.kind == KIND_POST)
+            self.erasing = sum(len(run.indexes) for run in runs if may_erase(run.kind))
             self.memberships = sorted(index for run in runs if run.kind == KIND_MEMBERSHIP for index in run.indexes)
         return runs

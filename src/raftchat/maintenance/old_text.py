@@ -11,9 +11,8 @@ from collections.abc import Sequence
 from typing import Protocol
 
 from raftchat.chat.commands import KIND_POST
-from raftchat.chat.entries import Entry
 from raftchat.chat.message_edits import Changes
-from raftchat.maintenance.interfaces import Files, Segment
+from raftchat.maintenance.interfaces import Entry, Files, Segment
 
 RECORD_HEADER_BYTES = 48
 BLANK = b'"User":"","Message":""'
@@ -31,9 +30,10 @@ def has_text(source: Source, index: int) -> bool:
 
 
 def bytes_of(source: Source, indexes: Sequence[int]) -> int:
-    """The minimum size of these entries' records, without idempotency keys."""
+    """The size of these entries' records, with their padding."""
     entries = [entry for index in indexes for entry in source.entries(index, index)]
-    return sum(RECORD_HEADER_BYTES + len(entry.key) + len(entry.value) for entry in entries)
+    sizes = (RECORD_HEADER_BYTES + len(entry.key) + len(entry.meta) + len(entry.value) for entry in entries)
+    return sum(size + -size % 8 for size in sizes)
 
 
 class OldTextFinder:

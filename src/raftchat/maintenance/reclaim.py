@@ -5,6 +5,7 @@ refer to it. The same holds for the old text of changed messages. Later removals
 would wait for ever, so segments are also sealed early.
 
 `compaction.py` chooses the segments, `old_text.py` finds old text, and `recent_segments.py` protects recent entries.
+`sweep.py` gives all else that was removed its deadline.
 """
 
 from __future__ import annotations
@@ -24,10 +25,20 @@ from raftchat.config import Config
 from raftchat.datadir.segment_files import INDEX_MAX
 from raftchat.maintenance import compaction
 from raftchat.maintenance.compaction import Drop, Rewrite, Sealed
-from raftchat.maintenance.interfaces import Clock, Counters, Files, LogOwner, LogView, Segment, StoredSnapshot
+from raftchat.maintenance.interfaces import (
+    Clock,
+    Counters,
+    Files,
+    LogOwner,
+    LogView,
+    Segment,
+    StoredSnapshot,
+    Unreadable,
+)
 from raftchat.maintenance.old_text import OldTextFinder
 from raftchat.maintenance.recent_segments import RecentSegments
 from raftchat.maintenance.retry_tracker import RetryTracker
+from raftchat.maintenance.sweep import Sweep
 
 log = logging.getLogger(__name__)
 
@@ -43,11 +54,20 @@ SEAL_GAIN_DIVISOR = 4
 class _Activity:
     posted_bytes: int = 0
     removed_bytes: int = 0
+    erasing: int = 0
+    """Commands that may have removed text which takes no space worth counting, such as a topic."""
 
 
 class Reclaim:
     def __init__(
-        self, config: Config, files: Files, owner: LogOwner, clock: Clock, retries: RetryTracker, counters: Counters
+        self,
+        config: Config,
+        files: Files,
+        owner: LogOwner,
+        clock: Clock,
+        retries: RetryTracker,
+        counters: Counters,
+        sweep: Sweep,
     ) -> None:
         self._config = config
         self._files = files
@@ -81,27 +101,32 @@ class Reclaim:
         """Size of the last snapshot taken."""
         self._old_text = OldTextFinder(files)
         self._recent = RecentSegments(config.delete_grace_ms, files, clock, retries)
+        self._sweep = sweep
         self._recent_ms = inf
-        """When the next recent segment may be compacted."""
+        """When the next recent segment may be compacted, or the next one is to be swept."""
         self._idle_inputs: tuple[Sequence[Segment], int, int, int, bool, bool] | None = None
         """The inputs of the last search that found no work. It is repeated when they change, or at `_recent_ms`."""
         self._compact_ms = inf
         """When there may next be something to compact."""
         self._rolled_ms = clock.monotonic_ms()
+        self._snapshot_ms: float | None = None
+        """When the newest snapshot was taken, or the log began. None: not looked up yet."""
         self._active_sequence = 0
         self.wants_snapshot = False
         """A segment is sealed, or about to be, for the sake of a snapshot."""
 
     # Events from `Maintenance`
 
-    def applied(self, posted_bytes: int, removed_bytes: int) -> None:
+    def applied(self, posted_bytes: int, removed_bytes: int, erasing: int) -> None:
         """Text that must be erased counts towards `removed_bytes`."""
         self._newest.posted_bytes += posted_bytes
         self._newest.removed_bytes += removed_bytes
+        self._newest.erasing += erasing
 
     def taken(self, snapshot_bytes: int) -> None:
         """A snapshot of the applied state is pending. It replaces any earlier pending one."""
         self._snapshot_bytes = snapshot_bytes
+        self._snapshot_ms = self._clock.monotonic_ms()
         self._taken = replace(self._newest)
         self.wants_snapshot = False
 
@@ -113,6 +138,7 @@ class Reclaim:
             _Activity(
                 self._newest.posted_bytes - self._taken.posted_bytes,
                 self._newest.removed_bytes - self._taken.removed_bytes,
+                self._newest.erasing - self._taken.erasing,
             ),
         )
         self._taken = _Activity()
@@ -137,6 +163,8 @@ class Reclaim:
             self._active_sequence, self._rolled_ms = view.segments[-1].sequence, self._clock.monotonic_ms()
         self._compact_ms = self._recent_ms = inf
         self._single = len(snapshots) == 1
+        if self._snapshot_ms is None and state.applied_index:
+            self._snapshot_ms = self._clock.monotonic_ms() - self._age_ms(snapshots)
         if len(snapshots) >= 2:
             newest, older = snapshots[-1], snapshots[-2]
             assert newest.kept is not None
@@ -148,8 +176,19 @@ class Reclaim:
                 ):
                     # The amount is unknown. An extra snapshot is better than a gigabyte that is never reclaimed.
                     self._older.removed_bytes += self._worth_bytes
+                else:
+                    between = [one for one in view.segments[:-1] if older.index < one.last_index <= newest.index]
+                    self._older.erasing += self._sweep.may_erase_in([one for one in between if not one.revision])
             self._compact(view, state.changes, older.index, older.kept, unreadable, indexed)
         self._seal(view)
+
+    def _age_ms(self, snapshots: Sequence[StoredSnapshot]) -> int:
+        """The age of the newest snapshot, or of the log, at the start. So restarts do not put off the next seal."""
+        try:
+            time_ms = snapshots[-1].time_ms if snapshots else self._files.time_ms(1)
+        except Unreadable:
+            return 0
+        return max(0, self._clock.wall_ms() - time_ms)
 
     def _compact(
         self,
@@ -165,13 +204,12 @@ class Reclaim:
         found = view.segments, index, len(indexed), len(unreadable), self._full, self._scarce
         before = self._idle_inputs
         if before is not None and before[0] is view.segments and before[1:] == found[1:]:
-            self._recent_ms = self._recent.due_ms
+            self._recent_ms = self._waiting_ms
             if self._clock.monotonic_ms() < self._recent_ms:
                 return
         self._idle_inputs = None
         covered = [segment for segment in view.segments[:-1] if segment.last_index <= index]
         segments = self._recent.compactable(covered, unreadable, scarce=self._scarce)
-        self._recent_ms = self._recent.due_ms
         self._count(segments, kept, indexed, unreadable)
         readable = [segment for segment in segments if (segment.sequence, segment.revision) in self._live]
         with self._retries.attempt("compaction", unreadable, readable):
@@ -185,7 +223,10 @@ class Reclaim:
             due = [
                 at for at, one in enumerate(sealed) if one.live_bytes is not None and self._old_text.is_due(names[at])
             ]
-            plan = Rewrite(due[0], due[0] + 1) if due else None
+            self._sweep.check(view.segments, {name: live_bytes for name, (live_bytes, _) in self._live.items()})
+            first = due[0] if due else self._sweep.next(segments)
+            plan = None if first is None else Rewrite(first, first + 1)
+        self._recent_ms = self._waiting_ms if plan is None else self._recent.due_ms
         match plan:
             case None:
                 if self._retries.may_try("compaction"):
@@ -202,6 +243,11 @@ class Reclaim:
                     return
                 self._rewrite(segments[start:stop], changes, index, kept, unreadable)
         self._compact_ms = self._clock.monotonic_ms()
+
+    @property
+    def _waiting_ms(self) -> float:
+        """When time alone brings new work. Nothing is swept on a full disk."""
+        return min(self._recent.due_ms, inf if self._full else self._sweep.due_ms)
 
     def _count(
         self, segments: Sequence[Segment], kept: SnapshotReferences, indexed: set[Name], unreadable: set[Name]
@@ -306,16 +352,23 @@ class Reclaim:
         if self._single and not urgent:
             return self._rolled_ms + self._config.roll_interval_ms
         if not removed:
-            return inf
+            # That frees no space, so it must not use up what a full disk has left.
+            erases = (self._newest.erasing or self._older.erasing) and not self._full
+            return self._erasing_due_ms() if erases else inf
         if urgent:
             # One seal at a time: each uses some of the little space left.
             return inf if self._sealed else self._rolled_ms + self._config.full_disk_retry_ms
-        # With `wants_snapshot`, the grace period has already been waited for. Only an entry to seal is missing.
-        if self.wants_snapshot or (
-            removed >= max(self._worth_bytes, posted * self._config.compaction_live_max_percent // 100)
-        ):
+        if removed >= max(self._worth_bytes, posted * self._config.compaction_live_max_percent // 100):
             return self._rolled_ms + self._config.roll_interval_ms
-        return self._rolled_ms + max(self._config.roll_interval_ms, self._config.delete_grace_ms)
+        return self._erasing_due_ms()
+
+    def _erasing_due_ms(self) -> float:
+        """One grace period after the last snapshot. Seals do not count: a large snapshot does not follow each."""
+        earliest_ms = self._rolled_ms + self._config.roll_interval_ms
+        # With `wants_snapshot`, the grace period has already been waited for. Only an entry to seal is missing.
+        if self.wants_snapshot or self._snapshot_ms is None:
+            return earliest_ms
+        return max(earliest_ms, self._snapshot_ms + self._config.delete_grace_ms)
 
     @property
     def reclaimable_bytes(self) -> int:

@@ -2,7 +2,8 @@
 
 The expected messages come from the committed history, not from the state's record of edits. Messages are read as a
 worker reads them: from the log and its indexes, after compaction and snapshots. Once a node's compaction has finished,
-text that it no longer needs must be in none of its files (docs/guide.md, "Edit and delete messages").
+text that it no longer needs must be in none of its files. That includes removed rooms, expired messages and entries
+that were cut off (docs/reliability.md, "When removed text leaves the disks").
 """
 
 from __future__ import annotations
@@ -20,6 +21,7 @@ from raftchat.chat.pagination import Undeleted, select
 from raftchat.chat.rendering import render_messages
 from raftchat.chat.rooms.room import Room
 from raftchat.chat.state import ChatState
+from raftchat.maintenance.sweep import period_ms
 from raftchat.server.services import edited_frames
 from tests.reference_log.header import COMPACTED_HEADER_BYTES, SEGMENT_HEADER_BYTES, VERSION
 from tests.reference_log.log import Entry
@@ -154,6 +156,12 @@ class Messages(Checker):
 
     def _settle(self, node: SimNode) -> None:
         """Let its maintenance do all that it can do by itself: nothing else moves any more."""
+        self._rounds(node)
+        # A leader's timers use up the rounds long before the last segment is swept.
+        node.clock.leap(period_ms(self.simulation.plan.config))
+        self._rounds(node)
+
+    def _rounds(self, node: SimNode) -> None:
         maintenance = node.maintenance
         for _ in range(_ROUNDS_MAX):
             maintenance.round()
@@ -172,12 +180,15 @@ class Messages(Checker):
                 shown = self._shown(entry, index)
                 texts = [_text_of(entry), *(c.text for c in self._changes[message_id] if c.at <= index)]
                 gone.update(text for text in texts if text is not None and text != shown)
+        removed = set(self._removed(node))
+        self._reached["removed text gone"] += len(removed)
+        gone |= removed
         # What was posted anew had the same text before, in a room that is gone: nobody has to look for that.
         posted = Counter(_text_of(entry) for entry in self.simulation.committed.entries if _is_post(entry))
         gone = {text for text in gone if posted[text] < 2}
         self._reached["old text gone"] += len(gone)
         disk = node.storage.disk
-        live = {segment.path: segment.last_index for segment in node.storage.log.segments()}
+        live = {one.path: one.last_index for one in node.storage.log.segments() if one.last_index > index}
         for directory in ("log", "snapshots"):
             for name in disk.list_directory(directory):
                 path = f"{directory}/{name}"
@@ -188,6 +199,15 @@ class Messages(Checker):
                 self.require(
                     not left, f"node {node.id} has texts {sorted(left)} in {name}, which nobody shows any more"
                 )
+
+    def _removed(self, node: SimNode) -> Iterator[bytes]:
+        """The texts of the messages that retention, or the removal of their room, took before the older snapshot."""
+        floors = node.maintenance.compacted_floors
+        for entry in self.simulation.committed.entries[: node.maintenance.compacted_index + 1]:
+            if entry is not None and entry.kind in (KIND_POST, KIND_EDIT):
+                number = entry.index if entry.kind == KIND_POST else parse_change(entry.kind, entry.key, entry.value).id
+                if number < floors.get(entry.key, number + 1):
+                    yield _text_of(entry)
 
 
 def _is_post(entry: Entry | None) -> TypeGuard[Entry]:
@@ -200,8 +220,8 @@ def _text_of(entry: Entry) -> bytes:
 
 
 def counting(data: bytes, last_index: int) -> bytes:
-    """A live segment without what was cut off behind that entry: nobody is promised when that goes, and it may be the
-    first try of what was posted again under its key."""
+    """A live segment without what was cut off behind that entry: that goes only once both snapshots cover it, and it
+    may be the first try of what was posted again under its key."""
     offset = COMPACTED_HEADER_BYTES if data[0] > VERSION else SEGMENT_HEADER_BYTES
     while offset + RECORD_HEADER_BYTES <= len(data):
         header = Header(*HEADER_LAYOUT.unpack_from(data, offset))

@@ -295,6 +295,10 @@ _CHANGES = (
         "nobody-looks-for-old-text",
         (Edit("raftchat.maintenance.old_text:OldTextFinder.check", "self._due.add(name)", "pass"),),
     ),
+    Mutant(
+        "removed-text-never-swept",
+        (Edit("raftchat.maintenance.sweep:Sweep._unclean", "unclean.append(name)", "pass"),),
+    ),
 )
 """Of messages that are changed and rooms that are private."""
 

@@ -15,6 +15,7 @@ import orjson
 from raftchat.chat.conversation._render import EMOJI_PER_MESSAGE_MAX, decorated
 from raftchat.chat.conversation._rows import FIRST_EMOJI, PINNED, REMOVAL, REPLY, THREAD, Rows
 from raftchat.chat.conversation.commands import Toggle
+from raftchat.chat.conversation.threads import replies_by_scan
 from raftchat.chat.long_json import in_order
 
 ROWS_MAX = 5_000_000
@@ -26,6 +27,8 @@ PINS_MAX = 100
 """Per room."""
 EMOJI_MAX = 20_000
 """Different ones in use. Unicode recommends about 4,000."""
+LATE_REPLIES_LEVEL = 3
+"""From this feature level on, a thread takes replies after retention has removed its first message."""
 _INDEX_LIMIT = 1 << 47
 """A stamp has 48 bits."""
 
@@ -84,6 +87,11 @@ class Conversation:
         """IDs, ascending."""
         return self.rows.others(self.rooms.get(key, 0), root, REPLY)
 
+    def replies_to_expired(self, key: bytes, root: int) -> Sequence[int]:
+        """Like `replies`, for a first message that retention has removed with all its rows."""
+        room = self.rooms.get(key)
+        return () if room is None else replies_by_scan(self.rows, room, root)
+
     def root_of(self, key: bytes, message_id: int) -> int:
         """The first message of the thread that a reply is in. Any other message is its own."""
         return next(iter(self.rows.others(self.rooms.get(key, 0), message_id, THREAD)), message_id)
@@ -140,13 +148,19 @@ class Conversation:
         if emoji in self._tags:
             return self._tags[emoji]
         if len(self._tags) >= EMOJI_MAX:
-            used = self.rows.tags()
-            self._set_tags({each: tag for each, tag in self._tags.items() if tag in used})
+            self.forget_unused_emoji()
             if len(self._tags) >= EMOJI_MAX:
                 return None
         tag = self._tags[emoji] = next(tag for tag in count(FIRST_EMOJI) if tag not in self._emoji)
         self._emoji[tag] = orjson.dumps(emoji)
         return tag
+
+    def has_unused_emoji(self) -> bool:
+        return len(self.rows.tags()) < len(self._tags)
+
+    def forget_unused_emoji(self) -> None:
+        used = self.rows.tags()
+        self._set_tags({emoji: tag for emoji, tag in self._tags.items() if tag in used})
 
     def _set_tags(self, tags: dict[str, int]) -> None:
         self._tags = tags
@@ -158,12 +172,20 @@ class Conversation:
             self._add(Changed(2 * reply - 1, root, key), REPLY, reply)
             self.rows.put(self.rooms[key], reply, THREAD, root, 0)
 
-    def _add(self, changed: Changed, tag: int, other: int) -> None:
-        room = self.rooms.get(changed.key)
+    def add_reply_to_expired(self, key: bytes, root: int, reply: int) -> None:
+        """Like `add_reply`. The first message is gone, so it gets no row, and streams tell no change of it."""
+        if self._has_space(reply):
+            self.rows.put(self._number(key), reply, THREAD, root, 0)
+
+    def _number(self, key: bytes) -> int:
+        room = self.rooms.get(key)
         if room is None:
-            room = self.rooms[changed.key] = next(reversed(self._keys), 0) + 1
-            self._keys[room] = changed.key
-        self.rows.put(room, changed.id, tag, other, changed.stamp)
+            room = self.rooms[key] = next(reversed(self._keys), 0) + 1
+            self._keys[room] = key
+        return room
+
+    def _add(self, changed: Changed, tag: int, other: int) -> None:
+        self.rows.put(self._number(changed.key), changed.id, tag, other, changed.stamp)
         self.on_change(changed)
 
     def _take_away(self, changed: Changed, tag: int, other: int) -> None:

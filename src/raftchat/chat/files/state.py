@@ -103,6 +103,17 @@ class Files:
         self._set_picture(owner, picture)
         return None
 
+    def unshown_uploads(self) -> list[Upload]:
+        """The uploads that were posted, and whose messages are gone."""
+        return [upload for upload in self.uploads.all_posted() if upload.digest not in self.references]
+
+    def forget_leftovers(self, now_ms: int, expires_by_ms: int) -> None:
+        """See `leftovers.forget_leftovers`."""
+        self.uploads.expire(now_ms)
+        for upload in self.unshown_uploads():
+            if upload.expires_ms <= expires_by_ms:
+                self.uploads.forget_posted(upload)
+
     def forget_account(self, account: int) -> None:
         self.uploads.forget(account)
         self._set_picture(account, None)

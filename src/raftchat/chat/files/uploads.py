@@ -64,6 +64,17 @@ class Uploads:
             for upload in list(takewhile(lambda upload: upload.expires_ms <= now_ms, uploads.values())):
                 self._remove(upload.digest, upload.account)
 
+    def has_expired(self, now_ms: int) -> bool:
+        """Whether `expire` would drop anything."""
+        oldest = (next(iter(uploads.values()), None) for uploads in (self.waiting, self._posted))
+        return any(upload is not None and upload.expires_ms <= now_ms for upload in oldest)
+
+    def all_posted(self) -> list[Upload]:
+        return list(self._posted.values())
+
+    def forget_posted(self, upload: Upload) -> None:
+        del self._posted[upload.digest, upload.account]
+
     def forget(self, account: int | None = None) -> None:
         """Drop the uploads of one account; None: of all."""
         for digest, owner in [*self.waiting, *self._posted]:

@@ -83,7 +83,7 @@ class Pages:
             api.query(
                 "thread",
                 api.INDEX,
-                "Only the thread of this message: its first message, unless deleted, and all replies.",
+                "Only the thread of this message: its first message, unless deleted or expired, and all replies.",
             ),
             *api.CONSISTENCY,
         ],
@@ -165,13 +165,16 @@ class Pages:
 
     def _thread(self, key: bytes, room: Room, message_id: int) -> Sequence[int]:
         """The live messages of the thread that this message begins or is in."""
-        if not room.floor <= message_id <= room.last_id:
+        if message_id > room.last_id:
             return ()
         replica = self._services.replica
-        root = replica.state.conversation.root_of(key, message_id)
+        conversation = replica.state.conversation
+        root = conversation.root_of(key, message_id) if message_id >= room.floor else message_id
         if root < room.floor:
-            root = message_id  # Retention has ended that thread.
-        replies = replica.state.conversation.replies(key, root)
+            if message_id < room.floor or not conversation.replies(key, message_id):
+                return conversation.replies_to_expired(key, root)
+            root = message_id  # It began a thread of its own, before `LATE_REPLIES_LEVEL`.
+        replies = conversation.replies(key, root)
         return replies if replica.stored_fields(key, root) is None else [root, *replies]
 
     def _render(self, request: PageRequest, page: Page) -> tuple[bytes, bytes]:

@@ -126,8 +126,8 @@ async def _edit_message(services: Services, request: Request) -> Response:
     description=(
         "For its author, for owners of a private room, and for administrators. 204 also if there is no such"
         " message. The message still counts for `MaxMessages` and `MaxBytes` until retention passes it. The old"
-        " text leaves each disk when its segment is sealed, covered by two snapshots and rewritten: at the latest"
-        f" after about three times `--delete-grace`. Backups keep it. {_QUOTA_RULES[Right.DELETE]} For owners:"
+        " text usually leaves each disk after three times `--delete-grace`, and like all that is removed after 24"
+        f" times at the latest. Backups keep it. {_QUOTA_RULES[Right.DELETE]} For owners:"
         f" {QUOTAS[Right.OWNER].own:,} and {QUOTAS[Right.OWNER].all:,}. Administrators have"
         f" {QUOTAS[Right.ADMIN].own:,} together, which nobody else can use up."
     ),

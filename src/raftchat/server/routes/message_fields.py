@@ -13,6 +13,7 @@ from typing import Any
 
 from raftchat.chat.accounts import Session
 from raftchat.chat.conversation.mentions import EVERYBODY, MENTIONS_MAX, may_mention, mentions_in
+from raftchat.chat.conversation.store import LATE_REPLIES_LEVEL
 from raftchat.chat.message import MEMBERS_LEVEL
 from raftchat.chat.state import ChatState
 from raftchat.server.access.identity import require_current
@@ -45,7 +46,7 @@ def served_schemas() -> dict[str, Json]:
     return {
         "EditedAt": api.TIME | {"description": "Only of a message that was edited: the time of the last edit."},
         "ReplyTo": api.ID | {"description": "The message that this answers. It may be gone by now."},
-        "Thread": api.ID | {"description": "Of a reply: the first message of its thread."},
+        "Thread": api.ID | {"description": "Of a reply: the first message of its thread. It may be gone by now."},
         "Mentions": {"type": "array", "items": {"type": "string"}, "description": mentions},
         "Hook": api.shape({"ID": api.ID | {"minimum": 0}}, Icon={"type": "string"}, IconURL={"type": "string"})
         | {"description": "An incoming hook posted the message. `Icon` is an emoji. `ID` is 0 after an import."},
@@ -95,8 +96,11 @@ def conversation_members(
         return members
     if type(parent := body.get("ReplyTo")) is int and (fields := find_message(services, key, parent)) is not None:
         root = fields.get("Thread", parent)
-        # A thread ends when retention removes its first message.
-        members = {"ReplyTo": parent, "Thread": root if root >= state.rooms[key].floor else parent}
+        if root < state.rooms[key].floor and (
+            state.level < LATE_REPLIES_LEVEL or state.conversation.replies(key, parent)
+        ):
+            root = parent  # Below that level, a reply to an expired thread begins a new one. That one goes on.
+        members = {"ReplyTo": parent, "Thread": root}
     # A longer text is about to be refused.
     if type(text := body.get("Message")) is str and "@" in text and len(text) <= services.config.message_size_max_bytes:
         members["Mentions"] = _mentions(state, key, text, by_hook)

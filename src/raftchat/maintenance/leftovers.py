@@ -1,0 +1,36 @@
+"""Has the cluster forget the names of removed files and unused emoji (`chat/leftovers.py`). Only the leader does."""
+
+from __future__ import annotations
+
+from math import inf
+
+from raftchat.chat import leftovers
+from raftchat.chat.files.uploads import Upload
+from raftchat.chat.state import ChatState
+from raftchat.config import Config
+from raftchat.maintenance.interfaces import Clock, LogOwner, LogView
+
+
+class Leftovers:
+    def __init__(self, config: Config, owner: LogOwner, clock: Clock) -> None:
+        self._owner = owner
+        self._clock = clock
+        self._interval_ms = max(config.delete_grace_ms, config.roll_interval_ms)
+        self._seen: set[Upload] = set()
+        """The posted uploads that no message showed at the last look."""
+        self.due_ms = inf
+
+    def round(self, view: LogView, state: ChatState) -> None:
+        now_ms = self._clock.monotonic_ms()
+        if not view.leads or state.level < leftovers.LEVEL or not (state.files.uploads or state.conversation):
+            self.due_ms = inf
+            return
+        if now_ms < self.due_ms < inf:
+            return
+        self.due_ms = now_ms + self._interval_ms
+        # An upload waits for a second look: until its bytes are deleted, a post may name it again.
+        unshown = set(state.files.unshown_uploads())
+        stale, self._seen = unshown & self._seen, unshown
+        has_expired = state.files.uploads.has_expired(self._clock.wall_ms())
+        if stale or has_expired or state.conversation.has_unused_emoji():
+            self._owner.propose([leftovers.forget_leftovers(max((upload.expires_ms for upload in stale), default=0))])
