@@ -102,10 +102,9 @@ def test_who_is_deleted_is_in_no_room_and_one_without_members_goes() -> None:
     story.done(commands.set_retention(b"s", Policy(max_messages=5)))
     for room in ("r", "s", "t"):
         story.post(room)
-    told: list[tuple[bytes, list[int], bool]] = []
-    story.state.access.on_change = lambda key, accounts, was_public: told.append((key, [*accounts], was_public))
+    story.state.journal.turn_on()
     story.done(account_commands.delete(story.zoe, HERE))
-    assert told == [(b"r", [story.zoe], False), (b"s", [story.zoe], False)]
+    assert story.state.journal.take() == [(b"r", (story.zoe,), False), (b"s", (story.zoe,), False)]
     assert story.roles() == {story.yan: "member"}
     assert story.state.rooms.keys() == {b"r", b"t"}
     assert not story.state.policies.rooms
@@ -135,10 +134,9 @@ def test_a_public_room_in_use_becomes_private_by_administrators_alone() -> None:
     story.post("public")
     assert story.do(access_commands.make_private(b"public", by(story.zoe)))[1] == "room_in_use"
     admin = story.register("root", Role.ADMIN, HERE)
-    told: list[Any] = []
-    story.state.access.on_change = lambda *change: told.append(change)
+    story.state.journal.turn_on()
     story.done(access_commands.make_private(b"public", by(admin)))
-    assert told == [(b"public", [admin], True)]
+    assert story.state.journal.take() == [(b"public", (admin,), True)]
     assert story.roles(b"public") == {admin: "owner"}
 
 

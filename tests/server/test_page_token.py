@@ -15,6 +15,7 @@ from websockets.sync.client import connect
 
 from raftchat.chat.account_commands import SessionKind
 from raftchat.chat.accounts import SESSIONS_MAX
+from raftchat.server.services.applied import Slice
 from tests.server.support import Worker, running, wait_for
 from tests.server.test_login import FAST, PASSWORD, bearer, login, member, register, who
 from tests.server.test_posts import problem
@@ -172,7 +173,7 @@ def end_at_a_node_of_before(worker: Worker, cookie: str, token: str) -> None:
         account = accounts.named("ada")
         assert account is not None
         accounts._end(min(account.sessions.values(), key=lambda session: session.id))
-        worker.server._services.logins.changed()
+        worker.server._services.logins._close_ended(Slice(1, 0, (), ()))
 
     worker.call(end)
 

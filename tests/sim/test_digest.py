@@ -80,8 +80,8 @@ def full_state() -> ChatState:
 def test_every_attribute_is_in_the_digest() -> None:
     rooms = {"_rooms", "_keys", "_empty"}
     numbers = {"applied_index", "applied_time_ms", "messages", "bytes", "removed_below", "rooms_removed_below"}
-    # How many commands a process applied is its own affair.
-    assert vars(ChatState()).keys() == rooms | numbers | {*REST} | {"commands"}
+    # How many commands a process applied, and what it noted for its sockets, is its own affair.
+    assert vars(ChatState()).keys() == rooms | numbers | {*REST} | {"commands", "journal"}
 
 
 def test_an_encoded_state_is_equal() -> None:

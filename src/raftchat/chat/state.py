@@ -48,6 +48,7 @@ from raftchat.chat.files.state import Files
 from raftchat.chat.hooks.commands import KIND_DELIVERIES, KIND_HOOK
 from raftchat.chat.hooks.commands import LEVEL as HOOK_LEVEL
 from raftchat.chat.hooks.registry import Hooks
+from raftchat.chat.journal import Journal
 from raftchat.chat.long_json import dumps
 from raftchat.chat.message_edits import Changes, Right
 from raftchat.chat.policy import Policies
@@ -90,18 +91,19 @@ class ChatState:
         """The same bound for messages whose whole room was removed."""
         self.level = feature_level.FIRST
         """Feature level of the cluster."""
+        self.journal = Journal()
         self.policies = Policies()
         self.accounts = Accounts()
         self.changes = Changes()
-        self.access = Access()
+        self.access = Access(self.journal)
         self.removed_rooms = RemovedRooms()
-        self.my_rooms = my_rooms.MyRooms()
+        self.my_rooms = my_rooms.MyRooms(self.journal)
         self.files = Files()
-        self.conversation = Conversation()
+        self.conversation = Conversation(self.journal)
         self.team = Team()
         self.hooks = Hooks()
         self.directs = direct.Directs()
-        self.topics = topics.Topics()
+        self.topics = topics.Topics(self.journal)
         self._rooms: dict[bytes, Room] = {}
         self._keys: list[bytes] = []
         """Sorted. UTF-8 byte order equals code point order."""
@@ -354,7 +356,7 @@ class ChatState:
             return "too_many_rooms"
         if not self.is_listed(key):
             lists.appear(key, entry.index)
-            lists.on_change(key, None)
+            self.journal.note(my_rooms.RecordChanged(key, None))
         lists.create(key, entry.time_ms)
         if session is not None and not lists.record(session[0], key).joined:
             lists.apply(entry.index, my_rooms.Mark(*session, key.decode(), joined=True), 0)
@@ -520,7 +522,8 @@ class ChatState:
         try:
             state = cls._decoded(document)
             if "Conversation" in document:
-                state.conversation = Conversation.from_json(document["Conversation"], memoryview(data)[end + 1 :])
+                rows = memoryview(data)[end + 1 :]
+                state.conversation = Conversation.from_json(document["Conversation"], rows, state.journal)
             return state
         except (KeyError, TypeError, AttributeError) as error:
             raise ValueError(f"not a chat state: {error!r}") from error
@@ -614,15 +617,19 @@ class _Part(NamedTuple):
 _LEVEL_1_PARTS = (
     _Part("Accounts", "accounts", lambda value, _: Accounts.from_json(value)),
     _Part("Changes", "changes", lambda value, state: Changes.from_json(value, state.rooms, state.applied_index)),
-    _Part("Private", "access", lambda value, state: Access.from_json(value, state.accounts)),
+    _Part("Private", "access", lambda value, state: Access.from_json(value, state.accounts, state.journal)),
     # Older versions ignore this member.
     _Part("RemovedRooms", "removed_rooms", lambda value, _: RemovedRooms.from_json(value)),
 )
 _LATER_PARTS = (
-    _Part("MyRooms", "my_rooms", lambda value, state: my_rooms.MyRooms.from_json(value, state.accounts.by_id)),
+    _Part(
+        "MyRooms",
+        "my_rooms",
+        lambda value, state: my_rooms.MyRooms.from_json(value, state.accounts.by_id, state.journal),
+    ),
     _Part("Files", "files", lambda value, _: Files.from_json(value)),
     _Part("Direct", "directs", lambda value, state: direct.Directs.from_json(value, state.access)),
-    _Part("Topics", "topics", lambda value, _: topics.Topics.from_json(value)),
+    _Part("Topics", "topics", lambda value, state: topics.Topics.from_json(value, state.journal)),
     _Part("Hooks", "hooks", lambda value, state: Hooks.from_json(value, state.accounts.by_id)),
     _Part("Team", "team", lambda value, _: Team.from_json(value)),
 )

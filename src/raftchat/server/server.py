@@ -32,7 +32,7 @@ from raftchat.server.http_server import HttpServer
 from raftchat.server.monitoring.counters import Counters, Sums
 from raftchat.server.routes.team.links import announce_setup
 from raftchat.server.services.audience import Audience
-from raftchat.server.services.audit_log import AuditLog
+from raftchat.server.services.audit_log import log_actions
 from raftchat.server.services.files import WorkerFiles
 from raftchat.server.services.hub import Hub
 from raftchat.server.services.own_rooms import OwnRooms
@@ -89,13 +89,12 @@ class WorkerServer:
         self._sent: dict[str, int | float] = {}
         self._reported_indexes: set[int] = set()
         visibility = RoomVisibility(self._replica, config.auth)
-        self._audience = Audience(self._hub, self._replica, visibility)
         self._services = services = Services(
             config=config,
             link=self._link,
             replica=self._replica,
             hub=self._hub,
-            audience=self._audience,
+            audience=Audience(self._hub, self._replica, visibility),
             visibility=visibility,
             own_rooms=OwnRooms(self._replica, self._link, pack),
             social=Social(self._link, self._replica, visibility, clock_s),
@@ -104,7 +103,7 @@ class WorkerServer:
             counters=Counters(),
             sums=sums or Sums(),
             read_vitals=read_vitals,
-            page_cache=PageCache(config.known_pages_max_bytes),
+            page_cache=PageCache(config.known_pages_max_bytes).follow(self._replica),
             passwords=Passwords(config),
             logins=SocketLogins(self._replica),
             post_limit=PostLimit(config, clock_s),
@@ -117,7 +116,8 @@ class WorkerServer:
             random_bytes=random_bytes,
         )
         self._hook_sender = Sender(services)
-        self._audit_log = AuditLog(self._replica)
+        if is_primary:
+            log_actions(self._replica)
         self._is_primary = is_primary
         self._server = HttpServer(services, App(services, web), self._announce, self._tls_context)
         self._stopping = False
@@ -174,28 +174,12 @@ class WorkerServer:
         link.on_leader = replica.leader_is
         link.on_turn = replica.advance
         link.on_lost = self._on_lost
-        replica.on_applied = self._on_applied
 
     def _on_hello(self, hello: Hello) -> None:
         self._replica.open(hello.log_directory, hello.epoch, hello.cluster_id, hello.snapshot)
         self._services.files.open(hello.log_directory)
         self._hook_sender.node_id = hello.node_id
-        state = self._replica.state
         self._newest_rows = NewestRows(snapshots_directory(os.path.dirname(hello.log_directory)))
-        self._replica.on_changed = self._services.page_cache.changed
-        state.access.on_change = self._audience.changed
-        state.my_rooms.on_change = self._services.own_rooms.changed
-        state.topics.on_change = self._services.social.topics.changed
-        self._audit_log.skip_present()
-
-    def _on_applied(self) -> None:
-        self._services.logins.changed()
-        self._audience.applied()
-        self._services.own_rooms.applied()
-        self._hook_sender.applied()
-        self._services.social.applied()
-        if self._is_primary:
-            self._audit_log.applied()
 
     def _announce(self) -> None:
         """Report that the worker serves, once its sockets are open and the log is replayed."""

@@ -22,7 +22,7 @@ from raftchat.chat.state import ChatState
 
 Rest = tuple[object, ...]
 
-_OWN = frozenset({"revision", "_refusals", "_expiries", "on_change", "_order"})
+_OWN = frozenset({"revision", "_refusals", "_expiries", "_journal", "_order"})
 """What accounts, access and changes keep for the process that they are in: it does not follow from the entries alone,
 or says again, with what has gone, what the sessions, or the changes, say."""
 

@@ -16,6 +16,7 @@ from raftchat.chat.conversation._render import EMOJI_PER_MESSAGE_MAX, decorated
 from raftchat.chat.conversation._rows import FIRST_EMOJI, PINNED, REMOVAL, REPLY, THREAD, Rows
 from raftchat.chat.conversation.commands import Toggle
 from raftchat.chat.conversation.threads import replies_by_scan
+from raftchat.chat.journal import Journal
 from raftchat.chat.long_json import in_order
 
 ROWS_MAX = 5_000_000
@@ -34,7 +35,7 @@ _INDEX_LIMIT = 1 << 47
 
 
 class Changed(NamedTuple):
-    """A change of a message's reactions, pin or replies. Sorts in the order of a stream."""
+    """An event: a change of a message's reactions, pin or replies. Sorts in the order of a stream."""
 
     stamp: int
     """`2 × entry` if that entry did nothing else. One less if further frames of the entry may follow."""
@@ -57,11 +58,11 @@ class Changed(NamedTuple):
 
 
 class Conversation:
-    def __init__(self) -> None:
+    def __init__(self, journal: Journal) -> None:
         self.rows = Rows()
         self.rooms: dict[bytes, int] = {}
         """A room's key → its number in the rows. 0 stands for a room without rows."""
-        self.on_change: Callable[[Changed], None] = lambda changed: None
+        self._journal = journal
         self._keys: dict[int, bytes] = {}
         """The inverse of `rooms`, ascending."""
         self._emoji: dict[int, bytes] = {}
@@ -186,7 +187,7 @@ class Conversation:
 
     def _add(self, changed: Changed, tag: int, other: int) -> None:
         self.rows.put(self._number(changed.key), changed.id, tag, other, changed.stamp)
-        self.on_change(changed)
+        self._journal.note(changed)
 
     def _take_away(self, changed: Changed, tag: int, other: int) -> None:
         self._remove(self.rooms[changed.key], changed.id, tag, other)
@@ -233,9 +234,9 @@ class Conversation:
         }
 
     @classmethod
-    def from_json(cls, document: dict[str, Any], rows: memoryview) -> Conversation:
+    def from_json(cls, document: dict[str, Any], rows: memoryview, journal: Journal) -> Conversation:
         """The inverse of `to_json`. Raises ValueError, KeyError, TypeError or AttributeError on malformed input."""
-        made = cls()
+        made = cls(journal)
         made.rows = Rows(rows)
         made.rooms = {name.encode(): room for name, room in document["Rooms"]}
         made._keys = {room: key for key, room in made.rooms.items()}

@@ -10,10 +10,11 @@ The limits below are not settings: nodes with different values would diverge.
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Iterable, Mapping
 from typing import Any, NamedTuple
 
 from raftchat.chat.accounts import Account, Accounts, AuditRecord
+from raftchat.chat.journal import Journal
 from raftchat.chat.long_json import element, in_order
 from raftchat.chat.rooms.access_commands import RoomAct, RoomRole, parse
 from raftchat.chat.rooms.room import Room
@@ -45,15 +46,23 @@ class PrivateRoom:
         """By account ID. Empty: the room was removed, and its name is closed."""
 
 
+class AccessChanged(NamedTuple):
+    """An event: a room's members or privacy changed."""
+
+    key: bytes
+    accounts: tuple[int, ...]
+    """Those whose role changed."""
+    was_public: bool = False
+    """The room existed as a public room before."""
+
+
 class Access:
-    def __init__(self) -> None:
+    def __init__(self, journal: Journal) -> None:
         self.rooms: dict[bytes, PrivateRoom] = {}
         """By room key. All other rooms are public."""
         self.acts: deque[AuditRecord] = deque(maxlen=ACTS_MAX)
         """The owners' audit log."""
-        self.on_change: Callable[[bytes, Iterable[int], bool], None] = lambda key, accounts, was_public: None
-        """Called when a room's members or privacy change. Arguments: the room key, the affected accounts, and whether
-        the room existed as a public room before."""
+        self._journal = journal
         self._of: dict[int, set[bytes]] = {}
         self._made: dict[int, int] = {}
         self._members = 0
@@ -134,14 +143,14 @@ class Access:
         if private is not None:
             self._forget(key)
         self._add(key, PrivateRoom(requester.id, time_ms), {requester.id: Member(RoomRole.OWNER, time_ms)})
-        self.on_change(key, [requester.id], private is None and room is not None)
+        self._journal.note(AccessChanged(key, (requester.id,), private is None and room is not None))
         return None
 
     def _open(self, key: bytes, room: Room | None) -> str | None:
         if room is not None and room.count:
             return "room_not_empty"
         members = self._forget(key)
-        self.on_change(key, members, False)
+        self._journal.note(AccessChanged(key, members))
         return None
 
     def admit(self, key: bytes, time_ms: int, account: Account, accounts: Accounts) -> None:
@@ -165,7 +174,7 @@ class Access:
             self._members += 1
             self._of.setdefault(target.id, set()).add(key)
         members[target.id] = Member(role, time_ms if before is None else before.since_ms)
-        self.on_change(key, [target.id], False)
+        self._journal.note(AccessChanged(key, (target.id,)))
         return None
 
     def _remove_member(self, key: bytes, target: Account | None, accounts: Accounts) -> str | None:
@@ -179,7 +188,7 @@ class Access:
             return "last_owner"
         del members[target.id]
         self._leave(key, target.id)
-        self.on_change(key, [target.id], False)
+        self._journal.note(AccessChanged(key, (target.id,)))
         return None
 
     def _has_owner_without(self, key: bytes, target: Account, accounts: Accounts) -> bool:
@@ -199,7 +208,7 @@ class Access:
         if key in self.rooms:
             self._forget(key)
         self._add(key, PrivateRoom(0, time_ms), dict.fromkeys(accounts, Member(RoomRole.MEMBER, time_ms)))
-        self.on_change(key, accounts, False)
+        self._journal.note(AccessChanged(key, accounts))
         return None
 
     def vacate(self, key: bytes) -> None:
@@ -209,7 +218,7 @@ class Access:
             return
         members = self._forget(key)
         self._add(key, PrivateRoom(private.maker, private.made_ms), {})
-        self.on_change(key, members, False)
+        self._journal.note(AccessChanged(key, members))
 
     def leave_all(self, account: int) -> list[bytes]:
         """Remove a deleted account from all rooms, even as last owner. Returns the keys of rooms that became vacant."""
@@ -217,7 +226,7 @@ class Access:
         for key in left:
             del self.rooms[key].members[account]
             self._leave(key, account)
-            self.on_change(key, [account], False)
+            self._journal.note(AccessChanged(key, (account,)))
         return [key for key in left if not self.rooms[key].members]
 
     def _add(self, key: bytes, private: PrivateRoom, members: Mapping[int, Member]) -> None:
@@ -228,7 +237,7 @@ class Access:
         for account in members:
             self._of.setdefault(account, set()).add(key)
 
-    def _forget(self, key: bytes) -> list[int]:
+    def _forget(self, key: bytes) -> tuple[int, ...]:
         """Drop a private room and return its former members."""
         private = self.rooms.pop(key)
         self._made[private.maker] -= 1
@@ -236,7 +245,7 @@ class Access:
             del self._made[private.maker]
         for account in private.members:
             self._leave(key, account)
-        return list(private.members)
+        return tuple(private.members)
 
     def _leave(self, key: bytes, account: int) -> None:
         self._members -= 1
@@ -252,9 +261,9 @@ class Access:
         }
 
     @classmethod
-    def from_json(cls, document: dict[str, Any], accounts: Accounts) -> Access:
+    def from_json(cls, document: dict[str, Any], accounts: Accounts, journal: Journal) -> Access:
         """The inverse of `to_json`. Raises ValueError, KeyError or TypeError on malformed input."""
-        access = cls()
+        access = cls(journal)
         for name, maker, made_ms, members in document["Rooms"]:
             key = name.encode()
             given = {account: Member(RoomRole(role), since_ms) for account, role, since_ms in members}

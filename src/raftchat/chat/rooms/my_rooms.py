@@ -9,13 +9,14 @@ The limits below are not settings: nodes with different values would diverge.
 from __future__ import annotations
 
 from bisect import bisect_left, bisect_right, insort
-from collections.abc import Callable, Container, Iterable, Mapping
+from collections.abc import Container, Iterable, Mapping
 from typing import Any, NamedTuple
 
 import orjson
 
 from raftchat.chat.account_commands import take_session
 from raftchat.chat.commands import Command
+from raftchat.chat.journal import Journal
 from raftchat.chat.long_json import element, in_order
 
 KIND_MARKS = 25
@@ -126,10 +127,18 @@ class Record(NamedTuple):
 _JOINED, _NOT_JOINED = Record(joined=True), Record()
 
 
+class RecordChanged(NamedTuple):
+    """An event: an account's record of a room changed."""
+
+    key: bytes
+    account: int | None
+    """None for a new room, which changes everybody's list."""
+
+
 class MyRooms:
     """An account has joined every room that is older than its first record, until it leaves it."""
 
-    def __init__(self) -> None:
+    def __init__(self, journal: Journal) -> None:
         self.records: dict[int, dict[bytes, Record]] = {}
         """By account ID, then by room key."""
         self.first_record: dict[int, int] = {}
@@ -138,8 +147,7 @@ class MyRooms:
         """By room key: the index at which the room appeared. Rooms that are older than all records are left out."""
         self.created: dict[bytes, int] = {}
         """By key: the log time at which a room was created. Retention never takes it off the list."""
-        self.on_change: Callable[[bytes, int | None], None] = lambda key, account: None
-        """Called when a record changes. The account is None for a new room, which changes everybody's list."""
+        self._journal = journal
         self._created_keys: list[bytes] = []
         """Sorted."""
         self._accounts_in: dict[bytes, set[int]] = {}
@@ -179,7 +187,7 @@ class MyRooms:
         if new != old or not old.changed_at:
             self.first_record.setdefault(mark.account, index)
             self._store(mark.account, key, new._replace(changed_at=index))
-            self.on_change(key, mark.account)
+            self._journal.note(RecordChanged(key, mark.account))
 
     def _store(self, account: int, key: bytes, record: Record) -> None:
         own = self.records.setdefault(account, {})
@@ -237,9 +245,9 @@ class MyRooms:
         return element(account, self.first_record[account], rows, rows=len(own))
 
     @classmethod
-    def from_json(cls, document: dict[str, Any], accounts: Container[int]) -> MyRooms:
+    def from_json(cls, document: dict[str, Any], accounts: Container[int], journal: Journal) -> MyRooms:
         """The inverse of `to_json`. Raises ValueError, KeyError, TypeError or AttributeError on malformed input."""
-        rooms = cls()
+        rooms = cls(journal)
         types = [type(value) for value in Record()]
         for account, first_record, rows in document["Accounts"]:
             if account not in accounts or account in rooms.records:

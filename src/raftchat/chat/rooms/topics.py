@@ -6,7 +6,7 @@ The limits below are not settings: nodes with different values would diverge.
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterable
+from collections.abc import Iterable
 from typing import Any, NamedTuple
 
 import orjson
@@ -16,6 +16,7 @@ from raftchat.chat.accounts import Accounts
 from raftchat.chat.commands import Command
 from raftchat.chat.entries import Entry
 from raftchat.chat.errors import Refused
+from raftchat.chat.journal import Journal
 from raftchat.chat.long_json import in_order
 from raftchat.chat.rooms.access import Access
 
@@ -48,9 +49,15 @@ class _Topic(NamedTuple):
     """Index of the entry."""
 
 
+class TopicChanged(NamedTuple):
+    """An event: a room's topic was set or removed."""
+
+    key: bytes
+
+
 class Topics:
-    def __init__(self) -> None:
-        self.on_change: Callable[[bytes], None] = lambda key: None
+    def __init__(self, journal: Journal) -> None:
+        self._journal = journal
         self._of: dict[bytes, _Topic] = {}
 
     def __bool__(self) -> bool:
@@ -80,20 +87,20 @@ class Topics:
             if key not in self._of and len(self._of) >= TOPICS_MAX:
                 return "too_many_topics"
             self._of[key] = _Topic(text, entry.index)
-            self.on_change(key)
+            self._journal.note(TopicChanged(key))
         return None
 
     def forget(self, key: bytes) -> None:
         if self._of.pop(key, None) is not None:
-            self.on_change(key)
+            self._journal.note(TopicChanged(key))
 
     def to_json(self) -> Iterable[Any]:
         return ((key.decode(), *self._of[key]) for key in in_order(self._of))
 
     @classmethod
-    def from_json(cls, rows: Any) -> Topics:
+    def from_json(cls, rows: Any, journal: Journal) -> Topics:
         """The inverse of `to_json`. Raises ValueError, TypeError or AttributeError on malformed input."""
-        topics = cls()
+        topics = cls(journal)
         for name, text, changed_at in rows:
             if type(text) is not str or type(changed_at) is not int:
                 raise ValueError(f"not a chat state: the topic of room {name!r} is invalid")

@@ -7,10 +7,11 @@ from typing import Any, Protocol
 from raftchat.chat import account_commands
 from raftchat.chat.accounts import Account, Accounts, AuditRecord
 from raftchat.chat.entries import Entry
+from raftchat.chat.journal import Journal
 from raftchat.chat.rooms.access import Access
 from raftchat.chat.rooms.my_rooms import Mark, MyRooms
 from raftchat.chat.team.commands import TeamAct, parse
-from raftchat.chat.team.team import INVITES_MAX, Invite, Team
+from raftchat.chat.team.team import INVITES_MAX, Invite, Team, TeamChanged
 
 
 class State(Protocol):
@@ -20,6 +21,7 @@ class State(Protocol):
     accounts: Accounts
     access: Access
     my_rooms: MyRooms
+    journal: Journal
 
     def is_listed(self, key: bytes) -> bool: ...
 
@@ -55,21 +57,20 @@ def _audit(state: State, entry: Entry, given: dict[str, Any], what: str, of: obj
 
 
 def _profile(state: State, entry: Entry, given: dict[str, Any]) -> str | None:
-    _audit(state, entry, given, _set_profile(state.team, given), state.team.name)
+    _audit(state, entry, given, _set_profile(state, given), state.team.name)
     return None
 
 
-def _set_profile(team: Team, given: dict[str, Any]) -> str:
+def _set_profile(state: State, given: dict[str, Any]) -> str:
     """Returns what was done, for the audit log."""
-    done = []
+    team, done = state.team, []
     if "Name" in given:
         team.name = given["Name"]
         done.append("name")
     if "Closed" in given:
         team.closed = given["Closed"]
         done.append("close" if team.closed else "open")
-    for listener in list(team.on_change):
-        listener()
+    state.journal.note(TeamChanged(team.name, team.closed))
     return f"{' and '.join(done)} team"
 
 
@@ -79,7 +80,7 @@ def _setup(state: State, entry: Entry, given: dict[str, Any]) -> str | None:
         return state.accounts.refusal(entry.index)
     # An entry has one audit record.
     record = state.accounts.audit.pop()
-    state.accounts.audit.append(record._replace(what=f"{_set_profile(state.team, given)} and {record.what}"))
+    state.accounts.audit.append(record._replace(what=f"{_set_profile(state, given)} and {record.what}"))
     return None
 
 

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from typing import Any, NamedTuple
 
 from raftchat.chat.accounts import Accounts
@@ -34,6 +33,13 @@ class Invite(NamedTuple):
         return "invite_expired" if self.expires_ms <= time_ms else None
 
 
+class TeamChanged(NamedTuple):
+    """An event: the team's name or whether it is closed was set, to these values."""
+
+    name: str
+    closed: bool
+
+
 class Team:
     def __init__(self) -> None:
         self.name = ""
@@ -43,8 +49,6 @@ class Team:
         """Creates the first administrator, and is worthless afterwards. It is not hashed, as every node prints it."""
         self.invites: dict[str, Invite] = {}
         """By the digest of the code, oldest first."""
-        self.on_change: set[Callable[[], None]] = set()
-        """Called when `name` or `closed` was set."""
 
     def __bool__(self) -> bool:
         """Whether there is anything to put into a snapshot."""

@@ -23,6 +23,7 @@ from raftchat.server.access.commits import commit_change
 from raftchat.server.hooks import request
 from raftchat.server.hooks.status import hook_status
 from raftchat.server.http.problems import Problem
+from raftchat.server.services.applied import Slice
 from raftchat.server.services.services import Services
 
 log = logging.getLogger(__name__)
@@ -75,9 +76,9 @@ class Sender:
         self._runs: dict[int, _Run] = {}
         self._changed = asyncio.Event()
         self._step = asyncio.Lock()
+        services.replica.subscribe(self._wake)
 
-    def applied(self) -> None:
-        """Call when entries were applied."""
+    def _wake(self, applied: Slice) -> None:
         if self._services.replica.state.hooks.outgoing:
             self._changed.set()
 

@@ -5,12 +5,14 @@ The subscription in `hub.py` is updated before any message that follows the chan
 
 from __future__ import annotations
 
-from collections.abc import Iterable
-from typing import NamedTuple, Protocol, TypeVar
+from typing import Protocol, TypeVar
 
 import orjson
 
 from raftchat.chat.accounts import Session
+from raftchat.chat.rooms.access import AccessChanged
+from raftchat.chat.team.team import TeamChanged
+from raftchat.server.services.applied import Slice, Stage
 from raftchat.server.services.hub import NONE, Hub, Rooms, Sink, text_frame
 from raftchat.server.services.replica import Replica
 from raftchat.server.services.visibility import RoomVisibility
@@ -37,12 +39,6 @@ class _Listener:
         self.subscription: tuple[Rooms, frozenset[bytes]] = (NONE, NONE)
 
 
-class _Change(NamedTuple):
-    key: bytes
-    accounts: list[int]
-    was_public: bool
-
-
 class Audience:
     def __init__(self, hub: Hub, replica: Replica, visibility: RoomVisibility) -> None:
         self._hub = hub
@@ -52,8 +48,7 @@ class Audience:
         self._by_account: dict[int, dict[Sink, None]] = {}
         self._by_room: dict[bytes, dict[Sink, None]] = {}
         """The sockets that asked for each room by name, whether or not they may read it."""
-        self._changes: list[_Change] = []
-        self._team_closed = False
+        replica.subscribe(self._follow, Stage.RIGHTS)
 
     def subscribe(self, sink: Sink, rooms: Rooms, login: Login, conversation: bool = False) -> None:
         """Subscribe `sink` to those of `rooms` that its login may read."""
@@ -83,22 +78,12 @@ class Audience:
             self._index_by_account(sink, listener)
             self._regroup(sink, listener)
 
-    def changed(self, key: bytes, accounts: Iterable[int], was_public: bool) -> None:
-        """The callback for `Access.on_change`. It runs while an entry is applied, so it only records the change."""
-        if self._listeners:
-            self._changes.append(_Change(key, list(accounts), was_public))
-
-    def applied(self) -> None:
-        """Act on the recorded changes. Called after entries are applied and before they are published."""
-        if self._team_closed != self._replica.state.team.closed:
+    def _follow(self, applied: Slice) -> None:
+        if applied.events(TeamChanged):
             # With `--auth open`, private rooms have members only while the team is closed.
-            self._team_closed = self._replica.state.team.closed
             for sink, each in list(self._listeners.items()):
                 self._regroup(sink, each)
-        if not self._changes:
-            return
-        changes, self._changes = self._changes, []
-        for change in changes:
+        for change in applied.events(AccessChanged):
             named = self._by_room.get(change.key, {})
             theirs = [sink for account in change.accounts for sink in self._by_account.get(account, ())]
             for sink in dict.fromkeys((*named, *theirs)):

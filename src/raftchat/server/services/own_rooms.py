@@ -6,7 +6,8 @@ import asyncio
 from collections.abc import Callable
 
 from raftchat.chat.accounts import Session
-from raftchat.chat.rooms.my_rooms import Mark, set_marks
+from raftchat.chat.rooms.my_rooms import Mark, RecordChanged, set_marks
+from raftchat.server.services.applied import Slice
 from raftchat.server.services.raft_link import RaftLink
 from raftchat.server.services.replica import Replica
 
@@ -28,6 +29,7 @@ class OwnRooms:
         self._joining: set[tuple[int, bytes]] = set()
         self._watchers: dict[int, set[Watcher]] = {}
         self._revision = 0
+        replica.subscribe(self._wake)
 
     def join_to_post(self, session: Session, key: bytes) -> None:
         """Call before a post is proposed. The join goes ahead of it in the log, so no crash can come between them."""
@@ -51,15 +53,13 @@ class OwnRooms:
         if not self._watchers[watcher.account]:
             del self._watchers[watcher.account]
 
-    def changed(self, key: bytes, account: int | None) -> None:
-        """The callback for `MyRooms.on_change`."""
-        for each in self._watchers if account is None else (account,):
-            for watcher in self._watchers.get(each, ()):
-                watcher.rooms.add(key)
-                watcher.woken.set()
-
-    def applied(self) -> None:
-        """Wake all watchers if a role may have changed. Called after each applied slice."""
+    def _wake(self, applied: Slice) -> None:
+        for key, account in applied.events(RecordChanged):
+            for each in self._watchers if account is None else (account,):
+                for watcher in self._watchers.get(each, ()):
+                    watcher.rooms.add(key)
+                    watcher.woken.set()
+        # A role may have changed.
         revision = self._replica.state.accounts.revision
         if revision != self._revision:
             self._revision = revision

@@ -12,7 +12,10 @@ from dataclasses import dataclass
 from itertools import islice
 from typing import Final
 
+from raftchat.chat.conversation.store import Changed
 from raftchat.chat.rooms.room import Room
+from raftchat.server.services.applied import Slice, Stage
+from raftchat.server.services.replica import Replica
 
 _ENTRY_BYTES: Final = 500
 """Approximate size of a cache entry without its body."""
@@ -44,6 +47,20 @@ class PageCache:
         self._changes: deque[tuple[bytes, int | None]] = deque(maxlen=_CHANGES_MAX)
         self._count = 0
         """Of all changes so far."""
+
+    def follow(self, replica: Replica) -> PageCache:
+        """Outdate pages as the replica applies edits, reactions, pins and replies. Returns this cache."""
+
+        def outdate(applied: Slice) -> None:
+            changes = replica.state.changes
+            for entry in applied.edits:
+                change = changes.of[number := changes.entries[entry]]
+                self.changed(change.key, None if change.deleted else number)
+            for each in applied.events(Changed):
+                self.changed(each.key, each.id)
+
+        replica.subscribe(outdate, Stage.FIRST)
+        return self
 
     def changed(self, key: bytes, message_id: int | None) -> None:
         """Note that a message of the room looks different. None: one was deleted, which can change any page's links."""

@@ -1,7 +1,7 @@
 """The worker's copy of the chat state: starts from a snapshot and applies committed entries in slices.
 
-Each slice first updates the state, then resolves posts, then feeds sockets, then wakes reads. Messages are not kept in
-memory: the log reader finds them.
+Each slice first updates the state, then goes to the subscribers (`applied.py`), then feeds sockets, then wakes reads.
+Messages are not kept in memory: the log reader finds them.
 """
 
 from __future__ import annotations
@@ -10,8 +10,10 @@ import asyncio
 import heapq
 import logging
 from array import array
+from bisect import insort
 from collections.abc import Callable, Sequence
 from functools import lru_cache
+from operator import itemgetter
 from typing import Any, Protocol
 
 import orjson
@@ -26,6 +28,7 @@ from raftchat.chat.rooms.access_commands import KIND_ACCESS
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
 from raftchat.ipc.frames import Leader
+from raftchat.server.services.applied import Slice, Stage, Subscriber
 from raftchat.server.services.conversation_frames import ConversationFrames
 from raftchat.server.services.edited_frames import EditedFrames
 from raftchat.server.services.hub import FrameSource, Hub
@@ -116,12 +119,7 @@ class Replica:
         """The clock's value when the state's log time last changed."""
         self._time_floor_ms = 0.0
         """The log time estimated at that moment from earlier entries. It is the larger one if the entry was delayed."""
-        self.on_applied: Callable[[], None] = lambda: None
-        """Called for each slice, after its posts are resolved and before its messages go to sockets."""
-        self.on_changed: Callable[[bytes, int | None], None] = lambda key, message_id: None
-        """`PageCache.changed`."""
-        self._changed: set[Changed] = set()
-        """By the slice that is being applied."""
+        self._subscribers: list[tuple[Stage, Subscriber]] = [(Stage.ANSWERS, lambda _: self._decide())]
         # Names never change, and IDs are not used again.
         self._name_of = lru_cache(maxsize=4096)(lambda account: name_json(self.state, account))
 
@@ -140,6 +138,10 @@ class Replica:
         """Available after `open`."""
         assert self._reader is not None
         return self._reader
+
+    def subscribe(self, subscriber: Subscriber, stage: Stage = Stage.FEATURES) -> None:
+        """Call `subscriber` with each applied slice. The slices of the replay at start come without events."""
+        insort(self._subscribers, (stage, subscriber), key=itemgetter(0))
 
     # From the Raft process
 
@@ -215,7 +217,7 @@ class Replica:
             self._decide()
         if not self.replayed and self._replay_index is not None and self.applied_index >= self._replay_index:
             self.replayed = True
-            self.state.conversation.on_change = self._changed.add
+            self.state.journal.turn_on()
             self._has_replayed.set()
             self._on_replayed()
 
@@ -248,16 +250,11 @@ class Replica:
         if state.applied_time_ms != time_ms:
             self._time_known_s = clock_s
             self._time_floor_ms = max(self._time_floor_ms, counted_ms)
-        edits, changed = state.changes.between(first, last), sorted(self._changed)
-        self._changed.clear()
-        for number in map(state.changes.entries.__getitem__, edits):
-            change = state.changes.of[number]
-            self.on_changed(change.key, None if change.deleted else number)
-        for each in changed:
-            self.on_changed(each.key, each.id)
-        self._decide()
-        self.on_applied()
-        source = EditedFrames(state.changes, self.reader, self.messages) if edits else self.reader
+        applied = Slice(first, last, state.changes.between(first, last), state.journal.take())
+        for _, subscriber in self._subscribers:
+            subscriber(applied)
+        source = EditedFrames(state.changes, self.reader, self.messages) if applied.edits else self.reader
+        changed = sorted(set(applied.events(Changed)))
         conversation = ConversationFrames(source, changed, self._message_if_readable) if changed else None
         self._hub.publish(source, first, last, state.access.rooms, conversation)
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Protocol
 
 from raftchat.chat.accounts import Session
+from raftchat.server.services.applied import Slice, Stage
 from raftchat.server.services.replica import Replica
 from raftchat.server.services.web_sessions import is_alive
 
@@ -49,6 +50,7 @@ class SocketLogins:
         self._open: set[SocketLogin] = set()
         self._guests: set[SocketLogin] = set()
         self._revision = 0
+        replica.subscribe(self._close_ended, Stage.LOGINS)
 
     def add(self, login: SocketLogin) -> None:
         self._guests.discard(login)
@@ -63,8 +65,8 @@ class SocketLogins:
         self._guests.discard(login)
         self._open.discard(login)
 
-    def changed(self) -> None:
-        """Close the sockets of revoked sessions and of unwanted guests. Called after each applied slice."""
+    def _close_ended(self, applied: Slice) -> None:
+        """Close the sockets of revoked sessions and of unwanted guests."""
         while self._guests and self._replica.state.team.closed:
             login = self._guests.pop()
             login.revoked = True

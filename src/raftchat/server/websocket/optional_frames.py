@@ -47,16 +47,11 @@ class OptionalFrames:
 
     def follow_team(self) -> None:
         """Send the team's name and whether it is closed, now and after each change."""
-        self._services.replica.state.team.on_change.add(self._send_team)
-        self._send_team()
-
-    def _send_team(self) -> None:
-        team = self._services.replica.state.team
-        self._send({"Team": {"Name": team.name, **({"Closed": True} if team.closed else {})}})
+        self._services.social.team.watch(self._socket)
 
     def close(self) -> None:
         self._services.files.unwatch(self._socket)
-        self._services.replica.state.team.on_change.discard(self._send_team)
+        self._services.social.team.unwatch(self._socket)
         for task in (self._heartbeats, self._changes):
             if task is not None:
                 task.cancel()

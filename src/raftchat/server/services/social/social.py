@@ -10,6 +10,7 @@ from raftchat.server.services.replica import Replica
 from raftchat.server.services.social.notifications import Notifications
 from raftchat.server.services.social.presence import Presence
 from raftchat.server.services.social.signals import Signals
+from raftchat.server.services.social.team_frames import TeamFrames
 from raftchat.server.services.social.topic_frames import TopicFrames
 from raftchat.server.services.social.typing_frames import TypingFrames
 from raftchat.server.services.visibility import RoomVisibility
@@ -23,9 +24,5 @@ class Social:
         self.presence = Presence(replica, signals, clock_s, worker)
         self.typing = TypingFrames(replica, visibility, signals, clock_s)
         self.topics = TopicFrames(replica, visibility)
+        self.team = TeamFrames(replica)
         self.notifications = Notifications(signals, worker)
-
-    def applied(self) -> None:
-        """Called after entries are applied and before they are published."""
-        self.topics.applied()
-        self.typing.applied()

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from raftchat.chat.rooms.topics import TopicChanged
+from raftchat.server.services.applied import Slice
 from raftchat.server.services.hub import Sink
 from raftchat.server.services.replica import Replica
 from raftchat.server.services.social.listeners import Listeners
@@ -12,15 +14,11 @@ class TopicFrames:
     def __init__(self, replica: Replica, visibility: RoomVisibility) -> None:
         self.listeners = Listeners(visibility)
         self._replica = replica
-        self._changed: set[bytes] = set()
+        replica.subscribe(self._send_changed)
 
-    def changed(self, key: bytes) -> None:
-        """The callback for `Topics.on_change`. It runs while an entry is applied, so it only records the change."""
-        self._changed.add(key)
-
-    def applied(self) -> None:
-        while self._changed:
-            self.send(self._changed.pop())
+    def _send_changed(self, applied: Slice) -> None:
+        for changed in dict.fromkeys(applied.events(TopicChanged)):
+            self.send(changed.key)
 
     def send(self, key: bytes, only: Sink | None = None) -> None:
         self.listeners.send(key, {"RoomName": key.decode(), "Topic": self._replica.state.topics.text(key)}, only)

@@ -48,6 +48,7 @@ class TypingFrames:
         # The second one is for an account that types on several workers.
         self._sent, self._delivered = _Throttle(), _Throttle()
         self._waiting: dict[int, _Typed] = {}
+        replica.subscribe(lambda _: self._send_waiting())
         signals.on("typing", self._on_signal, int, str, int)
 
     def types(self, session: Session, key: bytes) -> None:
@@ -57,10 +58,10 @@ class TypingFrames:
 
     def _on_signal(self, account: int, room: str, applied_index: int) -> None:
         self._waiting[account] = _Typed(room, applied_index, self._clock_s())
-        self.applied()
+        self._send_waiting()
 
-    def applied(self) -> None:
-        """Tell what has waited for entries. Called after each applied slice."""
+    def _send_waiting(self) -> None:
+        """Tell what has waited for entries."""
         if not self._waiting:
             return
         now_s = self._clock_s()

@@ -1,0 +1,45 @@
+"""What the replica hands to its subscribers: each slice of applied entries, with the events that they caused."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from enum import IntEnum, auto
+from typing import TypeVar
+
+E = TypeVar("E")
+
+
+class Stage(IntEnum):
+    """The order in which subscribers get a slice. Its messages go to the sockets after the last stage."""
+
+    FIRST = auto()
+    """Caches, which no answer may outrun, and frames that a socket must get even if this slice closes it."""
+    ANSWERS = auto()
+    """The requests that proposed these entries are answered."""
+    LOGINS = auto()
+    """Sockets whose login has ended are closed."""
+    RIGHTS = auto()
+    """The other sockets gain and lose rooms."""
+    FEATURES = auto()
+    """Everything else. What is sent here reaches only sockets that may still hear it."""
+
+
+class Slice:
+    """Consecutive entries that were applied together. The state is as the last of them left it."""
+
+    __slots__ = ("_events", "edits", "first_index", "last_index")
+
+    def __init__(self, first_index: int, last_index: int, edits: Sequence[int], events: Sequence[object]) -> None:
+        self.first_index = first_index
+        self.last_index = last_index
+        self.edits = edits
+        """The entries that edited or deleted a message (`Changes.between`)."""
+        self._events = events
+
+    def events(self, kind: type[E]) -> Sequence[E]:
+        """The events of one class that these entries noted in the journal (`chat/journal.py`), oldest first."""
+        return [event for event in self._events if isinstance(event, kind)] if self._events else ()
+
+
+Subscriber = Callable[[Slice], None]
+"""It must not wait. If it raises, the worker ends."""
