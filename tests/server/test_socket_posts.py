@@ -46,7 +46,7 @@ class Worker:
             pack=lambda kind, key, value: key,
             link=SimpleNamespace(propose=self._propose),
             wait_current=self._wait_current,
-            auth="optional",
+            auth="open",
             watches_guests=False,
         )
 
