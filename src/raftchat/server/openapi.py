@@ -18,6 +18,7 @@ from raftchat.server.access.respond import text_headers
 from raftchat.server.http import api
 from raftchat.server.http.api import Json
 from raftchat.server.http.security import API_HEADERS
+from raftchat.server.http.shape import schema_of
 from raftchat.server.routing import declared_routes
 from raftchat.server.services.services import Services
 from raftchat.units import format_duration
@@ -101,7 +102,7 @@ def _operation(route: api.Route, config: Config) -> Json:
 
 
 def _all_schemas(config: Config) -> Json:
-    schemas: Json = {}
+    schemas = {name: schema_of(config, *shapes) for name, shapes in api.SHAPES.items()}
     for by_name in api.SCHEMAS:
         own = by_name(config)
         if taken := own.keys() & schemas.keys():

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
+import msgspec
 import orjson
 from starlette.responses import Response
 from starlette.types import Send
@@ -34,7 +35,7 @@ def json_response(services: Services, value: Any, status: int = 200, headers: He
     """A response that no cache may store. A `value` of type bytes is JSON already."""
     response = no_content(services, headers, status)
     response.raw_headers += [(b"cache-control", b"no-store"), (b"content-type", b"application/json")]
-    response.body = value if isinstance(value, bytes) else orjson.dumps(value)
+    response.body = value if isinstance(value, bytes) else orjson.dumps(value, default=msgspec.to_builtins)
     response.raw_headers.append((b"content-length", b"%d" % len(response.body)))
     return response
 

@@ -1,14 +1,17 @@
 """Declares a route: `@api.Route` above its handler, and builders for its answers, parameters and schemas.
 
-    @api.Route("GET /team/motto", "getMotto", "The team's motto", answers=api.answer(api.ref("Motto")), errors=(401,))
-    async def _get(services: Services, request: Request) -> Response: ...
+    class Motto(Shape):
+        text: str
 
-    @api.schemas
-    def _schemas(config: Config) -> Json:
-        return {"Motto": api.shape({"Text": {"type": "string"}})}
+    @api.Route("PUT /team/motto", "putMotto", "Set the motto", body=api.json_body(Motto), answers=api.answer(Motto))
+    async def _put(services: Services, request: Request) -> Response:
+        motto = await read_shape(request, services.config, Motto)
+        ...
+        return json_response(services, motto)
 
 That is all for a route in any module of `server/routes/`. `server/routing.py` finds and serves it, and
-`server/openapi.py` documents it.
+`server/openapi.py` documents it. `shape.py` explains shapes. JSON that is not made from a shape, such as a stored
+message, is described by a function with `@api.schemas`.
 """
 
 from __future__ import annotations
@@ -20,6 +23,7 @@ from typing import Any, TypeVar
 
 from raftchat.config import Config
 from raftchat.server.http.query import INDEX_MAX
+from raftchat.server.http.shape import REFERENCE, Shape
 
 Json = dict[str, Any]
 Handler = Callable[..., Any]
@@ -30,6 +34,8 @@ METHODS = ("DELETE", "GET", "PATCH", "POST", "PUT")
 ROUTES: dict[str, tuple[Route, Handler]] = {}
 """The routes of all imported modules, by `Route.request`."""
 SCHEMAS: list[Callable[[Config], Json]] = []
+SHAPES: dict[str, tuple[type[Shape], ...]] = {}
+"""The shapes that routes refer to, by the name of their schema."""
 
 
 class Access(Enum):
@@ -141,8 +147,17 @@ def room_shape(config: Config) -> Json:
     return name | {"pattern": _ROOM_PATTERN, "description": f"{name['description']} Neither `.` nor `..`, and no `/`."}
 
 
-def ref(name: str) -> Json:
-    return {"$ref": f"#/components/schemas/{name}"}
+def ref(schema: str | type[Shape], *more: type[Shape]) -> Json:
+    """Refers to a shape, or by name to one of `@api.schemas`. `more`: shapes whose members the object has too."""
+    if isinstance(schema, str):
+        return {"$ref": REFERENCE.format(name=schema)}
+    if SHAPES.setdefault(schema.__name__, (schema, *more)) != (schema, *more):
+        raise ValueError(f"{schema.__module__} declares a shape that exists already: {schema.__name__}")
+    return ref(schema.__name__)
+
+
+def array(schema: str | type[Shape]) -> Json:
+    return {"type": "array", "items": ref(schema)}
 
 
 def shape(properties: Json, **optional: Json) -> Json:
@@ -168,18 +183,20 @@ def limit(default: int, most: int) -> Json:
     return query("limit", LIMIT | {"default": default}, f"How many at most. More than {most} means {most}.")
 
 
-def json_body(schema: str) -> Json:
-    return {"required": True, "content": {"application/json": {"schema": ref(schema)}}}
+def json_body(schema: str | type[Shape], *later: type[Shape]) -> Json:
+    """`later`: more members, which the handler parses only after other checks."""
+    return {"required": True, "content": {"application/json": {"schema": ref(schema, *later)}}}
 
 
 def answer(
-    schema: Json,
+    schema: Json | type[Shape],
     description: str = "Done",
     *,
     status: int = 200,
     headers: Json = INDEX_HEADER,
     media_type: str = "application/json",
 ) -> Json:
+    schema = schema if isinstance(schema, dict) else ref(schema)
     response: Json = {"description": description, "content": {media_type: {"schema": schema}}}
     return {str(status): response | ({"headers": headers} if headers else {})}
 

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from difflib import SequenceMatcher
-from itertools import islice
 from typing import Any
 
 from starlette.requests import Request
@@ -15,6 +13,7 @@ from raftchat.server.http.json_body import json_of
 from raftchat.server.http.problems import Problem
 from raftchat.server.http.query import whole_number
 from raftchat.server.http.security import Headers
+from raftchat.server.http.shape import S, _refuse_typos, parse
 
 IS_UPLOAD = "raftchat.is_upload"
 """Key in the scope, set by a route: the body may take any time, as long as it keeps arriving."""
@@ -24,9 +23,6 @@ _UPLOAD_PATHS = frozenset((b"files", b"me/avatar", b"team/logo"))
 _CODED_BY = frozenset((b"content-encoding", b"transfer-encoding"))
 _CODINGS = frozenset((b"br", b"compress", b"deflate", b"gzip", b"x-compress", b"x-gzip", b"zstd"))
 """Other values are ignored: many programs put a charset into Content-Encoding by mistake."""
-_SIMILARITY_MIN = 0.7
-"""Similarity above which a name counts as a typo. ExpiresAt and ExpiresIn are similar, User and Role are not."""
-_CHECKED_MEMBERS_MAX = 20
 
 
 class ClientGone(Exception):
@@ -73,26 +69,18 @@ def require_unencoded(scope: Scope, name: bytes, value: bytes) -> None:
         )
 
 
-async def read_object(request: Request, config: Config, *optional: str) -> dict[str, Any]:
-    """The body as a JSON object, whatever its Content-Type says. Raises Problem, ClientGone.
+async def read_shape(request: Request, config: Config, shape: type[S]) -> S:
+    """The body as this shape, whatever its Content-Type says. Raises Problem, ClientGone."""
+    return parse(shape, await read_object(request, config), config)
 
-    `optional`: members that restrict something. A misspelt one is refused, because ignoring it would allow more than
-    the client meant. All other unknown members are ignored.
-    """
+
+async def read_object(request: Request, config: Config, *optional: str) -> dict[str, Any]:
+    """For a handler that has other checks to make before it calls `parse`. Raises Problem, ClientGone."""
     value = json_of(await read_body(request.scope, request.receive, config.body_size_max_bytes))
     if type(value) is not dict:
         raise Problem("body_wrong_type", "The body must be a JSON object.", kind="invalid_body")
-    for member in islice(value.keys() - set(optional), _CHECKED_MEMBERS_MAX if optional else 0):
-        for expected in optional:
-            if expected not in value and _is_similar(member, expected):
-                detail = f"The body has the unknown member {member[:40]!r}. Did you mean {expected}?"
-                raise Problem("body_unknown_member", detail, kind="invalid_body")
+    _refuse_typos(value, list(optional))
     return value
-
-
-def _is_similar(one: str, other: str) -> bool:
-    plain, expected = (name[:40].replace("_", "").replace("-", "").casefold() for name in (one, other))
-    return SequenceMatcher(None, plain, expected).ratio() > _SIMILARITY_MIN
 
 
 def text_of(body: dict[str, Any], member: str, default: str | None = None) -> str:

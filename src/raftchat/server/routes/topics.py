@@ -2,29 +2,40 @@
 
 from __future__ import annotations
 
+from typing import Annotated
+
 from starlette.requests import Request
 from starlette.responses import Response
 
 from raftchat.chat.errors import Refused
 from raftchat.chat.rooms.topics import LEVEL, TOPIC_MAX_BYTES, TOPICS_MAX, set_topic
-from raftchat.config import Config
 from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.identity import session_of
 from raftchat.server.access.respond import json_response
 from raftchat.server.access.rights import require_room
 from raftchat.server.http import api
-from raftchat.server.http.api import Json
-from raftchat.server.http.body import read_object, text_of
+from raftchat.server.http.body import read_shape
 from raftchat.server.http.problems import Problem, refused_body
+from raftchat.server.http.shape import Rule, Shape
 from raftchat.server.routes.request import own_session, query_of, room_of
 from raftchat.server.services.services import Services
+
+
+class Topic(Shape):
+    topic: Annotated[
+        str,
+        Rule(
+            f"One line of at most {TOPIC_MAX_BYTES:,} bytes of UTF-8. Empty: none.",
+            schema={"maxLength": TOPIC_MAX_BYTES, "pattern": api.LABEL_PATTERN},
+        ),
+    ]
 
 
 @api.Route(
     "GET /rooms/{room}/topic",
     "getTopic",
     "The topic of a room",
-    answers=api.answer(api.ref("Topic"), "The topic"),
+    answers=api.answer(Topic, "The topic"),
     errors=(400, 401, 403, 404, 422, 503),
     parameters=api.CONSISTENCY,
 )
@@ -35,27 +46,27 @@ async def _get_topic(services: Services, request: Request) -> Response:
     await services.wait_readable(query.local(), query.min_index())
     if not services.visibility.sees(session, key):
         raise Problem("room_not_found")
-    return json_response(services, {"Topic": services.replica.state.topics.text(key)})
+    return json_response(services, Topic(services.replica.state.topics.text(key)))
 
 
 @api.Route(
     "PUT /rooms/{room}/topic",
     "putTopic",
     "Set or remove the topic of a room",
-    answers=api.answer(api.ref("Topic"), "Committed"),
+    answers=api.answer(Topic, "Committed"),
     errors=(400, 401, 403, 404, 408, 409, 413, 415, 422, 429, 503, 507),
     description=(
         "For every account that may post there. The topic ends with its room, or when a private room becomes"
         f" public. At most {TOPICS_MAX:,} rooms have one or had one (409 `too_many_topics`)."
     ),
-    body=api.json_body("Topic"),
+    body=api.json_body(Topic),
 )
 async def _put_topic(services: Services, request: Request) -> Response:
     session = own_session(request)
     key = room_of(services, request)
     require_room(session, key)
     services.post_limit.check(request.scope.get("client"), session)
-    text = text_of(await read_object(request, services.config), "Topic")
+    text = (await read_shape(request, services.config, Topic)).topic
     try:
         command = set_topic(key, text)
     except Refused as refused:
@@ -66,15 +77,4 @@ async def _put_topic(services: Services, request: Request) -> Response:
         raise Problem("room_not_found")
     if text != services.replica.state.topics.text(key):
         await commit_account_change(services, session, command)
-    return json_response(services, {"Topic": text})
-
-
-@api.schemas
-def _schemas(config: Config) -> Json:
-    text = {
-        "type": "string",
-        "maxLength": TOPIC_MAX_BYTES,
-        "pattern": api.LABEL_PATTERN,
-        "description": f"One line of at most {TOPIC_MAX_BYTES:,} bytes of UTF-8. Empty: none.",
-    }
-    return {"Topic": api.shape({"Topic": text})}
+    return json_response(services, Topic(text))
