@@ -19,11 +19,14 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from dataclasses import KW_ONLY, dataclass, field
 from enum import Enum, auto
-from typing import Any, TypeVar
+from typing import Annotated, Any, TypeVar
 
+from msgspec import Meta
+
+from raftchat.chat.text import check_label
 from raftchat.config import Config
 from raftchat.server.http.query import INDEX_MAX
-from raftchat.server.http.shape import REFERENCE, Shape
+from raftchat.server.http.shape import REFERENCE, Rule, Shape
 
 Json = dict[str, Any]
 Handler = Callable[..., Any]
@@ -147,13 +150,26 @@ def room_shape(config: Config) -> Json:
     return name | {"pattern": _ROOM_PATTERN, "description": f"{name['description']} Neither `.` nor `..`, and no `/`."}
 
 
+Id = Annotated[int, Meta(ge=1), Rule(ID["description"])]
+Time = Annotated[str, Rule(schema=TIME)]
+Label = Annotated[
+    str,
+    Rule(
+        lambda config: f"At most {config.name_size_max_bytes} bytes of UTF-8, without control or invisible characters.",
+        check=check_label,
+        schema=lambda config: {"maxLength": config.name_size_max_bytes, "pattern": LABEL_PATTERN},
+    ),
+]
+
+
 def ref(schema: str | type[Shape], *more: type[Shape]) -> Json:
     """Refers to a shape, or by name to one of `@api.schemas`. `more`: shapes whose members the object has too."""
     if isinstance(schema, str):
         return {"$ref": REFERENCE.format(name=schema)}
-    if SHAPES.setdefault(schema.__name__, (schema, *more)) != (schema, *more):
-        raise ValueError(f"{schema.__module__} declares a shape that exists already: {schema.__name__}")
-    return ref(schema.__name__)
+    name = schema.__name__.removesuffix("Shape")  # For a name that the chat has too: `InviteShape`.
+    if SHAPES.setdefault(name, (schema, *more)) != (schema, *more):
+        raise ValueError(f"{schema.__module__} declares a shape that exists already: {name}")
+    return ref(name)
 
 
 def array(schema: str | type[Shape]) -> Json:

@@ -10,11 +10,12 @@ import os
 import unicodedata
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import TYPE_CHECKING, Annotated, TypeVar
 
-from raftchat.config import Config
-from raftchat.server.http.body import text_of
+from raftchat.chat.errors import Refused
+from raftchat.config import KIB, Config
 from raftchat.server.http.problems import Problem
+from raftchat.server.http.shape import Json, Rule
 
 if TYPE_CHECKING:
     from argon2 import PasswordHasher
@@ -22,29 +23,36 @@ if TYPE_CHECKING:
 T = TypeVar("T")
 
 
-def password_of(body: dict[str, Any], member: str, config: Config, *, new: bool = False) -> str:
-    """The password in Unicode NFC, so that it does not depend on the keyboard (RFC 8265).
+def _normalized(password: str, config: Config) -> str:
+    """In Unicode NFC, so that it does not depend on the keyboard (RFC 8265).
 
-    Its size is checked first, because normalising takes quadratic time. Raises Problem: `…_missing`, `…_wrong_type`,
-    `password_invalid_utf8`, `password_too_long`, and with `new` also `password_too_short`.
+    Its size is checked first, because normalising takes quadratic time.
     """
-    password = text_of(body, member)
-    try:
-        size_bytes = len(password.encode())
-    except UnicodeEncodeError:
-        raise _refused("password_invalid_utf8", "The password is not valid Unicode (a lone surrogate).") from None
-    if size_bytes > config.password_size_max_bytes:
-        raise _refused("password_too_long", f"A password has at most {config.password_size_max_bytes} bytes in UTF-8.")
-    password = unicodedata.normalize("NFC", password)
-    if new and len(password) < config.password_size_min_characters:
-        raise _refused(
+    if len(password.encode()) > config.password_size_max_bytes:
+        raise Refused("password_too_long", f"A password has at most {config.password_size_max_bytes} bytes in UTF-8.")
+    return unicodedata.normalize("NFC", password)
+
+
+def _long_enough(password: str, config: Config) -> str:
+    password = _normalized(password, config)
+    if len(password) < config.password_size_min_characters:
+        raise Refused(
             "password_too_short", f"A password has at least {config.password_size_min_characters} characters."
         )
     return password
 
 
-def _refused(code: str, detail: str) -> Problem:
-    return Problem(code, detail, kind="invalid_body")
+def _sizes(config: Config) -> str:
+    return f"{config.password_size_min_characters} characters to {config.password_size_max_bytes // KIB} KiB of UTF-8."
+
+
+def _schema(config: Config) -> Json:
+    return {"format": "password", "minLength": config.password_size_min_characters}
+
+
+TypedPassword = Annotated[str, Rule(_sizes, check=_normalized, schema=_schema)]
+"""One to verify. If it is too short, it is just wrong."""
+ChosenPassword = Annotated[TypedPassword, Rule(check=_long_enough)]
 
 
 class Passwords:

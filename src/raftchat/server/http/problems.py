@@ -206,7 +206,7 @@ KINDS = {
         False,
         "The body is JSON, and a member of it is missing or wrong. `code` is one of `message_…` or `room_…` with"
         " `missing`, `wrong_type`, `empty`, `too_long`, `nul`, `invalid_utf8`; `private_…` with `missing`,"
-        " `wrong_type`; `password_…` with `missing`, `wrong_type`, `invalid_utf8`, `too_short`, `too_long`; `role_…`;"
+        " `wrong_type`; `password_…` with `missing`, `wrong_type`, `too_short`, `too_long`; `role_…`;"
         " `label_…` with `too_long`, `control_character`, `invisible_character`; `rooms_…`; `expires_in_invalid`;"
         " `topic_…`; `users_invalid`; `notification_invalid`;"
         " `create_wrong_type`, `joined_wrong_type`, `starred_wrong_type`, `notify_invalid`, `read_id_invalid`;"

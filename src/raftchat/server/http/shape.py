@@ -25,7 +25,7 @@ from msgspec import NODEFAULT, UNSET
 
 from raftchat.chat.errors import Refused, missing_member_detail
 from raftchat.config import Config
-from raftchat.server.http.problems import KINDS, Problem, refused_body
+from raftchat.server.http.problems import Problem, refused_body
 
 Json = dict[str, Any]
 S = TypeVar("S", bound="Shape")
@@ -152,7 +152,7 @@ class _Member:
 
     def _refusal(self, why: str, detail: str) -> Problem:
         code = (self.rule.code or f"{self.attribute}_{{}}").format(why)
-        return Problem(code, detail, kind=code if code in KINDS and KINDS[code].status == 422 else "invalid_body")
+        return Problem(code, detail, kind="invalid_body")
 
 
 def _rules_in(annotation: Any) -> Iterator[Rule]:

@@ -6,8 +6,10 @@ to `/metrics`.
 
 from __future__ import annotations
 
-from typing import Any
+from contextlib import suppress
+from typing import Annotated, Any, ClassVar
 
+from msgspec import Meta
 from starlette.requests import Request
 from starlette.responses import Response
 
@@ -23,6 +25,7 @@ from raftchat.server.http.body import read_body
 from raftchat.server.http.json_body import json_of, why_not_utf8, without_bom
 from raftchat.server.http.problems import KINDS, Problem, failed_change
 from raftchat.server.http.query import whole_number
+from raftchat.server.http.shape import Rule, Shape, parse
 from raftchat.server.routes.request import query_of
 from raftchat.server.services.services import Services
 from raftchat.units import format_duration, parse_peer_url
@@ -56,11 +59,6 @@ _PEER_URL: Json = {
     "pattern": r"^https?://([A-Za-z0-9.-]+|\[[0-9A-Fa-f:.]+\]):[0-9]{1,5}/?$",
     "examples": ["http://10.0.0.4:42379"],
 }
-_TRANSFER: Json = {
-    "type": "object",
-    "properties": {"To": _NODE | {"minimum": 0}},
-    "anyOf": [{"required": ["To"]}, {"maxProperties": 0}],
-}
 _MEMBER_ID = api.path("id", _NODE, "The member's number.")
 _FORCE = api.query(
     "force",
@@ -81,6 +79,12 @@ async def _report(services: Services, request: Request) -> dict[str, Any]:
     require_administrator_if_any(services, request.scope)
     # The Raft process answers at once or hangs, so a longer timeout would not help.
     return await raft_status(services, services.config.status_timeout_ms, "raft_process_silent", view=True)
+
+
+class Transfer(Shape):
+    to: Annotated[int, Meta(ge=0, le=NODE_LIMIT - 1), Rule("0: the most up-to-date voter.")] = 0
+
+    keywords: ClassVar[Json] = {"if": {"minProperties": 1}, "then": {"required": ["To"]}}
 
 
 @api.Route(
@@ -218,13 +222,13 @@ async def _demote(services: Services, request: Request) -> Response:
         f'{api.ADMINISTRATORS} `{{"To":2}}` names the voter. With `{{}}`, or without a body, it is the'
         " most up-to-date voter."
     ),
-    body={"required": False, "content": {"application/json": {"schema": _TRANSFER}}},
+    body=api.json_body(Transfer) | {"required": False},
     exclusive=True,
 )
 async def _transfer_leadership(services: Services, request: Request) -> Response:
     administrator(services, request.scope)
     body = await read_body(request.scope, request.receive, services.config.body_size_max_bytes)
-    return await _change(services, request, Change(Action.TRANSFER, _transfer_to(body)))
+    return await _change(services, request, Change(Action.TRANSFER, _transfer_to(body, services.config)))
 
 
 async def _change(services: Services, request: Request, change: Change) -> Response:
@@ -254,21 +258,19 @@ def _node(request: Request) -> int:
     return node
 
 
-def _transfer_to(body: bytes) -> int:
+def _transfer_to(body: bytes, config: Config) -> int:
     """The member that the body names; 0 lets the leader choose."""
     if not body.strip():
         return 0
     value = json_of(body)
     # A body without To must be empty: a misspelt To must not hand leadership to another member.
-    to = value.get("To", None if value else 0) if isinstance(value, dict) else None
-    if isinstance(to, float) and to.is_integer():
-        to = int(to)  # JSON does not tell 2.0 from 2.
-    if type(to) is not int or not 0 <= to < NODE_LIMIT:
-        raise Problem(
-            "transfer_invalid",
-            'The body is {"To":2} with a member\'s number. Send no body to choose the most up-to-date voter.',
-        )
-    return to
+    if type(value) is dict and ("To" in value or not value):
+        with suppress(Problem):
+            return parse(Transfer, value, config).to
+    raise Problem(
+        "transfer_invalid",
+        'The body is {"To":2} with a member\'s number. Send no body to choose the most up-to-date voter.',
+    )
 
 
 @api.schemas

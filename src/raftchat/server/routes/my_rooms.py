@@ -5,10 +5,11 @@ Does not know how records are stored (`chat/rooms/my_rooms.py`) or how marks sha
 
 from __future__ import annotations
 
-from typing import Any
+from typing import Annotated, Any, Literal
 from urllib.parse import quote, urlencode
 
 import orjson
+from msgspec import UNSET, Meta, UnsetType
 from starlette.requests import Request
 from starlette.responses import Response
 
@@ -21,10 +22,11 @@ from raftchat.server.access.respond import json_response
 from raftchat.server.access.rights import require_room
 from raftchat.server.http import api
 from raftchat.server.http.api import Json
-from raftchat.server.http.body import read_object
+from raftchat.server.http.body import read_shape
 from raftchat.server.http.problems import Problem
 from raftchat.server.http.query import INDEX_MAX
 from raftchat.server.http.security import Headers
+from raftchat.server.http.shape import Rule, Shape, given, schema_of
 from raftchat.server.routes.request import own_session, query_of, room_of
 from raftchat.server.routes.rooms import details_shape, page_of_rooms, page_parameters, room_json
 from raftchat.server.services.services import Services
@@ -32,6 +34,19 @@ from raftchat.server.services.unread import EXAMINED_MAX, UNREAD_MAX, TimeSlices
 
 _LIST_LEVEL_WAIT_MS = 300
 """Short, because the web client shows nothing until it has the list or the refusal."""
+
+
+class MyRoomChange(Shape):
+    joined: Annotated[bool | UnsetType, Rule("Members of a private room have always joined it.")] = UNSET
+    starred: bool | UnsetType = UNSET
+    notify: Annotated[
+        str | UnsetType,
+        Rule("What clients notify of. At first `mentions`.", sent_as=Literal[NOTIFY], code="notify_invalid"),
+    ] = UNSET
+    read_id: Annotated[
+        Annotated[int, Meta(ge=0, le=INDEX_MAX)] | UnsetType,
+        Rule("Messages up to this ID are read. At first 0.", code="read_id_invalid", digits_only=True),
+    ] = UNSET
 
 
 async def my_room_json(services: Services, session: Session, key: bytes, slices: TimeSlices) -> dict[str, Any] | None:
@@ -115,14 +130,24 @@ async def _get_my_rooms(services: Services, request: Request) -> Response:
         f" has at most {OWN_RECORDS_MAX:,} records, the cluster {RECORDS_MAX:,} (409 `too_many_records`)."
     ),
     parameters=[api.flag("back", "`true`: a lower `ReadID` counts (mark as unread).")],
-    body=api.json_body("MyRoomChange"),
+    body=api.json_body(MyRoomChange),
 )
 async def _put_my_room(services: Services, request: Request) -> Response:
     session = own_session(request)
     key = room_of(services, request)
     require_room(session, key)
     back = query_of(services, request).flag("back", strict=True)
-    mark = _mark_of(session, key, await read_object(request, services.config), back=back)
+    change = await read_shape(request, services.config, MyRoomChange)
+    mark = Mark(
+        session.account.id,
+        session.id,
+        key.decode(),
+        joined=given(change.joined),
+        starred=given(change.starred),
+        notify=given(change.notify),
+        read_id=given(change.read_id),
+        back=back,
+    )
     if not mark.only_reads:
         services.post_limit.check(request.scope.get("client"), session)
     await services.wait_current()
@@ -158,39 +183,13 @@ async def _commit(services: Services, session: Session, key: bytes, mark: Mark) 
         raise Problem("too_many_records")
 
 
-def _mark_of(session: Session, key: bytes, body: dict[str, Any], *, back: bool) -> Mark:
-    """Raises Problem `joined_wrong_type`, `starred_wrong_type`, `notify_invalid`, `read_id_invalid`."""
-    for name in ("Joined", "Starred"):
-        if type(body.get(name, False)) is not bool:
-            raise Problem(f"{name.lower()}_wrong_type", f"{name} must be true or false.", kind="invalid_body")
-    if body.get("Notify", "all") not in NOTIFY:
-        raise Problem("notify_invalid", "Notify must be all, mentions or nothing.", kind="invalid_body")
-    if type(read_id := body.get("ReadID", 0)) is not int or not 0 <= read_id <= INDEX_MAX:
-        raise Problem("read_id_invalid", "ReadID must be the ID of a message, or 0.", kind="invalid_body")
-    return Mark(
-        session.account.id,
-        session.id,
-        key.decode(),
-        joined=body.get("Joined"),
-        starred=body.get("Starred"),
-        notify=body.get("Notify"),
-        read_id=body.get("ReadID"),
-        back=back,
-    )
-
-
 @api.schemas
 def _schemas(config: Config) -> Json:
-    chosen = {
-        "Joined": {"type": "boolean", "description": "Members of a private room have always joined it."},
-        "Starred": {"type": "boolean"},
-        "Notify": {"enum": list(NOTIFY), "description": "What clients notify of. At first `mentions`."},
-        "ReadID": api.INDEX | {"description": "Messages up to this ID are read. At first 0."},
-    }
+    chosen = schema_of(config, MyRoomChange)["properties"]
     count = {"type": "integer", "minimum": 0, "maximum": UNREAD_MAX}
     derived = {
         "Unread": count | {"description": f"Messages of others above `ReadID`, up to `LastID`. At most {UNREAD_MAX}."},
         "Mentions": count | {"description": "Those of them whose `Mentions` have the account, `here` or `all`."},
         "Direct": {"type": ["array", "null"], "items": {"type": "string"}},
     }
-    return {"MyRoom": details_shape(config, chosen | derived), "MyRoomChange": {"type": "object", "properties": chosen}}
+    return {"MyRoom": details_shape(config, chosen | derived)}

@@ -5,7 +5,7 @@ Does not know how administrators manage accounts (`user_admin.py`), or password 
 
 from __future__ import annotations
 
-from typing import Any
+from typing import Annotated, Any, ClassVar
 from urllib.parse import quote
 
 from starlette.requests import Request
@@ -16,7 +16,7 @@ from raftchat.chat.account_commands import By, Role, SessionKind
 from raftchat.chat.accounts import SESSIONS_MAX, Account, Session
 from raftchat.chat.errors import Refused
 from raftchat.chat.names import check_account_name
-from raftchat.config import KIB, Config
+from raftchat.config import Config
 from raftchat.server.access.administration import administrator, require_password_login
 from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.identity import (
@@ -35,14 +35,15 @@ from raftchat.server.access.respond import json_response, no_content
 from raftchat.server.access.rights import login_required
 from raftchat.server.http import api
 from raftchat.server.http.api import Json
-from raftchat.server.http.body import read_object, text_of
+from raftchat.server.http.body import read_object, read_shape
 from raftchat.server.http.cookies import has_own
-from raftchat.server.http.passwords import password_of
+from raftchat.server.http.passwords import ChosenPassword, TypedPassword
 from raftchat.server.http.problems import Problem, refused_name
 from raftchat.server.http.security import Headers
+from raftchat.server.http.shape import Rule, Shape, parse
 from raftchat.server.routes.request import own_session, settle_read
-from raftchat.server.routes.team.closing import CLOSED
-from raftchat.server.routes.team.links import CODES, has_code, register_by_link
+from raftchat.server.routes.team.closing import Closing
+from raftchat.server.routes.team.links import LinkCode, has_code, register_by_link
 from raftchat.server.services.pending import rfc3339
 from raftchat.server.services.services import Services
 from raftchat.server.services.web_sessions import login_of, together
@@ -55,15 +56,31 @@ def _user_shape(config: Config) -> Json:
     return api.name_shape(config) | {"description": f"At most {config.name_size_max_bytes} bytes of UTF-8."}
 
 
-def password_shape(config: Config) -> Json:
-    return {
-        "type": "string",
-        "format": "password",
-        "minLength": config.password_size_min_characters,
-        "description": (
-            f"{config.password_size_min_characters} characters to {config.password_size_max_bytes // KIB} KiB of UTF-8."
-        ),
+def _check_name(name: str, config: Config) -> None:
+    try:
+        check_account_name(name, config)
+    except Refused as refused:
+        raise refused_name(refused) from None
+
+
+class NewAccount(Shape):
+    user: Annotated[str, Rule(check=_check_name, schema=_user_shape)]
+    password: ChosenPassword
+    role: Role = Role.MEMBER
+
+    keywords: ClassVar[Json] = {
+        "description": "`Closed` counts only with `Setup`. Then the account is created and the team closed, or neither."
     }
+
+
+class Credentials(Shape):
+    user: Annotated[str, Rule(schema=_user_shape)]
+    password: TypedPassword
+
+
+class NewPassword(Shape):
+    password: TypedPassword
+    new_password: Annotated[ChosenPassword, Rule(code="newpassword_{}")]
 
 
 def account_members(config: Config) -> Json:
@@ -119,18 +136,13 @@ def me_json(session: Session) -> dict[str, Any]:
         " except Japanese, Chinese and Korean combinations; so are white space at the ends, `.` and `..`. The"
         " password is hashed with argon2id on the node that gets it."
     ),
-    body=api.json_body("NewAccount"),
+    body=api.json_body(NewAccount, LinkCode, Closing),
     access=api.Access.GUESTS,
 )
 async def _register(services: Services, request: Request) -> Response:
     body = await read_object(request, services.config)
-    name = text_of(body, "User")
-    try:
-        check_account_name(name, services.config)
-    except Refused as refused:
-        raise refused_name(refused) from None
-    password = password_of(body, "Password", services.config, new=True)
-    role = role_of(body, Role.MEMBER)
+    new = parse(NewAccount, body, services.config)
+    name, password, role = new.user, new.password, new.role
     if has_code(body):
         return _created(services, await register_by_link(services, request.scope, body, name, password))
     by = _registrar(services, request, role)
@@ -182,14 +194,14 @@ def _registrar(services: Services, request: Request, role: Role) -> By | None:
         f" An account has at most {SESSIONS_MAX} logins; one more ends the one that would expire first. The label"
         " of the login is the readable part of the first 100 characters of `User-Agent`."
     ),
-    body=api.json_body("Credentials"),
+    body=api.json_body(Credentials),
     access=api.Access.LOGIN,
     exclusive=True,
 )
 async def _login(services: Services, request: Request) -> Response:
     config = services.config
-    body = await read_object(request, config)
-    name, password = text_of(body, "User"), password_of(body, "Password", config)
+    credentials = await read_shape(request, config, Credentials)
+    name, password = credentials.user, credentials.password
     # The account may just have been created through another node.
     await services.wait_current()
     attempt = await begin_attempt(services, name, request.scope)
@@ -281,22 +293,20 @@ def _own_cookie(services: Services, request: Request, session: Session) -> Heade
     description=(
         "All other logins of the account end. Not by an API token. Wrong passwords count for `--login-attempts`."
     ),
-    body=api.json_body("NewPassword"),
+    body=api.json_body(NewPassword),
 )
 async def _change_password(services: Services, request: Request) -> Response:
     """Ends all other logins of the account."""
     session = own_session(request, login=True)
     account = session.account
-    body = await read_object(request, services.config)
-    old = password_of(body, "Password", services.config)
-    new = password_of(body, "NewPassword", services.config, new=True)
+    change = await read_shape(request, services.config, NewPassword)
     # Attempts are limited here too, so that a stolen token does not help to guess the password.
     attempt = await begin_attempt(services, account.name, request.scope)
     password_id = account.password_id
-    if not await services.passwords.verify(account.password_hash, old):
+    if not await services.passwords.verify(account.password_hash, change.password):
         raise attempt.failed()
     attempt.succeeded()
-    password_hash = await services.passwords.hash(new)
+    password_hash = await services.passwords.hash(change.new_password)
     command = commands.set_password(account.id, password_hash, if_password=password_id, keep=session.id)
     await commit_account_change(services, session, command)
     return no_content(services)
@@ -307,27 +317,11 @@ def _readable(header: str) -> str:
     return "".join(char for char in header if char.isprintable())
 
 
-def role_of(body: dict[str, Any], default: Role | None = None) -> Role:
-    """Raises Problem `role_missing`, `role_wrong_type`, `role_invalid`."""
-    try:
-        return Role(text_of(body, "Role", default))
-    except ValueError:
-        raise Problem("role_invalid", "Role must be admin or member.", kind="invalid_body") from None
-
-
 @api.schemas
 def _schemas(config: Config) -> Json:
-    name, password = _user_shape(config), password_shape(config)
     account = account_members(config)
-    closed = CLOSED | {
-        "description": "Only with `Setup`: also close the team, as `PUT /team/profile` does, or do neither."
-    }
-    credentials = {"User": name, "Password": password}
     return {
-        "Credentials": api.shape(credentials),
-        "NewAccount": api.shape(credentials, Role=ROLE | {"default": "member"}, **CODES, Closed=closed),
         "Account": api.shape(account),
         "Login": api.shape({**account, "Token": TOKEN, "ExpiresAt": api.TIME}),
         "Me": api.shape({**account, "Session": api.ref("Session")}),
-        "NewPassword": api.shape({"Password": password, "NewPassword": password}),
     }

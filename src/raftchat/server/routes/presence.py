@@ -2,21 +2,31 @@
 
 from __future__ import annotations
 
+from typing import Annotated
+
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.config import Config
 from raftchat.ipc.frames import SIGNAL_LEVEL
 from raftchat.server.access.respond import json_response, no_content
 from raftchat.server.access.rights import require_all_rooms, require_room, settle_if_hidden
 from raftchat.server.http import api
-from raftchat.server.http.api import Json
-from raftchat.server.http.body import read_object
-from raftchat.server.http.problems import Problem, no_leader
+from raftchat.server.http.body import read_shape
+from raftchat.server.http.problems import no_leader
+from raftchat.server.http.shape import Rule, Shape
 from raftchat.server.routes.request import own_session, room_of
 from raftchat.server.services.services import Services
 from raftchat.server.services.social.notifications import REMEMBERED_MAX
 from raftchat.server.services.social.presence import EXPIRY_S, INTERVAL_S
+
+
+class NotificationClaim(Shape):
+    room_name: Annotated[str, Rule(code="notification_invalid")]
+    id: Annotated[api.Id, Rule(code="notification_invalid", digits_only=True)]
+
+
+class Notification(Shape):
+    show: bool
 
 
 @api.Route(
@@ -58,21 +68,18 @@ async def _post_typing(services: Services, request: Request) -> Response:
     "POST /me/notifications",
     "claimNotification",
     "Ask whether this device should notify of a message",
-    answers=api.answer(api.ref("Notification"), "Decided"),
+    answers=api.answer(Notification, "Decided"),
     errors=(400, 401, 403, 408, 409, 413, 415, 422, 503),
     description=(
         "`Show` is true for the account's first request on any node, unless the message is read, gone or not for"
         f" this account. Running nodes remember the last {REMEMBERED_MAX:,} of these. During an election, two"
         " requests may both be the first."
     ),
-    body=api.json_body("NotificationClaim"),
+    body=api.json_body(NotificationClaim),
 )
 async def _claim_notification(services: Services, request: Request) -> Response:
-    session, body = own_session(request), await read_object(request, services.config)
-    name, message_id = body.get("RoomName"), body.get("ID")
-    if type(name) is not str or type(message_id) is not int or message_id < 1:
-        raise Problem("notification_invalid", "RoomName and ID must name a message.", kind="invalid_body")
-    key = name.encode()
+    session, claim = own_session(request), await read_shape(request, services.config, NotificationClaim)
+    key, message_id = claim.room_name.encode(), claim.id
     require_room(session, key)
     await services.wait_current()
     await services.require_level(SIGNAL_LEVEL)
@@ -88,12 +95,4 @@ async def _claim_notification(services: Services, request: Request) -> Response:
         show = is_unread and await services.social.notifications.claim(account, message_id)
     except TimeoutError:
         raise no_leader() from None
-    return json_response(services, {"Show": show})
-
-
-@api.schemas
-def _schemas(config: Config) -> Json:
-    return {
-        "NotificationClaim": api.shape({"RoomName": {"type": "string"}, "ID": api.ID}),
-        "Notification": api.shape({"Show": {"type": "boolean"}}),
-    }
+    return json_response(services, Notification(show))

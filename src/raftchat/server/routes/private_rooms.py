@@ -6,9 +6,10 @@ nor the checks made when a change is applied (`chat/rooms/access.py`).
 
 from __future__ import annotations
 
-from typing import Any
+from typing import Annotated, ClassVar
 from urllib.parse import quote
 
+from msgspec import UNSET, UnsetType
 from starlette.requests import Request
 from starlette.responses import Response
 from starlette.types import Receive, Scope, Send
@@ -19,7 +20,6 @@ from raftchat.chat.rooms import access_commands as commands
 from raftchat.chat.rooms import my_rooms
 from raftchat.chat.rooms.access import MADE_MAX, MEMBERS_MAX, ROOMS_MAX, Member
 from raftchat.chat.rooms.access_commands import RoomRole
-from raftchat.config import Config
 from raftchat.server.access.administration import administrator, by_of, owner_only
 from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.identity import session_of
@@ -27,16 +27,42 @@ from raftchat.server.access.respond import json_response, no_content
 from raftchat.server.access.rights import auth_open, login_required, require_all_rooms, require_room, require_visible
 from raftchat.server.http import api
 from raftchat.server.http.api import Json
-from raftchat.server.http.body import read_object, text_of
+from raftchat.server.http.body import read_object, read_shape
 from raftchat.server.http.problems import Problem
 from raftchat.server.http.query import user_of_segment
 from raftchat.server.http.security import Headers
+from raftchat.server.http.shape import Rule, Shape, given, missing, parse
 from raftchat.server.routes.request import query_of, room_of
 from raftchat.server.services.pending import rfc3339
 from raftchat.server.services.services import Services
 
-_ROLE: Json = {"enum": ["owner", "member"]}
 _MANAGERS = "For owners of the room and for administrators; else 403 `owner_only`."
+
+
+class Privacy(Shape):
+    private: bool | UnsetType = UNSET
+    create: Annotated[bool | UnsetType, Rule("`true`: create a public room.", yields_to="Private")] = UNSET
+
+    keywords: ClassVar[Json] = {
+        "if": {"required": ["Private"]},
+        "else": {"required": ["Create"], "properties": {"Create": {"const": True}}},
+    }
+
+
+class RoomPrivacy(Shape):
+    name: str
+    private: bool
+    role: Annotated[RoomRole | UnsetType, Rule("The client's role, if the room is private.")] = UNSET
+
+
+class NewRoomMember(Shape):
+    role: RoomRole = RoomRole.MEMBER
+
+
+class RoomMember(Shape):
+    user: str
+    role: RoomRole
+    since: api.Time
 
 
 @api.Route(
@@ -44,8 +70,8 @@ _MANAGERS = "For owners of the room and for administrators; else 403 `owner_only
     "putRoom",
     "Create a room, make it private, or make it public again",
     answers={
-        **api.answer(api.ref("RoomPrivacy"), "The room is public, or you are a member already"),
-        **api.answer(api.ref("RoomPrivacy"), "Created; or private from now on, and you are its owner", status=201),
+        **api.answer(RoomPrivacy, "The room is public, or you are a member already"),
+        **api.answer(RoomPrivacy, "Created; or private from now on, and you are its owner", status=201),
     },
     errors=(400, 401, 403, 408, 409, 413, 415, 422, 429, 503, 507),
     description=(
@@ -60,7 +86,7 @@ _MANAGERS = "For owners of the room and for administrators; else 403 `owner_only
         f" {MEMBERS_MAX:,} members in them; one account can make {MADE_MAX:,} (409 `too_many_private_rooms`,"
         " `too_many_members`). Retention changes neither members nor privacy."
     ),
-    body=api.json_body("Privacy"),
+    body=api.json_body(Privacy),
     extra_slashes=True,
 )
 async def _put_room(services: Services, scope: Scope, receive: Receive, send: Send, segment: bytes) -> None:
@@ -68,20 +94,18 @@ async def _put_room(services: Services, scope: Scope, receive: Receive, send: Se
     services.post_limit.check(scope.get("client"), session_of(scope))
     key = services.room_of_segment(segment)
     body = await read_object(Request(scope, receive), services.config)
-    private, create = body.get("Private"), body.get("Create", False)
-    if "Private" not in body and type(create) is not bool:
-        raise Problem("create_wrong_type", "Create must be true or false.", kind="invalid_body")
-    if type(private) is not bool and ("Private" in body or not create):
-        what = "wrong_type" if "Private" in body else "missing"
-        raise Problem(f"private_{what}", "Private must be true or false.", kind="invalid_body")
+    privacy = parse(Privacy, body, services.config)
+    private, create = given(privacy.private), given(privacy.create)
+    if private is None and not create:
+        raise missing("Private", body)
     session = session_of(scope)
     require_room(session, key)
-    if services.auth == "open" and (private or create is not True):
+    if services.auth == "open" and (private or not create):
         raise auth_open()
     await services.wait_current()
     if private:
         response = await _make_private(services, scope, key, session)
-    elif create is True and (private is None or key not in services.replica.state.access.rooms):
+    elif create and (private is None or key not in services.replica.state.access.rooms):
         response = await _create(services, key, session)
     elif services.auth == "open":
         raise auth_open()
@@ -94,13 +118,13 @@ async def _create(services: Services, key: bytes, session: Session | None) -> Re
     await services.require_level(my_rooms.LEVEL)
     require_visible(services, session, key)
     if (role := services.visibility.role(session, key)) is not None:
-        return _room_response(services, key, {"Private": True, "Role": role})
+        return _room_response(services, key, role, private=True)
     state = services.replica.state
     made = not state.is_listed(key)
     joined = session is None or state.my_rooms.record(session.account.id, key).joined
     if key not in state.my_rooms.created or not joined:
         await commit_account_change(services, session, my_rooms.create_room(key))
-    return _room_response(services, key, {"Private": False}, is_new=made)
+    return _room_response(services, key, private=False, is_new=made)
 
 
 async def _make_private(services: Services, scope: Scope, key: bytes, session: Session | None) -> Response:
@@ -113,12 +137,14 @@ async def _make_private(services: Services, scope: Scope, key: bytes, session: S
         if key in access.rooms and not access.is_vacant(key):
             raise Problem("room_private")
         await commit_account_change(services, session, commands.make_private(key, by_of(scope, session.account.id)))
-    return _room_response(services, key, {"Private": True, "Role": services.visibility.role(session, key)}, is_new=made)
+    return _room_response(services, key, services.visibility.role(session, key), private=True, is_new=made)
 
 
-def _room_response(services: Services, key: bytes, privacy: Json, *, is_new: bool = False) -> Response:
+def _room_response(
+    services: Services, key: bytes, role: RoomRole | None = None, *, private: bool, is_new: bool = False
+) -> Response:
     headers: Headers = [(b"location", b"/rooms/" + quote(key, safe="").encode())] if is_new else []
-    return json_response(services, {"Name": key.decode(), **privacy}, 201 if is_new else 200, headers)
+    return json_response(services, RoomPrivacy(key.decode(), private, role or UNSET), 201 if is_new else 200, headers)
 
 
 async def _make_public(services: Services, scope: Scope, key: bytes, session: Session | None) -> Response:
@@ -127,14 +153,14 @@ async def _make_public(services: Services, scope: Scope, key: bytes, session: Se
         await commit_account_change(services, session, commands.open_to_all(key, by))
     elif session is None:
         raise login_required()
-    return _room_response(services, key, {"Private": False})
+    return _room_response(services, key, private=False)
 
 
 @api.Route(
     "GET /rooms/{room}/members",
     "getRoomMembers",
     "The members of a private room",
-    answers=api.answer({"type": "array", "items": api.ref("RoomMember")}, "In order of name"),
+    answers=api.answer(api.array(RoomMember), "In order of name"),
     errors=(400, 401, 403, 404, 422, 503),
     description="For its members and for administrators. For others there is no such room.",
     parameters=api.CONSISTENCY,
@@ -143,15 +169,15 @@ async def _get_room_members(services: Services, request: Request) -> Response:
     key = await _visible_room(services, request)
     state = services.replica.state
     members = state.access.rooms[key].members
-    shown = [_member_json(state.accounts.by_id[id], member) for id, member in members.items()]
-    return json_response(services, sorted(shown, key=lambda member: member["User"]))
+    shown = [_shown(state.accounts.by_id[id], member) for id, member in members.items()]
+    return json_response(services, sorted(shown, key=lambda member: member.user))
 
 
 @api.Route(
     "GET /rooms/{room}/members/{user}",
     "getRoomMember",
     "One member of a private room",
-    answers=api.answer(api.ref("RoomMember"), "The member"),
+    answers=api.answer(RoomMember, "The member"),
     errors=(400, 401, 403, 404, 422, 503),
     description="An account that is not in the room: 404 `not_a_member`.",
     parameters=api.CONSISTENCY,
@@ -162,28 +188,24 @@ async def _get_room_member(services: Services, request: Request) -> Response:
     member = services.replica.state.access.rooms[key].members.get(account.id)
     if member is None:
         raise Problem("not_a_member", "This account is not in the room.")
-    return json_response(services, _member_json(account, member))
+    return json_response(services, _shown(account, member))
 
 
 @api.Route(
     "PUT /rooms/{room}/members/{user}",
     "putRoomMember",
     "Add an account to a private room, or change its role",
-    answers=api.answer(api.ref("RoomMember"), "Committed"),
+    answers=api.answer(RoomMember, "Committed"),
     errors=(400, 401, 403, 404, 408, 409, 413, 415, 422, 429, 503, 507),
     description=(
         f"{_MANAGERS} The last owner stays one (409 `last_owner`). Disabled owners do not count unless there is"
         " no other; then administrators name one."
     ),
-    body=api.json_body("NewRoomMember"),
+    body=api.json_body(NewRoomMember),
 )
 async def _put_room_member(services: Services, request: Request) -> Response:
     services.post_limit.check(request.scope.get("client"), session_of(request.scope))
-    body = await read_object(request, services.config)
-    try:
-        role = RoomRole(text_of(body, "Role", RoomRole.MEMBER))
-    except ValueError:
-        raise Problem("role_invalid", "Role must be owner or member.", kind="invalid_body") from None
+    role = (await read_shape(request, services.config, NewRoomMember)).role
     key, session = await _prepare_change(services, request)
     by = _owner_or_admin(services, request.scope, key, session, refusal=Problem("room_not_found"))
     account = services.replica.state.accounts.resolve(user_of_segment(request.path_params["user"]))
@@ -194,7 +216,7 @@ async def _put_room_member(services: Services, request: Request) -> Response:
     member = None if private is None else private.members.get(account.id)
     if member is None:
         raise Problem("not_a_member", "This account was added, but somebody else removed it at once.")
-    return json_response(services, _member_json(account, member))
+    return json_response(services, _shown(account, member))
 
 
 @api.Route(
@@ -280,28 +302,5 @@ def _owner_or_admin(services: Services, scope: Scope, key: bytes, session: Sessi
     return by
 
 
-def _member_json(account: Account, member: Member) -> dict[str, Any]:
-    return {"User": account.name, "Role": member.role, "Since": rfc3339(member.since_ms).decode()}
-
-
-@api.schemas
-def _schemas(config: Config) -> Json:
-    return {
-        "Privacy": {
-            "type": "object",
-            "properties": {
-                "Private": {"type": "boolean"},
-                "Create": {"description": "`true`: create a public room."},
-            },
-            "anyOf": [
-                {"required": ["Private"]},
-                {"required": ["Create"], "properties": {"Create": {"const": True}}},
-            ],
-        },
-        "RoomPrivacy": api.shape(
-            {"Name": {"type": "string"}, "Private": {"type": "boolean"}},
-            Role=_ROLE | {"description": "The client's role, if the room is private."},
-        ),
-        "NewRoomMember": {"type": "object", "properties": {"Role": _ROLE | {"default": "member"}}},
-        "RoomMember": api.shape({"User": {"type": "string"}, "Role": _ROLE, "Since": api.TIME}),
-    }
+def _shown(account: Account, member: Member) -> RoomMember:
+    return RoomMember(account.name, member.role, rfc3339(member.since_ms).decode())

@@ -5,7 +5,7 @@ Does not know registration (`own_account.py`) or sessions (`sessions.py`).
 
 from __future__ import annotations
 
-from typing import Any
+from typing import Annotated, Any
 from urllib.parse import urlencode
 
 from starlette.requests import Request
@@ -23,12 +23,13 @@ from raftchat.server.access.identity import session_of
 from raftchat.server.access.respond import json_response, no_content
 from raftchat.server.http import api
 from raftchat.server.http.api import Json
-from raftchat.server.http.body import read_object
-from raftchat.server.http.passwords import password_of
+from raftchat.server.http.body import read_shape
+from raftchat.server.http.passwords import ChosenPassword
 from raftchat.server.http.problems import Problem
 from raftchat.server.http.query import user_of_segment
 from raftchat.server.http.security import Headers
-from raftchat.server.routes.own_account import ROLE, account_json, account_members, password_shape, role_of
+from raftchat.server.http.shape import Rule, Shape
+from raftchat.server.routes.own_account import account_json, account_members
 from raftchat.server.routes.people import CONTAINS, find_accounts
 from raftchat.server.routes.request import query_of
 from raftchat.server.services.pending import rfc3339
@@ -39,15 +40,25 @@ _ACT_ERRORS = (400, 401, 403, 404, 409, 503, 507)
 _NEEDS_LOGIN = "An API token cannot do this to an administrator."
 
 
-def _audit_json(record: AuditRecord) -> dict[str, Any]:
-    return {
-        "ID": record.id,
-        "At": rfc3339(record.time_ms).decode(),
-        "By": record.by,
-        "From": record.address,
-        "What": record.what,
-        "Of": record.of,
-    }
+class NewRole(Shape):
+    role: Role
+
+
+class Password(Shape):
+    password: ChosenPassword
+
+
+class Act(Shape):
+    id: int
+    at: api.Time
+    by: Annotated[str, Rule("Empty: a client on a node's own machine.")]
+    from_: Annotated[str, Rule("The client's address.")]
+    what: str
+    of: Annotated[str, Rule("The account, room or member that it is about.")]
+
+
+def _act(record: AuditRecord) -> Act:
+    return Act(record.id, rfc3339(record.time_ms).decode(), record.by, record.address, record.what, record.of)
 
 
 async def admin_and_account(services: Services, request: Request) -> tuple[By, Account]:
@@ -123,7 +134,7 @@ async def _delete_user(services: Services, request: Request) -> Response:
     "GET /audit",
     "getAudit",
     "The audit log, the newest record last",
-    answers=api.answer({"type": "array", "items": api.ref("Act")}),
+    answers=api.answer(api.array(Act)),
     errors=(400, 401, 403, 503),
     description=(
         f"{api.ADMINISTRATORS} The newest {AUDIT_MAX} acts of administrators, and {ACTS_MAX} of owners of"
@@ -146,7 +157,7 @@ async def _get_audit(services: Services, request: Request) -> Response:
     state = services.replica.state
     # Owners' records are stored separately, so that they cannot push out those of administrators.
     records = sorted((*state.accounts.audit, *state.access.acts))
-    return json_response(services, [_audit_json(record) for record in records[-limit:]])
+    return json_response(services, [_act(record) for record in records[-limit:]])
 
 
 def _user_json(account: Account) -> dict[str, Any]:
@@ -190,11 +201,11 @@ async def _enable(services: Services, request: Request) -> Response:
     description=(
         f"{api.ADMINISTRATORS} An API token cannot give `admin`. The last administrator stays one (409 `last_admin`)."
     ),
-    body=api.json_body("NewRole"),
+    body=api.json_body(NewRole),
 )
 async def _set_role(services: Services, request: Request) -> Response:
     administrator(services, request.scope)
-    role = role_of(await read_object(request, services.config))
+    role = (await read_shape(request, services.config, NewRole)).role
     by, account = await admin_and_account(services, request)
     if role is Role.ADMIN:
         require_password_login(by, request.scope)
@@ -208,11 +219,11 @@ async def _set_role(services: Services, request: Request) -> Response:
     answers=api.COMMITTED,
     errors=(*_ACT_ERRORS, 413, 415, 422),
     description=f"{api.ADMINISTRATORS} All its sessions end. {_NEEDS_LOGIN}",
-    body=api.json_body("Password"),
+    body=api.json_body(Password),
 )
 async def _reset_password(services: Services, request: Request) -> Response:
     administrator(services, request.scope)
-    password = password_of(await read_object(request, services.config), "Password", services.config, new=True)
+    password = (await read_shape(request, services.config, Password)).password
     by, account = await admin_and_account(services, request)
     if account.role is Role.ADMIN:
         require_password_login(by, request.scope)
@@ -227,18 +238,4 @@ async def _commit(services: Services, request: Request, command: Command) -> Res
 
 @api.schemas
 def _schemas(config: Config) -> Json:
-    return {
-        "AccountWithSessions": api.shape({**account_members(config), "Sessions": {"type": "integer"}}),
-        "Password": api.shape({"Password": password_shape(config)}),
-        "Act": api.shape(
-            {
-                "ID": {"type": "integer"},
-                "At": api.TIME,
-                "By": {"type": "string", "description": "Empty: a client on a node's own machine."},
-                "From": {"type": "string", "description": "The client's address."},
-                "What": {"type": "string"},
-                "Of": {"type": "string", "description": "The account, room or member that it is about."},
-            }
-        ),
-        "NewRole": api.shape({"Role": ROLE}),
-    }
+    return {"AccountWithSessions": api.shape({**account_members(config), "Sessions": {"type": "integer"}})}

@@ -2,29 +2,31 @@
 
 from __future__ import annotations
 
-from typing import Any
+from typing import Annotated, Any
+
+from msgspec import UNSET, UnsetType
 
 from raftchat.chat.accounts import Session
 from raftchat.chat.commands import Command
 from raftchat.chat.team.commands import CLOSED_LEVEL
 from raftchat.server.access.commits import commit_account_change
-from raftchat.server.http.api import Json
-from raftchat.server.http.problems import Problem
+from raftchat.server.http.shape import Rule, Shape, parse
 from raftchat.server.services.services import Services
 
-CLOSED: Json = {
-    "type": "boolean",
-    "description": "Only invited people get in: every node acts as with `--auth required`, whatever its own `--auth`.",
-}
+Closed = Annotated[
+    bool, Rule("Only invited people get in: every node acts as with `--auth required`, whatever its own `--auth`.")
+]
+
+
+class Closing(Shape):
+    closed: Closed | UnsetType = UNSET
 
 
 async def closed_of(services: Services, body: dict[str, Any]) -> bool | None:
     """The value to commit; None if there is none. Raises Problem `closed_wrong_type`, `upgrade_pending`."""
-    if "Closed" not in body:
+    closed = parse(Closing, body, services.config).closed
+    if closed is UNSET:
         return None
-    closed = body["Closed"]
-    if type(closed) is not bool:
-        raise Problem("closed_wrong_type", "Closed must be true or false.", kind="invalid_body")
     if closed:
         await services.require_level(CLOSED_LEVEL)
     else:

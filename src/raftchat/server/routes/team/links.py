@@ -5,8 +5,10 @@ from __future__ import annotations
 import asyncio
 import hmac
 import logging
-from typing import Any
+from collections.abc import Sequence
+from typing import Annotated, Any
 
+from msgspec import UNSET, UnsetType
 from starlette.requests import Request
 from starlette.responses import Response
 from starlette.types import Scope
@@ -14,28 +16,33 @@ from starlette.types import Scope
 from raftchat.chat.account_commands import LOOPBACK, Role, register
 from raftchat.chat.team.commands import CLOSED_LEVEL, accept, code_digest, set_up
 from raftchat.chat.team.team import Invite
-from raftchat.config import Config
 from raftchat.server.access.administration import by_of
 from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.respond import json_response
 from raftchat.server.http import api
-from raftchat.server.http.api import Json
-from raftchat.server.http.body import read_object, text_of
+from raftchat.server.http.body import read_object
 from raftchat.server.http.problems import Problem, refused_command
+from raftchat.server.http.shape import Rule, Shape, missing, parse
 from raftchat.server.routes.team.closing import closed_of, commit_closing
 from raftchat.server.services.services import Services
 
 log = logging.getLogger(__name__)
 log.setLevel(logging.INFO)  # The setup link is the way in, so no --log-level hides it.
 
-CODES: Json = {
-    "Setup": {
-        "type": ["string", "null"],
-        "description": "The end of the setup link. It creates the first administrator.",
-    },
-    "Invite": {"type": ["string", "null"], "description": "The end of an invite link. It creates a member."},
-}
 _POLL_MIN_S, _POLL_MAX_S = 0.02, 1.0
+
+
+class LinkCode(Shape):
+    setup: Annotated[str | None, Rule("The end of the setup link. It creates the first administrator.")] = None
+    invite: Annotated[str | None, Rule("The end of an invite link. It creates a member.", yields_to="Setup")] = None
+
+
+class LinkFacts(Shape):
+    invited_by: str
+    rooms: Sequence[str]
+    may_close: Annotated[
+        bool | UnsetType, Rule("Of a setup link: all nodes know `Closed`. Ask first, as a node of 0.2.0 ignores it.")
+    ] = UNSET
 
 
 async def announce_setup(services: Services, url: str) -> None:
@@ -54,7 +61,7 @@ async def announce_setup(services: Services, url: str) -> None:
 
 
 def has_code(body: dict[str, Any]) -> bool:
-    return any(body.get(member) is not None for member in CODES)
+    return body.get("Setup") is not None or body.get("Invite") is not None
 
 
 def inviter(services: Services, invite: Invite) -> str:
@@ -65,12 +72,16 @@ def inviter(services: Services, invite: Invite) -> str:
 
 async def _require_valid(services: Services, body: dict[str, Any]) -> Invite | None:
     """The invite that the body names; None for the setup code. Raises Problem `setup_…`, `invite_…`."""
-    is_setup = body.get("Setup") is not None
-    code = text_of(body, "Setup" if is_setup else "Invite")
+    link = parse(LinkCode, body, services.config)
+    code = link.invite if link.setup is None else link.setup
+    if code is None and "Invite" not in body:
+        raise missing("Invite", body)
+    if code is None:
+        raise Problem("invite_wrong_type", "Invite must be a string.", kind="invalid_body")
     # The link may just have been created through another node.
     await services.wait_current()
     state = services.replica.state
-    if is_setup:
+    if link.setup is not None:
         if state.accounts.admins:
             raise Problem("setup_done")
         if not code or not hmac.compare_digest(code.encode(), state.team.setup_code.encode()):
@@ -86,18 +97,18 @@ async def _require_valid(services: Services, body: dict[str, Any]) -> Invite | N
     "POST /team/check",
     "checkLink",
     "Check a setup or invite link without using it",
-    answers=api.answer(api.ref("LinkFacts"), "The link is valid"),
+    answers=api.answer(LinkFacts, "The link is valid"),
     errors=(400, 401, 403, 413, 415, 422, 503),
     description="Also for guests with `--auth required`. It refuses a code as `POST /users` would.",
-    body=api.json_body("LinkCode"),
+    body=api.json_body(LinkCode),
     access=api.Access.GUESTS,
 )
 async def _check_link(services: Services, request: Request) -> Response:
     invite = await _require_valid(services, await read_object(request, services.config))
     if invite is None:
         may_close = services.replica.state.level >= CLOSED_LEVEL
-        return json_response(services, {"InvitedBy": "", "Rooms": [], "MayClose": may_close})
-    return json_response(services, {"InvitedBy": inviter(services, invite), "Rooms": invite.rooms})
+        return json_response(services, LinkFacts("", [], may_close))
+    return json_response(services, LinkFacts(inviter(services, invite), invite.rooms))
 
 
 async def register_by_link(services: Services, scope: Scope, body: dict[str, Any], name: str, password: str) -> int:
@@ -121,13 +132,3 @@ async def register_by_link(services: Services, scope: Scope, body: dict[str, Any
         return await commit_account_change(services, None, register(name, password_hash, Role.ADMIN, by))
     except Problem as problem:
         raise Problem("setup_done") if problem.code == "admin_only" else problem from None
-
-
-@api.schemas
-def _schemas(config: Config) -> Json:
-    facts = {"InvitedBy": {"type": "string"}, "Rooms": {"type": "array", "items": {"type": "string"}}}
-    may_close = {
-        "type": "boolean",
-        "description": "Of a setup link: all nodes know `Closed`. Ask first, as a node of 0.2.0 ignores it.",
-    }
-    return {"LinkCode": {"type": "object", "properties": CODES}, "LinkFacts": api.shape(facts, MayClose=may_close)}

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from typing import Any
+from typing import Annotated, ClassVar
 
+from msgspec import UNSET, UnsetType
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.chat.errors import Refused
 from raftchat.chat.team.commands import set_closed, set_name
 from raftchat.chat.text import check_team_name
 from raftchat.config import Config
@@ -17,23 +17,49 @@ from raftchat.server.access.identity import session_of
 from raftchat.server.access.respond import json_response
 from raftchat.server.http import api
 from raftchat.server.http.api import Json
-from raftchat.server.http.body import read_object, text_of
-from raftchat.server.http.problems import refused_body
+from raftchat.server.http.body import read_object
+from raftchat.server.http.shape import Rule, Shape, given, missing, parse
 from raftchat.server.routes.request import settle_read
-from raftchat.server.routes.team.closing import CLOSED, closed_of, commit_closing
+from raftchat.server.routes.team.closing import Closed, Closing, closed_of, commit_closing
 from raftchat.server.services.services import Services
 
 
-def _team_json(services: Services) -> dict[str, Any]:
+def _checked_name(name: str, config: Config) -> str:
+    check_team_name(name, config)
+    return name.strip()
+
+
+_Name = Annotated[
+    str,
+    Rule(
+        check=_checked_name,
+        schema=lambda config: {"maxLength": config.name_size_max_bytes, "pattern": api.LABEL_PATTERN},
+    ),
+]
+
+
+class TeamName(Shape):
+    name: _Name | UnsetType = UNSET
+
+    keywords: ClassVar[Json] = {"if": {"required": ["Closed"]}, "else": {"required": ["Name"]}}
+
+
+class Team(Shape):
+    name: _Name
+    logo: Annotated[str | None, Rule("The hash of `/team/logo`.")]
+    closed: Closed
+
+
+def _team(services: Services) -> Team:
     state = services.replica.state
-    return {"Name": state.team.name, "Logo": state.files.logo, "Closed": state.team.closed}
+    return Team(state.team.name, state.files.logo, state.team.closed)
 
 
 @api.Route(
     "GET /team/profile",
     "getTeam",
     "The team's name and logo, and whether it is closed",
-    answers=api.answer(api.ref("Team")),
+    answers=api.answer(Team),
     errors=(400, 401, 503),
     description="Also for guests with `--auth required`: the login page shows them.",
     parameters=api.CONSISTENCY,
@@ -41,46 +67,31 @@ def _team_json(services: Services) -> dict[str, Any]:
 )
 async def _get_team(services: Services, request: Request) -> Response:
     await settle_read(services, request)
-    return json_response(services, _team_json(services))
+    return json_response(services, _team(services))
 
 
 @api.Route(
     "PUT /team/profile",
     "nameTeam",
     "Name, close or open the team",
-    answers=api.answer(api.ref("Team"), "Committed"),
+    answers=api.answer(Team, "Committed"),
     errors=(400, 401, 403, 409, 413, 415, 422, 503, 507),
     description=(
         f"{api.ADMINISTRATORS} A member that is missing stays as it is. Closing needs all nodes upgraded; until then"
         " the answer is `upgrade_pending`, and the name stays too."
     ),
-    body=api.json_body("TeamName"),
+    body=api.json_body(TeamName, Closing),
     access=api.Access.GUESTS,
 )
 async def _name_team(services: Services, request: Request) -> Response:
     by = administrator(services, request.scope)
     body, session = await read_object(request, services.config), session_of(request.scope)
-    name = None if "Closed" in body and "Name" not in body else _name_of(body, services.config)
+    name = given(parse(TeamName, body, services.config).name)
+    if name is None and "Closed" not in body:
+        raise missing("Name", body)
     closed = await closed_of(services, body)
     if closed is not None:
         await commit_closing(services, session, set_closed(by, closed=closed, name=name))
     elif name is not None:
         await commit_account_change(services, session, set_name(name, by))
-    return json_response(services, _team_json(services))
-
-
-def _name_of(body: dict[str, Any], config: Config) -> str:
-    name = text_of(body, "Name")
-    try:
-        check_team_name(name, config)
-    except Refused as refused:
-        raise refused_body(refused) from None
-    return name.strip()
-
-
-@api.schemas
-def _schemas(config: Config) -> Json:
-    name = {"Name": {"type": "string", "maxLength": config.name_size_max_bytes, "pattern": api.LABEL_PATTERN}}
-    logo = {"Logo": {"type": ["string", "null"], "description": "The hash of `/team/logo`."}}
-    change = api.shape({}, **name, Closed=CLOSED) | {"anyOf": [{"required": ["Name"]}, {"required": ["Closed"]}]}
-    return {"Team": api.shape(name | logo | {"Closed": CLOSED}), "TeamName": change}
+    return json_response(services, _team(services))
