@@ -170,7 +170,7 @@ def _body_and_responses(operation: Json, common: list[str]) -> Iterator[str]:
         if "$ref" in answer:
             problems.append(status)
             continue
-        shapes = [type_text(content["schema"]) for content in answer.get("content", {}).values()]
+        shapes = dict.fromkeys(type_text(content["schema"]) for content in answer.get("content", {}).values())
         parts = [*([] if shapes and answer["description"] in ("OK", "Done") else [answer["description"]]), *shapes]
         headers = {
             name: header["description"] for name, header in answer.get("headers", {}).items() if "$ref" not in header

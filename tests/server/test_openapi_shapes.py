@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import json
+import re
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -46,3 +48,7 @@ def test_a_whole_number_is_one_however_it_is_written(worker: Worker) -> None:
     for seconds, status in (("3600.0", 201), ("3.6e3", 201), ("0.5", 422), ("1e300", 422)):
         made = worker.client.post("/me/tokens", content=f'{{"ExpiresIn":{seconds}}}', headers=headers)
         assert made.status_code == status, seconds
+
+
+def test_every_schema_that_the_document_refers_to_is_in_it() -> None:
+    assert set(re.findall(r"#/components/schemas/(\w+)", json.dumps(document(Config())))) == SHAPES.keys()

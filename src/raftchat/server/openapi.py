@@ -95,10 +95,17 @@ def _operation(route: api.Route, config: Config) -> Json:
         "summary": route.summary,
         "description": route.description_for(config),
         "parameters": [parameter for parameter in route.parameters_for(config) if parameter["in"] != "path"],
-        "requestBody": route.body,
+        "requestBody": route.body and _request_body(route.body),
         "responses": route.answers | errors,
     }
     return {name: value for name, value in operation.items() if value}
+
+
+def _request_body(body: Json) -> Json:
+    """Describes plain text as bytes: openapi-python-client skips an operation whose body is `text/plain`."""
+    if (text := body["content"].get("text/plain")) is None:
+        return body
+    return body | {"content": {"application/octet-stream": {"schema": text["schema"] | {"format": "binary"}}}}
 
 
 def _all_schemas(config: Config) -> Json:

@@ -37,3 +37,9 @@ FORM: Json = {
         " `filename*`, is called `file` or `attachment`, has no name, or has another type than plain text or JSON."
     ),
 }
+
+
+def download(description: str, media_type: str, status: int = 200) -> Json:
+    """An answer that is a file. Generators of clients need a media type without a wildcard too."""
+    content = {name: {"schema": BYTES} for name in ("application/octet-stream", media_type)}
+    return {str(status): {"description": description, "content": content, "headers": api.INDEX_HEADER}}

@@ -8,7 +8,8 @@ This reads `{"Text":"…","Bold":true}`. It refuses with `text_missing`, `text_w
 `bold_wrong_type`: the first that applies, in the order of the declaration. Unknown members are ignored.
 
 msgspec checks each member and describes its type. It is not given the whole body, because it would report the first
-mistake in the client's order, and without a code.
+mistake in the client's order, and without a code. A shape inside another needs an `api.ref` of its own, and its rules
+only describe it.
 """
 
 from __future__ import annotations
@@ -166,10 +167,13 @@ def _flat(schema: Json, named: Json) -> Json:
     if "enum" in target:
         return {"type": _JSON_TYPES[type(target["enum"][0])], "enum": target["enum"]}
     options = [_flat(option, named) for option in schema.get("anyOf", ())]
-    if options and all("type" in option and "enum" not in option for option in options):
-        keywords = {key: value for option in options for key, value in option.items()}
-        return keywords | {"type": [option["type"] for option in options]}
-    return schema
+    if not options or any("type" not in option for option in options):
+        return schema
+    merged = {key: value for option in options for key, value in option.items()}
+    merged["type"] = [option["type"] for option in options]
+    if "enum" not in merged:
+        return merged
+    return merged | {"enum": [*merged["enum"], None]} if merged["type"][1:] == ["null"] else {"anyOf": options}
 
 
 def _types_in(schema: Json) -> list[str]:
@@ -189,8 +193,9 @@ def _in_words(schema: Json) -> str:
         "object": "an object",
         "null": "null",
     }
-    *others, last = schema.get("enum") or [words[name] for name in _types_in(schema)] or ["as the API describes it"]
-    return f"{', '.join(map(str, others))} or {last}" if others else str(last)
+    choices = ["null" if value is None else str(value) for value in schema.get("enum", ())]
+    *others, last = choices or [words[name] for name in _types_in(schema)] or ["as /openapi.json describes it"]
+    return f"{', '.join(others)} or {last}" if others else last
 
 
 def _bounds(schema: Json, lower: str, upper: str, phrase: str) -> str:

@@ -17,7 +17,7 @@ from raftchat.server.files.download import Download
 from raftchat.server.files.forms import form_boundary, read_form
 from raftchat.server.files.receiving import declared_size, receiving
 from raftchat.server.files.rights import readable_file, uploader_of
-from raftchat.server.files.shapes import BYTES, FILE, HASH, RAW_BODY
+from raftchat.server.files.shapes import FILE, HASH, RAW_BODY, download
 from raftchat.server.files.storing import require_upload_quota, store_on_majority
 from raftchat.server.http import api
 from raftchat.server.http.api import Json
@@ -79,8 +79,8 @@ async def _upload_file(services: Services, request: Request) -> Response:
     "GET /files/{hash}/{name}",
     "getFile",
     "Download a file",
-    answers=api.answer(BYTES, "The file", media_type="*/*")
-    | api.answer(BYTES, "The one `Range` that was asked for", status=206, media_type="*/*")
+    answers=download("The file", "*/*")
+    | download("The one `Range` that was asked for", "*/*", 206)
     | {"304": {"description": "`If-None-Match` has its `ETag`"}},
     errors=(400, 401, 404, 410, 416, 503),
     description=(

@@ -258,7 +258,7 @@ def _conversation_shapes() -> dict[str, Json]:
         " replies are posted but join no thread."
     )
     return {
-        "Pinned": {"const": True},
+        "Pinned": {"type": "boolean", "description": "Only of a pinned message, and then true."},
         "Replies": count | {"description": replies},
         "LastReplyID": api.ID | {"description": "Only with `Replies`."},
         "Reactions": {"type": "array", "items": reaction, "description": "In order of each emoji's oldest reaction."},

@@ -16,7 +16,7 @@ from raftchat.server.access.rights import require_all_rooms
 from raftchat.server.files.download import Download
 from raftchat.server.files.receiving import receiving
 from raftchat.server.files.rights import readable_file
-from raftchat.server.files.shapes import BYTES, HASH, RAW_BODY
+from raftchat.server.files.shapes import HASH, RAW_BODY, download
 from raftchat.server.files.storing import store_on_majority
 from raftchat.server.http import api
 from raftchat.server.http.api import Json
@@ -94,8 +94,7 @@ async def _delete_avatar(services: Services, request: Request) -> Response:
     "GET /team/logo",
     "getLogo",
     "The team's logo",
-    answers=api.answer(BYTES, "The picture", media_type="image/*")
-    | {"304": {"description": "`If-None-Match` has its `ETag`"}},
+    answers=download("The picture", "image/*") | {"304": {"description": "`If-None-Match` has its `ETag`"}},
     errors=(400, 401, 404, 410, 503),
     description="Needs no login.",
     parameters=api.CONSISTENCY,

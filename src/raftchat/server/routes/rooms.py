@@ -117,8 +117,9 @@ def room_json(services: Services, session: Session | None, room: Room) -> dict[s
     answers=api.answer(
         {
             "oneOf": [
+                # In this order, because generated clients take any array for one of strings.
+                api.array("Room") | {"minItems": 1},
                 {"type": "array", "items": {"type": "string"}},
-                {"type": "array", "items": api.ref("Room"), "minItems": 1},
             ]
         },
         "Rooms",

@@ -1,0 +1,55 @@
+"""Generators make working clients from a node's `/openapi.json`. `generated_clients/` has their pins and programs."""
+
+from __future__ import annotations
+
+import os
+import re
+import shutil
+import sys
+from collections.abc import Callable
+from pathlib import Path
+
+import pytest
+
+from tests.faults.cluster import Cluster
+from tests.packaging.installing import run
+
+pytestmark = [pytest.mark.packaging, pytest.mark.deep]
+
+TOOLS = Path(__file__).with_name("generated_clients")
+
+
+@pytest.fixture
+def cluster(new_cluster: Callable[..., Cluster]) -> Cluster:
+    return new_cluster(1).start()
+
+
+def operations(cluster: Cluster) -> list[str]:
+    return re.findall(r'"operationId": "(\w+)"', cluster[1].get("/openapi.json").text)
+
+
+def test_a_generated_python_client_logs_in_posts_reads_uploads_and_downloads(cluster: Cluster, tmp_path: Path) -> None:
+    programs, url = tmp_path / "venv/bin", cluster[1].url
+    run(sys.executable, "-m", "venv", "--without-pip", programs.parent)
+    run(sys.executable, "-m", "pip", "--python", programs / "python", "install", "-q", "-r", TOOLS / "requirements.txt")
+    generate = (programs / "openapi-python-client", "generate", "--url", f"{url}/openapi.json", "--fail-on-warning")
+    run(*generate, cwd=tmp_path, PATH=f"{programs}{os.pathsep}{os.environ['PATH']}")
+    client = tmp_path / "raft-chat-client"
+    modules = {path.stem.replace("_", "") for path in client.glob("*/api/default/[a-z]*.py")}
+    assert modules == {name.lower() for name in operations(cluster)}
+    run(programs / "python", TOOLS / "chat.py", url, cluster.peers[0], PYTHONPATH=str(client))
+
+
+def test_a_generated_typescript_client_logs_in_posts_reads_uploads_and_downloads(
+    cluster: Cluster, tmp_path: Path
+) -> None:
+    shutil.copytree(TOOLS, tmp_path, dirs_exist_ok=True)
+    programs, url = tmp_path / "node_modules/.bin", cluster[1].url
+    run("npm", "ci", "--ignore-scripts", "--no-audit", "--no-fund", cwd=tmp_path)
+    options = ("--default-non-nullable=false", "-o", "schema.d.ts")
+    said = run(programs / "openapi-typescript", f"{url}/openapi.json", *options, cwd=tmp_path)
+    assert len(said.splitlines()) == 2, "more than its version and the file's name is a warning"
+    types = (tmp_path / "schema.d.ts").read_text()
+    assert [name for name in operations(cluster) if f'operations["{name}"]' not in types] == []
+    run(programs / "tsc", "--strict", "--target", "es2022", "--module", "nodenext", "chat.ts", cwd=tmp_path)
+    run("node", "chat.js", url, cwd=tmp_path)
