@@ -64,13 +64,14 @@ MAY_IMPORT = {
         "server.web_bundle",
         "server.monitoring",
     },
-    "server.hooks": {"chat", "server.http", "server.services", "server.access", "server.routes"},
+    "server.outgoing": {"chat", "server.http", "server.services", "server.access"},
+    "server.hooks": {"server.outgoing", "chat", "server.http", "server.services", "server.access", "server.routes"},
     "server.websocket": {"chat", "ipc", "server.http", "server.services", "server.access", "server.routes"},
     "server.fast_path": {"chat", "ipc", "server.http", "server.services", "server.access", "server.routes"},
     "server": {
         *("chat", "datadir", "ipc", "certificates", "_log", "console", "server.http", "server.services"),
         *("server.access", "server.routes", "server.websocket", "server.fast_path", "server.hooks"),
-        "server.monitoring",
+        *("server.monitoring", "server.outgoing"),
     },
     "cli": {
         *("node", "supervisor", "backup", "datadir", "peers", "ipc", "chat", "certificates", "_log", "console"),

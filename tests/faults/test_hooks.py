@@ -11,7 +11,7 @@ from urllib.parse import urlsplit
 
 import pytest
 
-from raftchat.server.hooks.sender import PAUSE_MAX_S
+from raftchat.server.outgoing.sender import PAUSE_MAX_S
 from tests.faults.cluster import Cluster, Node, command, free_port, wait_for
 from tests.faults.test_private_rooms import asked
 from tests.hooks.receiver import Receiver

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from raftchat.chat.feature_level import raise_level
-from raftchat.server.hooks import sender
+from raftchat.server.outgoing import sender
 from tests.hooks.receiver import Receiver
 from tests.hooks.test_worker import Office
 from tests.server.support import running, wait_for
@@ -61,7 +61,7 @@ def test_an_outgoing_hook_that_has_ended_sends_nothing(office: Office, end: str)
 def test_a_follower_sends_nothing_until_it_leads(office: Office, monkeypatch: pytest.MonkeyPatch) -> None:
     """Every node has the hooks and the messages. If all sent, a receiver would get each message once from each."""
     worker, rounds = office.worker, []
-    hooks, start_and_end = worker.server._hook_sender, sender.Sender._start_and_end
+    hooks, start_and_end = worker.server._sender._lanes[0], sender._Lane._start_and_end
     office.hook(Target=office.receiver.url)
     worker.call(lambda: worker.raft.lead(2))
     message = office.say("ops", "hello")

@@ -10,8 +10,8 @@ import uvloop
 
 from raftchat.chat.errors import Refused
 from raftchat.chat.hooks.addresses import allow_list, may_connect, target_of
-from raftchat.server.hooks import request
-from raftchat.server.hooks.sender import pause_s
+from raftchat.server.outgoing import request
+from raftchat.server.outgoing.sender import pause_s
 from tests.certificates import Authority
 from tests.faults.cluster import free_port
 from tests.hooks.receiver import Receiver

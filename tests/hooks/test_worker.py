@@ -19,7 +19,7 @@ from raftchat.chat.hooks.commands import Progress, create_hook, report_progress
 from raftchat.chat.rooms.direct import open_direct
 from raftchat.chat.state import ChatState
 from raftchat.client import Client
-from raftchat.server.hooks import sender
+from raftchat.server.outgoing import sender
 from tests.cli.test_accounts import Operator
 from tests.hooks.receiver import Receiver
 from tests.server.support import running, wait_for
@@ -218,7 +218,7 @@ def test_a_new_leader_begins_with_the_message_that_was_refused(office: Office, s
     wait_for("the failure in the log", lambda: refused in [row["MessageID"] for row in office.hooks()[0]["Deliveries"]])
     # A node that stops leading forgets its progress. Elected again, it knows only the log, like any other.
     worker.call(lambda: worker.raft.lead(2))
-    wait_for("the end of sending", lambda: not worker.server._hook_sender._runs)
+    wait_for("the end of sending", lambda: not worker.server._sender._lanes[0]._runs)
     before, receiver.status = len(receiver.got), 200
     worker.call(worker.raft.lead)
     wait_for("the rest", lambda: "later" in receiver.texts[before:])

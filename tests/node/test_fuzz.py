@@ -32,6 +32,7 @@ from tests.ipc.test_frames import CASES
 from tests.node.test_driver import CONFIG, Node, post
 from tests.node.test_workers import Segment
 from tests.peers.test_codec import MESSAGES
+from tests.server.test_ipc_link import DEAF
 
 POSTS = [post("hello" * n) for n in range(4)] + [_log.pack(16, b"a", b"keyed", meta_of(b"key", b"a", b"keyed"))]
 
@@ -160,7 +161,7 @@ def test_what_the_raft_process_sends_to_workers() -> None:
         ended = 0
         for number in range(FRAMES):
             if link is None:
-                link = RaftLink(Config(), asyncio.get_running_loop(), PendingPosts())
+                link = RaftLink(Config(), asyncio.get_running_loop(), PendingPosts(), DEAF)
                 transport = Transport()
                 link.connection_made(transport)
                 link.propose(POSTS[0], lambda outcome: None)

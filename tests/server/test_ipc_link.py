@@ -14,11 +14,12 @@ from raftchat.ipc import frames
 from raftchat.ipc.frames import Accepted, FrameReader, FrameType
 from raftchat.ipc.outcome import Failure, Outcome, Posted
 from raftchat.server.services.pending import PendingPosts
-from raftchat.server.services.raft_link import KeyedRecord, RaftLink
+from raftchat.server.services.raft_link import KeyedRecord, Listener, RaftLink
 
 Scenario = Callable[[RaftLink, socket.socket], Awaitable[None]]
 
 CONFIG = Config(uncommitted_max_bytes=1024 * KIB, request_timeout_ms=20)
+DEAF = Listener(*[lambda *_: None] * len(Listener._fields))
 RECORD = b"r" * (64 * KIB)
 
 
@@ -29,7 +30,7 @@ def test_a_raft_process_that_does_not_read_costs_bounded_memory_and_posts_are_re
         loop = asyncio.get_running_loop()
         ours, theirs = socket.socketpair()
         theirs.setblocking(False)
-        link = RaftLink(CONFIG, loop, PendingPosts())
+        link = RaftLink(CONFIG, loop, PendingPosts(), DEAF)
         transport, _ = await loop.create_unix_connection(lambda: link, sock=ours)
         outcomes: list[Outcome] = []
         most = proposed = 0
@@ -64,12 +65,16 @@ def test_a_raft_process_that_does_not_read_costs_bounded_memory_and_posts_are_re
         runner.run(asyncio.wait_for(scenario(), 60))
 
 
-def play(scenario: Scenario, config: Config) -> None:
+def play(scenario: Scenario, config: Config, listener: Listener | None = None) -> None:
+    """Without a `listener`, a commit decides the posts up to it."""
+
     async def run() -> None:
         ours, theirs = socket.socketpair()
         theirs.settimeout(10)
         loop = asyncio.get_running_loop()
-        link = RaftLink(config, loop, PendingPosts())
+        pending = PendingPosts()
+        deciding = DEAF._replace(commit=lambda index: pending.decide(index, lambda _: 1))
+        link = RaftLink(config, loop, pending, listener or deciding)
         await loop.create_unix_connection(lambda: link, sock=ours)
         await scenario(link, theirs)
         link.close()
@@ -105,10 +110,9 @@ async def until(done: Callable[[], object]) -> None:
         await asyncio.sleep(0)
 
 
-def commit(link: RaftLink, theirs: socket.socket, batch: int, first: int, last: int) -> None:
+def commit(theirs: socket.socket, batch: int, first: int, last: int) -> None:
     """The leader has accepted it, and it is committed."""
     theirs.send(frames.encode_accepted(Accepted(batch, first, 1, 0)) + frames.encode_commit(last))
-    link.on_commit = lambda index: link.pending.decide(index, lambda _: 1)
 
 
 def test_posts_gather_while_as_many_are_under_way_and_leave_with_those_that_follow_an_answer() -> None:
@@ -131,7 +135,7 @@ def test_posts_gather_while_as_many_are_under_way_and_leave_with_those_that_foll
         post(5)
         await turns()
         assert batches(theirs) == []
-        commit(link, theirs, 1, 1, 4)
+        commit(theirs, 1, 1, 4)
         await until(lambda: outcomes)
         assert outcomes == [Posted(index, outcomes[0].posted_at) for index in range(1, 5)]  # type: ignore[union-attr]
         post(2)
@@ -171,7 +175,7 @@ def test_of_many_that_were_answered_the_next_posts_are_waited_for() -> None:
         await turns()
         assert batches(theirs) == [(1, 10)]
         post(2)
-        commit(link, theirs, 1, 1, 10)
+        commit(theirs, 1, 1, 10)
         await until(lambda: outcomes)
         post(7)
         await turns()
@@ -190,7 +194,7 @@ def test_those_who_do_not_come_back_are_not_waited_for_long() -> None:
             link.propose(b"r", outcomes.append)
         await turns()
         assert batches(theirs) == [(1, 10)]
-        commit(link, theirs, 1, 1, 10)
+        commit(theirs, 1, 1, 10)
         await until(lambda: outcomes)
         link.propose(b"r", outcomes.append)
         arrived: list[tuple[int, int]] = []
@@ -287,11 +291,12 @@ def test_reads_that_do_not_come_back_are_not_waited_for_long() -> None:
 
 def test_a_read_is_answered_behind_the_commit_that_it_came_with() -> None:
     """The index is what is to be applied first: then nobody need wait for it."""
+    told: list[tuple[str, int]] = []
+    listener = DEAF._replace(
+        commit=lambda index: told.append(("committed", index)), turn=lambda: told.append(("turn", 0))
+    )
 
     async def scenario(link: RaftLink, theirs: socket.socket) -> None:
-        told: list[tuple[str, int]] = []
-        link.on_commit = lambda index: told.append(("committed", index))
-        link.on_turn = lambda: told.append(("turn", 0))
         link.read(lambda index: told.append(("read", index)))
         await turns()
         assert reads(theirs) == [1]
@@ -299,7 +304,7 @@ def test_a_read_is_answered_behind_the_commit_that_it_came_with() -> None:
         await until(lambda: told)
         assert told == [("committed", 7), ("turn", 0), ("read", 7)]
 
-    play(scenario, Config())
+    play(scenario, Config(), listener)
 
 
 def test_whoever_waits_is_told_when_the_raft_process_goes_whatever_they_asked_for() -> None:

@@ -54,7 +54,7 @@ class People(Team):
     def wait(self, seconds: int) -> None:
         for _ in range(seconds):
             self.clock.now_s += 1
-            self.worker.call(self.worker.server._services.social.presence.tick)
+            self.worker.call(self.worker.server._services.presence.tick)
             self.ask("GET", "/rooms")
 
     def told(self, stream: ClientConnection, member: str) -> list[Any]:

@@ -11,6 +11,7 @@ from collections.abc import Callable
 from datetime import UTC, datetime
 from importlib.resources.abc import Traversable
 from typing import Any
+from uuid import uuid4
 
 import orjson
 
@@ -23,13 +24,14 @@ from raftchat.ipc.event_loop import serve_socket
 from raftchat.ipc.frames import Hello
 from raftchat.server.app import App
 from raftchat.server.fast_path.http_protocol import HttpProtocol
-from raftchat.server.hooks.sender import Sender
+from raftchat.server.hooks.outgoing import OutgoingHooks
 from raftchat.server.http.passwords import Passwords
 from raftchat.server.http.query import segment_decoder
 from raftchat.server.http.rate_limits import PostLimit, RegistrationLimit
 from raftchat.server.http.slow_clients import SlowClients
 from raftchat.server.http_server import HttpServer
 from raftchat.server.monitoring.counters import Counters, Sums
+from raftchat.server.outgoing.sender import Sender
 from raftchat.server.routes.team.links import announce_setup
 from raftchat.server.services.audience import Audience
 from raftchat.server.services.audit_log import log_actions
@@ -38,11 +40,16 @@ from raftchat.server.services.hub import Hub
 from raftchat.server.services.own_rooms import OwnRooms
 from raftchat.server.services.page_cache import PageCache
 from raftchat.server.services.pending import PendingPosts
-from raftchat.server.services.raft_link import RaftLink
+from raftchat.server.services.raft_link import Listener, RaftLink
 from raftchat.server.services.replica import Reader, Replica
 from raftchat.server.services.search import Searches
 from raftchat.server.services.services import Services
-from raftchat.server.services.social.social import Social
+from raftchat.server.services.social.notifications import Notifications
+from raftchat.server.services.social.presence import Presence
+from raftchat.server.services.social.signals import Signals
+from raftchat.server.services.social.team_frames import TeamFrames
+from raftchat.server.services.social.topic_frames import TopicFrames
+from raftchat.server.services.social.typing_frames import TypingFrames
 from raftchat.server.services.socket_login import SocketLogins
 from raftchat.server.services.visibility import RoomVisibility
 
@@ -72,7 +79,7 @@ class WorkerServer:
 
         `open_reader(log directory)` and `pack` come from `_log`. `load_state(path)` reads a snapshot. `tls`: paths of
         certificate and key, or None for plain HTTP. `is_primary`: this is the node's one worker that logs the actions
-        of administrators and owners, and sends outgoing hooks. `sums`: counters shared by all workers, if several.
+        of administrators and owners, and runs the leader's sender. `sums`: counters shared by all workers, if several.
         """
         self._tls = tls
         self._tls_context = Renewable.of(server_context(*tls)) if tls is not None else None
@@ -80,32 +87,48 @@ class WorkerServer:
         self._config = config
         self._loop = asyncio.get_running_loop()
         pending = PendingPosts()
-        self._link = RaftLink(config, self._loop, pending)
         self._hub = Hub()
-        self._replica = Replica(
+        self._replica = replica = Replica(
             config, self._loop, clock_s, open_reader, load_state, pending, self._hub, self._fail, self._announce
         )
-        self._connect_callbacks()
+        listener = Listener(
+            hello=self._on_hello,
+            segment=replica.add_segment,
+            indexed=replica.use_index,
+            dropped=replica.drop_prefix,
+            commit=replica.commit,
+            leader=replica.leader_is,
+            signal=lambda payload: self._signals.received(payload),
+            turn=replica.advance,
+            lost=self._on_lost,
+        )
+        self._link = RaftLink(config, self._loop, pending, listener)
+        self._signals: Signals = Signals(self._link, replica)
+        worker_name = uuid4().hex
         self._sent: dict[str, int | float] = {}
         self._reported_indexes: set[int] = set()
-        visibility = RoomVisibility(self._replica, config.auth)
+        visibility = RoomVisibility(replica, config.auth)
         self._services = services = Services(
             config=config,
             link=self._link,
-            replica=self._replica,
+            replica=replica,
             hub=self._hub,
-            audience=Audience(self._hub, self._replica, visibility),
+            audience=Audience(self._hub, replica, visibility),
             visibility=visibility,
-            own_rooms=OwnRooms(self._replica, self._link, pack),
-            social=Social(self._link, self._replica, visibility, clock_s),
+            own_rooms=OwnRooms(replica, self._link, pack),
+            team_frames=TeamFrames(replica),
+            topic_frames=TopicFrames(replica, visibility),
+            typing=TypingFrames(replica, visibility, self._signals, clock_s),
+            presence=Presence(replica, self._signals, clock_s, worker_name),
+            notifications=Notifications(self._signals, worker_name),
             search=Searches(config, clock_s),
-            files=WorkerFiles(config, self._replica),
+            files=WorkerFiles(config, replica),
             counters=Counters(),
             sums=sums or Sums(),
             read_vitals=read_vitals,
-            page_cache=PageCache(config.known_pages_max_bytes).follow(self._replica),
+            page_cache=PageCache(config.known_pages_max_bytes).follow(replica),
             passwords=Passwords(config),
-            logins=SocketLogins(self._replica),
+            logins=SocketLogins(replica),
             post_limit=PostLimit(config, clock_s),
             registration_limit=RegistrationLimit(config, clock_s),
             slow_clients=SlowClients(config),
@@ -115,9 +138,9 @@ class WorkerServer:
             time_ms=time_ms,
             random_bytes=random_bytes,
         )
-        self._hook_sender = Sender(services)
+        self._sender = Sender(services, [OutgoingHooks(services)])
         if is_primary:
-            log_actions(self._replica)
+            log_actions(replica)
         self._is_primary = is_primary
         self._server = HttpServer(services, App(services, web), self._announce, self._tls_context)
         self._stopping = False
@@ -131,7 +154,7 @@ class WorkerServer:
         await serve_socket(lambda: self._link, ipc)
         tasks = [self._loop.create_task(each) for each in (self._sweep(), self._send_heartbeats())]
         if self._is_primary:
-            tasks.append(self._loop.create_task(self._hook_sender.run()))
+            tasks.append(self._loop.create_task(self._sender.run()))
         if url:
             tasks.append(self._loop.create_task(announce_setup(self._services, url)))
         try:
@@ -164,21 +187,9 @@ class WorkerServer:
 
     # From the link and the replica
 
-    def _connect_callbacks(self) -> None:
-        link, replica = self._link, self._replica
-        link.on_hello = self._on_hello
-        link.on_segment = replica.add_segment
-        link.on_indexed = replica.use_index
-        link.on_dropped = replica.drop_prefix
-        link.on_commit = replica.commit
-        link.on_leader = replica.leader_is
-        link.on_turn = replica.advance
-        link.on_lost = self._on_lost
-
     def _on_hello(self, hello: Hello) -> None:
         self._replica.open(hello.log_directory, hello.epoch, hello.cluster_id, hello.snapshot)
         self._services.files.open(hello.log_directory)
-        self._hook_sender.node_id = hello.node_id
         self._newest_rows = NewestRows(snapshots_directory(os.path.dirname(hello.log_directory)))
 
     def _announce(self) -> None:
@@ -215,7 +226,7 @@ class WorkerServer:
                     connection.expire(now_s)
             self._services.logins.sweep()
             self._services.files.tick()
-            self._services.social.presence.tick()
+            self._services.presence.tick()
             self._send_counters()
             self._send_bad_indexes()
             await self._share_rows()

@@ -20,8 +20,7 @@ from raftchat.server.access.identity import TOKEN_SIZE_BYTES, digest_of, session
 from raftchat.server.access.respond import json_response, no_content
 from raftchat.server.access.rights import is_api_token, login_required, require_room, require_visible
 from raftchat.server.hooks.incoming import HOOK_ID
-from raftchat.server.hooks.request import SECRET_PREFIX, TIMEOUT_S
-from raftchat.server.hooks.sender import ATTEMPTS_MAX, PAUSE_MAX_S, STEPS_PER_S
+from raftchat.server.hooks.outgoing import SECRET_PREFIX
 from raftchat.server.hooks.status import STATUSES, hook_status
 from raftchat.server.http import api
 from raftchat.server.http.api import Json
@@ -30,6 +29,8 @@ from raftchat.server.http.host_and_tls import request_origin
 from raftchat.server.http.paths import proxy_prefix
 from raftchat.server.http.problems import Problem, refused_body
 from raftchat.server.http.query import whole_number
+from raftchat.server.outgoing.request import TIMEOUT_S
+from raftchat.server.outgoing.sender import ATTEMPTS_MAX, PAUSE_MAX_S, STEPS_PER_S
 from raftchat.server.routes.request import room_of, settle_read
 from raftchat.server.services.pending import rfc3339
 from raftchat.server.services.services import Services

@@ -43,7 +43,7 @@ class Notification(Shape):
 async def _get_presence(services: Services, request: Request) -> Response:
     require_all_rooms(own_session(request))
     await services.require_level(SIGNAL_LEVEL)
-    return json_response(services, [{"User": name} for name in sorted(services.social.presence.online.values())])
+    return json_response(services, [{"User": name} for name in sorted(services.presence.online.values())])
 
 
 @api.Route(
@@ -60,7 +60,7 @@ async def _post_typing(services: Services, request: Request) -> Response:
     require_room(session, key)
     await services.require_level(SIGNAL_LEVEL)
     await settle_if_hidden(services, session, key)
-    services.social.typing.types(session, key)
+    services.typing.types(session, key)
     return no_content(services)
 
 
@@ -92,7 +92,7 @@ async def _claim_notification(services: Services, request: Request) -> Response:
         and not state.changes.is_deleted(message_id)
     )
     try:
-        show = is_unread and await services.social.notifications.claim(account, message_id)
+        show = is_unread and await services.notifications.claim(account, message_id)
     except TimeoutError:
         raise no_leader() from None
     return json_response(services, Notification(show))

@@ -35,22 +35,30 @@ class KeyedRecord(NamedTuple):
     """Digest of its key's other form (`chat.keys.other_form`)."""
 
 
-class RaftLink(asyncio.Protocol):
-    """The `on_…` callbacks run as their frames arrive. `on_turn` runs once after all frames that arrived together, and
-    `on_lost` when the connection has ended."""
+class Listener(NamedTuple):
+    """Who hears what the Raft process tells unasked (`ipc/frames.py`). Each is called as its frame arrives."""
 
-    def __init__(self, config: Config, loop: asyncio.AbstractEventLoop, pending: PendingPosts) -> None:
+    hello: Callable[[Hello], None]
+    segment: Callable[[int, int, int], None]
+    indexed: Callable[[int], None]
+    dropped: Callable[[int], None]
+    commit: Callable[[int], None]
+    leader: Callable[[Leader], None]
+    signal: Callable[[bytes], None]
+    turn: Callable[[], None]
+    """Called once after all frames that arrived together."""
+    lost: Callable[[Exception | None], None]
+    """The connection has ended."""
+
+
+class RaftLink(asyncio.Protocol):
+    def __init__(
+        self, config: Config, loop: asyncio.AbstractEventLoop, pending: PendingPosts, listener: Listener
+    ) -> None:
         self.leader = Leader(0, 0, False)
         self.pending = pending
-        self.on_hello: Callable[[Hello], None] = lambda hello: None
-        self.on_segment: Callable[[int, int, int], None] = lambda sequence, base_index, revision: None
-        self.on_indexed: Callable[[int], None] = lambda sequence: None
-        self.on_dropped: Callable[[int], None] = lambda first_index: None
-        self.on_leader: Callable[[Leader], None] = lambda leader: None
-        self.on_commit: Callable[[int], None] = lambda index: None
-        self.on_signal: Callable[[bytes], None] = lambda payload: None
-        self.on_turn: Callable[[], None] = lambda: None
-        self.on_lost: Callable[[Exception | None], None] = lambda error: None
+        self._listener = listener
+        self._node_id: int | None = None
         self.connected = False
         self._config = config
         self._loop = loop
@@ -79,12 +87,12 @@ class RaftLink(asyncio.Protocol):
         self._requests: dict[int, tuple[asyncio.Future[Any], type[Exception]]] = {}
         """By that number: the future of its answer, and what it raises if the connection is lost meanwhile."""
         self._handlers: dict[int, Callable[[memoryview], None]] = {
-            FrameType.HELLO: lambda body: self.on_hello(frames.decode_hello(body)),
-            FrameType.SEGMENT: lambda body: self.on_segment(*frames.decode_segment(body)),
-            FrameType.INDEXED: lambda body: self.on_indexed(frames.decode_u64(body)),
-            FrameType.DROPPED: lambda body: self.on_dropped(frames.decode_u64(body)),
-            FrameType.COMMIT: lambda body: self.on_commit(frames.decode_u64(body)),
-            FrameType.SIGNAL: lambda body: self.on_signal(frames.decode_signal(body)[1]),
+            FrameType.HELLO: self._on_hello,
+            FrameType.SEGMENT: lambda body: listener.segment(*frames.decode_segment(body)),
+            FrameType.INDEXED: lambda body: listener.indexed(frames.decode_u64(body)),
+            FrameType.DROPPED: lambda body: listener.dropped(frames.decode_u64(body)),
+            FrameType.COMMIT: lambda body: listener.commit(frames.decode_u64(body)),
+            FrameType.SIGNAL: lambda body: listener.signal(frames.decode_signal(body)[1]),
             FrameType.LEADER: self._on_leader,
             FrameType.ACCEPTED: self._on_accepted,
             FrameType.REFUSED: self._on_refused,
@@ -99,6 +107,11 @@ class RaftLink(asyncio.Protocol):
     def rounds(self) -> int:
         """Rounds of linearizable reads begun so far."""
         return self._rounds.rounds
+
+    @property
+    def leads(self) -> bool:
+        """Whether this node is the leader, as far as it knows."""
+        return self.leader.node_id == self._node_id
 
     # What the routes ask for
 
@@ -262,7 +275,7 @@ class RaftLink(asyncio.Protocol):
         for future, error in self._requests.values():
             if not future.done():
                 future.set_exception(error("the Raft process is gone"))
-        self.on_lost(exc)
+        self._listener.lost(exc)
 
     def data_received(self, data: bytes) -> None:
         in_flight = self.pending.posts
@@ -276,9 +289,9 @@ class RaftLink(asyncio.Protocol):
             log.exception("The Raft process sent an invalid frame")
             self.close()
             return
-        self.on_turn()
+        self._listener.turn()
         if self._answered is not None:
-            # Answer after `on_turn`, which may have applied the entries that these reads need.
+            # Answer after the listener's turn, which may have applied the entries that these reads need.
             answered, self._answered = self._answered, None
             self._rounds.answer(*answered)
         if self.pending.posts < in_flight:
@@ -290,6 +303,11 @@ class RaftLink(asyncio.Protocol):
     def close(self) -> None:
         if self._transport is not None:
             self._transport.close()
+
+    def _on_hello(self, body: memoryview) -> None:
+        hello = frames.decode_hello(body)
+        self._node_id = hello.node_id
+        self._listener.hello(hello)
 
     def _on_accepted(self, body: memoryview) -> None:
         accepted = frames.decode_accepted(body)
@@ -313,7 +331,7 @@ class RaftLink(asyncio.Protocol):
 
     def _on_leader(self, body: memoryview) -> None:
         self.leader = frames.decode_leader(body)
-        self.on_leader(self.leader)
+        self._listener.leader(self.leader)
 
     def _on_status(self, body: memoryview) -> None:
         context, status = frames.decode_numbered(body)

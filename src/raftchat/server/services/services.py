@@ -22,7 +22,11 @@ from raftchat.server.services.page_cache import PageCache
 from raftchat.server.services.raft_link import RaftLink
 from raftchat.server.services.replica import NotApplied, Replica
 from raftchat.server.services.search import Searches
-from raftchat.server.services.social.social import Social
+from raftchat.server.services.social.notifications import Notifications
+from raftchat.server.services.social.presence import Presence
+from raftchat.server.services.social.team_frames import TeamFrames
+from raftchat.server.services.social.topic_frames import TopicFrames
+from raftchat.server.services.social.typing_frames import TypingFrames
 from raftchat.server.services.socket_login import SocketLogins
 from raftchat.server.services.visibility import RoomVisibility, auth_mode
 
@@ -41,7 +45,11 @@ class Services:
     visibility: RoomVisibility
     own_rooms: OwnRooms
     files: WorkerFiles
-    social: Social
+    team_frames: TeamFrames
+    topic_frames: TopicFrames
+    typing: TypingFrames
+    presence: Presence
+    notifications: Notifications
     search: Searches
     counters: Counters
     sums: Sums

@@ -47,11 +47,11 @@ class OptionalFrames:
 
     def follow_team(self) -> None:
         """Send the team's name and whether it is closed, now and after each change."""
-        self._services.social.team.watch(self._socket)
+        self._services.team_frames.watch(self._socket)
 
     def close(self) -> None:
         self._services.files.unwatch(self._socket)
-        self._services.social.team.unwatch(self._socket)
+        self._services.team_frames.unwatch(self._socket)
         for task in (self._heartbeats, self._changes):
             if task is not None:
                 task.cancel()

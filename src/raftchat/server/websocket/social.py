@@ -17,8 +17,7 @@ _TYPING = re.compile(r'\s*\{\s*"Typing"')
 
 class SocketSocial:
     def __init__(self, services: Services, socket: SocketProtocol, rooms: Rooms, login: SocketLogin) -> None:
-        self._replica = services.replica
-        self._social = services.social
+        self._services = services
         self._socket = socket
         self._rooms = rooms
         self._login = login
@@ -27,17 +26,18 @@ class SocketSocial:
 
     def begin(self, since: int, *, topics: bool, presence: bool) -> None:
         if topics:
-            self._social.topics.listeners.add(self._socket, self._rooms, self._login)
-            if since < self._replica.applied_index:
-                self._missed = asyncio.create_task(self._send_topics(self._replica.state.topics.changed_after(since)))
+            self._services.topic_frames.listeners.add(self._socket, self._rooms, self._login)
+            replica = self._services.replica
+            if since < replica.applied_index:
+                self._missed = asyncio.create_task(self._send_topics(replica.state.topics.changed_after(since)))
         if presence:
             self._presence = True
-            self._social.typing.listeners.add(self._socket, self._rooms, self._login)
+            self._services.typing.listeners.add(self._socket, self._rooms, self._login)
             self.logged_in()
 
     def logged_in(self) -> None:
         if self._presence and self._login.session is not None:
-            self._social.presence.enter(self._socket, self._login.session)
+            self._services.presence.enter(self._socket, self._login.session)
 
     def take(self, payload: str | bytes) -> bool:
         """Handle the client's frame if it is `Typing`. Returns False for any other, a malformed one too."""
@@ -48,17 +48,17 @@ class SocketSocial:
         except (ValueError, KeyError, TypeError, AttributeError):
             return False
         if self._login.session is not None and not self._login.revoked:
-            self._social.typing.types(self._login.session, key)
+            self._services.typing.types(self._login.session, key)
         return True
 
     def close(self) -> None:
         if self._missed is not None:
             self._missed.cancel()
-        self._social.topics.listeners.discard(self._socket)
-        self._social.typing.listeners.discard(self._socket)
-        self._social.presence.leave(self._socket)
+        self._services.topic_frames.listeners.discard(self._socket)
+        self._services.typing.listeners.discard(self._socket)
+        self._services.presence.leave(self._socket)
 
     async def _send_topics(self, keys: list[bytes]) -> None:
         for key in keys:
             await self._socket.drained()
-            self._social.topics.send(key, self._socket)
+            self._services.topic_frames.send(key, self._socket)

@@ -19,7 +19,6 @@ class Signals:
         self._link = link
         self._replica = replica
         self._handlers: dict[str, tuple[Callable[..., None], tuple[type, ...]]] = {}
-        link.on_signal = self._received
 
     def on(self, name: str, handler: Callable[..., None], *types: type) -> None:
         """Call `handler` with the values of each such signal, this worker's own included."""
@@ -30,7 +29,7 @@ class Signals:
         if self._replica.state.level >= SIGNAL_LEVEL:
             self._link.send_signal(orjson.dumps([name, *values]), ordered=ordered)
 
-    def _received(self, payload: bytes) -> None:
+    def received(self, payload: bytes) -> None:
         try:
             name, *values = orjson.loads(payload)
             handler, types = self._handlers[name]

@@ -1,14 +1,12 @@
-"""One signed POST to the receiver of an outgoing hook, as the Standard Webhooks specification has it.
+"""One POST from this node to a receiver whose address an administrator has allowed.
 
 The name is resolved once, and the connection goes to the very address that was checked. Redirects are not followed. The
-answer's body is not read, so a hook cannot show its creator what an internal service says.
+answer's body is not read, so nobody who names a receiver learns what an internal service says.
 """
 
 from __future__ import annotations
 
 import asyncio
-import base64
-import hmac
 import os
 import socket
 import ssl
@@ -23,7 +21,6 @@ from raftchat import __version__
 from raftchat.chat.hooks.addresses import Target, may_connect
 from raftchat.retry_after import retry_after_s
 
-SECRET_PREFIX = "whsec_"
 TIMEOUT_S = 15
 """For everything from resolving the name to the head of the answer."""
 _CONNECT_TIMEOUT_S = 5
@@ -39,12 +36,6 @@ class Answer(NamedTuple):
     error: str
     """For people. Empty if the receiver took the message."""
     retry_after_s: float = 0
-
-
-def signed(secret: str, webhook_id: str, time_s: int, body: bytes) -> Headers:
-    key = base64.b64decode(secret.removeprefix(SECRET_PREFIX))
-    signature = base64.b64encode(hmac.digest(key, f"{webhook_id}.{time_s}.".encode() + body, "sha256")).decode()
-    return [("webhook-id", webhook_id), ("webhook-timestamp", str(time_s)), ("webhook-signature", f"v1,{signature}")]
 
 
 async def post(target: Target, allowed: Sequence[str], headers: Headers, body: bytes) -> Answer:
@@ -107,7 +98,6 @@ async def _exchange(
         ("User-Agent", f"raft-chat/{__version__}"),
         # Services that trust loopback clients, as our nodes do, must see that this request is made for somebody else.
         ("Via", "1.1 raft-chat"),
-        ("Content-Type", "application/json"),
         ("Content-Length", str(len(body))),
         ("Connection", "close"),
         *headers,

@@ -1,0 +1,170 @@
+"""Sends messages to receivers of any kind (`kind.py`). Runs in one worker of each node, and acts only on the leader.
+
+A receiver has no queue, but a position in the log. It gets one message at a time, in order, and failures are repeated
+after growing pauses. Positions reach the log once a second, so a new leader may repeat the last messages.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+from collections.abc import Sequence
+from contextlib import suppress
+from dataclasses import dataclass, field
+from typing import Any, Generic
+from weakref import WeakValueDictionary
+
+from raftchat.chat.hooks.addresses import Target, target_of
+from raftchat.server.access.commits import commit_change
+from raftchat.server.http.problems import Problem
+from raftchat.server.outgoing import request
+from raftchat.server.outgoing.kind import Attempt, Kind, R, Report, Verdict
+from raftchat.server.services.services import Services
+
+log = logging.getLogger(__name__)
+
+STEPS_PER_S = 100
+"""Requests and searches of all receivers of one kind, so that the worker stays free for the chat."""
+PAUSE_MAX_S = 300
+ATTEMPTS_MAX = 1000
+"""Then the receiver is stopped. That takes three and a half days."""
+
+_POLL_INTERVAL_S = 0.05
+_REPORT_INTERVAL_S = 1.0
+_REPORTS_MAX = 20
+"""In one entry, which must fit into a record."""
+_REPORTED_ATTEMPTS_MAX = 20
+"""In one report, for the same reason."""
+_UNREPORTED_MAX = 10_000
+"""How far a position may move without a report if nothing was sent. A new leader searches these again."""
+
+
+def pause_s(attempts: int, retry_after_s: float) -> float:
+    """The time until the next attempt: 1 s, 2 s, 4 s, …, or longer if the receiver asks for it."""
+    return min(PAUSE_MAX_S, max(1 << min(attempts - 1, 20), retry_after_s))
+
+
+class Sender:
+    def __init__(self, services: Services, kinds: Sequence[Kind[Any]]) -> None:
+        self._lanes = [_Lane(services, kind) for kind in kinds]
+
+    async def run(self) -> None:
+        """Until it is cancelled."""
+        async with asyncio.TaskGroup() as tasks:
+            for lane in self._lanes:
+                tasks.create_task(lane.send(tasks))
+                tasks.create_task(lane.report())
+
+
+@dataclass(slots=True)
+class _Run(Generic[R]):
+    """One receiver as this leader has it, ahead of the log."""
+
+    receiver: R
+    started_at: int
+    cursor: int
+    last: Attempt | None
+    stopped: bool = False
+    unreported: list[Attempt] = field(default_factory=list)
+    task: asyncio.Task[None] | None = None
+
+
+class _Lane(Generic[R]):
+    """The receivers of one kind. Each kind has its own pace and connections, so its backlog delays no other."""
+
+    def __init__(self, services: Services, kind: Kind[R]) -> None:
+        self._services = services
+        self._kind = kind
+        self._runs: dict[int, _Run[R]] = {}
+        self._changed = asyncio.Event()
+        self._step = asyncio.Lock()
+        self._connections: WeakValueDictionary[str, asyncio.Semaphore] = WeakValueDictionary()
+        """By origin, so that a slow server delays no other."""
+
+    async def send(self, tasks: asyncio.TaskGroup) -> None:
+        self._services.replica.subscribe(lambda _: self._changed.set() if self._kind.receivers() else None)
+        while True:
+            await self._changed.wait()
+            self._changed.clear()
+            self._start_and_end(tasks)
+            await asyncio.sleep(_POLL_INTERVAL_S)
+
+    def _may_send(self, receiver: R) -> bool:
+        services, kind = self._services, self._kind
+        leads = services.is_ready and services.link.leads and services.replica.replayed
+        return leads and receiver.id in kind.receivers() and kind.may_send(receiver)
+
+    def _is_current(self, run: _Run[R]) -> bool:
+        return run.started_at == run.receiver.started_at and self._may_send(run.receiver)
+
+    def _has_backlog(self, run: _Run[R]) -> bool:
+        return not run.stopped and self._kind.last_due(run.receiver) > run.cursor
+
+    def _start_and_end(self, tasks: asyncio.TaskGroup) -> None:
+        for run in [run for run in self._runs.values() if not self._is_current(run)]:
+            del self._runs[run.receiver.id]
+            if run.task is not None:
+                run.task.cancel()
+        for each in self._kind.receivers().values():
+            if each.id not in self._runs and self._may_send(each):
+                self._runs[each.id] = _Run(each, each.started_at, each.cursor, self._kind.last_attempt(each))
+        for run in self._runs.values():
+            if (run.task is None or run.task.done()) and self._has_backlog(run):
+                run.task = tasks.create_task(self._send_backlog(run))
+
+    async def _send_backlog(self, run: _Run[R]) -> None:
+        try:
+            target = target_of(run.receiver.url)
+            connections = self._connections.setdefault(target.origin, asyncio.Semaphore(self._kind.connections_max))
+            while self._has_backlog(run):
+                async with self._step:
+                    await asyncio.sleep(1 / STEPS_PER_S)
+                if self._next_message(run) is None:
+                    continue
+                async with connections:
+                    # A leader that is cut off must not send: the receiver or the message may be gone.
+                    if not await self._services.keeps_up() or not self._is_current(run):
+                        return
+                    message = self._next_message(run)
+                    wait_s = 0 if message is None else await self._attempt(run, target, message)
+                await asyncio.sleep(wait_s)
+        except Exception:
+            log.exception("An outgoing %s failed", self._kind.name, extra={self._kind.name: run.receiver.id})
+            await asyncio.sleep(PAUSE_MAX_S)
+
+    def _next_message(self, run: _Run[R]) -> int | None:
+        """None if this step finds nothing to send."""
+        run.cursor, message = self._kind.search(run.receiver, max(run.cursor, run.receiver.cursor))
+        return message
+
+    async def _attempt(self, run: _Run[R], target: Target, message: int) -> float:
+        """Returns the pause before the next attempt."""
+        kind, time_ms = self._kind, self._services.time_ms()
+        answer = await request.post(target, kind.allowed(), *kind.request(run.receiver, message, time_ms))
+        attempts = run.last.attempts + 1 if run.last is not None and run.last.message == message else 1
+        run.last = Attempt(message, time_ms, attempts, answer.status, answer.error)
+        earlier = [each for each in run.unreported if each.message != message]
+        run.unreported = [*earlier, run.last][-_REPORTED_ATTEMPTS_MAX:]
+        verdict = kind.verdict(answer)
+        if verdict is Verdict.NEXT:
+            run.cursor = message
+            return 0
+        run.stopped = verdict is Verdict.STOP or attempts % ATTEMPTS_MAX == 0
+        if run.stopped:
+            log.warning("An outgoing %s is stopped: %s", kind.name, answer.error, extra={kind.name: run.receiver.id})
+        return pause_s(attempts, answer.retry_after_s)
+
+    async def report(self) -> None:
+        while True:
+            await asyncio.sleep(_REPORT_INTERVAL_S)
+            self._changed.set()  # Leadership can change, and a message become due, without an entry.
+            due = [r for r in self._runs.values() if r.unreported or r.cursor > r.receiver.cursor + _UNREPORTED_MAX]
+            with suppress(Problem):  # The rest is reported next time.
+                for start in range(0, len(due), _REPORTS_MAX):
+                    await self._commit(due[start : start + _REPORTS_MAX])
+
+    async def _commit(self, runs: list[_Run[R]]) -> None:
+        reports = [Report(run.receiver.id, run.started_at, run.cursor, run.stopped, run.unreported) for run in runs]
+        await commit_change(self._services, self._kind.report(reports))
+        for run, report in zip(runs, reports, strict=True):
+            run.unreported = [attempt for attempt in run.unreported if attempt not in report.attempts]
