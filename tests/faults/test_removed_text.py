@@ -78,7 +78,7 @@ def store_and_remove(cluster: Cluster) -> None:
     deleted += [say("general", "deletedword"), attach("general", "deleted")]
     url, headers = f"{cluster[1].url}/files?name=uploadname.txt", {"Authorization": f"Bearer {token}"}
     upload = httpx2.post(url, content=b"uploadbytes", headers=headers, timeout=30, verify=NO_TLS).raise_for_status()
-    deleted.append(say("general", "a file", Files=[upload.json()["Hash"]]))
+    deleted.append(say("general", "a file", Files=[upload.json()["File"]["Hash"]]))
     edited = say("general", "editedword")
     do("PATCH", edited, {"Message": "draftword"})
     fill()
@@ -93,6 +93,7 @@ def store_and_remove(cluster: Cluster) -> None:
     do("PUT", "/rooms/short/retention", {"MaxMessages": 1})
 
 
+@pytest.mark.timeout(DEADLINE_S + 240)
 def test_removed_text_leaves_leader_and_followers_by_the_deadline_also_across_a_restart() -> None:
     with Cluster(3, "--segment-size", "512KiB", "--delete-grace", f"{GRACE_S}s", "--local-admin") as cluster:
         cluster.start()
