@@ -33,6 +33,7 @@ from raftchat.server.http_server import HttpServer
 from raftchat.server.monitoring.counters import Counters, Sums
 from raftchat.server.outgoing.sender import Sender
 from raftchat.server.routes.team.links import announce_setup
+from raftchat.server.services.account_frames import AccountSockets
 from raftchat.server.services.audience import Audience
 from raftchat.server.services.audit_log import log_actions
 from raftchat.server.services.files import WorkerFiles
@@ -51,6 +52,7 @@ from raftchat.server.services.social.team_frames import TeamFrames
 from raftchat.server.services.social.topic_frames import TopicFrames
 from raftchat.server.services.social.typing_frames import TypingFrames
 from raftchat.server.services.socket_login import SocketLogins
+from raftchat.server.services.subscribers import subscribe_declared
 from raftchat.server.services.visibility import RoomVisibility
 
 log = logging.getLogger(__name__)
@@ -115,6 +117,7 @@ class WorkerServer:
             hub=self._hub,
             audience=Audience(self._hub, replica, visibility),
             visibility=visibility,
+            account_sockets=AccountSockets(visibility),
             own_rooms=OwnRooms(replica, self._link, pack),
             team_frames=TeamFrames(replica),
             topic_frames=TopicFrames(replica, visibility),
@@ -143,6 +146,7 @@ class WorkerServer:
             log_actions(replica)
         self._is_primary = is_primary
         self._server = HttpServer(services, App(services, web), self._announce, self._tls_context)
+        subscribe_declared(services)
         self._stopping = False
         self._newest_rows: NewestRows | None = None
 

@@ -14,6 +14,7 @@ from raftchat.server.http.problems import Problem, no_leader, unreadable
 from raftchat.server.http.rate_limits import PostLimit, RegistrationLimit
 from raftchat.server.http.slow_clients import SlowClients
 from raftchat.server.monitoring.counters import Counters, Sums
+from raftchat.server.services.account_frames import AccountSockets
 from raftchat.server.services.audience import Audience
 from raftchat.server.services.files import WorkerFiles
 from raftchat.server.services.hub import Hub
@@ -43,6 +44,7 @@ class Services:
     hub: Hub
     audience: Audience
     visibility: RoomVisibility
+    account_sockets: AccountSockets
     own_rooms: OwnRooms
     files: WorkerFiles
     team_frames: TeamFrames

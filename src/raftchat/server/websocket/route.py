@@ -9,6 +9,7 @@ from raftchat.config import KIB, MIB, Config
 from raftchat.server.http import api
 from raftchat.server.http.api import Json
 from raftchat.server.http.problems import Problem
+from raftchat.server.services.account_frames import ACCOUNT_FRAMES
 from raftchat.server.services.services import Services
 from raftchat.server.services.social.presence import INTERVAL_S
 from raftchat.server.websocket.stream import HEARTBEAT_MAX_S
@@ -48,6 +49,7 @@ def _parameters(config: Config) -> list[Json]:
         ),
         api.flag("team", "`true`: also `Team`."),
         api.flag("me", "`true`: also `MyRoom` and `Account`, once logged in."),
+        *(api.flag(flag, f"`true`: also `{each.member}`, once logged in.") for flag, each in ACCOUNT_FRAMES.items()),
         api.flag("pictures", "`true`: also `Pictures`."),
         api.flag("conversation", "`true`: also `Changed`."),
         api.flag(
@@ -106,6 +108,7 @@ def _node_frames(config: Config) -> dict[str, str]:
             "With `team`: the team's name, at the start and after each change. A closed team also has `Closed`."
         ),
         '`{"Account":{…}}`': "With `me`: the answer of `GET /me`, because the role changed while the socket was open.",
+        **{f'`{{"{each.member}":…}}`': f"With `{flag}`: {each.meaning}" for flag, each in ACCOUNT_FRAMES.items()},
         '`{"Reset":{"Reason":…,"Since":…,"Epoch":…}}`': (
             "Messages cannot be sent any more. `Reason` `trimmed`: messages after `Since` were removed, the rest"
             " follows. `epoch`: `since` is of another epoch, new messages follow. `ahead`: the leader knows no such ID,"

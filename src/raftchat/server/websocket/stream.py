@@ -21,6 +21,7 @@ from raftchat.server.access.respond import reject_socket
 from raftchat.server.access.rights import covers, require_rooms, settle_guest
 from raftchat.server.http.problems import Problem, no_leader, refused_name
 from raftchat.server.http.query import Query
+from raftchat.server.services.account_frames import ACCOUNT_FRAMES, AccountFrame
 from raftchat.server.services.hub import Rooms, text_frame
 from raftchat.server.services.services import Services
 from raftchat.server.services.socket_login import POLICY_VIOLATION, SocketLogin
@@ -50,6 +51,7 @@ class _StreamOptions(NamedTuple):
     conversation: bool
     presence: bool
     pictures: bool
+    account_frames: list[AccountFrame]
 
 
 class Stream:
@@ -124,15 +126,21 @@ class Stream:
                 optional.follow_team()
             if options.heartbeat_s is not None:
                 optional.send_heartbeats(options.heartbeat_s)
-            if options.me and login.session is not None:
-                optional.follow_account(login.session, since)
+            cleanup.callback(services.account_sockets.unwatch, socket)
+
+            def follow_account() -> None:
+                if login.session is not None and options.me:
+                    optional.follow_account(login.session, since)
+                if login.session is not None and options.account_frames:
+                    services.account_sockets.watch(socket, login.session, options.rooms, options.account_frames)
+
+            follow_account()
             while (payload := await _next_frame(receive)) is not None:
                 if is_token(payload):
                     await posts.caught_up()
                     await self._log_in(socket, login, payload, options)
                     social.logged_in()
-                    if options.me and login.session is not None:
-                        optional.follow_account(login.session, since)
+                    follow_account()
                 elif not social.take(payload):
                     await posts.take(payload)
             await posts.caught_up()
@@ -239,6 +247,7 @@ class Stream:
             query.flag("conversation"),
             query.flag("presence"),
             query.flag("pictures"),
+            [frame for flag, frame in ACCOUNT_FRAMES.items() if query.flag(flag)],
         )
 
     def _rooms(self, query: Query) -> Rooms:
