@@ -28,7 +28,7 @@ FEATURE_LEVEL_FIRST = 1
 FEATURE_LEVEL = 3
 """The highest feature level that this program understands.
 
-Level 1 is the first release. `COMMANDS` in `chat/state.py` has the level of each kind of command.
+Level 1 is the first release. Each kind of command declares its level (`chat/part.py`).
 """
 
 

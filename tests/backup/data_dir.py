@@ -110,7 +110,7 @@ class DataDir:
     def compact(self, first: int, last: int) -> list[str]:
         """Rewrite these of the log's segments (by place) as one: paths of the retired ones."""
         chosen = self.log.segments()[first : last + 1]
-        made = _log.compact(str(self.path / "log"), chosen, self.state().floors(), new_segment_id=new_segment_id)
+        made = _log.compact(str(self.path / "log"), chosen, self.state().rooms.floors(), new_segment_id=new_segment_id)
         retired = [segment.path for segment in self.log.install(made)]
         self._index(self.log.segments()[:-1])
         return retired
@@ -159,7 +159,7 @@ def contents(path: Path) -> dict[str, dict[int, bytes]]:
             file = segment_files.read_header(str(path / "log" / name))
             for index, key, value in _records(path / "log" / name, file):
                 found.setdefault(key, {})[index] = value
-    assert {room.name: room.count for room in state.rooms_after(10_000)[0] if room.count} == {
+    assert {room.name: room.count for room in state.rooms.after(10_000)[0] if room.count} == {
         key: len(messages) for key, messages in found.items()
     }
     return found

@@ -289,7 +289,7 @@ def test_one_flipped_bit_in_a_snapshot_after_a_restore(tailed: DataDir, tmp_path
     assert verify(str(new)).corrupt == []
     flip(snapshot.paths(str(new / "snapshots"))[number], 150)
     opened = open_directory(Config(), str(new))
-    assert opened.start.state.messages == 150
+    assert opened.start.state.rooms.message_count == 150
     assert opened.log.last_index == 151
     opened.log.close()
 

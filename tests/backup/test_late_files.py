@@ -103,7 +103,7 @@ def test_a_restore_ends_before_the_first_late_file(tmp_path: Path, late: Callabl
     copy = node.copied(tmp_path)
     state, output = restore(copy, tmp_path / "new")
     assert state.applied_index == index - 1
-    assert state.messages == 1 + sum(number < index for number in node.posts["a"])
+    assert state.rooms.message_count == 1 + sum(number < index for number in node.posts["a"])
     assert set(state.files.shown()) == {sha256(b"early").hexdigest()}
     assert not lacking(state, tmp_path / "new")
     assert f"entries left out: {node.log_last_index - index + 1}." in output

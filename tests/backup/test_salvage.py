@@ -96,7 +96,7 @@ class Node(DataDir):
         made = _log.compact(
             str(self.path / "log"),
             chosen,
-            state.floors(),
+            state.rooms.floors(),
             new_segment_id=new_segment_id,
             blanked=state.changes.ids_between(*between),
             edits=state.changes.edits_between(*between),

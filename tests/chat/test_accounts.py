@@ -11,6 +11,7 @@ from raftchat.chat.account_commands import KIND_ACCOUNT, LOCAL_ADMIN, LOOPBACK, 
 from raftchat.chat.accounts import AUDIT_MAX, SESSIONS_MAX, Accounts
 from raftchat.chat.apply import advance
 from raftchat.chat.errors import NewerState, UnknownKind
+from raftchat.chat.events import Restored
 from raftchat.chat.names import skeletons
 from raftchat.chat.state import VERSION, ChatState
 
@@ -40,7 +41,7 @@ class Story:
         index = self.log.command(command, time_ms)
         advance(self.state, self.log, index, index)
         assert ChatState.decode(self.state.encode()).encode() == self.state.encode()
-        return index, self.accounts.refusal(index)
+        return index, self.state.refusal(index)
 
     def done(self, command, time_ms=None):
         index, refusal = self.do(command, time_ms)
@@ -381,7 +382,7 @@ def test_a_restored_cluster_knows_the_accounts_and_none_of_the_tokens():
     alice = story.register("alice")
     story.login(alice, 1)
     story.login(alice, 2, kind=SessionKind.API, rooms=["a"])
-    story.accounts.end_all_sessions()
+    story.state.tell(Restored(keeps_retention=True))
     accounts = ChatState.decode(story.state.encode()).accounts
     assert (len(accounts), len(accounts.sessions)) == (1, 0)
 

@@ -17,6 +17,7 @@ from raftchat.chat.conversation import store
 from raftchat.chat.conversation._rows import Rows
 from raftchat.chat.conversation.commands import KIND_PIN, KIND_REACTION, is_emoji, parse_toggle, pin, react
 from raftchat.chat.conversation.store import Changed
+from raftchat.chat.events import MessagesRemoved
 from raftchat.chat.message import encode_post
 from raftchat.chat.rendering import name_json
 from raftchat.chat.state import ChatState
@@ -51,7 +52,7 @@ class Chat:
         return index
 
     def refusal(self, command: Command) -> str | None:
-        return self.state.accounts.refusal(self.do(command))
+        return self.state.refusal(self.do(command))
 
     def post(self, key: bytes, root: int = 0) -> int:
         return self.do(Command(KIND_POST, key, encode_post("u", "m", {"Thread": root})))
@@ -127,7 +128,7 @@ def test_replies_to_an_expired_message_are_found_among_many_rows_of_several_room
             replies[root].append(chat.post(key, root))
     conversation = chat.state.conversation
     for key, root in roots:
-        conversation.forget_below(key, root + 1)
+        chat.state.tell(MessagesRemoved(key, root + 1, root))
     for key, root in roots:
         assert conversation.replies_to_expired(key, root) == replies[root]
         assert not conversation.replies_to_expired(b"a" if key == b"b" else b"b", root)

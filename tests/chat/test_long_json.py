@@ -10,6 +10,7 @@ import orjson
 import pytest
 
 from raftchat.chat import long_json
+from raftchat.chat.apply import apply_runs
 from raftchat.chat.message_edits import Right
 from raftchat.chat.policy import Policy
 from raftchat.chat.rooms.access import Member, PrivateRoom
@@ -66,7 +67,7 @@ def large_state(count: int) -> ChatState:
     log, state = MemoryLog(), ChatState()
     for number in range(count):
         log.post(b"busy" if number % 2 else b"%d" % number)
-    state.apply(1, count, log.scan(1, count))
+    apply_runs(state, count, log.scan(1, count))
     for post in log.posts(b"busy"):
         state.applied_index += 1
         state.changes.apply(state.room(b"busy"), b"busy", post.index, state.applied_index, 1, Right.ADMIN)

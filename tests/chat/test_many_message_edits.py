@@ -4,11 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 from random import Random
+from types import SimpleNamespace
 from typing import Any
 
 import orjson
 import pytest
 
+from raftchat.chat.journal import Journal
 from raftchat.chat.long_json import dumps
 from raftchat.chat.message_edits import Changes, Right
 from raftchat.chat.rooms.room import Room
@@ -48,10 +50,16 @@ class Counted(dict[int, Any]):
         super().__delitem__(key)
 
 
+def reloaded(changes: Changes, rooms: dict[bytes, Room], index: int) -> Changes:
+    again = Changes(Journal())
+    again.load(orjson.loads(dumps(changes.to_json())), SimpleNamespace(rooms=rooms, applied_index=index))
+    return again
+
+
 def changed(rooms: int, messages: int) -> tuple[Changes, Counted]:
     """So many rooms, `room 0` and so on, that take turns to post, with so many messages each. All were edited, in the
     order in which they were posted. And the entries that did it."""
-    changes, count = Changes(), rooms * messages
+    changes, count = Changes(Journal()), rooms * messages
     for number in range(1, count + 1):
         key = b"room %d" % (number % rooms)
         room = Room(key.decode(), 1)
@@ -90,7 +98,7 @@ def test_to_find_the_next_change_of_a_room_nobody_looks_at_others() -> None:
 def test_it_is_as_if_what_was_forgotten_had_never_been(seed: int) -> None:
     """Compared with all that was ever said, and with who began from a snapshot."""
     random = Random(seed)
-    changes = Changes()
+    changes = Changes(Journal())
     rooms = {key: Room(key.decode(), 1) for key in ROOMS}
     said: list[tuple[int, bytes, int]] = []
     posts: dict[bytes, list[int]] = {key: [] for key in ROOMS}
@@ -114,7 +122,7 @@ def test_it_is_as_if_what_was_forgotten_had_never_been(seed: int) -> None:
                 room.floor, posts[key] = index, []
                 changes.forget(key)
             case "restart":
-                changes = Changes.from_json(orjson.loads(dumps(changes.to_json())), rooms, index)
+                changes = reloaded(changes, rooms, index)
         left = [(entry, key, number) for entry, key, number in said if number >= rooms[key].floor]
         first, last = sorted(random.choices(range(index + 2), k=2))
         wanted = random.sample(ROOMS, random.randrange(3))
@@ -124,7 +132,7 @@ def test_it_is_as_if_what_was_forgotten_had_never_been(seed: int) -> None:
             (entry for entry, key, _ in left if entry > first and key in wanted), None
         )
         assert [changes.in_room(key) for key in ROOMS] == [any(key == at for _, at, _ in left) for key in ROOMS]
-        again = Changes.from_json(orjson.loads(dumps(changes.to_json())), rooms, index)
+        again = reloaded(changes, rooms, index)
         assert (dumps(again.to_json()), again.of) == (dumps(changes.to_json()), changes.of)
         assert again.edits_between(0, last) == changes.edits_between(0, last)
         assert [again.deleted_in(key) for key in ROOMS] == [changes.deleted_in(key) for key in ROOMS]

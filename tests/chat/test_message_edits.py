@@ -11,7 +11,7 @@ import pytest
 from raftchat.chat import account_commands as accounts
 from raftchat.chat import message_edits as changes_module
 from raftchat.chat.account_commands import LOOPBACK, By, Role
-from raftchat.chat.apply import apply_command
+from raftchat.chat.apply import apply_command, apply_runs
 from raftchat.chat.commands import (
     KIND_DELETE,
     KIND_EDIT,
@@ -53,7 +53,7 @@ class Given:
 def posted(state: ChatState, room: bytes, count: int) -> list[int]:
     first = state.applied_index + 1
     ids = list(range(first, first + count))
-    state.apply(first, ids[-1], [Run(room, ids)])
+    apply_runs(state, ids[-1], [Run(room, ids)])
     return ids
 
 
@@ -193,7 +193,7 @@ def test_administrators_and_owners_of_rooms_delete_whatever_others_have_changed(
     def deletes(by: int) -> bool:
         message_id = next(left)
         command = delete_message(b"r", message_id, by)
-        refusal = state.change_refusal(b"r", parse_change(*command))
+        refusal = state.changes.change_refusal(state, b"r", parse_change(*command))
         done = changed(state, command)
         assert done == (refusal is None) == state.changes.is_deleted(message_id)
         return done
@@ -212,7 +212,7 @@ def test_a_message_is_edited_so_often_and_then_only_deleted() -> None:
     often, other = posted(state, b"r", 2)
     assert all(changed(state, edit(often)) for _ in range(EDITS_MAX))
     state = again(state)
-    assert state.change_refusal(b"r", parse_change(*edit(often))) == "too_many_edits"
+    assert state.changes.change_refusal(state, b"r", parse_change(*edit(often))) == "too_many_edits"
     assert not changed(state, edit(often))
     assert changed(state, edit(other))
     assert changed(state, delete_message(b"r", often, ANNA))

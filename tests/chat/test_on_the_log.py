@@ -69,7 +69,7 @@ class BothLogs:
         sealed = self.log.segments()[:-1]
         chosen = sealed[: self.random.randrange(len(sealed) + 1)]
         if chosen:
-            floors = self.on_disk.floors()
+            floors = self.on_disk.rooms.floors()
             self.log.install(self.module.compact(self.directory, chosen, floors, new_segment_id=self.new_segment_id))
             self.add_segments()
 
@@ -125,7 +125,7 @@ def test_the_log_and_the_one_in_memory_agree(tmp_path, module, seed, compacting)
         if compacting:
             both.compact_some()
         both.check_pages()
-    assert both.in_memory.messages < both.memory.last_index
+    assert both.in_memory.rooms.message_count < both.memory.last_index
     assert len(both.log.segments()) > (1 if compacting else 5)
 
 

@@ -6,6 +6,7 @@ import orjson
 import pytest
 
 from raftchat.chat.commands import delete_message, remove_room
+from raftchat.chat.journal import Journal
 from raftchat.chat.rooms import removed_rooms
 from raftchat.chat.rooms.removed_rooms import REMEMBERED_MS, RemovedRooms
 from raftchat.chat.rooms.room import Room
@@ -21,7 +22,9 @@ def room(first_id: int, last_id: int) -> Room:
 
 
 def again(removed: RemovedRooms) -> RemovedRooms:
-    return RemovedRooms.from_json(orjson.loads(orjson.dumps(list(removed.to_json()))))
+    again = RemovedRooms(Journal())
+    again.load(orjson.loads(orjson.dumps(list(removed.to_json()))), ChatState())
+    return again
 
 
 def test_a_snapshot_holds_what_went_and_when_a_room_was_removed_twice_both() -> None:
@@ -40,7 +43,7 @@ def test_a_snapshot_holds_what_went_and_when_a_room_was_removed_twice_both() -> 
 
 
 def test_it_is_known_as_long_as_a_key_and_no_longer() -> None:
-    removed = RemovedRooms()
+    removed = RemovedRooms(Journal())
     removed.add(b"a", room(1, 2), [], 1000)
     removed.add(b"b", room(3, 4), [], 1000 + REMEMBERED_MS)
     assert removed.had(b"a", 2)
@@ -54,7 +57,7 @@ def test_it_is_known_as_long_as_a_key_and_no_longer() -> None:
 def test_however_much_is_removed_a_bounded_number_of_it_is_known(monkeypatch: pytest.MonkeyPatch) -> None:
     """The oldest go first: who sends a message again mostly does so at once."""
     monkeypatch.setattr(removed_rooms, "NUMBERS_MAX", 10)
-    removed = RemovedRooms()
+    removed = RemovedRooms(Journal())
     for number in range(100):
         removed.add(b"%d" % (number % 7), room(10 * number, 10 * number + 9), [10 * number], 1000)
         assert removed.had(b"%d" % (number % 7), 10 * number + 1)
@@ -66,6 +69,6 @@ def test_however_much_is_removed_a_bounded_number_of_it_is_known(monkeypatch: py
 
 
 def test_a_room_without_a_message_leaves_nothing() -> None:
-    removed = RemovedRooms()
+    removed = RemovedRooms(Journal())
     removed.add(b"a", room(1, 2), [1, 2], 1000)
     assert len(removed) == 0

@@ -100,7 +100,7 @@ def test_what_an_owner_set_never_keeps_longer_than_the_cluster_whenever_that_was
 def test_the_clusters_limits_count_all_rooms_together_the_oldest_first():
     log, state = rooms_with(3, 3)
     assert losses(planned(log, state, 70, Policy(max_messages=2))) == {"a": 3, "b": 1}
-    assert losses(planned(log, state, 70, Policy(max_bytes=state.bytes - 1))) == {"a": 1}
+    assert losses(planned(log, state, 70, Policy(max_bytes=state.rooms.size_bytes - 1))) == {"a": 1}
     own = {b"b": Policy(max_messages=1)}
     assert losses(planned(log, state, 70, Policy(max_messages=3), own)) == {"b": 2, "a": 1}
 
@@ -117,7 +117,7 @@ def test_the_least_recently_active_rooms_go_whole():
 def test_empty_rooms_go_when_they_have_been_empty_for_long_enough():
     log, state = rooms_with(2, 2)
     carry_out(log, state, planned(log, state, 10**6, None, {b"a": Policy(max_age_ms=1)}), 10**6)
-    assert state.empty_rooms == {b"a"}
+    assert state.rooms.empty == {b"a"}
     hour_ms = 3_600_000
     assert not planned(log, state, 10**6 + hour_ms - 1).commands
     assert [c.key for c in planned(log, state, 10**6 + hour_ms).commands] == [b"a"]
@@ -153,7 +153,7 @@ def test_trims_are_spread_over_commands_that_fit_into_a_record():
     assert sum(len(parse_trims(command.key, command.value)) for command in made.commands) == 30
     assert all(command.kind == KIND_TRIM for command in made.commands)
     carry_out(log, state, made, 10**9)
-    assert state.messages == 60
+    assert state.rooms.message_count == 60
 
 
 def test_no_more_rooms_are_changed_at_once_than_asked_for_and_it_is_said():
@@ -163,7 +163,7 @@ def test_no_more_rooms_are_changed_at_once_than_asked_for_and_it_is_said():
         made = planned(log, state, 10**6, policy, rooms_max=1)
         assert (len(made.rooms), made.more) == (1, left > 0)
         carry_out(log, state, made, 10**6)
-    assert state.messages == 0
+    assert state.rooms.message_count == 0
 
 
 def carried_out_while_posted(log, state, cluster, rooms, busy):
@@ -190,7 +190,7 @@ def test_the_clusters_limits_hold_though_ever_more_rooms_exceed_their_own_than_a
     most = 300
     cluster = Policy(max_messages=most) if limit == "messages" else Policy(max_bytes=most * size_bytes)
     carried_out_while_posted(log, state, cluster, dict.fromkeys(busy, own), busy)
-    assert state.messages < 2 * most
+    assert state.rooms.message_count < 2 * most
     assert state.room(b"free").count <= 200
 
 

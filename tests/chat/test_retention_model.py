@@ -117,14 +117,17 @@ def test_plan_and_apply_do_what_the_policies_say(block):
             policies = {key: random_policy(random, cluster=False) for key in random.sample(KEYS, random.randrange(4))}
             model = Model(log, state)
             before = {key: (room.count, room.bytes) for key, room in state.rooms.items()}
-            totals = state.messages, state.bytes
+            totals = state.rooms.message_count, state.rooms.size_bytes
             model.retain(now_ms, cluster, policies)
 
             made = run(log, state, now_ms, cluster, policies)
 
             assert live(log, state) == model.live(), seed
             assert not made.more
-            assert (made.messages, made.bytes) == (totals[0] - state.messages, totals[1] - state.bytes), seed
+            assert (made.messages, made.bytes) == (
+                totals[0] - state.rooms.message_count,
+                totals[1] - state.rooms.size_bytes,
+            ), seed
             assert len({loss.key for loss in made.rooms}) == len(made.rooms)
             for loss in made.rooms:
                 room = state.room(loss.key)
@@ -171,7 +174,7 @@ def test_in_small_portions_the_same_comes_out(block, look_at_all):
         if cluster.max_bytes is None:
             assert found == expected, seed
         else:
-            assert state.bytes <= cluster.max_bytes
+            assert state.rooms.size_bytes <= cluster.max_bytes
             assert all(set(ids) <= set(found[key]) for key, ids in expected.items()), seed
 
 
@@ -191,7 +194,7 @@ def test_what_is_posted_between_plan_and_apply_is_never_removed(seed):
     advance(state, log, state.applied_index + 1, log.last_index)
     found = [index for ids in live(log, state).values() for index in ids]
     assert set(late) <= set(found)
-    assert state.messages == len(found)
+    assert state.rooms.message_count == len(found)
     for key, room in state.rooms.items():
         posts = log.posts(key, room.floor)
         assert (room.count, room.first_id) == (len(posts), posts[0].index if posts else 0)

@@ -68,10 +68,10 @@ def test_slices_do_not_matter(seed):
             advance(decoded, log, decoded.applied_index + 1, index)
             decoded = ChatState.decode(decoded.encode())
             assert sliced.encode() == decoded.encode()
-            assert (sliced.messages, sliced.bytes, sliced.empty_rooms) == (
-                decoded.messages,
-                decoded.bytes,
-                decoded.empty_rooms,
+            assert (sliced.rooms.message_count, sliced.rooms.size_bytes, sliced.rooms.empty) == (
+                decoded.rooms.message_count,
+                decoded.rooms.size_bytes,
+                decoded.rooms.empty,
             )
     assert whole.encode() == sliced.encode()
 
@@ -88,7 +88,7 @@ def test_the_state_knows_of_each_room_what_the_log_finds(seed):
         assert room.first_id == (posts[0].index if posts else 0)
         assert room.last_id == log.posts(key)[-1].index
         messages, size_bytes = messages + room.count, size_bytes + room.bytes
-    assert (state.messages, state.bytes) == (messages, size_bytes)
+    assert (state.rooms.message_count, state.rooms.size_bytes) == (messages, size_bytes)
 
 
 def test_the_histories_reach_what_they_are_for():
@@ -97,11 +97,11 @@ def test_the_histories_reach_what_they_are_for():
     for seed in range(50):
         log, state = random_history(Random(seed), 120), ChatState()
         for index in range(1, log.last_index + 1):
-            before, empty = state.encode(), len(state.empty_rooms)
-            rooms = len(state)
+            before, empty = state.encode(), len(state.rooms.empty)
+            rooms = len(state.rooms)
             advance(state, log, index, index)
-            emptied += len(state.empty_rooms) > empty
-            removed += len(state) < rooms
+            emptied += len(state.rooms.empty) > empty
+            removed += len(state.rooms) < rooms
             if log.all[index - 1].kind == 17:
                 changed = ChatState.decode(before)
                 changed.applied_index, changed.applied_time_ms = state.applied_index, state.applied_time_ms

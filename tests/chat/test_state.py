@@ -57,14 +57,14 @@ def test_rooms_come_into_being_with_their_first_message():
     log.post(b"a")
     log.post(b"b", "longer")
     state = applied(log)
-    assert (len(state), state.messages, state.applied_index, state.applied_time_ms) == (2, 3, 5, 5)
+    assert (len(state.rooms), state.rooms.message_count, state.applied_index, state.applied_time_ms) == (2, 3, 5, 5)
     room = state.room(b"b")
     assert (room.name, room.last_time_ms, room.trimmed_time_ms) == ("b", 5, 0)
     assert told(room) == (2, 2, 5, 2)
     assert room.bytes == log.all[1].size + log.all[4].size
-    assert state.bytes == room.bytes + log.all[3].size
+    assert state.rooms.size_bytes == room.bytes + log.all[3].size
     assert state.room(b"c") is None
-    assert state.floors() == {b"a": 4, b"b": 2}
+    assert state.rooms.floors() == {b"a": 4, b"b": 2}
 
 
 def test_a_trim_raises_the_floor_and_takes_its_numbers_off():
@@ -75,7 +75,7 @@ def test_a_trim_raises_the_floor_and_takes_its_numbers_off():
     room = state.room(b"a")
     assert told(room) == (3, 3, 3, 1)
     assert (room.bytes, room.trimmed_time_ms) == (log.all[2].size, 70)
-    assert (state.messages, state.bytes) == (2, room.bytes + log.all[3].size)
+    assert (state.rooms.message_count, state.rooms.size_bytes) == (2, room.bytes + log.all[3].size)
 
 
 def test_a_room_trimmed_to_nothing_stays_and_may_be_posted_to_again():
@@ -83,33 +83,38 @@ def test_a_room_trimmed_to_nothing_stays_and_may_be_posted_to_again():
     log.command(trim(log, state, b"a", 3))
     state = applied(log)
     assert told(state.room(b"a")) == (4, 0, 3, 0)
-    assert (state.room(b"a").bytes, state.messages, state.bytes, state.empty_rooms) == (0, 0, 0, {b"a"})
-    assert [room.name for room in state.rooms_after(9)[0]] == ["a"]
+    assert (state.room(b"a").bytes, state.rooms.message_count, state.rooms.size_bytes, state.rooms.empty) == (
+        0,
+        0,
+        0,
+        {b"a"},
+    )
+    assert [room.name for room in state.rooms.after(9)[0]] == ["a"]
     log.post(b"a")
     state = applied(log)
     assert told(state.room(b"a")) == (4, 5, 5, 1)
-    assert not state.empty_rooms
+    assert not state.rooms.empty
 
 
 def test_what_may_be_missing_after_an_id():
     log, state = three_posts()
-    assert not state.may_lack(None, 0)
+    assert not state.gaps.may_lack(state, None, 0)
     log.command(trim(log, state, b"a", 2))
     log.post(b"b")
     state = applied(log)
-    assert [state.may_lack(None, index) for index in (0, 1, 2, 3)] == [True, True, False, False]
-    assert [state.may_lack([b"a"], index) for index in (0, 1, 2)] == [True, True, False]
-    assert not state.may_lack([b"b"], 0)
-    assert not state.may_lack([b"c"], 0)
+    assert [state.gaps.may_lack(state, None, index) for index in (0, 1, 2, 3)] == [True, True, False, False]
+    assert [state.gaps.may_lack(state, [b"a"], index) for index in (0, 1, 2)] == [True, True, False]
+    assert not state.gaps.may_lack(state, [b"b"], 0)
+    assert not state.gaps.may_lack(state, [b"c"], 0)
     log.command(remove_room(b"b"))
     log.post(b"c")
     state = applied(log)
     for same in (state, ChatState.decode(state.encode())):
-        assert [same.may_lack(None, index) for index in (4, 5)] == [True, False]
-        assert [same.may_lack([b"b"], index) for index in (4, 5)] == [True, False]
+        assert [same.gaps.may_lack(same, None, index) for index in (4, 5)] == [True, False]
+        assert [same.gaps.may_lack(same, [b"b"], index) for index in (4, 5)] == [True, False]
         # Whether there was a room of that name before, nobody knows any more.
-        assert [same.may_lack([b"c"], index) for index in (4, 5)] == [True, False]
-        assert [same.may_lack([b"a"], index) for index in (1, 2)] == [True, False]
+        assert [same.gaps.may_lack(same, [b"c"], index) for index in (4, 5)] == [True, False]
+        assert [same.gaps.may_lack(same, [b"a"], index) for index in (1, 2)] == [True, False]
 
 
 def test_a_trim_holds_only_for_the_floor_it_was_made_from():
@@ -137,7 +142,7 @@ def test_a_trim_of_a_former_life_of_the_room_is_void():
     log.command(old)
     state = applied(log)
     assert told(state.room(b"a")) == (6, 6, 6, 1)
-    assert state.messages == 1
+    assert state.rooms.message_count == 1
 
 
 def test_removing_a_room_takes_its_messages_and_its_policy():
@@ -146,8 +151,13 @@ def test_removing_a_room_takes_its_messages_and_its_policy():
     log.command(set_retention(b"a", Policy(max_messages=5)))
     log.command(remove_room(b"a"))
     state = applied(log)
-    assert (state.room(b"a"), len(state), state.messages, state.bytes) == (None, 1, 1, log.all[3].size)
-    assert [room.name for room in state.rooms_after(9)[0]] == ["b"]
+    assert (state.room(b"a"), len(state.rooms), state.rooms.message_count, state.rooms.size_bytes) == (
+        None,
+        1,
+        1,
+        log.all[3].size,
+    )
+    assert [room.name for room in state.rooms.after(9)[0]] == ["b"]
     assert not state.policies.rooms
     log.post(b"a")
     assert told(applied(log).room(b"a")) == (7, 7, 7, 1)
@@ -160,7 +170,7 @@ def test_retention_removes_a_room_only_if_nothing_was_posted_since_and_leaves_it
     assert applied(log).room(b"a").count == 3
     log.command(remove_room(b"a", 3))
     state = applied(log)
-    assert (len(state), state.messages) == (0, 0)
+    assert (len(state.rooms), state.rooms.message_count) == (0, 0)
     assert list(state.policies.rooms) == [b"a"]
 
 
@@ -168,7 +178,7 @@ def test_removing_a_room_that_is_not_there_is_nothing():
     log = MemoryLog()
     log.command(remove_room(b"a"))
     log.command(remove_room(b"a", 7))
-    assert len(applied(log)) == 0
+    assert len(applied(log).rooms) == 0
 
 
 def test_policies_are_set_and_removed():
@@ -326,7 +336,7 @@ def with_rooms(names):
 
 
 def listed(state, *arguments, **keywords):
-    rooms, more = state.rooms_after(*arguments, **keywords)
+    rooms, more = state.rooms.after(*arguments, **keywords)
     return [room.name for room in rooms], more
 
 
@@ -385,6 +395,6 @@ def test_a_few_new_rooms_are_put_in_their_places_without_a_look_at_all():
         log.post(Compared(key))
     advance(state, log, first, log.last_index)
     assert Compared.times < 100
-    rooms, more = state.rooms_after(3000)
+    rooms, more = state.rooms.after(3000)
     assert ([room.name for room in rooms], more) == (sorted(key.decode() for key in state.rooms), False)
     assert len(rooms) >= 2002

@@ -91,13 +91,13 @@ def _read(path: Path, mine: identity.Identity, opened: OpenDirectory) -> Found:
     if state.applied_index < log.last_index:
         advance(state, reader, state.applied_index + 1, log.last_index)
     messages = {}
-    for key, floor in state.floors().items():
+    for key, floor in state.rooms.floors().items():
         indexes = reader.above(key, floor - 1, 1 << 20, log.last_index)
         if indexes:
             page = orjson.loads(reader.page(indexes))
             messages[key.decode()] = {post["ID"]: post["Message"] for post in page}
     assert {room: len(texts) for room, texts in messages.items()} == {
-        room.name: room.count for room in state.rooms_after(1 << 20)[0] if room.count
+        room.name: room.count for room in state.rooms.after(1 << 20)[0] if room.count
     }, "what the state counts is not what the segments hold"
     entries = [tuple(entry) for entry in log.entries(log.first_index, log.last_index)]
     assert [entry[0] for entry in entries] == list(range(log.first_index, log.last_index + 1))

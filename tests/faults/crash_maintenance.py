@@ -90,7 +90,7 @@ class Compact(Operation):
     def perform(self, root: Path, say: Say, ids: Iterator[int]) -> None:
         log = self.open_log(root, ids)
         snapshots = snapshot.paths(str(root / "data" / "snapshots"))
-        floors = ChatState.decode(snapshot.load(snapshots[0]).state).floors()
+        floors = ChatState.decode(snapshot.load(snapshots[0]).state).rooms.floors()
         if self.is_due(log.segments()):
             made = _log.compact(str(root / "data" / "log"), log.segments()[:2], floors, new_segment_id=ids.__next__)
             say("compacted")

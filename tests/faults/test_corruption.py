@@ -75,7 +75,7 @@ def read_back(path: Path) -> dict[str, dict[int, str]]:
         if state.applied_index < opened.log.last_index:
             advance(state, reader, state.applied_index + 1, opened.log.last_index)
         found = {}
-        for room in state.rooms_after(1000)[0]:
+        for room in state.rooms.after(1000)[0]:
             ids = reader.above(room.name.encode(), 0, 10_000, opened.log.last_index)
             live = [id for id in ids if id >= room.floor]
             assert len(live) == room.count, room.name

@@ -13,6 +13,7 @@ from typing import Any
 import pytest
 from standardwebhooks import Webhook
 
+from raftchat.chat.events import Restored
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.hooks import registry
 from raftchat.chat.hooks.commands import Progress, create_hook, report_progress
@@ -281,7 +282,7 @@ def test_the_python_client(office: Office) -> None:
 
 def test_only_an_administrator_resumes_a_restored_incoming_hook(office: Office) -> None:
     hook = office.hook()
-    office.worker.call(office.state.hooks.stop_incoming)
+    office.worker.call(lambda: office.state.hooks._stop_incoming(office.state, Restored(keeps_retention=True)))
     office.ask("POST", f"/rooms/ops/hooks/{hook['ID']}/retry", office.yan)
     office.policy(Allowed=[office.receiver.url])
     assert office.ask("POST", hook["URL"], body={"text": "x"}).json()["code"] == "hook_off"

@@ -73,7 +73,7 @@ def held_bytes(store: Store) -> int:
 def test_a_room_is_removed_on_a_full_disk_and_posts_go_on(store: Store, caplog: pytest.LogCaptureFixture) -> None:
     post_until_full(store)
     assert held_bytes(store) == 3 * SEGMENT_BYTES
-    assert store.state.bytes > DISK_BYTES * 3 // 4, "posts had their place"
+    assert store.state.rooms.size_bytes > DISK_BYTES * 3 // 4, "posts had their place"
     stays = store.page("stays")
     store.owner.append(_log.pack(*remove_room(b"gone")))
     store.rounds(2)

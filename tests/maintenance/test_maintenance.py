@@ -327,7 +327,7 @@ def test_the_oldest_segments_are_dropped_when_retention_took_all_in_them(store: 
         store.post("a", 60)
         store.rounds(2, ms=1500)
     store.rounds(8, ms=1500)
-    assert store.state.messages == 50
+    assert store.state.rooms.message_count == 50
     first = store.opened.log.segments()[0]
     assert first.base_index > 1 or first.revision > 0
     assert store.page("a") == store_ids_above(store, "a")[-50:]
@@ -350,11 +350,11 @@ def test_whatever_was_compacted_either_of_the_two_newest_snapshots_finds_all_it_
         for path in snapshots.paths(str(store.path / "snapshots"))[:2]:
             state = ChatState.decode(snapshots.load(path).state)
             found = sum(
-                store.reader.live_bytes(state.floors(), segment.base_index, state.applied_index)
+                store.reader.live_bytes(state.rooms.floors(), segment.base_index, state.applied_index)
                 for segment in store.opened.log.segments()
                 if segment.base_index <= state.applied_index
             )
-            assert found == state.bytes, (at, Path(path).name)
+            assert found == state.rooms.size_bytes, (at, Path(path).name)
     assert store.upkeep.counters.compactions > 0
     assert len(store_ids_above(store, "trimmed")) < 12 * 30 // 2, "what was trimmed between what lives is gone as well"
     assert store_ids_above(store, "gone") == []
@@ -434,7 +434,7 @@ def test_only_a_leader_proposes_and_one_plan_at_a_time(store: Store) -> None:
     store.owner.leads = True
     store.owner.takes_proposals = False
     store.rounds(2, ms=1000)
-    assert store.state.messages == 9
+    assert store.state.rooms.message_count == 9
     store.owner.takes_proposals = True
     store.rounds(1, ms=1000)
     assert len(store.owner.proposed) == 1
@@ -448,7 +448,7 @@ def test_only_a_leader_proposes_and_one_plan_at_a_time(store: Store) -> None:
     assert len(store.owner.proposed) == 2
     store.owner.commit()
     store.rounds(2)
-    assert store.state.messages == 5
+    assert store.state.rooms.message_count == 5
 
 
 def test_the_first_policy_is_proposed_once_in_the_life_of_a_cluster(tmp_path: Path) -> None:
@@ -542,7 +542,7 @@ def test_retired_files_go_each_in_its_time_although_older_ones_were_retired_late
     store.rounds(1)
     log, grace_ms = store.opened.log, store.config.delete_grace_ms
     second = log.segments()[1:2]
-    log.install(store.files.compact(second, store.state.floors()))
+    log.install(store.files.compact(second, store.state.rooms.floors()))
     store.rounds(1)
     log.drop_prefix(log.segments()[2].base_index)
     store.rounds(1, ms=grace_ms / 2)

@@ -104,7 +104,7 @@ class ManualMaintenance:
         compacted = _log.compact(
             str(raft.directory),
             sealed,
-            self.state.floors(),
+            self.state.rooms.floors(),
             new_segment_id=self._segment_ids.__next__,
             blanked=self.state.changes.ids_between(sealed[0].base_index, sealed[-1].last_index),
             edits=self.state.changes.edits_between(sealed[0].base_index, sealed[-1].last_index),

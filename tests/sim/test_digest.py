@@ -9,7 +9,7 @@ import pytest
 
 from raftchat.chat import account_commands as accounts
 from raftchat.chat.account_commands import LOOPBACK, By, Role, SessionKind
-from raftchat.chat.apply import apply_command
+from raftchat.chat.apply import apply_command, apply_runs
 from raftchat.chat.commands import KIND_POST, Command, delete_message, edit_message, remove_room, set_retention
 from raftchat.chat.conversation.commands import react
 from raftchat.chat.feature_level import raise_level
@@ -71,17 +71,20 @@ def full_state() -> ChatState:
     for index, command in enumerate(COMMANDS, 1):
         entry = Entry(index, 1, 1000 + index, command.kind, command.key, b"", command.value)
         if command.kind == KIND_POST:
-            state.apply(index, index, [run_of(entry)])
+            apply_runs(state, index, [run_of(entry)])
         else:
             apply_command(state, entry)
     return state
 
 
 def test_every_attribute_is_in_the_digest() -> None:
-    rooms = {"_rooms", "_keys", "_empty"}
-    numbers = {"applied_index", "applied_time_ms", "messages", "bytes", "removed_below", "rooms_removed_below"}
-    # How many commands a process applied, and what it noted for its sockets, is its own affair.
-    assert vars(ChatState()).keys() == rooms | numbers | {*REST} | {"commands", "journal"}
+    state = ChatState()
+    # How many commands a process applied, and what it keeps for its requests and sockets, is its own affair.
+    own = {"commands", "journal", "_refusals"}
+    assert vars(state).keys() == {"applied_index", "applied_time_ms", "gaps", "rooms", "leftovers", *REST} | own
+    assert vars(state.rooms).keys() == {"_journal", "_keys", "empty", "message_count", "size_bytes"}
+    assert vars(state.gaps).keys() == {"_journal", "removed_below", "rooms_removed_below"}
+    assert vars(state.leftovers).keys() == {"_journal"}
 
 
 def test_an_encoded_state_is_equal() -> None:
@@ -143,7 +146,7 @@ def test_each_part_of_the_accounts_is_seen(part: str) -> None:
     assert differences(digest(found), digest(state)) == ["accounts"]
 
 
-def test_a_right_that_is_another_one_is_seen() -> None:
+def test_digest_differs_when_a_role_differs() -> None:
     state = full_state()
     document = document_of(state)
     document["Accounts"]["Accounts"][0][3] = "member"

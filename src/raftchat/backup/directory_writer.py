@@ -15,11 +15,11 @@ from raftchat.backup.backup import OnProgress
 from raftchat.backup.copies import Copy, RecoveryCandidate
 from raftchat.backup.recount import recounted, replay
 from raftchat.backup.segment_repair import Gap
-from raftchat.chat.apply import advance
+from raftchat.chat.apply import advance, apply_runs
 from raftchat.chat.commands import KIND_DELETE, KIND_EDIT, KIND_POST
 from raftchat.chat.errors import NewerState, UnknownKind
+from raftchat.chat.events import Restored
 from raftchat.chat.keys import META_SIZE_BYTES, Keys
-from raftchat.chat.policy import Policies
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
 from raftchat.datadir import hard_state, identity, segment_files, snapshot
@@ -133,9 +133,9 @@ class DirectoryWriter:
             make_directory_durably(directory)
         state = self._state()
         if self._gaps is not None:
-            counted = state.messages
+            counted = state.rooms.message_count
             state = recounted(state, [*candidate.base, *candidate.tail])
-            self.missing = counted - state.messages
+            self.missing = counted - state.rooms.message_count
         if candidate.last_index:
             self._write_log(state)
         hard = hard_state.initial(candidate.last_term, state.applied_index)
@@ -174,14 +174,7 @@ class DirectoryWriter:
             raise StorageError(f"{self._copy.directory}: {error}; restore with that version of raft-chat") from error
         except ValueError as error:
             raise CandidateRejected(f"a snapshot cannot be read: {error}") from error
-        # A token, invite or hook that was revoked after the copy was made must not become valid again.
-        state.accounts.end_all_sessions()
-        state.team.invites.clear()
-        state.hooks.stop_incoming()
-        state.files.uploads.forget()
-        if not self._cluster.retention:
-            # Explicitly set to none: otherwise the flags of the first start would apply.
-            state.policies = Policies(None, True, {})
+        state.tell(Restored(keeps_retention=self._cluster.retention))
         return state
 
     def _write_log(self, state: ChatState) -> None:
@@ -189,7 +182,7 @@ class DirectoryWriter:
         groups = self._groups([*candidate.base, *candidate.tail])
         total = sum(segment.size_bytes for group in groups for segment in group)
         done = records = 0
-        floors, changes = state.floors(), state.changes
+        floors, changes = state.rooms.floors(), state.changes
         shown = len(changes.edits_between(0, state.applied_index))
         made: list[_log.Segment] = []
         for group in groups:
@@ -210,15 +203,15 @@ class DirectoryWriter:
             done += sum(segment.size_bytes for segment in group)
             records += compacted.records
             made.append(self._rename(compacted))
-        if records - shown != state.messages:
+        if records - shown != state.rooms.message_count:
             raise CandidateRejected(
-                f"the state counts {state.messages} messages, but the segments hold {records - shown}"
+                f"the state counts {state.rooms.message_count} messages, but the segments hold {records - shown}"
             )
         for segment in made:
             _log.write_index(segment)
         self._write_snapshot(made, state)
         made.append(self._append_noop())
-        state.apply(candidate.last_index + 1, candidate.last_index + 1, [])
+        apply_runs(state, candidate.last_index + 1, [])
         self._write_snapshot(made, state)
         self._on_progress(total, total)
 

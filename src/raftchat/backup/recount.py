@@ -18,7 +18,7 @@ import orjson
 
 from raftchat._log import Segment
 from raftchat.backup.segment_repair import Gap, records
-from raftchat.chat.apply import Source, advance, apply_command
+from raftchat.chat.apply import Source, advance, apply_command, apply_runs
 from raftchat.chat.commands import (
     KIND_EDIT,
     KIND_POST,
@@ -29,6 +29,7 @@ from raftchat.chat.commands import (
     parse_trims,
 )
 from raftchat.chat.entries import Entry
+from raftchat.chat.events import MessageDeleted
 from raftchat.chat.message_edits import Changes
 from raftchat.chat.rooms import access_commands
 from raftchat.chat.rooms.access_commands import KIND_ACCESS, RoomAct
@@ -49,7 +50,7 @@ def replay(state: ChatState, source: Source, last_index: int, gaps: Sequence[Gap
             advance(state, source, state.applied_index + 1, index - 1)
         (entry,) = source.entries(index, index)
         if entry.kind == KIND_ACCESS and _opens_what_may_hold_messages(state, entry, gaps):
-            state.apply(index, index, [])  # Skipped: later private messages would otherwise become public.
+            apply_runs(state, index, [])  # Skipped: later private messages would otherwise become public.
             continue
         _match_leader_view(state, entry, gaps)
         apply_command(state, entry)
@@ -109,9 +110,7 @@ def recounted(state: ChatState, segments: Sequence[Segment]) -> ChatState:
     found: dict[bytes, _RoomTotals] = {}
     changed, texts = set(), set()
     rooms, changes = state.rooms, state.changes
-    conversation = state.conversation
-    lost = {number: key for key, room in conversation.rooms.items() for number in conversation.rows.messages(room)}
-    lost |= state.files.references.messages()
+    lost = {number: key for part in state.parts() for number, key in part.messages()}
     for segment in segments:
         for index, kind, key, size in _records(segment):
             if kind == KIND_EDIT:
@@ -137,11 +136,11 @@ def recounted(state: ChatState, segments: Sequence[Segment]) -> ChatState:
             room.trimmed_time_ms = state.applied_time_ms
     if "Changes" in document:
         left = list(_changes(document["Changes"], changed, texts))
-        state.changes = Changes.from_json(left, rooms, state.applied_index)
+        state.changes = Changes(state.journal)
+        state.changes.load(left, state)
     lost |= {number: change.key for number, change in state.changes.of.items() if change.deleted}
     for number in sorted(lost, reverse=True):
-        conversation.forget_message(lost[number], number, state.applied_index)
-        state.files.references.forget_message(lost[number], number)
+        state.tell(MessageDeleted(lost[number], number, state.applied_index))
     return ChatState.decode(state.encode())
 
 

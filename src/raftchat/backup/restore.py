@@ -228,5 +228,12 @@ class _Attempts:
             str(view.gaps[-1]) if view.gaps and view.gaps[-1].is_end else view.with_source_paths(candidate.ends_because)
         )
         return Restored(
-            new, candidate.last_index, state.messages, len(state), ends_because, self._faults, lost, max(missing, 0)
+            new,
+            candidate.last_index,
+            state.rooms.message_count,
+            len(state.rooms),
+            ends_because,
+            self._faults,
+            lost,
+            max(missing, 0),
         )

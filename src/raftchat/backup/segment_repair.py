@@ -1,8 +1,8 @@
 """Rewrites a segment without its unreadable records, for a restore (docs/log-format.md).
 
 The other records and the segment id stay. A plain segment may have no gaps, so no-op entries replace the lost ones; a
-compacted segment omits them. After the snapshot only posts and marks may be skipped. Another lost command could change
-the meaning of all later entries, so the log ends there.
+compacted segment omits them. After the snapshot only posts and dispensable commands may be skipped (`chat/part.py`).
+Another lost command could change the meaning of all later entries, so the log ends there.
 """
 
 from __future__ import annotations
@@ -19,11 +19,8 @@ import xxhash
 
 from raftchat._log import KIND_NOOP, KIND_POST, RECORD_HEADER_BYTES
 from raftchat.chat.commands import KIND_EDIT
-from raftchat.chat.conversation.commands import KIND_PIN, KIND_REACTION
-from raftchat.chat.files.commands import KIND_UPLOAD
-from raftchat.chat.hooks.commands import KIND_DELIVERIES
 from raftchat.chat.message import is_value
-from raftchat.chat.rooms.my_rooms import KIND_MARKS
+from raftchat.chat.state import COMMANDS
 from raftchat.datadir.segment_files import INDEX_MAX, SegmentFile, pack_header
 from raftchat.datadir.segment_records import WINDOW_BYTES, Records
 from raftchat.log.check import Place
@@ -159,7 +156,7 @@ def _gap(file: SegmentFile, place: Place, until: int, span: bytes, reason: str) 
 
 
 def _has_no_command(span: bytes, entries: int) -> bool:
-    """Whether the damaged bytes show that each of these entries is a post, a no-op or marks."""
+    """Whether the damaged bytes show that each of these entries is a post, a no-op or a dispensable command."""
     offset = 0
     for left in range(entries, 0, -1):
         begin = offset + RECORD_HEADER_BYTES
@@ -171,15 +168,9 @@ def _has_no_command(span: bytes, entries: int) -> bool:
         if end > len(span):
             return False
         is_noop = end == begin and (kind == KIND_NOOP or left == 1)
-        # Marks are frequent, and no message or right depends on them. Only their value begins or ends like this.
-        body = span[begin:end].rstrip(b"\0")
-        is_marks = kind == KIND_MARKS and not key_size and (body.startswith(b'[{"') or body.endswith(b"}]"))
-        # The same holds for reactions and pins.
-        is_toggle = kind in (KIND_REACTION, KIND_PIN) and (b',"On":' in body or b',"Emoji":"' in body)
-        is_upload = kind == KIND_UPLOAD and (body.startswith(b'{"Hash":"') or b',"AgeMs":' in body)
-        is_delivery = kind == KIND_DELIVERIES and not key_size and body.endswith(b"]]]")
-        is_dispensable = is_noop or is_marks or is_toggle or is_upload or is_delivery
-        if not is_dispensable and not _is_post(body, kind, key_size + meta_size):
+        body, row = span[begin:end].rstrip(b"\0"), COMMANDS.get(kind)
+        is_dispensable = row is not None and row.dispensable_if is not None and row.dispensable_if(key_size, body)
+        if not (is_noop or is_dispensable or _is_post(body, kind, key_size + meta_size)):
             return False
         offset = end + (-body_size & 7)
     return True

@@ -1,4 +1,5 @@
 """The chat's state machine: the commands in the log, and the state that committed entries produce.
 
-Pure functions of bytes and numbers. Does not know Raft, HTTP, files, processes or the time of day.
+`state.py` lists its parts, and `part.py` says how to write one. Pure functions of bytes and numbers.
+Does not know Raft, HTTP, files, processes or the time of day.
 """

@@ -1,8 +1,8 @@
 """Accounts, sessions and the administrators' audit log, as a deterministic function of the commands of kind 20.
 
 Races are resolved when a command is applied, identically on every node: a taken name, a changed password, a lost
-permission, a revoked token. The proposer can ask why its command had no effect (`refusal`). Knows only hashes of
-passwords and tokens. Does not know HTTP or what a session may do.
+permission, a revoked token. The proposer can ask why its command had no effect (`ChatState.refusal`). Knows only
+hashes of passwords and tokens. Does not know HTTP or what a session may do.
 
 The limits below are not settings: nodes with different values would diverge.
 """
@@ -13,12 +13,36 @@ import heapq
 from bisect import bisect_left, bisect_right, insort
 from collections import deque
 from collections.abc import Iterator, Mapping
-from typing import Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from raftchat.chat import names
-from raftchat.chat.account_commands import DIGEST_SIZE_BYTES, LOCAL_ADMIN, LOOPBACK, Act, Role, SessionKind, parse
+from raftchat.chat.account_commands import (
+    DIGEST_SIZE_BYTES,
+    KIND_ACCOUNT,
+    LOCAL_ADMIN,
+    LOOPBACK,
+    Act,
+    Role,
+    SessionKind,
+    parse,
+)
+from raftchat.chat.entries import Entry
 from raftchat.chat.errors import Refused
+from raftchat.chat.events import (
+    AccountDeleted,
+    AccountExported,
+    MessageDeleted,
+    MessagesRemoved,
+    ReadersChanged,
+    Restored,
+    RoomRemoved,
+)
+from raftchat.chat.journal import Journal
 from raftchat.chat.names import skeletons
+from raftchat.chat.part import Part, command, on
+
+if TYPE_CHECKING:
+    from raftchat.chat.state import ChatState
 
 ACCOUNTS_MAX = 1_000_000
 SESSIONS_MAX = 100
@@ -26,8 +50,6 @@ SESSIONS_MAX = 100
 AUDIT_MAX = 1_000
 """Length of the audit log."""
 _FOR_ADMINISTRATORS = frozenset((Act.DISABLE, Act.ENABLE, Act.DELETE, Act.ROLE, Act.RECORD))
-_REFUSALS_MAX = 100_000
-"""More commands than a worker applies between two checks of their results."""
 
 
 class Account:
@@ -100,6 +122,16 @@ class AuditRecord(NamedTuple):
         return {"entry": self.id, "by": self.by or "loopback", "from": self.address, "what": self.what, "of": self.of}
 
 
+class Registering(NamedTuple):
+    """An event: somebody is about to register themselves. A part prevents that by adding an error code."""
+
+    refusals: list[str]
+
+
+class AdminLost(NamedTuple):
+    """An event: an administrator was demoted, disabled or deleted."""
+
+
 def _missing_guards(account: Account) -> list[str]:
     """The guards that an account lacks because it was registered before `names.guards` included the typed name."""
     if names.typed(account.name) == account.name:
@@ -110,8 +142,13 @@ def _missing_guards(account: Account) -> list[str]:
         return []
 
 
-class Accounts:
-    def __init__(self) -> None:
+class Accounts(Part):
+    member = "Accounts"
+    version = 2
+    unaffected_by = (AccountDeleted, ReadersChanged, MessageDeleted, MessagesRemoved, RoomRemoved)
+
+    def __init__(self, journal: Journal) -> None:
+        super().__init__(journal)
         self.admins = 0
         """Number of enabled administrators."""
         self.revision = 0
@@ -130,7 +167,6 @@ class Accounts:
         """The sorted guards, made when a mention needs them."""
         self._expiries: list[tuple[int, int, Session]] = []
         """A heap of (expires_ms, session ID, session). May contain sessions that have ended."""
-        self._refusals: dict[int, str] = {}
 
     def __len__(self) -> int:
         return len(self._by_id)
@@ -223,19 +259,26 @@ class Accounts:
         """Whether no command has ended the session yet."""
         return self.sessions.get(session.digest) is session
 
-    def refusal(self, index: int) -> str | None:
-        """Why a recently applied command had no effect; None if it succeeded."""
-        return self._refusals.get(index)
+    @command(KIND_ACCOUNT)
+    def _apply(self, state: ChatState, entry: Entry) -> str | None:
+        act, given = parse(entry.key, entry.value)
+        if act is Act.REGISTER and given["By"] is None:
+            state.tell(registering := Registering([]))
+            if registering.refusals:
+                return registering.refusals[0]
+        admins = self.admins
+        refusal = self._change(entry.index, entry.time_ms, act, given)
+        if self.admins < admins:
+            state.tell(AdminLost())
+        if act is Act.DELETE and refusal is None:
+            state.tell(AccountDeleted(given["Account"], entry.index))
+        return refusal
 
-    def refuse(self, index: int, why: str) -> None:
-        """Record why a command of any kind had no effect."""
-        self._refusals[index] = why
-        if len(self._refusals) > _REFUSALS_MAX:
-            del self._refusals[next(iter(self._refusals))]
+    def register(self, entry: Entry, value: bytes) -> str | None:
+        """Apply a registration that another command carries. Returns why it had no effect, or None."""
+        return self._change(entry.index, entry.time_ms, *parse(b"", value))
 
-    def apply(self, index: int, time_ms: int, key: bytes, value: bytes) -> int | None:
-        """Returns the ID of the account it deleted, if any. A malformed command raises ValueError, changing nothing."""
-        act, given = parse(key, value)
+    def _change(self, index: int, time_ms: int, act: Act, given: dict[str, Any]) -> str | None:
         self._expire(time_ms)
         # Look both up first: the command may delete them.
         requester, account = self._by_id.get(given["By"]), self._by_id.get(given.get("Account", 0))
@@ -247,12 +290,9 @@ class Accounts:
             refusal = "account_not_found"
         else:
             refusal = getattr(self, f"_{act}")(index, time_ms, given)
-        if refusal is not None:
-            self.refuse(index, refusal)
-            return None
-        if given["By"] is not None:
+        if refusal is None and given["By"] is not None:
             self._note(index, time_ms, act, given, requester, account)
-        return account.id if account is not None and act is Act.DELETE else None
+        return refusal
 
     def _is_authorised(self, act: Act, by: int | None) -> bool:
         return act not in _FOR_ADMINISTRATORS if by is None else self.may_administer(by)
@@ -285,7 +325,7 @@ class Accounts:
             AuditRecord(index, time_ms, "" if requester is None else requester.name, given["From"], what, of)
         )
 
-    # `apply` calls the handler `_<act>`. Each returns None, or a refusal code without having changed anything.
+    # `_change` calls the handler `_<act>`. Each returns None, or a refusal code without having changed anything.
 
     def _register(self, index: int, time_ms: int, given: dict[str, Any]) -> str | None:
         name = given["User"]
@@ -412,9 +452,16 @@ class Accounts:
             self._expiries = [(s.expires_ms, s.id, s) for s in self.sessions.values()]
             heapq.heapify(self._expiries)
 
-    def end_all_sessions(self) -> None:
+    @on(Restored)
+    def _end_all_sessions(self, state: ChatState, restored: Restored) -> None:
         for session in list(self.sessions.values()):
             self._end(session)
+
+    @on(AccountExported)
+    def _export(self, state: ChatState, exported: AccountExported) -> None:
+        account = self._by_id[exported.account]
+        secret = exported.is_whole and account.password_hash
+        exported.line.update(Role=account.role, Disabled=account.disabled, PasswordHash=secret)
 
     def to_json(self) -> dict[str, Any]:
         return {
@@ -438,21 +485,18 @@ class Accounts:
             "Audit": [tuple(record) for record in self.audit],
         }
 
-    @classmethod
-    def from_json(cls, document: dict[str, Any]) -> Accounts:
-        """The inverse of `to_json`. Raises ValueError, KeyError or TypeError on malformed input."""
-        accounts = cls()
-        for id, name, guards, role, disabled, password_hash, password_id, created_ms in document["Accounts"]:
+    def load(self, value: Any, state: ChatState) -> None:
+        for id, name, guards, role, disabled, password_hash, password_id, created_ms in value["Accounts"]:
             account = Account(id, name, tuple(guards), Role(role), created_ms)
             account.disabled, account.password_hash, account.password_id = disabled, password_hash, password_id
-            if id in accounts._by_id or not guards or type(disabled) is not bool:
+            if id in self._by_id or not guards or type(disabled) is not bool:
                 raise ValueError("an account has a duplicate ID, no guards, or an invalid disabled flag")
-            accounts._add(account)
-        for id, owner, digest, kind, label, rooms, created_ms, expires_ms in document["Sessions"]:
+            self._add(account)
+        for id, owner, digest, kind, label, rooms, created_ms, expires_ms in value["Sessions"]:
             keys = None if rooms is None else frozenset(room.encode() for room in rooms)
             session = Session(
                 id,
-                accounts._by_id[owner],
+                self._by_id[owner],
                 bytes.fromhex(digest),
                 SessionKind(kind),
                 label,
@@ -460,8 +504,7 @@ class Accounts:
                 created_ms,
                 expires_ms,
             )
-            if len(session.digest) != DIGEST_SIZE_BYTES or session.digest in accounts.sessions:
+            if len(session.digest) != DIGEST_SIZE_BYTES or session.digest in self.sessions:
                 raise ValueError("a session has an invalid or duplicate token digest")
-            accounts._begin(session)
-        accounts.audit.extend(AuditRecord(*record) for record in document["Audit"])
-        return accounts
+            self._begin(session)
+        self.audit.extend(AuditRecord(*record) for record in value["Audit"])

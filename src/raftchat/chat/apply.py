@@ -1,15 +1,16 @@
-"""Applies committed entries to the state: posts in runs, commands one by one, by their rows in `state.COMMANDS`."""
+"""Applies committed entries to the state: posts in runs, commands one by one, each by the part that owns it."""
 
 from __future__ import annotations
 
 from collections.abc import Container, Sequence
 from typing import Protocol
 
-from raftchat.chat.commands import KINDS_IN_RUNS
+from raftchat.chat.commands import KIND_POST, KINDS_IN_RUNS
 from raftchat.chat.entries import Entry, Run
 from raftchat.chat.errors import BadCommand, UnknownKind
 from raftchat.chat.message import members_in
-from raftchat.chat.state import COMMANDS, ChatState
+from raftchat.chat.rooms.rooms import RichPost
+from raftchat.chat.state import COMMANDS, OWNERS, ChatState
 
 
 class Source(Protocol):
@@ -27,13 +28,30 @@ def apply_command(state: ChatState, entry: Entry) -> None:
         raise UnknownKind(entry.kind, entry.index)
     state.commands += row.may_change_rights
     try:
-        refusal = row.apply(state, entry)
+        refusal = row.apply(getattr(state, OWNERS[entry.kind]), state, entry)
     except ValueError as error:
         raise BadCommand(entry.kind, entry.index, str(error)) from error
     if refusal is not None:
-        state.accounts.refuse(entry.index, refusal)
+        state.refuse(entry.index, refusal)
     state.applied_index = entry.index
     state.applied_time_ms = max(state.applied_time_ms, entry.time_ms)
+
+
+def apply_runs(state: ChatState, last_index: int, runs: Sequence[Run]) -> None:
+    """Apply the entries after those applied so far, up to `last_index`; no commands among them.
+
+    Raises UnknownKind before anything was changed.
+    """
+    assert last_index >= state.applied_index
+    time_ms, posts = state.applied_time_ms, []
+    for run in runs:
+        if run.kind not in KINDS_IN_RUNS:
+            raise UnknownKind(run.kind, run.indexes[0])
+        time_ms = max(time_ms, run.last_time_ms)
+        if run.kind == KIND_POST:
+            posts.append(run)
+    state.rooms.post(state, posts)
+    state.applied_index, state.applied_time_ms = last_index, time_ms
 
 
 def advance(
@@ -50,7 +68,7 @@ def advance(
     runs = source.scan(first_index, last_index)
     commands = sorted((index, run.kind) for run in runs if run.kind not in KINDS_IN_RUNS for index in run.indexes)
     if not commands:
-        _apply_runs(state, source, last_index, runs)
+        _apply_posts(state, source, last_index, runs)
         return
     for index, kind in commands:
         _advance_posts(state, source, index - 1)
@@ -64,11 +82,11 @@ def advance(
 def _advance_posts(state: ChatState, source: Source, last_index: int) -> None:
     first_index = state.applied_index + 1
     if first_index <= last_index:
-        _apply_runs(state, source, last_index, source.scan(first_index, last_index))
+        _apply_posts(state, source, last_index, source.scan(first_index, last_index))
 
 
-def _apply_runs(state: ChatState, source: Source, last_index: int, runs: Sequence[Run]) -> None:
-    state.apply(state.applied_index + 1, last_index, runs)
+def _apply_posts(state: ChatState, source: Source, last_index: int, runs: Sequence[Run]) -> None:
+    apply_runs(state, last_index, runs)
     for index in sorted([index for run in runs for index in run.rich]):
         (entry,) = source.entries(index, index)
-        state.apply_rich_post(entry, members_in(entry.value))
+        state.tell(RichPost(entry, members_in(entry.value)))

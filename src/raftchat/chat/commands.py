@@ -1,4 +1,4 @@
-"""Encodes and parses the commands about rooms, retention and message edits. `state.py` has the table of all kinds."""
+"""Encodes and parses the commands about rooms, retention and message edits."""
 
 from __future__ import annotations
 

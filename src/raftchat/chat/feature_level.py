@@ -3,15 +3,26 @@
 A node halts at an unknown kind of entry, so a new kind may be proposed only when all members know it. Nodes announce
 `KNOWN` in their handshakes. When every member, learners included, has announced a higher level, the leader commits it.
 A node that has applied the level may use its features. The level never falls.
-`state.COMMANDS` has the level of each kind of command.
+Each kind of command declares its level (`part.py`).
 """
 
 from __future__ import annotations
 
+from typing import TYPE_CHECKING, Any, NamedTuple
+
 import orjson
 
 from raftchat.chat.commands import Command
+from raftchat.chat.entries import Entry
+from raftchat.chat.events import (
+    OF_EVERY_PART,
+)
+from raftchat.chat.journal import Journal
+from raftchat.chat.part import Part, command
 from raftchat.config import FEATURE_LEVEL, FEATURE_LEVEL_FIRST
+
+if TYPE_CHECKING:
+    from raftchat.chat.state import ChatState
 
 KIND_LEVEL = 24
 FIRST = FEATURE_LEVEL_FIRST
@@ -36,3 +47,36 @@ def parse(key: bytes, value: bytes) -> tuple[int, str]:
     if not FIRST < level <= KNOWN:
         raise ValueError(f"feature level {level} is not one of {FIRST + 1} to {KNOWN}")
     return level, code
+
+
+class LevelRaised(NamedTuple):
+    """An event: a command of this kind was applied."""
+
+    setup_code: str
+
+
+class FeatureLevel(Part):
+    member = "Level"
+    version = 5
+    unaffected_by = OF_EVERY_PART
+
+    def __init__(self, journal: Journal) -> None:
+        super().__init__(journal)
+        self.value = FIRST
+
+    def __bool__(self) -> bool:
+        return self.value > FIRST
+
+    @command(KIND_LEVEL, since_level=FIRST + 1)
+    def _raise(self, state: ChatState, entry: Entry) -> None:
+        level, setup_code = parse(entry.key, entry.value)
+        self.value = max(self.value, level)
+        state.tell(LevelRaised(setup_code))
+
+    def to_json(self) -> int:
+        return self.value
+
+    def load(self, value: Any, state: ChatState) -> None:
+        if type(value) is not int or not FIRST < value <= KNOWN:
+            raise ValueError(f"not a chat state: feature level {value!r}")
+        self.value = value

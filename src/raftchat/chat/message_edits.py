@@ -13,12 +13,30 @@ from __future__ import annotations
 
 from bisect import bisect_left, bisect_right, insort
 from collections import Counter
-from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Container, Iterable, Iterator, Sequence
 from enum import StrEnum
-from typing import Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
+from raftchat.chat.account_commands import LOOPBACK
+from raftchat.chat.commands import KIND_DELETE, KIND_EDIT, MessageChange, parse_change
+from raftchat.chat.entries import Entry
+from raftchat.chat.events import (
+    AccountDeleted,
+    Exported,
+    MessageDeleted,
+    MessagesRemoved,
+    ReadersChanged,
+    Restored,
+    RoomRemoved,
+)
+from raftchat.chat.journal import Journal
 from raftchat.chat.long_json import element, in_order
+from raftchat.chat.part import Part, command, on
+from raftchat.chat.rooms.access_commands import RoomRole
 from raftchat.chat.rooms.room import Room
+
+if TYPE_CHECKING:
+    from raftchat.chat.state import ChatState
 
 EDITS_MAX = 100
 """Edits per message. It can still be deleted afterwards."""
@@ -125,8 +143,14 @@ class _InRoom(_Order):
         """How many of them are deleted."""
 
 
-class Changes:
-    def __init__(self) -> None:
+class Changes(Part):
+    member = "Changes"
+    version = 3
+    # An export has each message as it is served, with its last text.
+    unaffected_by = (AccountDeleted, ReadersChanged, MessageDeleted, RoomRemoved, Restored, Exported)
+
+    def __init__(self, journal: Journal) -> None:
+        super().__init__(journal)
         self.of: dict[int, Change] = {}
         """By the message's ID."""
         self.entries: dict[int, int] = {}
@@ -169,6 +193,20 @@ class Changes:
             return "too_many_changes"
         return None
 
+    def change_refusal(self, state: ChatState, key: bytes, change: MessageChange) -> str | None:
+        """Why a change of an existing message would have no effect."""
+        return self.refusal(change.id, change.by, _right(state, key, change))
+
+    @command(KIND_EDIT)
+    @command(KIND_DELETE)
+    def _apply(self, state: ChatState, entry: Entry) -> None:
+        key, change = entry.key, parse_change(entry.kind, entry.key, entry.value)
+        if change.id >= entry.index:
+            raise ValueError("a change of a message that is not posted yet")
+        self.apply(state.room(key), key, change.id, entry.index, change.by, _right(state, key, change))
+        if change.text is None and entry.index in self.entries:
+            state.tell(MessageDeleted(key, change.id, entry.index))
+
     def apply(self, room: Room | None, key: bytes, message_id: int, index: int, by: int, right: Right) -> None:
         """Has no effect if the message is gone or a quota is used up."""
         if room is None or not room.floor <= message_id <= room.last_id or self.refusal(message_id, by, right):
@@ -195,6 +233,10 @@ class Changes:
             insort(room.ids, message_id)
         room.deleted += change.deleted
         self.of[message_id] = change
+
+    @on(MessagesRemoved)
+    def _forget_removed(self, state: ChatState, removed: MessagesRemoved) -> None:
+        self.forget(removed.key, removed.below)
 
     def forget(self, key: bytes, floor: int | None = None) -> None:
         """Drop the changes of a room's messages below `floor`; None: of all its messages."""
@@ -256,33 +298,41 @@ class Changes:
             made = ((entry, ids[entry], dict(self.of[ids[entry]].every())[entry]) for entry in entries)
             yield element(key.decode(), messages, made, rows=len(entries))
 
-    @classmethod
-    def from_json(cls, value: Any, rooms: Mapping[bytes, Room], applied_index: int) -> Changes:
-        """The inverse of `to_json`. Raises ValueError, KeyError or TypeError on malformed input."""
-        changes = cls()
+    def load(self, value: Any, state: ChatState) -> None:
         every: list[tuple[int, int]] = []
         for name, messages, entries in value:
             key = name.encode()
-            room = rooms[key]
-            changes._rooms[key] = in_room = _InRoom()
+            room = state.rooms[key]
+            self._rooms[key] = in_room = _InRoom()
             made: dict[int, dict[int, int]] = {}
             for index, number, charged_to in sorted(entries):
                 in_room.append(index)
                 made.setdefault(number, {})[index] = charged_to
                 every.append((index, number))
-                changes._shares[charged_to] += 1
-            fits = all(number < index <= applied_index and charged_to >= 0 for index, number, charged_to in entries)
+                self._shares[charged_to] += 1
+            fits = all(
+                number < index <= state.applied_index and charged_to >= 0 for index, number, charged_to in entries
+            )
             for number, index, deleted in messages:
                 fits &= room.floor <= number <= room.last_id and type(deleted) is bool
                 others = made.pop(number)
-                changes._add(Change(key, index, deleted, others.pop(index), tuple(others.items())), number)
+                self._add(Change(key, index, deleted, others.pop(index), tuple(others.items())), number)
             if made or not in_room.ids or not fits:
                 raise ValueError(f"not a chat state: the changes of room {name!r} do not fit")
-        changes.entries = dict(sorted(every))
-        if len(changes.entries) != len(every):
+        self.entries = dict(sorted(every))
+        if len(self.entries) != len(every):
             raise ValueError("not a chat state: an entry changed more than one message")
-        changes._order = _Order(changes.entries)
-        return changes
+        self._order = _Order(self.entries)
+
+
+def _right(state: ChatState, key: bytes, change: MessageChange) -> Right:
+    """Choose the quota for a change. The permission itself is checked by the workers."""
+    if change.text is not None:
+        return Right.EDIT
+    account = state.accounts.by_id.get(change.by)
+    if change.by == LOOPBACK or (account is not None and account.is_admin):
+        return Right.ADMIN
+    return Right.OWNER if state.access.role(key, change.by) is RoomRole.OWNER else Right.DELETE
 
 
 def _charged_to(by: int, right: Right) -> int:

@@ -5,11 +5,10 @@ from __future__ import annotations
 import math
 import re
 from collections.abc import Callable
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, replace
 from typing import Any
 
 from raftchat.chat.errors import Refused
-from raftchat.chat.long_json import in_order
 from raftchat.config import EMPTY_ROOM_AGE_DEFAULT_MS
 from raftchat.units import parse_duration_ms, parse_size
 
@@ -170,44 +169,3 @@ _MEMBERS: dict[str, _Member] = {
     "MaxRooms": ("max_rooms", _count, 1),
     "EmptyRoomAge": ("empty_room_age_ms", _duration_ms, 0),
 }
-
-
-@dataclass(slots=True)
-class Policies:
-    """All policies in force."""
-
-    cluster: Policy | None = None
-    cluster_was_set: bool = False
-    """A cluster policy was set or removed at some time, so the bootstrap flags no longer apply."""
-    rooms: dict[bytes, Policy] = field(default_factory=dict)
-    """By room key; the room need not exist."""
-
-    def to_json(self) -> dict[str, Any]:
-        """Members of a snapshot's state."""
-        return {
-            "ClusterPolicy": None if self.cluster is None else self.cluster.to_json(cluster=True),
-            "ClusterPolicyWasSet": self.cluster_was_set,
-            "RoomPolicies": (
-                (key.decode(), self.rooms[key].to_json(cluster=False), self.rooms[key].by_owner)
-                for key in in_order(self.rooms)
-            ),
-        }
-
-    @classmethod
-    def from_json(cls, document: dict[str, Any]) -> Policies:
-        """The inverse of `to_json`. Raises ValueError, KeyError, TypeError or AttributeError on malformed input."""
-        cluster = document["ClusterPolicy"]
-        return cls(
-            None if cluster is None else Policy.from_json(cluster, cluster=True),
-            _true_or_false(document["ClusterPolicyWasSet"]),
-            {
-                name.encode(): replace(Policy.from_json(policy, cluster=False), by_owner=_true_or_false(by_owner))
-                for name, policy, by_owner in document["RoomPolicies"]
-            },
-        )
-
-
-def _true_or_false(value: Any) -> bool:
-    if type(value) is not bool:
-        raise ValueError("not a chat state: expected true or false")
-    return value

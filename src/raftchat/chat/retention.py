@@ -153,14 +153,14 @@ class _Planner:
         self._cluster = cluster
         self._policies = policies
         self._record_size_max_bytes = record_size_max_bytes
-        self._left = len(state) if rooms_max is None else rooms_max
+        self._left = len(state.rooms) if rooms_max is None else rooms_max
         """Rooms that may still be changed."""
         self._faults = faults
         self._removed: dict[bytes, Room] = {}
         self._cuts: dict[bytes, _Cut] = {}
         self._waiting: dict[bytes, int] = {}
         """The future floors of rooms that exceed their own limits but are left to a later plan."""
-        self._messages, self._bytes = state.messages, state.bytes
+        self._messages, self._bytes = state.rooms.message_count, state.rooms.size_bytes
         """The totals that remain after these removals."""
         self._plan = Plan()
 
@@ -200,7 +200,7 @@ class _Planner:
         rooms = self._state.rooms
         return self._least(
             key
-            for key in self._state.empty_rooms
+            for key in self._state.rooms.empty
             if self._now_ms - max(rooms[key].last_time_ms, rooms[key].trimmed_time_ms) >= age_ms
         )
 
@@ -208,7 +208,7 @@ class _Planner:
         most = self._cluster.max_rooms
         if most is None:
             return []
-        beyond = len(self._state) - len(self._removed) - most
+        beyond = len(self._state.rooms) - len(self._removed) - most
         if beyond <= 0:
             return []
         # A last ID belongs to one message, hence to one room.

@@ -16,4 +16,4 @@ class SnapshotReferences(NamedTuple):
 
 
 def references_of(state: ChatState) -> SnapshotReferences:
-    return SnapshotReferences(state.floors(), array("Q", state.changes.edits_between(0, state.applied_index)))
+    return SnapshotReferences(state.rooms.floors(), array("Q", state.changes.edits_between(0, state.applied_index)))

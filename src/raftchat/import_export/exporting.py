@@ -18,9 +18,8 @@ from raftchat.backup.backup import OnProgress
 from raftchat.backup.copies import NO_CANDIDATE, Copy, RecoveryCandidate
 from raftchat.chat.apply import advance
 from raftchat.chat.errors import NewerState, UnknownKind
-from raftchat.chat.files.commands import LOGO
+from raftchat.chat.events import AccountExported, Exported, MessageExported, RoomExported, TeamExported
 from raftchat.chat.rendering import render_messages
-from raftchat.chat.rooms.access_commands import RoomRole
 from raftchat.chat.state import ChatState
 from raftchat.datadir import snapshot
 from raftchat.datadir.errors import CorruptFile, StorageError
@@ -103,13 +102,11 @@ class _Export:
 
     def lines(self, on_progress: OnProgress) -> Iterator[dict[str, Any]]:
         state = self._state
-        policy = state.policies.cluster and state.policies.cluster.to_json(cluster=True)
-        team = state.team
-        yield _given(Export=VERSION, Team=team.name, Closed=team.closed, Logo=self._picture(LOGO), Retention=policy)
+        yield self._line(TeamExported({"Export": VERSION}, self._is_whole, self._copy))
         for one in sorted(state.accounts.by_id.values(), key=lambda account: account.name):
-            secret, avatar = self._is_whole and one.password_hash, self._picture(one.id)
-            yield _given(Account=one.name, Role=one.role, Disabled=one.disabled, PasswordHash=secret, Avatar=avatar)
-        yield from map(self._room, self._keys)
+            yield self._line(AccountExported({"Account": one.name}, self._is_whole, self._copy, one.id))
+        for key in self._keys:
+            yield self._line(RoomExported({"Room": key.decode()}, self._is_whole, self._copy, key))
         keys = [key for key in self._keys if key in state.rooms]
         total, size_bytes = sum(state.rooms[key].count for key in keys), sum(state.rooms[key].bytes for key in keys)
         done = 0
@@ -121,23 +118,10 @@ class _Export:
         if done != total:
             raise CorruptFile("log", f"it holds {done} of {total} messages; `raft-chat verify` tells more")
 
-    def _room(self, key: bytes) -> dict[str, Any]:
-        state, members = self._state, []
-        private, policy = state.access.rooms.get(key), state.policies.rooms.get(key)
-        for id in private.members if private else state.accounts.by_id if self._is_whole else ():
-            member = _given(User=state.accounts.by_id[id].name, Owner=state.access.role(key, id) is RoomRole.OWNER)
-            own = state.my_rooms.record(id, key)
-            if self._is_whole:
-                member |= {"Joined": own.joined, "Starred": own.starred, "Notify": own.notify}
-            if private or own.joined or own.starred:
-                members.append(member)
-        return _given(
-            Room=key.decode(),
-            Kind="direct" if key in state.directs.people else "private" if private else "public",
-            Topic=state.topics.text(key),
-            Retention=policy and policy.to_json(cluster=False),
-            Members=sorted(members, key=lambda member: member["User"]),
-        )
+    def _line(self, exported: Exported) -> dict[str, Any]:
+        """With the members that the parts of the state add, unless they are empty."""
+        self._state.tell(exported)
+        return {name: value for name, value in exported.line.items() if value}
 
     def _ids(self, key: bytes) -> Iterator[tuple[int, bytes]]:
         after = self._state.rooms[key].floor - 1
@@ -147,16 +131,10 @@ class _Export:
 
     def _message(self, key: bytes, id: int) -> dict[str, Any]:
         (post,) = orjson.loads(render_messages(self._state, self._reader, key, [id]))
-        for file in post.get("Files", ()):
-            for digest, path in (("Hash", "Path"), ("Preview", "PreviewPath")):
-                if digest in file and self._state.files.references.shows(key, id, file[digest]):
-                    file[path] = self._copy(file[digest], f"{file['Name']} in {key.decode()}, message {id}")
+        line = {"RoomName": key.decode(), **post}
+        self._state.tell(MessageExported(line, self._is_whole, self._copy, key, id))
         self._messages += 1
-        return {"RoomName": key.decode(), **post}
-
-    def _picture(self, owner: int) -> dict[str, Any] | None:
-        found = self._state.files.pictures.get(owner)
-        return None if found is None else {"Path": self._copy(found[0], "an avatar or the logo")}
+        return line
 
     def _copy(self, digest: str, what: str) -> str:
         if digest not in self._copied:
@@ -181,7 +159,3 @@ def _copy_intact(source: str, target: Path, digest: str) -> bool:
             return True
     target.unlink(missing_ok=True)
     return False
-
-
-def _given(**members: Any) -> dict[str, Any]:
-    return {name: value for name, value in members.items() if value}

@@ -11,11 +11,12 @@ from typing import Any
 from raftchat.chat.commands import KIND_POST, Command
 from raftchat.chat.conversation.commands import is_emoji, pin, react
 from raftchat.chat.conversation.mentions import EVERYBODY, MENTIONS_MAX, mentions_in
+from raftchat.chat.events import MessageImported
 from raftchat.chat.files.attachments import ATTACHMENTS_MAX
 from raftchat.chat.hooks.emoji_names import usual_form
 from raftchat.chat.hooks.markdown import without_half_link
 from raftchat.chat.message import encode_post
-from raftchat.import_export.model import MISSING_FILE, Message
+from raftchat.import_export.model import MALFORMED, MISSING_FILE, UNREADABLE, Message
 from raftchat.import_export.new_log import NewLog
 from raftchat.import_export.overlap import Copies, distinct
 from raftchat.import_export.roster import Lose, Roster
@@ -73,6 +74,22 @@ class History:
                 self._lose(f"reaction: {refusal}", f"{emoji} by {name} to {_where(key, message)}")
         if any(copy.pinned for _, copy in copies) and (refusal := self._log.commit(pin(key, id, 0))):
             self._lose(f"pin: {refusal}", _where(key, message))
+        for number, copy in copies:
+            if copy.others:
+                self._add_others(MessageImported(key, id, copy.others, partial(self._account_of, number)), message)
+
+    def _add_others(self, imported: MessageImported, message: Message) -> None:
+        try:
+            self._log.state.tell(imported)
+        except MALFORMED as error:
+            self._lose(UNREADABLE, f"{_where(imported.key, message)}: {error}")
+        for command in imported.commands:
+            if refusal := self._log.commit(command):
+                self._lose(f"part of a message: {refusal}", _where(imported.key, message))
+
+    def _account_of(self, source: int, name: str) -> int | None:
+        account = self._roster.accounts.get((source, name))
+        return None if account is None else account.id
 
     def _content(self, key: bytes, message: Message) -> tuple[str, list[dict[str, Any]]]:
         """The text, which names the files that are missing, and the other files."""

@@ -131,7 +131,9 @@ def _import(plan: Plan, step: Step, on_found: Callable[[Counts], None], stack: E
             store.remove(digest)
     listed = len(state.my_rooms.created) + len(state.access.rooms)
     locked_out = sum(not (account.password_hash or account.disabled) for account in state.accounts.by_id.values())
-    return Imported(Counts(len(state.accounts), listed, state.messages, len(store.hashes())), losses, new, locked_out)
+    return Imported(
+        Counts(len(state.accounts), listed, state.rooms.message_count, len(store.hashes())), losses, new, locked_out
+    )
 
 
 def _sources(plan: Plan, archives: list[Archive]) -> list[_Source]:

@@ -14,6 +14,12 @@ from raftchat.import_export.archive import Archive
 from raftchat.import_export.model import MALFORMED, BadExport, Item, Member, Message, Part, Person, Room, Team, text
 
 VERSION = 1
+_READ_HERE = frozenset(
+    (
+        *("RoomName", "Room", "ID", "PostedAt", "EditedAt", "User", "Message", "ReplyTo", "Thread", "Pinned", "Guest"),
+        *("Hook", "Mentions", "Reactions", "Files"),
+    )
+)
 _EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 
 
@@ -97,6 +103,7 @@ def _message(room: str, post: dict[str, Any], number: int) -> Message:
     for reaction in post.get("Reactions") or ():
         message.reactions += [(text(reaction["Emoji"]), text(user)) for user in reaction["Users"]]
     message.files = [_file(one) for one in post.get("Files") or ()]
+    message.others = {name: value for name, value in post.items() if name not in _READ_HERE}
     return message
 
 

@@ -99,6 +99,8 @@ class Message:
     files: list[dict[str, Any]] = field(default_factory=list)
     """As they are served, but with `Path` for `Reader.open` in place of `Hash` and `Size`. `ID` identifies a file
     whose path differs between exports. `Missing` says why there are no bytes, and `Excerpt` is then shown instead."""
+    others: dict[str, Any] = field(default_factory=dict)
+    """Members of raft-chat's own export that a part of the chat state reads (`MessageImported`)."""
     is_partial: bool = False
     """It comes from an edit or a quotation, which may lack reactions and files."""
 

@@ -45,7 +45,7 @@ class NewLog:
                     self._reader.add_segment(segment.sequence, segment.base_index)
             self._sequence = self._log.active_sequence
         advance(self.state, self._reader, self.state.applied_index + 1, index)
-        return self.state.accounts.refusal(index)
+        return self.state.refusal(index)
 
     def close(self) -> None:
         self._reader.close()

@@ -62,7 +62,7 @@ class Maintenance:
         `keys(last_index)`: the idempotency keys for a snapshot at that index.
         `setup_code`: random; the cluster adopts it if this node raises the feature level."""
         self.state = start.state
-        self.counters = Counters(applied_index=start.state.applied_index, live_bytes=start.state.bytes)
+        self.counters = Counters(applied_index=start.state.applied_index, live_bytes=start.state.rooms.size_bytes)
         self._identity = identity
         self._reader = reader
         self._source = _RecordingSource(reader)
@@ -228,16 +228,16 @@ class Maintenance:
         state = self.state
         while state.applied_index < last_index:
             stop = min(last_index, state.applied_index + SLICE_ENTRIES)
-            first_index, before = state.applied_index + 1, state.bytes
+            first_index, before = state.applied_index + 1, state.rooms.size_bytes
             self._source.begin()
             advance(state, self._source, state.applied_index + 1, stop)
             if self._source.memberships:
                 (entry,) = self._reader.entries(self._source.memberships[-1], self._source.memberships[-1])
                 self._membership = entry.value
             changed = len(state.changes.between(first_index, stop))
-            removed_bytes = before + self._source.post_bytes - state.bytes + changed
+            removed_bytes = before + self._source.post_bytes - state.rooms.size_bytes + changed
             self._reclaim.applied(self._source.post_bytes, removed_bytes, self._source.erasing)
-            self.counters.applied_index, self.counters.live_bytes = state.applied_index, state.bytes
+            self.counters.applied_index, self.counters.live_bytes = state.applied_index, state.rooms.size_bytes
             self._clock.pause()
 
     def _take(self, seals: Sequence[Segment]) -> None:
@@ -287,7 +287,7 @@ class Maintenance:
                     "index": snapshot.index,
                     "path": path,
                     "rooms": len(references.floors),
-                    "messages": self.state.messages,
+                    "messages": self.state.rooms.message_count,
                 },
             )
 

@@ -199,7 +199,7 @@ class WorkerServer:
     def _announce(self) -> None:
         """Report that the worker serves, once its sockets are open and the log is replayed."""
         if self._server.started and self._replica.replayed:
-            log.info("Serving", extra={"applied": self._replica.applied_index, "rooms": len(self._replica.state)})
+            log.info("Serving", extra={"applied": self._replica.applied_index, "rooms": len(self._replica.state.rooms)})
             self._link.send_serving()
 
     def _on_lost(self, error: Exception | None) -> None:

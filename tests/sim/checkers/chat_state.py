@@ -10,11 +10,12 @@ from __future__ import annotations
 from array import array
 from collections.abc import Sequence
 
-from raftchat.chat.apply import apply_command
+from raftchat.chat.apply import apply_command, apply_runs
 from raftchat.chat.commands import KIND_DELETE, KIND_EDIT, KIND_MEMBERSHIP, KIND_NOOP, KIND_POST, KIND_REMOVE_ROOM
 from raftchat.chat.message import members_in
 from raftchat.chat.rooms.access_commands import KIND_ACCESS, parse
 from raftchat.chat.rooms.my_rooms import KIND_CREATE_ROOM
+from raftchat.chat.rooms.rooms import RichPost
 from raftchat.chat.state import ChatState
 from tests.reference_log.log import Entry, KeyRun, pack
 
@@ -61,12 +62,12 @@ class ChatStates(Checker):
             assert entry is not None
             rest = self._digests[-1].rest
             if entry.kind in (KIND_POST, KIND_NOOP, KIND_MEMBERSHIP):
-                rooms = len(model)
-                model.apply(entry.index, entry.index, [run_of(entry)])
+                rooms = len(model.rooms)
+                apply_runs(model, entry.index, [run_of(entry)])
                 is_rich = entry.kind == KIND_POST and not entry.value.startswith(b'"User"')
                 if is_rich:
-                    model.apply_rich_post(entry, members_in(entry.value))
-                if is_rich or len(model) > rooms:
+                    model.tell(RichPost(entry, members_in(entry.value)))
+                if is_rich or len(model.rooms) > rooms:
                     rest = rest_after(model, entry.kind, rest)
             else:
                 records = model.my_rooms._count
@@ -107,7 +108,7 @@ class ChatStates(Checker):
     def _count(self, entry: Entry) -> None:
         """How rare what it does is, is for the coverage to say."""
         if entry.kind == KIND_ACCESS:
-            refusal, act = self._model.accounts.refusal(entry.index), parse(entry.key, entry.value)[0]
+            refusal, act = self._model.refusal(entry.index), parse(entry.key, entry.value)[0]
             self._reached[f"access: {refusal or act}"] += 1
         elif entry.kind == KIND_REMOVE_ROOM and self._model.access.is_vacant(entry.key):
             self._reached["access: closed with its room"] += 1

@@ -9,20 +9,21 @@ from array import array
 from collections import deque
 from typing import Any, NamedTuple
 
-from raftchat.chat.account_commands import KIND_ACCOUNT
 from raftchat.chat.accounts import Account, Session
 from raftchat.chat.commands import KIND_DELETE, KIND_EDIT, KIND_POST, KIND_REMOVE_ROOM, KIND_RETENTION, KIND_TRIM
 from raftchat.chat.conversation._rows import Rows
 from raftchat.chat.conversation.commands import KIND_PIN, KIND_REACTION
-from raftchat.chat.feature_level import KIND_LEVEL
+from raftchat.chat.events import MessageDeleted, MessagesRemoved, RoomRemoved
+from raftchat.chat.feature_level import KIND_LEVEL, LevelRaised
 from raftchat.chat.long_json import dumps
-from raftchat.chat.rooms.access_commands import KIND_ACCESS
+from raftchat.chat.policies import PolicyChanged
 from raftchat.chat.rooms.my_rooms import KIND_CREATE_ROOM, KIND_MARKS
-from raftchat.chat.state import ChatState
+from raftchat.chat.rooms.rooms import Discarding, RichPost, RoomAppeared
+from raftchat.chat.state import OWNERS, PARTS, ChatState
 
 Rest = tuple[object, ...]
 
-_OWN = frozenset({"revision", "_refusals", "_expiries", "_journal", "_order"})
+_OWN = frozenset({"revision", "_expiries", "_journal", "_order"})
 """What accounts, access and changes keep for the process that they are in: it does not follow from the entries alone,
 or says again, with what has gone, what the sessions, or the changes, say."""
 
@@ -43,59 +44,36 @@ class Digest(NamedTuple):
     """Policies, accounts, changes of messages, access, removed rooms."""
 
 
-REST = (
-    "policies",
-    "accounts",
-    "changes",
-    "access",
-    "removed_rooms",
-    "level",
-    "my_rooms",
-    "team",
-    "conversation",
-    "directs",
-    "topics",
-    "files",
-    "hooks",
-)
+REST = tuple(name for name in PARTS if name not in ("gaps", "rooms", "leftovers"))
+
+
+def _handling(*events: type) -> set[str]:
+    return {name for name, part in PARTS.items() if part.handlers.keys() & set(events)}
+
+
 _CHANGED_BY = {
-    KIND_TRIM: {"conversation", "changes", "files"},
-    KIND_REMOVE_ROOM: {
-        "hooks",
-        "conversation",
-        "policies",
-        "changes",
-        "access",
-        "removed_rooms",
-        "my_rooms",
-        "topics",
-        "files",
-    },
-    KIND_RETENTION: {"policies", "files"},
-    KIND_ACCOUNT: {*REST},
-    KIND_EDIT: {"changes"},
-    KIND_DELETE: {"conversation", "changes", "files"},
-    KIND_ACCESS: {*REST},
-    KIND_LEVEL: {"level", "team"},
-    KIND_REACTION: {"conversation"},
-    KIND_PIN: {"conversation"},
-    KIND_POST: {"conversation", "my_rooms", "files"},
-    KIND_MARKS: {"my_rooms"},
-    KIND_CREATE_ROOM: {"my_rooms"},
+    KIND_TRIM: _handling(MessagesRemoved),
+    KIND_REMOVE_ROOM: _handling(Discarding, MessagesRemoved, RoomRemoved),
+    KIND_RETENTION: {"policies", *_handling(PolicyChanged)},
+    KIND_DELETE: {"changes", *_handling(MessageDeleted)},
+    KIND_LEVEL: {"feature_level", *_handling(LevelRaised)},
+    KIND_POST: _handling(RoomAppeared, RichPost),
+    **{kind: {OWNERS[kind]} for kind in (KIND_EDIT, KIND_REACTION, KIND_PIN, KIND_MARKS, KIND_CREATE_ROOM)},
 }
+"""For the frequent kinds, so that the other parts need not be read again. Any other kind may change every part."""
 
 
 def digest(state: ChatState, rest: Rest | None = None) -> Digest:
     """`rest`: as it is, if that is known; also where it is only not known to be another one (`rest_after`)."""
     return Digest(
         (state.applied_index, state.applied_time_ms),
-        (state.messages, state.bytes),
-        (state.removed_below, state.rooms_removed_below),
+        (state.rooms.message_count, state.rooms.size_bytes),
+        (state.gaps.removed_below, state.gaps.rooms_removed_below),
         frozenset(
             (r.name, r.floor, r.first_id, r.last_id, r.count, r.bytes, r.last_time_ms, r.trimmed_time_ms)
             for r in state.rooms.values()
         ),
-        (tuple(state._keys), frozenset(state.empty_rooms)),
+        (tuple(state.rooms._keys), frozenset(state.rooms.empty)),
         rest if rest is not None else tuple([_part(state, name) for name in REST]),
     )
 
@@ -115,8 +93,6 @@ def rest_since(state: ChatState, before: Rest, now: Rest) -> Rest:
 
 def _part(state: ChatState, name: str) -> object:
     part = getattr(state, name)
-    if name == "level":
-        return part
     if name == "files":  # Its hash table depends on the order of changes.
         return (dumps(part.to_json()), part.references.files, part.references.size_bytes) if part else None
     if name == "policies":

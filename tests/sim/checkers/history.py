@@ -12,7 +12,7 @@ from __future__ import annotations
 import re
 from functools import cached_property
 
-from raftchat.chat.apply import apply_command
+from raftchat.chat.apply import apply_command, apply_runs
 from raftchat.chat.commands import KIND_REMOVE_ROOM
 from raftchat.chat.state import COMMANDS, ChatState
 from tests.reference_log.log import KIND_POST, Entry
@@ -44,7 +44,7 @@ class Histories(Checker):
         state, removals = ChatState(), dict[bytes, list[int]]()
         for entry in filter(None, self.simulation.committed.entries[1:]):
             if entry.kind not in COMMANDS:
-                state.apply(entry.index, entry.index, [run_of(entry)])
+                apply_runs(state, entry.index, [run_of(entry)])
                 continue
             rooms = set(state.rooms)
             apply_command(state, entry)

@@ -218,7 +218,7 @@ _ALL = (
     ),
     Mutant(
         "policies-missing-from-snapshot",  # What else than rooms the state machine must not forget.
-        (Edit("raftchat.chat.policy:Policies.to_json", "for key in in_order(self.rooms)", "for key in ()"),),
+        (Edit("raftchat.chat.policies:Policies.members", "for key in in_order(self.rooms)", "for key in ()"),),
     ),
     Mutant(
         "sessions-missing-from-snapshot",  # Dissertation 6.3: idempotency keys, which are in the place of sessions.
@@ -247,29 +247,35 @@ _ALL = (
     ),
 )
 
-_STATE = "raftchat.chat.state:ChatState."
 _REWRITE = "raftchat.maintenance.reclaim:Reclaim._rewrite"
+
+
+def _left_out(member: str) -> tuple[Edit, ...]:
+    return (
+        Edit("raftchat.chat.part:Part.members", "if self.member and", f"if self.member not in ('', '{member}') and"),
+    )
+
 
 _CHANGES = (
     Mutant(
         "access-missing-from-snapshot",
-        (Edit(_STATE + "_encode_parts", "in parts if", 'in parts if attribute != "access" if'),),
+        _left_out("Private"),
     ),
     Mutant(
         "feature-level-missing-from-snapshot",
-        (Edit(_STATE + "encode", "if self.level > feature_level.FIRST:", "if False:"),),
+        _left_out("Level"),
     ),
     Mutant(
         "my-rooms-missing-from-snapshot",
-        (Edit(_STATE + "_encode_parts", "in parts if", 'in parts if attribute != "my_rooms" if'),),
+        _left_out("MyRooms"),
     ),
     Mutant(
         "changes-missing-from-snapshot",
-        (Edit(_STATE + "_encode_parts", "in parts if", 'in parts if attribute != "changes" if'),),
+        _left_out("Changes"),
     ),
     Mutant(
         "removed-rooms-missing-from-snapshot",
-        (Edit(_STATE + "_encode_parts", "in parts if", 'in parts if attribute != "removed_rooms" if'),),
+        _left_out("RemovedRooms"),
     ),
     Mutant(
         "message-gone-with-its-room-acknowledged",

@@ -1,4 +1,4 @@
-"""The reactions, pins and threads of all rooms, as rows (`_rows.pxd`). `chat/state.py` checks messages and rights.
+"""The reactions, pins and threads of all rooms, as rows (`_rows.pxd`).
 
 A reaction is one row; a pin or a reply is two. Each change leaves a *stamp* in a row of its message, so a stream that
 resumes finds the messages that changed. The limits are not settings: nodes with different values would diverge.
@@ -6,18 +6,35 @@ resumes finds the messages that changed. The limits are not settings: nodes with
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Sequence
+from functools import partial
 from itertools import count
-from typing import Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 import orjson
 
 from raftchat.chat.conversation._render import EMOJI_PER_MESSAGE_MAX, decorated
 from raftchat.chat.conversation._rows import FIRST_EMOJI, PINNED, REMOVAL, REPLY, THREAD, Rows
-from raftchat.chat.conversation.commands import Toggle
+from raftchat.chat.conversation.commands import KIND_PIN, KIND_REACTION, LEVEL, Toggle, parse_toggle
 from raftchat.chat.conversation.threads import replies_by_scan
+from raftchat.chat.entries import Entry
+from raftchat.chat.events import (
+    AccountDeleted,
+    Exported,
+    MessageDeleted,
+    MessagesRemoved,
+    ReadersChanged,
+    Restored,
+    RoomRemoved,
+)
 from raftchat.chat.journal import Journal
+from raftchat.chat.leftovers import Forgetting
 from raftchat.chat.long_json import in_order
+from raftchat.chat.part import Part, command, on
+from raftchat.chat.rooms.rooms import RichPost
+
+if TYPE_CHECKING:
+    from raftchat.chat.state import ChatState
 
 ROWS_MAX = 5_000_000
 """120 MB in a snapshot. Beyond it, pins are refused, and replies are posted but join no thread."""
@@ -57,12 +74,25 @@ class Changed(NamedTuple):
         return cls(2 * index, _INDEX_LIMIT, b"")
 
 
-class Conversation:
+def _looks_like_toggle(key_size: int, body: bytes) -> bool:
+    return b',"On":' in body or b',"Emoji":"' in body
+
+
+_toggles = partial(
+    command, since_level=LEVEL, may_change_rights=False, needs_space=True, dispensable_if=_looks_like_toggle
+)
+
+
+class Conversation(Part):
+    member = "Conversation"
+    # An export has each message as it is served, with its reactions, pin and thread.
+    unaffected_by = (ReadersChanged, RoomRemoved, Restored, Exported)
+
     def __init__(self, journal: Journal) -> None:
+        super().__init__(journal)
         self.rows = Rows()
         self.rooms: dict[bytes, int] = {}
         """A room's key → its number in the rows. 0 stands for a room without rows."""
-        self._journal = journal
         self._keys: dict[int, bytes] = {}
         """The inverse of `rooms`, ascending."""
         self._emoji: dict[int, bytes] = {}
@@ -112,6 +142,17 @@ class Conversation:
         return toggle.on == (tag is not None and self.rows.has(self.rooms.get(key, 0), toggle.id, tag, other))
 
     # Applying entries
+
+    @_toggles(KIND_REACTION)
+    @_toggles(KIND_PIN)
+    def _apply_toggle(self, state: ChatState, entry: Entry) -> str | None:
+        toggle = parse_toggle(entry.kind, entry.value)
+        is_deleted_account = toggle.by and toggle.by not in state.accounts.by_id
+        if is_deleted_account or state.accounts.session_ended(toggle.session, entry.time_ms):
+            return "token_invalid"
+        if not state.may_be_live(entry.key, toggle.id) or (toggle.by and not state.may_read(toggle.by, entry.key)):
+            return "message_not_found"
+        return self.toggle(entry.key, toggle, entry.index)
 
     def toggle(self, key: bytes, toggle: Toggle, index: int) -> str | None:
         """Apply a reaction or pin of a live message. Returns the code of the limit that prevents it, if any."""
@@ -167,6 +208,19 @@ class Conversation:
         self._tags = tags
         self._emoji = {tag: orjson.dumps(emoji) for emoji, tag in tags.items()}
 
+    @on(Forgetting)
+    def _forget_leftovers(self, state: ChatState, forgetting: Forgetting) -> None:
+        self.forget_unused_emoji()
+
+    @on(RichPost)
+    def _join_thread(self, state: ChatState, post: RichPost) -> None:
+        key, reply, root = post.entry.key, post.entry.index, post.members.get("Thread", -1)
+        floor = state.rooms[key].floor
+        if floor <= root < reply:
+            self.add_reply(key, root, reply)
+        elif 0 < root < floor and state.level >= LATE_REPLIES_LEVEL:
+            self.add_reply_to_expired(key, root, reply)
+
     def add_reply(self, key: bytes, root: int, reply: int) -> None:
         """Has no effect without space."""
         if self._has_space(reply):
@@ -196,8 +250,13 @@ class Conversation:
     def _remove(self, room: int, message_id: int, tag: int, other: int) -> None:
         self.rows.cut((room, message_id, tag, other), (room, message_id, tag, other + 1))
 
-    def forget_message(self, key: bytes, message_id: int, index: int) -> None:
-        """The entry `index` deleted it. Its replies stay a thread."""
+    def messages(self) -> Iterable[tuple[int, bytes]]:
+        return ((number, key) for key, room in self.rooms.items() for number in self.rows.messages(room))
+
+    @on(MessageDeleted)
+    def _forget_message(self, state: ChatState, deleted: MessageDeleted) -> None:
+        """Its replies stay a thread."""
+        key, message_id, index = deleted
         room = self.rooms.get(key)
         if room is None:
             return
@@ -208,20 +267,23 @@ class Conversation:
         self.rows.cut((room, message_id, 0, 0), (room, message_id, REPLY, 0))
         self.rows.cut((room, message_id, FIRST_EMOJI, 0), (room, message_id + 1, 0, 0))
 
-    def forget_below(self, key: bytes, floor: int) -> None:
-        if (room := self.rooms.get(key)) is not None:
-            self.rows.cut((room, 0, PINNED, 0), (room, 0, PINNED, floor))
-            self.rows.cut((room, 1, 0, 0), (room, floor, 0, 0))
-
-    def forget_room(self, key: bytes) -> None:
-        if (room := self.rooms.pop(key, None)) is not None:
-            del self._keys[room]
+    @on(MessagesRemoved)
+    def _forget_messages(self, state: ChatState, removed: MessagesRemoved) -> None:
+        room = self.rooms.get(removed.key)
+        if room is None:
+            return
+        if removed.below is None:
+            del self.rooms[removed.key], self._keys[room]
             self.rows.cut((room, 0, 0, 0), (room + 1, 0, 0, 0))
+        else:
+            self.rows.cut((room, 0, PINNED, 0), (room, 0, PINNED, removed.below))
+            self.rows.cut((room, 1, 0, 0), (room, removed.below, 0, 0))
 
-    def forget_account(self, account: int, index: int) -> None:
-        """The entry `index` deleted it. Its reactions go; its pins belong to their rooms."""
-        for room, message_id, tag in self.rows.reactions_by(account):
-            self._take_away(Changed(2 * index - 1, message_id, self._keys[room]), tag, account)
+    @on(AccountDeleted)
+    def _forget_account(self, state: ChatState, deleted: AccountDeleted) -> None:
+        """Its reactions go; its pins belong to their rooms."""
+        for room, message_id, tag in self.rows.reactions_by(deleted.account):
+            self._take_away(Changed(2 * deleted.entry_index - 1, message_id, self._keys[room]), tag, deleted.account)
 
     # Snapshots
 
@@ -233,14 +295,15 @@ class Conversation:
             "Rows": len(self.rows),
         }
 
-    @classmethod
-    def from_json(cls, document: dict[str, Any], rows: memoryview, journal: Journal) -> Conversation:
-        """The inverse of `to_json`. Raises ValueError, KeyError, TypeError or AttributeError on malformed input."""
-        made = cls(journal)
-        made.rows = Rows(rows)
-        made.rooms = {name.encode(): room for name, room in document["Rooms"]}
-        made._keys = {room: key for key, room in made.rooms.items()}
-        made._set_tags(dict(document["Emoji"]))
-        if len(made.rows) != document["Rows"] or list(made.rooms.values()) != sorted(made._keys):
+    def packed_rows(self) -> Sequence[bytes | memoryview]:
+        return self.rows.pieces()
+
+    def load_members(self, document: dict[str, Any], rows: memoryview, state: ChatState) -> None:
+        if self.member not in document:
+            return
+        value, self.rows = document[self.member], Rows(rows)
+        self.rooms = {name.encode(): room for name, room in value["Rooms"]}
+        self._keys = {room: key for key, room in self.rooms.items()}
+        self._set_tags(dict(value["Emoji"]))
+        if len(self.rows) != value["Rows"] or list(self.rooms.values()) != sorted(self._keys):
             raise ValueError("not a chat state: the rows of reactions, pins and replies do not fit")
-        return made

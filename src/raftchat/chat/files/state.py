@@ -6,26 +6,51 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from math import inf
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import orjson
 
-from raftchat.chat.accounts import Accounts
 from raftchat.chat.entries import Entry
+from raftchat.chat.events import (
+    AccountDeleted,
+    AccountExported,
+    MessageDeleted,
+    MessageExported,
+    MessagesRemoved,
+    ReadersChanged,
+    Restored,
+    RoomRemoved,
+    TeamExported,
+)
 from raftchat.chat.files.attachments import sizes_of
-from raftchat.chat.files.commands import LOGO, parse
+from raftchat.chat.files.commands import KIND_PICTURE, KIND_UPLOAD, LEVEL, LOGO, parse
 from raftchat.chat.files.references import References
 from raftchat.chat.files.uploads import GUESTS, WAITING_MAX, Upload, Uploads
-from raftchat.chat.policy import Policies
+from raftchat.chat.journal import Journal
+from raftchat.chat.leftovers import Forgetting
+from raftchat.chat.part import Part, command, on
+from raftchat.chat.policies import Policies, PolicyChanged
+from raftchat.chat.rooms.rooms import RichPost
+
+if TYPE_CHECKING:
+    from raftchat.chat.state import ChatState
 
 AVATARS_MAX = 3_000
 """The list of all avatars has to fit into the queue of a WebSocket."""
 
 
-class Files:
-    def __init__(self) -> None:
+def _looks_like_upload(key_size: int, body: bytes) -> bool:
+    return body.startswith(b'{"Hash":"') or b',"AgeMs":' in body
+
+
+class Files(Part):
+    member = "Files"
+    unaffected_by = (ReadersChanged, RoomRemoved)
+
+    def __init__(self, journal: Journal) -> None:
+        super().__init__(journal)
         self.changed: set[str] | None = None
         """If set, collects the files whose `kept_until_ms` may have changed."""
         self.references = References(self._on_change)
@@ -59,9 +84,13 @@ class Files:
         """The log time until which the bytes are needed: inf while they are shown, 0 if nothing refers to them."""
         return inf if digest in self._pictured or digest in self.references else self.uploads.kept_until_ms(digest)
 
-    def apply_post(self, entry: Entry, files: list[Any], accounts: Accounts, policies: Policies) -> None:
+    @on(RichPost)
+    def _add_references(self, state: ChatState, post: RichPost) -> None:
+        if "Files" not in post.members:
+            return
+        entry, accounts = post.entry, state.accounts
         try:
-            sizes = sizes_of(files)
+            sizes = sizes_of(post.members["Files"])
         except ValueError:
             return  # No version halts at a malformed post.
         author = accounts.named(str(orjson.loads(b"{%b}" % entry.value).get("User")))
@@ -69,20 +98,24 @@ class Files:
             self.references.add(entry.key, entry.index, digest, size_bytes)
             owner = author.id if author is not None and (digest, author.id) in self.uploads.waiting else GUESTS
             self.uploads.posted(digest, owner)
-        self.enforce(entry.key, policies)
+        self._enforce(entry.key, state.policies)
 
-    def enforce(self, key: bytes, policies: Policies) -> None:
+    @on(PolicyChanged)
+    def _follow_policy(self, state: ChatState, changed: PolicyChanged) -> None:
+        self._enforce(changed.key, state.policies)
+
+    def _enforce(self, key: bytes, policies: Policies) -> None:
         """Apply the `MaxFileBytes` of a room, then the cluster's."""
         if (own := policies.rooms.get(key)) is not None and own.max_file_bytes is not None:
             self.references.limit_room(key, own.max_file_bytes)
         if policies.cluster is not None and policies.cluster.max_file_bytes is not None:
             self.references.limit_all(policies.cluster.max_file_bytes)
 
-    def apply_upload(self, entry: Entry, accounts: Accounts) -> str | None:
-        """Returns why the command has no effect, or None. A malformed command raises ValueError."""
+    @command(KIND_UPLOAD, since_level=LEVEL, may_change_rights=False, dispensable_if=_looks_like_upload)
+    def _apply_upload(self, state: ChatState, entry: Entry) -> str | None:
         given, session = parse(entry.kind, entry.key, entry.value)
         self.uploads.expire(entry.time_ms)
-        if accounts.session_ended(session, entry.time_ms):
+        if state.accounts.session_ended(session, entry.time_ms):
             return "token_invalid"
         if len(self.uploads.waiting) >= WAITING_MAX:
             return "too_many_uploads"
@@ -90,13 +123,13 @@ class Files:
         self.uploads.add(Upload(given["Hash"], *owner, given["Name"], given["Type"], given["Size"], expires_ms))
         return None
 
-    def apply_picture(self, entry: Entry, accounts: Accounts) -> str | None:
-        """Returns and raises like `apply_upload`."""
+    @command(KIND_PICTURE, since_level=LEVEL)
+    def _apply_picture(self, state: ChatState, entry: Entry) -> str | None:
         given, session = parse(entry.kind, entry.key, entry.value)
         owner, picture = given["Of"], (given["Hash"], given["Size"]) if "Hash" in given else None
-        if accounts.session_ended(session, entry.time_ms):
+        if state.accounts.session_ended(session, entry.time_ms):
             return "token_invalid"
-        if owner != LOGO and owner not in accounts.by_id:
+        if owner != LOGO and owner not in state.accounts.by_id:
             return "account_not_found"
         if picture and owner != LOGO and owner not in self.pictures and len(self.pictures) >= AVATARS_MAX:
             return "too_many_files"
@@ -107,16 +140,51 @@ class Files:
         """The uploads that were posted, and whose messages are gone."""
         return [upload for upload in self.uploads.all_posted() if upload.digest not in self.references]
 
-    def forget_leftovers(self, now_ms: int, expires_by_ms: int) -> None:
-        """See `leftovers.forget_leftovers`."""
-        self.uploads.expire(now_ms)
+    @on(Forgetting)
+    def _forget_leftovers(self, state: ChatState, forgetting: Forgetting) -> None:
+        self.uploads.expire(forgetting.time_ms)
         for upload in self.unshown_uploads():
-            if upload.expires_ms <= expires_by_ms:
+            if upload.expires_ms <= forgetting.expires_by_ms:
                 self.uploads.forget_posted(upload)
 
-    def forget_account(self, account: int) -> None:
-        self.uploads.forget(account)
-        self._set_picture(account, None)
+    @on(AccountDeleted)
+    def _forget_account(self, state: ChatState, deleted: AccountDeleted) -> None:
+        self.uploads.forget(deleted.account)
+        self._set_picture(deleted.account, None)
+
+    @on(MessageDeleted)
+    def _forget_message(self, state: ChatState, deleted: MessageDeleted) -> None:
+        self.references.forget_message(deleted.key, deleted.id)
+
+    @on(MessagesRemoved)
+    def _forget_messages(self, state: ChatState, removed: MessagesRemoved) -> None:
+        self.references.forget(removed.key, removed.below)
+
+    @on(Restored)
+    def _forget_uploads(self, state: ChatState, restored: Restored) -> None:
+        self.uploads.forget()
+
+    def messages(self) -> Iterable[tuple[int, bytes]]:
+        return self.references.messages().items()
+
+    @on(TeamExported)
+    def _export_logo(self, state: ChatState, exported: TeamExported) -> None:
+        if LOGO in self.pictures:
+            exported.line["Logo"] = {"Path": exported.copy_file(self.pictures[LOGO][0], "the logo")}
+
+    @on(AccountExported)
+    def _export_avatar(self, state: ChatState, exported: AccountExported) -> None:
+        if exported.account in self.pictures:
+            what = f"the avatar of {state.accounts.by_id[exported.account].name}"
+            exported.line["Avatar"] = {"Path": exported.copy_file(self.pictures[exported.account][0], what)}
+
+    @on(MessageExported)
+    def _export_files(self, state: ChatState, exported: MessageExported) -> None:
+        for file in exported.line.get("Files", ()):
+            what = f"{file['Name']} in {exported.key.decode()}, message {exported.id}"
+            for digest, path in (("Hash", "Path"), ("Preview", "PreviewPath")):
+                if digest in file and self.references.shows(exported.key, exported.id, file[digest]):
+                    file[path] = exported.copy_file(file[digest], what)
 
     def _set_picture(self, owner: int, picture: tuple[str, int] | None) -> None:
         self.pictures_revision += picture != self.pictures.get(owner)
@@ -135,12 +203,8 @@ class Files:
             "Pictures": [(owner, *picture) for owner, picture in sorted(self.pictures.items())],
         }
 
-    @classmethod
-    def from_json(cls, document: dict[str, Any]) -> Files:
-        """The inverse of `to_json`. Raises ValueError, KeyError, TypeError or AttributeError on malformed input."""
-        files = cls()
-        files.references.load(document["References"])
-        files.uploads.load(document["Uploads"])
-        for owner, digest, size_bytes in document["Pictures"]:
-            files._set_picture(owner, (digest, size_bytes))
-        return files
+    def load(self, value: Any, state: ChatState) -> None:
+        self.references.load(value["References"])
+        self.uploads.load(value["Uploads"])
+        for owner, digest, size_bytes in value["Pictures"]:
+            self._set_picture(owner, (digest, size_bytes))

@@ -10,15 +10,37 @@ from __future__ import annotations
 
 from collections.abc import Container, Iterable
 from dataclasses import dataclass, field, fields
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 from raftchat.chat.account_commands import LOOPBACK
-from raftchat.chat.accounts import Accounts
 from raftchat.chat.commands import typed_row
 from raftchat.chat.entries import Entry
+from raftchat.chat.events import (
+    AccountDeleted,
+    Exported,
+    MessageDeleted,
+    MessagesRemoved,
+    ReadersChanged,
+    Restored,
+    RoomRemoved,
+)
 from raftchat.chat.hooks.addresses import target_of
-from raftchat.chat.hooks.commands import OFF, Delivery, deliveries_of, parse_hook, parse_progress
+from raftchat.chat.hooks.commands import (
+    KIND_DELIVERIES,
+    KIND_HOOK,
+    LEVEL,
+    OFF,
+    Delivery,
+    deliveries_of,
+    parse_hook,
+    parse_progress,
+)
+from raftchat.chat.journal import Journal
+from raftchat.chat.part import Part, command, on
 from raftchat.chat.rooms.access import Access
+
+if TYPE_CHECKING:
+    from raftchat.chat.state import ChatState
 
 HOOKS_MAX = 5000
 OWN_HOOKS_MAX = 200
@@ -63,8 +85,17 @@ def with_deliveries(old: Iterable[Delivery], new: Iterable[Delivery]) -> list[De
     return sorted({delivery.message: delivery for delivery in (*old, *new)}.values())[-DELIVERIES_MAX:]
 
 
-class Hooks:
-    def __init__(self) -> None:
+def _looks_like_progress(key_size: int, body: bytes) -> bool:
+    return not key_size and body.endswith(b"]]]")
+
+
+class Hooks(Part):
+    member = "Hooks"
+    # An export has no hooks: their secrets belong to this cluster.
+    unaffected_by = (MessageDeleted, MessagesRemoved, Exported)
+
+    def __init__(self, journal: Journal) -> None:
+        super().__init__(journal)
         self.by_id: dict[int, Hook] = {}
         self.outgoing: dict[int, Hook] = {}
         self.allowed: list[str] = []
@@ -80,8 +111,9 @@ class Hooks:
     def of_room(self, key: bytes) -> list[Hook]:
         return list(self._by_room.get(key, ()))
 
-    def apply(self, entry: Entry, accounts: Accounts, access: Access) -> str | None:
-        """Returns why the command has no effect, or None. A malformed command raises ValueError."""
+    @command(KIND_HOOK, since_level=LEVEL, may_change_rights=False)
+    def _apply(self, state: ChatState, entry: Entry) -> str | None:
+        accounts = state.accounts
         act, session, given = parse_hook(entry.key, entry.value)
         if accounts.session_ended(session, entry.time_ms):
             return "token_invalid"
@@ -90,7 +122,7 @@ class Hooks:
         if (act != "create" or given["By"] not in accounts.by_id) and not accounts.may_administer(given["By"]):
             return "forbidden"
         if act == "create":
-            return self._create(entry, given, access)
+            return self._create(entry, given, state.access)
         if act == "allow":
             self.allowed = given["Allowed"]
         elif given["Epoch"] != self.epoch:
@@ -133,8 +165,8 @@ class Hooks:
             hook.stopped, hook.started_at = False, entry.index
         return None
 
-    def apply_progress(self, entry: Entry) -> None:
-        """Raises ValueError if the entry is malformed."""
+    @command(KIND_DELIVERIES, since_level=LEVEL, may_change_rights=False, dispensable_if=_looks_like_progress)
+    def _apply_progress(self, state: ChatState, entry: Entry) -> None:
         for report in parse_progress(entry.key, entry.value):
             hook = self.outgoing.get(report.hook)
             # A former leader's report may arrive after its successor's.
@@ -143,22 +175,34 @@ class Hooks:
                 hook.stopped |= report.stopped and report.started_at == hook.started_at
                 hook.deliveries = with_deliveries(hook.deliveries, report.deliveries)
 
-    def stop_incoming(self) -> None:
-        """For a restore. They refuse posts until an administrator turns hooks on."""
+    @on(Restored)
+    def _stop_incoming(self, state: ChatState, restored: Restored) -> None:
+        """They refuse posts until an administrator turns hooks on."""
         for hook in self._incoming():
             hook.stopped, self.epoch = True, OFF
 
     def _incoming(self) -> list[Hook]:
         return [hook for hook in self.by_id.values() if not hook.url]
 
-    def forget_room(self, key: bytes, members: Container[int] = ()) -> None:
+    @on(RoomRemoved)
+    def _forget_removed(self, state: ChatState, removed: RoomRemoved) -> None:
+        if not removed.by_retention:
+            self._forget_room(removed.key)
+
+    @on(ReadersChanged)
+    def _follow_readers(self, state: ChatState, changed: ReadersChanged) -> None:
+        if changed.members is not None:
+            self._forget_room(changed.key, changed.members)
+
+    def _forget_room(self, key: bytes, members: Container[int] = ()) -> None:
         """Remove the hooks of a room that was removed, or that only its `members` can see from now on."""
         for hook in self.of_room(key):
             if hook.by not in members:
                 self._drop(hook)
 
-    def forget_account(self, account: int) -> None:
-        for hook in [hook for hook in self.by_id.values() if hook.by == account]:
+    @on(AccountDeleted)
+    def _forget_account(self, state: ChatState, deleted: AccountDeleted) -> None:
+        for hook in [hook for hook in self.by_id.values() if hook.by == deleted.account]:
             self._drop(hook)
 
     def _add(self, hook: Hook) -> None:
@@ -182,18 +226,14 @@ class Hooks:
         )
         return {"Allowed": self.allowed, "Epoch": self.epoch, "Hooks": rows}
 
-    @classmethod
-    def from_json(cls, document: dict[str, Any], accounts: Container[int]) -> Hooks:
-        """The inverse of `to_json`. Raises ValueError, KeyError or TypeError on malformed input."""
-        hooks = cls()
-        hooks.allowed = typed_row(document["Allowed"], *[str] * len(document["Allowed"]))
-        hooks.epoch = document["Epoch"]
-        if hooks.epoch is not None and type(hooks.epoch) is not int:
+    def load(self, value: Any, state: ChatState) -> None:
+        self.allowed = typed_row(value["Allowed"], *[str] * len(value["Allowed"]))
+        self.epoch = value["Epoch"]
+        if self.epoch is not None and type(self.epoch) is not int:
             raise ValueError("not a chat state: the epoch of hooks is no number")
-        for row, deliveries in document["Hooks"]:
+        for row, deliveries in value["Hooks"]:
             hook = Hook(*typed_row(row, int, str, int, int, str, str, str, str, int, int, bool))
-            if hook.id in hooks.by_id or (hook.by != LOOPBACK and hook.by not in accounts):
+            if hook.id in self.by_id or (hook.by != LOOPBACK and hook.by not in state.accounts.by_id):
                 raise ValueError("not a chat state: a duplicate hook, or one of an unknown account")
             hook.deliveries = deliveries_of(deliveries)
-            hooks._add(hook)
-        return hooks
+            self._add(hook)

@@ -11,13 +11,28 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Iterable, Mapping
-from typing import Any, NamedTuple
+from operator import itemgetter
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from raftchat.chat.accounts import Account, Accounts, AuditRecord
+from raftchat.chat.entries import Entry
+from raftchat.chat.events import (
+    AccountDeleted,
+    MessageDeleted,
+    MessagesRemoved,
+    ReadersChanged,
+    Restored,
+    RoomExported,
+    RoomRemoved,
+)
 from raftchat.chat.journal import Journal
 from raftchat.chat.long_json import element, in_order
-from raftchat.chat.rooms.access_commands import RoomAct, RoomRole, parse
+from raftchat.chat.part import Part, command, on
+from raftchat.chat.rooms.access_commands import KIND_ACCESS, RoomAct, RoomRole, parse
 from raftchat.chat.rooms.room import Room
+
+if TYPE_CHECKING:
+    from raftchat.chat.state import ChatState
 
 ROOMS_MAX = 100_000
 MADE_MAX = 1_000
@@ -56,13 +71,17 @@ class AccessChanged(NamedTuple):
     """The room existed as a public room before."""
 
 
-class Access:
+class Access(Part):
+    member = "Private"
+    version = 4
+    unaffected_by = (ReadersChanged, MessageDeleted, MessagesRemoved, Restored)
+
     def __init__(self, journal: Journal) -> None:
+        super().__init__(journal)
         self.rooms: dict[bytes, PrivateRoom] = {}
         """By room key. All other rooms are public."""
         self.acts: deque[AuditRecord] = deque(maxlen=ACTS_MAX)
         """The owners' audit log."""
-        self._journal = journal
         self._of: dict[int, set[bytes]] = {}
         self._made: dict[int, int] = {}
         self._members = 0
@@ -86,9 +105,23 @@ class Access:
         private = self.rooms.get(key)
         return private is not None and not private.members
 
-    def apply(self, index: int, time_ms: int, key: bytes, value: bytes, room: Room | None, accounts: Accounts) -> None:
-        """`room`: the room of `key`, if it exists. A malformed command raises ValueError and changes nothing."""
-        act, given = parse(key, value)
+    @command(KIND_ACCESS, posts_matter=True)
+    def _apply(self, state: ChatState, entry: Entry) -> str | None:
+        key = entry.key
+        was_private, was_vacant = key in self.rooms, self.is_vacant(key)
+        refusal = self._change(entry, state.listed_room(key), state.accounts)
+        if self.is_vacant(key) and not was_vacant:
+            state.rooms.remove(state, key)
+        elif was_vacant and key in self.rooms and not self.is_vacant(key):
+            # New members must not see posts that were still in flight to the former members.
+            state.rooms.discard_messages(state, key)
+        members = self.rooms[key].members if key in self.rooms else None
+        state.tell(ReadersChanged(key, members, was_private, entry.index))
+        return refusal
+
+    def _change(self, entry: Entry, room: Room | None, accounts: Accounts) -> str | None:
+        key, time_ms = entry.key, entry.time_ms
+        act, given = parse(key, entry.value)
         by = given["By"]
         requester = accounts.by_id.get(by)
         if requester is not None and requester.disabled:
@@ -119,12 +152,12 @@ class Access:
         else:
             refusal = None
         if refusal is not None:
-            accounts.refuse(index, refusal)
-            return
+            return refusal
         name = "" if requester is None else requester.name
         what, of = _audit_text(act, given, key, target)
-        record = AuditRecord(index, time_ms, name, given["From"], what, of)
+        record = AuditRecord(entry.index, time_ms, name, given["From"], what, of)
         (self.acts if is_owner or not is_admin else accounts.audit).append(record)
+        return None
 
     def _make(
         self, key: bytes, time_ms: int, room: Room | None, requester: Account | None, *, is_admin: bool
@@ -211,23 +244,37 @@ class Access:
         self._journal.note(AccessChanged(key, accounts))
         return None
 
-    def vacate(self, key: bytes) -> None:
-        """Drop all members of a private room that was removed. Its name stays closed."""
-        private = self.rooms.get(key)
+    @on(RoomRemoved)
+    def _vacate(self, state: ChatState, removed: RoomRemoved) -> None:
+        """Drop all members. The name stays closed."""
+        key, private = removed.key, self.rooms.get(removed.key)
         if private is None or not private.members:
             return
         members = self._forget(key)
         self._add(key, PrivateRoom(private.maker, private.made_ms), {})
         self._journal.note(AccessChanged(key, members))
 
-    def leave_all(self, account: int) -> list[bytes]:
-        """Remove a deleted account from all rooms, even as last owner. Returns the keys of rooms that became vacant."""
-        left = sorted(self.of(account))
+    @on(AccountDeleted)
+    def _leave_all(self, state: ChatState, deleted: AccountDeleted) -> None:
+        """Even the last owner leaves."""
+        left = sorted(self.of(deleted.account))
         for key in left:
-            del self.rooms[key].members[account]
-            self._leave(key, account)
-            self._journal.note(AccessChanged(key, (account,)))
-        return [key for key in left if not self.rooms[key].members]
+            del self.rooms[key].members[deleted.account]
+            self._leave(key, deleted.account)
+            self._journal.note(AccessChanged(key, (deleted.account,)))
+        # Nobody could read a private room without members, so it is removed, as when the last member leaves.
+        for key in filter(self.is_vacant, left):
+            state.rooms.remove(state, key)
+
+    @on(RoomExported)
+    def _export(self, state: ChatState, exported: RoomExported) -> None:
+        private = self.rooms.get(exported.key)
+        exported.line["Kind"] = "public" if private is None else "private"
+        members = [
+            {"User": state.accounts.by_id[account].name, **({"Owner": True} if role is RoomRole.OWNER else {})}
+            for account, (role, _) in (private.members.items() if private else ())
+        ]
+        exported.line["Members"] = sorted(members, key=itemgetter("User"))
 
     def _add(self, key: bytes, private: PrivateRoom, members: Mapping[int, Member]) -> None:
         private.members.update(members)
@@ -260,21 +307,17 @@ class Access:
             "Acts": [tuple(record) for record in self.acts],
         }
 
-    @classmethod
-    def from_json(cls, document: dict[str, Any], accounts: Accounts, journal: Journal) -> Access:
-        """The inverse of `to_json`. Raises ValueError, KeyError or TypeError on malformed input."""
-        access = cls(journal)
-        for name, maker, made_ms, members in document["Rooms"]:
+    def load(self, value: Any, state: ChatState) -> None:
+        for name, maker, made_ms, members in value["Rooms"]:
             key = name.encode()
             given = {account: Member(RoomRole(role), since_ms) for account, role, since_ms in members}
             numbers = (maker, made_ms, *given, *(member.since_ms for member in given.values()))
-            if not key or key in access.rooms or any(type(number) is not int or number < 0 for number in numbers):
+            if not key or key in self.rooms or any(type(number) is not int or number < 0 for number in numbers):
                 raise ValueError(f"not a chat state: private room {name!r} is invalid")
-            if not given.keys() <= accounts.by_id.keys() or len(given) != len(members):
+            if not given.keys() <= state.accounts.by_id.keys() or len(given) != len(members):
                 raise ValueError(f"not a chat state: private room {name!r} has unknown or duplicate members")
-            access._add(key, PrivateRoom(maker, made_ms), given)
-        access.acts.extend(AuditRecord(*record) for record in document["Acts"])
-        return access
+            self._add(key, PrivateRoom(maker, made_ms), given)
+        self.acts.extend(AuditRecord(*record) for record in value["Acts"])
 
 
 def _room_json(key: bytes, private: PrivateRoom) -> Any:

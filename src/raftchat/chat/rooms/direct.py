@@ -10,7 +10,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Callable, Iterable
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import orjson
 
@@ -18,8 +18,22 @@ from raftchat.chat.account_commands import take_session
 from raftchat.chat.accounts import Accounts
 from raftchat.chat.commands import Command
 from raftchat.chat.entries import Entry
+from raftchat.chat.events import (
+    AccountDeleted,
+    MessageDeleted,
+    MessagesRemoved,
+    ReadersChanged,
+    Restored,
+    RoomExported,
+    RoomRemoved,
+)
+from raftchat.chat.journal import Journal
 from raftchat.chat.long_json import in_order
+from raftchat.chat.part import Part, command, on
 from raftchat.chat.rooms.access import Access
+
+if TYPE_CHECKING:
+    from raftchat.chat.state import ChatState
 
 KIND_DIRECT = 30
 LEVEL = 2
@@ -48,8 +62,13 @@ def _people(given: Any) -> People:
     return tuple(given)
 
 
-class Directs:
-    def __init__(self) -> None:
+class Directs(Part):
+    member = "Direct"
+    # The same people get the same room again, even after its removal.
+    unaffected_by = (AccountDeleted, ReadersChanged, MessageDeleted, MessagesRemoved, RoomRemoved, Restored)
+
+    def __init__(self, journal: Journal) -> None:
+        super().__init__(journal)
         self.people: dict[bytes, People] = {}
         """By room key. Deleted accounts stay in it, so the room never becomes that of a smaller group."""
         self._keys: dict[People, bytes] = {}
@@ -68,8 +87,17 @@ class Directs:
         people = self.people.get(key)
         return None if people is None else sorted(accounts.by_id[id].name for id in people if id in accounts.by_id)
 
-    def apply(self, entry: Entry, accounts: Accounts, access: Access, *, name_in_use: bool) -> str | None:
-        """Returns why the command has no effect, or None. A malformed command raises ValueError."""
+    @command(KIND_DIRECT, since_level=LEVEL, needs_space=True)
+    def _apply(self, state: ChatState, entry: Entry) -> str | None:
+        key = entry.key
+        was_private = key in state.access.rooms
+        refusal = self._open(entry, state.accounts, state.access, name_in_use=state.is_listed(key))
+        if refusal is None and key in self.people:
+            # Somebody may have joined the unused name, for a post that never came.
+            state.tell(ReadersChanged(key, state.access.rooms[key].members, was_private, entry.index))
+        return refusal
+
+    def _open(self, entry: Entry, accounts: Accounts, access: Access, *, name_in_use: bool) -> str | None:
         given = orjson.loads(entry.value)
         if not entry.key.decode() or type(given) is not dict or given.keys() - {"Session"} != {"Accounts"}:
             raise ValueError("a direct room has its name as the key, and the members Accounts and Session")
@@ -94,16 +122,17 @@ class Directs:
         self.people[key], self._keys[people], self._openers[key] = people, key, opener
         self._opened[opener] += 1
 
+    @on(RoomExported)
+    def _export(self, state: ChatState, exported: RoomExported) -> None:
+        if exported.key in self.people:
+            exported.line["Kind"] = "direct"
+
     def to_json(self) -> Iterable[Any]:
         return ((key.decode(), self._openers[key], self.people[key]) for key in in_order(self.people))
 
-    @classmethod
-    def from_json(cls, rows: Any, access: Access) -> Directs:
-        """The inverse of `to_json`. Raises ValueError, TypeError or AttributeError on malformed input."""
-        directs = cls()
-        for name, opener, given in rows:
+    def load(self, value: Any, state: ChatState) -> None:
+        for name, opener, given in value:
             key, people = name.encode(), _people(given)
-            if key not in access.rooms or key in directs.people or people in directs._keys or type(opener) is not int:
+            if key not in state.access.rooms or key in self.people or people in self._keys or type(opener) is not int:
                 raise ValueError(f"not a chat state: direct room {name!r} is invalid")
-            directs._add(key, opener, people)
-        return directs
+            self._add(key, opener, people)

@@ -1,7 +1,7 @@
 """Each account's settings per room: joined, starred, notifications, read mark. Also the created public rooms.
 
-Encodes, parses and stores the commands of kinds 25 and 26; `state.py` decides who may see which room. Holds no counts:
-workers derive them from the read mark and the log.
+Encodes, parses and applies the commands of kinds 25 and 26. Holds no counts: workers derive them from the read mark and
+the log.
 
 The limits below are not settings: nodes with different values would diverge.
 """
@@ -10,14 +10,29 @@ from __future__ import annotations
 
 from bisect import bisect_left, bisect_right, insort
 from collections.abc import Container, Iterable, Mapping
-from typing import Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 import orjson
 
 from raftchat.chat.account_commands import take_session
 from raftchat.chat.commands import Command
+from raftchat.chat.entries import Entry
+from raftchat.chat.events import (
+    AccountDeleted,
+    MessageDeleted,
+    MessagesRemoved,
+    ReadersChanged,
+    Restored,
+    RoomExported,
+    RoomRemoved,
+)
 from raftchat.chat.journal import Journal
 from raftchat.chat.long_json import element, in_order
+from raftchat.chat.part import Part, command, on
+from raftchat.chat.rooms.rooms import RoomAppeared
+
+if TYPE_CHECKING:
+    from raftchat.chat.state import ChatState
 
 KIND_MARKS = 25
 KIND_CREATE_ROOM = 26
@@ -111,6 +126,10 @@ def parse_creation(key: bytes, value: bytes) -> tuple[int, int] | None:
     return take_session(given)
 
 
+def _looks_like_marks(key_size: int, body: bytes) -> bool:
+    return not key_size and (body.startswith(b'[{"') or body.endswith(b"}]"))
+
+
 class Record(NamedTuple):
     """One account's settings for one room."""
 
@@ -135,10 +154,15 @@ class RecordChanged(NamedTuple):
     """None for a new room, which changes everybody's list."""
 
 
-class MyRooms:
+class MyRooms(Part):
     """An account has joined every room that is older than its first record, until it leaves it."""
 
+    member = "MyRooms"
+    version = 5
+    unaffected_by = (MessageDeleted, MessagesRemoved, Restored)
+
     def __init__(self, journal: Journal) -> None:
+        super().__init__(journal)
         self.records: dict[int, dict[bytes, Record]] = {}
         """By account ID, then by room key."""
         self.first_record: dict[int, int] = {}
@@ -147,7 +171,6 @@ class MyRooms:
         """By room key: the index at which the room appeared. Rooms that are older than all records are left out."""
         self.created: dict[bytes, int] = {}
         """By key: the log time at which a room was created. Retention never takes it off the list."""
-        self._journal = journal
         self._created_keys: list[bytes] = []
         """Sorted."""
         self._accounts_in: dict[bytes, set[int]] = {}
@@ -168,6 +191,41 @@ class MyRooms:
         """Whether this record is stored or can be."""
         own: Mapping[bytes, Record] = self.records.get(account, {})
         return key in own or (len(own) < OWN_RECORDS_MAX and self._count < RECORDS_MAX)
+
+    @command(KIND_MARKS, since_level=LEVEL, may_change_rights=False, needs_space=True, dispensable_if=_looks_like_marks)
+    def _apply_marks(self, state: ChatState, entry: Entry) -> None:
+        for mark in parse_marks(entry.key, entry.value):
+            key = mark.room.encode()
+            sees = state.may_read(mark.account, key) and (mark.posting or state.is_listed(key))
+            if sees and not state.accounts.session_ended((mark.account, mark.session), entry.time_ms):
+                room = state.room(key)
+                self.apply(entry.index, mark, 0 if room is None else room.last_id)
+
+    @command(KIND_CREATE_ROOM, since_level=LEVEL, needs_space=True)
+    def _apply_creation(self, state: ChatState, entry: Entry) -> str | None:
+        session, key = parse_creation(entry.key, entry.value), entry.key
+        if state.accounts.session_ended(session, entry.time_ms):
+            return "token_invalid"
+        if key in state.access.rooms:
+            return "room_private"
+        if key not in self.created and not self._may_create(state, key):
+            return "too_many_rooms"
+        if not state.is_listed(key):
+            self._appear(key, entry.index)
+            self._journal.note(RecordChanged(key, None))
+        self._create(key, entry.time_ms)
+        if session is not None and not self.record(session[0], key).joined:
+            self.apply(entry.index, Mark(*session, key.decode(), joined=True), 0)
+        return None
+
+    def _may_create(self, state: ChatState, key: bytes) -> bool:
+        """Retention never takes a created room off the list, so `MaxRooms` has to hold when it is created."""
+        created, rooms, policy = self.created, state.rooms, state.policies.cluster
+        if policy is not None and policy.max_rooms is not None:
+            others = len(created) if key in rooms else len(rooms) + sum(each not in rooms for each in created)
+            if others >= policy.max_rooms:
+                return False
+        return len(created) < CREATED_MAX
 
     def apply(self, index: int, mark: Mark, last_id: int) -> None:
         """`last_id`: of the room. A read mark beyond it would hide future messages. Has no effect without space."""
@@ -195,23 +253,40 @@ class MyRooms:
         own[key] = record
         self._accounts_in.setdefault(key, set()).add(account)
 
-    def appear(self, key: bytes, index: int) -> None:
+    def _appear(self, key: bytes, index: int) -> None:
         """Note a room's first message, or its creation."""
         if self.records and key not in self.created:
             self.appeared[key] = index
 
-    def create(self, key: bytes, time_ms: int) -> None:
+    def _create(self, key: bytes, time_ms: int) -> None:
         if key not in self.created:
             self.created[key] = time_ms
             insort(self._created_keys, key)
 
     def created_after(self, limit: int, after: str | None, prefix: str) -> list[bytes]:
-        """The keys of at most `limit` created rooms, chosen as by `ChatState.rooms_after`."""
+        """The keys of at most `limit` created rooms, chosen as by `Rooms.after`."""
         keys, begin = self._created_keys, prefix.encode()
         start = max(bisect_left(keys, begin), 0 if after is None else bisect_right(keys, after.encode()))
         return [key for key in keys[start : start + limit] if key.startswith(begin)]
 
-    def forget_room(self, key: bytes, members: Container[int] = ()) -> None:
+    @on(RoomAppeared)
+    def _note_room(self, state: ChatState, appeared: RoomAppeared) -> None:
+        self._appear(*appeared)
+
+    @on(ReadersChanged)
+    def _follow_readers(self, state: ChatState, changed: ReadersChanged) -> None:
+        if changed.members is not None:
+            self._forget_room(changed.key, changed.members)
+        elif changed.was_private and changed.key in state.rooms:
+            self._appear(changed.key, changed.entry_index)
+        elif changed.was_private:
+            self._forget_room(changed.key)
+
+    @on(RoomRemoved)
+    def _forget_removed(self, state: ChatState, removed: RoomRemoved) -> None:
+        self._forget_room(removed.key)
+
+    def _forget_room(self, key: bytes, members: Container[int] = ()) -> None:
         """Forget a room that was removed, or that only its `members` can see from now on."""
         self.appeared.pop(key, None)
         if self.created.pop(key, None) is not None:
@@ -219,7 +294,9 @@ class MyRooms:
         for account in [account for account in self._accounts_in.get(key, ()) if account not in members]:
             self._drop(account, key)
 
-    def forget_account(self, account: int) -> None:
+    @on(AccountDeleted)
+    def _forget_account(self, state: ChatState, deleted: AccountDeleted) -> None:
+        account = deleted.account
         for key in list(self.records.get(account, ())):
             self._drop(account, key)
         self.records.pop(account, None)
@@ -231,6 +308,20 @@ class MyRooms:
         self._accounts_in[key].remove(account)
         if not self._accounts_in[key]:
             del self._accounts_in[key]
+
+    @on(RoomExported)
+    def _export(self, state: ChatState, exported: RoomExported) -> None:
+        if not exported.is_whole:
+            return
+        members = {member["User"]: member for member in exported.line["Members"]}
+        private = state.access.rooms.get(exported.key)
+        for account in private.members if private else state.accounts.by_id:
+            name, own = state.accounts.by_id[account].name, self.record(account, exported.key)
+            if private or own.joined or own.starred:
+                members.setdefault(name, {"User": name}).update(
+                    Joined=own.joined, Starred=own.starred, Notify=own.notify
+                )
+        exported.line["Members"] = [members[name] for name in sorted(members)]
 
     def to_json(self) -> dict[str, Any]:
         return {
@@ -244,23 +335,19 @@ class MyRooms:
         rows = ((key.decode(), *own[key]) for key in in_order(own))
         return element(account, self.first_record[account], rows, rows=len(own))
 
-    @classmethod
-    def from_json(cls, document: dict[str, Any], accounts: Container[int], journal: Journal) -> MyRooms:
-        """The inverse of `to_json`. Raises ValueError, KeyError, TypeError or AttributeError on malformed input."""
-        rooms = cls(journal)
+    def load(self, value: Any, state: ChatState) -> None:
         types = [type(value) for value in Record()]
-        for account, first_record, rows in document["Accounts"]:
-            if account not in accounts or account in rooms.records:
+        for account, first_record, rows in value["Accounts"]:
+            if account not in state.accounts.by_id or account in self.records:
                 raise ValueError("not a chat state: records of an unknown or duplicate account")
-            rooms.records[account], rooms.first_record[account] = {}, first_record
+            self.records[account], self.first_record[account] = {}, first_record
             for name, *values in rows:
                 if [type(value) for value in values] != types or (record := Record(*values)).notify not in NOTIFY:
                     raise ValueError(f"not a chat state: a record of room {name!r} is invalid")
-                rooms._store(account, name.encode(), record)
-        rooms.appeared = {name.encode(): index for name, index in document["Appeared"]}
-        for name, time_ms in document["Created"]:
-            rooms.create(name.encode(), time_ms)
-        numbers = (*rooms.first_record.values(), *rooms.appeared.values(), *rooms.created.values())
+                self._store(account, name.encode(), record)
+        self.appeared = {name.encode(): index for name, index in value["Appeared"]}
+        for name, time_ms in value["Created"]:
+            self._create(name.encode(), time_ms)
+        numbers = (*self.first_record.values(), *self.appeared.values(), *self.created.values())
         if any(type(number) is not int or number < 0 for number in numbers):
             raise ValueError("not a chat state: an index or a time is no number")
-        return rooms

@@ -7,9 +7,18 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Iterator, Sequence
-from typing import Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
+from raftchat.chat.events import (
+    OF_EVERY_PART,
+)
+from raftchat.chat.journal import Journal
+from raftchat.chat.part import Part, on
 from raftchat.chat.rooms.room import Room
+from raftchat.chat.rooms.rooms import Discarding
+
+if TYPE_CHECKING:
+    from raftchat.chat.state import ChatState
 
 REMEMBERED_MS = 24 * 3_600_000
 NUMBERS_MAX = 100_000
@@ -26,8 +35,13 @@ class _Removal(NamedTuple):
     """IDs of the messages that were already deleted."""
 
 
-class RemovedRooms:
-    def __init__(self) -> None:
+class RemovedRooms(Part):
+    member = "RemovedRooms"
+    # Older versions ignore the member.
+    unaffected_by = OF_EVERY_PART
+
+    def __init__(self, journal: Journal) -> None:
+        super().__init__(journal)
         self._of: dict[bytes, list[_Removal]] = {}
         """By key, the oldest first."""
         self._order: deque[bytes] = deque()
@@ -36,6 +50,11 @@ class RemovedRooms:
 
     def __len__(self) -> int:
         return len(self._order)
+
+    @on(Discarding)
+    def _remember(self, state: ChatState, discarding: Discarding) -> None:
+        key, room = discarding
+        self.add(key, room, state.changes.deleted_ids(key), state.applied_time_ms)
 
     def add(self, key: bytes, room: Room, deleted: Sequence[int], time_ms: int) -> None:
         """Record the removal of a room. `time_ms`: log time."""
@@ -71,12 +90,8 @@ class RemovedRooms:
         for key in self._order:
             yield key.decode(), *next(rest[key])
 
-    @classmethod
-    def from_json(cls, value: Any) -> RemovedRooms:
-        """The inverse of `to_json`. Raises ValueError, TypeError or AttributeError on malformed input."""
-        removed = cls()
+    def load(self, value: Any, state: ChatState) -> None:
         for name, floor, last_id, time_ms, deleted in value:
             if any(type(number) is not int for number in (floor, last_id, time_ms, *deleted)):
                 raise ValueError("not a chat state: a removed room has a non-integer field")
-            removed._add(name.encode(), _Removal(floor, last_id, time_ms, tuple(deleted)))
-        return removed
+            self._add(name.encode(), _Removal(floor, last_id, time_ms, tuple(deleted)))

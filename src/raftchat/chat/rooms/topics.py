@@ -7,18 +7,29 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable
-from typing import Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 import orjson
 
 from raftchat.chat.account_commands import take_session
-from raftchat.chat.accounts import Accounts
 from raftchat.chat.commands import Command
 from raftchat.chat.entries import Entry
 from raftchat.chat.errors import Refused
+from raftchat.chat.events import (
+    AccountDeleted,
+    MessageDeleted,
+    MessagesRemoved,
+    ReadersChanged,
+    Restored,
+    RoomExported,
+    RoomRemoved,
+)
 from raftchat.chat.journal import Journal
 from raftchat.chat.long_json import in_order
-from raftchat.chat.rooms.access import Access
+from raftchat.chat.part import Part, command, on
+
+if TYPE_CHECKING:
+    from raftchat.chat.state import ChatState
 
 KIND_TOPIC = 31
 LEVEL = 2
@@ -55,9 +66,12 @@ class TopicChanged(NamedTuple):
     key: bytes
 
 
-class Topics:
+class Topics(Part):
+    member = "Topics"
+    unaffected_by = (AccountDeleted, MessageDeleted, MessagesRemoved, Restored)
+
     def __init__(self, journal: Journal) -> None:
-        self._journal = journal
+        super().__init__(journal)
         self._of: dict[bytes, _Topic] = {}
 
     def __bool__(self) -> bool:
@@ -71,17 +85,17 @@ class Topics:
     def changed_after(self, index: int) -> list[bytes]:
         return [key for key, topic in self._of.items() if topic.changed_at > index]
 
-    def apply(self, entry: Entry, accounts: Accounts, access: Access, *, is_listed: bool) -> str | None:
-        """Returns why the command has no effect, or None. A malformed command raises ValueError."""
+    @command(KIND_TOPIC, since_level=LEVEL, may_change_rights=False, needs_space=True)
+    def _set(self, state: ChatState, entry: Entry) -> str | None:
         key, given = entry.key, orjson.loads(entry.value)
         if not key.decode() or type(given) is not dict or given.keys() - {"Session"} != {"Topic"}:
             raise ValueError("a topic has its room as the key, and the members Topic and Session")
         session, text = take_session(given), given["Topic"]
         if type(text) is not str or len(text.encode()) > TOPIC_MAX_BYTES:
             raise ValueError(f"a topic is a text of at most {TOPIC_MAX_BYTES} bytes")
-        if accounts.session_ended(session, entry.time_ms):
+        if state.accounts.session_ended(session, entry.time_ms):
             return "token_invalid"
-        if not is_listed or (session is not None and key in access.rooms and access.role(key, session[0]) is None):
+        if not state.is_listed(key) or (session is not None and not state.may_read(session[0], key)):
             return "room_not_found"
         if text != self.text(key):
             if key not in self._of and len(self._of) >= TOPICS_MAX:
@@ -90,19 +104,28 @@ class Topics:
             self._journal.note(TopicChanged(key))
         return None
 
-    def forget(self, key: bytes) -> None:
+    @on(RoomRemoved)
+    def _forget_room(self, state: ChatState, removed: RoomRemoved) -> None:
+        self._forget(removed.key)
+
+    @on(ReadersChanged)
+    def _keep_private(self, state: ChatState, changed: ReadersChanged) -> None:
+        if changed.was_private and changed.members is None:
+            self._forget(changed.key)
+
+    @on(RoomExported)
+    def _export(self, state: ChatState, exported: RoomExported) -> None:
+        exported.line["Topic"] = self.text(exported.key)
+
+    def _forget(self, key: bytes) -> None:
         if self._of.pop(key, None) is not None:
             self._journal.note(TopicChanged(key))
 
     def to_json(self) -> Iterable[Any]:
         return ((key.decode(), *self._of[key]) for key in in_order(self._of))
 
-    @classmethod
-    def from_json(cls, rows: Any, journal: Journal) -> Topics:
-        """The inverse of `to_json`. Raises ValueError, TypeError or AttributeError on malformed input."""
-        topics = cls(journal)
-        for name, text, changed_at in rows:
+    def load(self, value: Any, state: ChatState) -> None:
+        for name, text, changed_at in value:
             if type(text) is not str or type(changed_at) is not int:
                 raise ValueError(f"not a chat state: the topic of room {name!r} is invalid")
-            topics._of[name.encode()] = _Topic(text, changed_at)
-        return topics
+            self._of[name.encode()] = _Topic(text, changed_at)

@@ -1,4 +1,4 @@
-"""Encodes and parses the commands about the team (kind 36). `apply.py` applies them.
+"""Encodes and parses the commands about the team (kind 36). `team.py` applies them.
 
 The key is empty. The value is a JSON object with exactly the members of its act; `By`, `From` and `Session` are as in
 `account_commands.py`. An invite's code appears only as its SHA-256.

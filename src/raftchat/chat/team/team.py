@@ -1,36 +1,34 @@
-"""What the chat state keeps about the team. The limits are not settings: nodes with different values would diverge."""
+"""The team's name, whether it is closed, and its invites (kind 36).
+
+Races, such as for an invite's last use, end the same way on every node. The limits are not settings: nodes with
+different values would diverge.
+"""
 
 from __future__ import annotations
 
-from typing import Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple
 
-from raftchat.chat.accounts import Accounts
+from raftchat.chat.accounts import Account, AdminLost, AuditRecord, Registering
 from raftchat.chat.commands import typed_row
+from raftchat.chat.entries import Entry
+from raftchat.chat.events import (
+    AccountDeleted,
+    MessageDeleted,
+    MessagesRemoved,
+    ReadersChanged,
+    Restored,
+    RoomRemoved,
+    TeamExported,
+)
+from raftchat.chat.feature_level import LevelRaised
+from raftchat.chat.journal import Journal
+from raftchat.chat.part import Part, command, on
+from raftchat.chat.rooms.my_rooms import Mark
+from raftchat.chat.team.commands import KIND_TEAM, LEVEL, TeamAct, parse
+from raftchat.chat.team.invite import INVITES_MAX, Invite
 
-INVITES_MAX = 1_000
-"""Expired and used-up invites stay until their place is needed, so that their links can say what happened."""
-
-
-class Invite(NamedTuple):
-    id: int
-    """Index of the entry that created it."""
-    by: int
-    """As `By.account`."""
-    created_ms: int
-    expires_ms: int
-    """Log time."""
-    uses: int
-    """0: no limit."""
-    used: int
-    rooms: list[str]
-
-    def refusal(self, accounts: Accounts, time_ms: float) -> str | None:
-        """Why it creates no account at that log time. A former administrator's links must not let them back in."""
-        if not accounts.may_administer(self.by):
-            return "invite_invalid"
-        if 0 < self.uses <= self.used:
-            return "invite_used_up"
-        return "invite_expired" if self.expires_ms <= time_ms else None
+if TYPE_CHECKING:
+    from raftchat.chat.state import ChatState
 
 
 class TeamChanged(NamedTuple):
@@ -40,8 +38,12 @@ class TeamChanged(NamedTuple):
     closed: bool
 
 
-class Team:
-    def __init__(self) -> None:
+class Team(Part):
+    member = "Team"
+    unaffected_by = (AccountDeleted, ReadersChanged, MessageDeleted, MessagesRemoved)
+
+    def __init__(self, journal: Journal) -> None:
+        super().__init__(journal)
         self.name = ""
         self.closed = False
         """Only accounts get in, as with `--auth required` on every node."""
@@ -54,16 +56,47 @@ class Team:
         """Whether there is anything to put into a snapshot."""
         return any(self.to_json().values())
 
-    def forget_room(self, key: bytes) -> None:
+    @command(KIND_TEAM, since_level=LEVEL)
+    def _apply(self, state: ChatState, entry: Entry) -> str | None:
+        act, given = parse(entry.key, entry.value)
+        if state.accounts.session_ended(given["Session"], entry.time_ms):
+            return "token_invalid"
+        if "By" in given and not state.accounts.may_administer(given["By"]):
+            return "forbidden"
+        return _HANDLERS[act](state, entry, given)
+
+    @on(LevelRaised)
+    def _keep_setup_code(self, state: ChatState, raised: LevelRaised) -> None:
+        self.setup_code = self.setup_code or raised.setup_code
+
+    @on(Registering)
+    def _refuse_if_closed(self, state: ChatState, registering: Registering) -> None:
+        """The node that proposed it may not have known yet that the team is closed."""
+        if self.closed:
+            registering.refusals.append("registration_closed")
+
+    @on(RoomRemoved)
+    def _forget_room(self, state: ChatState, removed: RoomRemoved) -> None:
         """A later room of this name is not the one that an invite was made for."""
-        name = key.decode(errors="replace")
+        if removed.by_retention:
+            return
+        name = removed.key.decode(errors="replace")
         for invite in self.invites.values():
             while name in invite.rooms:
                 invite.rooms.remove(name)
 
-    def forget_former_admins(self, accounts: Accounts) -> None:
+    @on(AdminLost)
+    def _forget_former_admins(self, state: ChatState, lost: AdminLost) -> None:
         """Their invites must not come back with their role."""
-        self.invites = {digest: each for digest, each in self.invites.items() if accounts.may_administer(each.by)}
+        self.invites = {digest: each for digest, each in self.invites.items() if state.accounts.may_administer(each.by)}
+
+    @on(Restored)
+    def _end_invites(self, state: ChatState, restored: Restored) -> None:
+        self.invites.clear()
+
+    @on(TeamExported)
+    def _export(self, state: ChatState, exported: TeamExported) -> None:
+        exported.line.update(Team=self.name, Closed=self.closed)
 
     def to_json(self) -> dict[str, Any]:
         return {
@@ -74,13 +107,107 @@ class Team:
             **({"Closed": True} if self.closed else {}),
         }
 
-    @classmethod
-    def from_json(cls, document: dict[str, Any]) -> Team:
-        """The inverse of `to_json`. Raises ValueError, KeyError or TypeError on malformed input."""
-        team = cls()
-        team.name, team.setup_code = typed_row([document["Name"], document["Setup"]], str, str)
-        (team.closed,) = typed_row([document.get("Closed", False)], bool)
-        for row in document["Invites"]:
+    def load(self, value: Any, state: ChatState) -> None:
+        self.name, self.setup_code = typed_row([value["Name"], value["Setup"]], str, str)
+        (self.closed,) = typed_row([value.get("Closed", False)], bool)
+        for row in value["Invites"]:
             digest, *members = typed_row(row, str, *[int] * 6, list)
-            team.invites[digest] = Invite(*members)
-        return team
+            self.invites[digest] = Invite(*members)
+
+
+def _audit(state: ChatState, entry: Entry, given: dict[str, Any], what: str, of: object) -> None:
+    by = state.accounts.by_id.get(given["By"])
+    record = AuditRecord(entry.index, entry.time_ms, "" if by is None else by.name, given["From"], what, str(of))
+    state.accounts.audit.append(record)
+
+
+# One handler per act. Each returns None, or a refusal code without having changed anything.
+
+
+def _profile(state: ChatState, entry: Entry, given: dict[str, Any]) -> str | None:
+    _audit(state, entry, given, _set_profile(state, given), state.team.name)
+    return None
+
+
+def _set_profile(state: ChatState, given: dict[str, Any]) -> str:
+    """Returns what was done, for the audit log."""
+    team, done = state.team, []
+    if "Name" in given:
+        team.name = given["Name"]
+        done.append("name")
+    if "Closed" in given:
+        team.closed = given["Closed"]
+        done.append("close" if team.closed else "open")
+    state.journal.note(TeamChanged(team.name, team.closed))
+    return f"{' and '.join(done)} team"
+
+
+def _setup(state: ChatState, entry: Entry, given: dict[str, Any]) -> str | None:
+    if refusal := state.accounts.register(entry, given["Register"]):
+        return refusal
+    # An entry has one audit record.
+    record = state.accounts.audit.pop()
+    state.accounts.audit.append(record._replace(what=f"{_set_profile(state, given)} and {record.what}"))
+    return None
+
+
+def _invite(state: ChatState, entry: Entry, given: dict[str, Any]) -> str | None:
+    invites, now_ms = state.team.invites, entry.time_ms
+    if given["Digest"] in invites:
+        return "token_in_use"
+    if len(invites) >= INVITES_MAX:
+        ended = next((digest for digest, each in invites.items() if each.refusal(state.accounts, now_ms)), None)
+        if ended is None:
+            return "too_many_invites"
+        del invites[ended]
+    expires_ms = now_ms + given["Lifetime"]
+    invites[given["Digest"]] = Invite(entry.index, given["By"], now_ms, expires_ms, given["Uses"], 0, given["Rooms"])
+    # An administrator must not get into a private room without a trace.
+    private = ", ".join(room for room in given["Rooms"] if room.encode() in state.access.rooms)
+    _audit(state, entry, given, "create invite", f"{entry.index} for {private}" if private else entry.index)
+    return None
+
+
+def _revoke(state: ChatState, entry: Entry, given: dict[str, Any]) -> str | None:
+    invites = state.team.invites
+    digest = next((digest for digest, each in invites.items() if each.id == given["Invite"]), None)
+    if digest is None:
+        return "invite_not_found"
+    del invites[digest]
+    _audit(state, entry, given, "revoke invite", given["Invite"])
+    return None
+
+
+def _accept(state: ChatState, entry: Entry, given: dict[str, Any]) -> str | None:
+    accounts, invite = state.accounts, state.team.invites.get(given["Digest"])
+    if invite is None:
+        return "invite_invalid"
+    if refusal := invite.refusal(accounts, entry.time_ms) or accounts.register(entry, given["Register"]):
+        return refusal
+    account = accounts.by_id[entry.index]
+    state.team.invites[given["Digest"]] = invite._replace(used=invite.used + 1)
+    _join_rooms(state, entry, invite, account)
+    _audit(state, entry, given | {"By": invite.by}, f"register by invite {invite.id}", account.name)
+    return None
+
+
+def _join_rooms(state: ChatState, entry: Entry, invite: Invite, account: Account) -> None:
+    for room in invite.rooms:
+        key = room.encode()
+        private = state.access.rooms.get(key)
+        if private is None and state.is_listed(key):
+            state.my_rooms.apply(entry.index, Mark(account.id, 0, room, joined=True), 0)
+        # A room that became private after the invite is not the one that the administrator chose.
+        elif private is not None and private.made_ms <= invite.created_ms:
+            state.access.admit(key, entry.time_ms, account, state.accounts)
+
+
+_HANDLERS = {
+    TeamAct.NAME: _profile,
+    TeamAct.CLOSE: _profile,
+    TeamAct.PROFILE: _profile,
+    TeamAct.SETUP: _setup,
+    TeamAct.INVITE: _invite,
+    TeamAct.REVOKE: _revoke,
+    TeamAct.ACCEPT: _accept,
+}

@@ -56,7 +56,7 @@ async def commit_account_change(services: Services, session: Session | None, com
     def read_refusal(posted: Posted) -> None:
         # This cannot wait: the state keeps only the latest refusals.
         nonlocal refusal
-        refusal = services.replica.state.accounts.refusal(posted.id)
+        refusal = services.replica.state.refusal(posted.id)
 
     posted = await commit_change(services, command, read_refusal)
     if refusal is not None:

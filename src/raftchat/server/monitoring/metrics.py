@@ -121,9 +121,9 @@ class _NodeCollector(Collector):
         self._state = state
 
     def collect(self) -> Iterable[Metric]:
-        yield _gauge("rooms", "Rooms, including those that retention has emptied.", len(self._state))
-        yield _gauge("messages", "Messages in all rooms.", self._state.messages)
-        yield _gauge("messages_bytes", "Size of all messages in the log.", self._state.bytes)
+        yield _gauge("rooms", "Rooms, including those that retention has emptied.", len(self._state.rooms))
+        yield _gauge("messages", "Messages in all rooms.", self._state.rooms.message_count)
+        yield _gauge("messages_bytes", "Size of all messages in the log.", self._state.rooms.size_bytes)
         yield _gauge("applied_index", "Last entry applied by the worker that answers.", self._state.applied_index)
         yield _gauge("raft_up", "1 if this node's Raft process answers.", int(self._status is not None))
         if self._status is not None:

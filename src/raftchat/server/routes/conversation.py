@@ -135,7 +135,7 @@ async def _commit(services: Services, command: Command) -> str | None:
 
     def read_refusal(posted: Posted) -> None:
         nonlocal refusal
-        refusal = services.replica.state.accounts.refusal(posted.id)
+        refusal = services.replica.state.refusal(posted.id)
 
     outcome = await outcome_of(services.link.propose, services.pack(*command), read_refusal)
     if isinstance(outcome, Failure):

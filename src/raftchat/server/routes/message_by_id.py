@@ -224,7 +224,10 @@ async def _commit(
     if took_effect:
         return outcome
     if _find(services, command.key, change.id) is not None:
-        raise refused_command(services.replica.state.change_refusal(command.key, change) or "too_many_changes")
+        raise refused_command(
+            services.replica.state.changes.change_refusal(services.replica.state, command.key, change)
+            or "too_many_changes"
+        )
     return None
 
 

@@ -77,7 +77,7 @@ def page_of_rooms(
         others = [key for key in session.rooms if visibility.sees(session, key)]
     else:
         hides: Container[bytes] = () if everything else visibility.hides(session)
-        found, more = state.rooms_after(limit, after=after, prefix=prefix, hides=hides)
+        found, more = state.rooms.after(limit, after=after, prefix=prefix, hides=hides)
         private = state.access.rooms if everything else visibility.private_rooms(session)
         created = state.my_rooms.created_after(limit + 1, after, prefix)
         others = [key for key in (*private, *created) if state.room(key) is None]

@@ -130,11 +130,13 @@ class Resume:
     def _check_removed(self) -> None:
         """Send one `Reset` if messages that the client should get were removed, before or during the resume."""
         state = self._replica.state
-        if state.removed_below <= self._reported_below:
+        if state.gaps.removed_below <= self._reported_below:
             return
-        if not state.may_lack(self._rooms, self._position, self._services.visibility.hides(self._login.session)):
+        if not state.gaps.may_lack(
+            state, self._rooms, self._position, self._services.visibility.hides(self._login.session)
+        ):
             return
-        self._reported_below = state.removed_below
+        self._reported_below = state.gaps.removed_below
         self._socket.write(reset_frame("trimmed", self._position, self._replica.epoch))
 
     def _skip(self) -> None:

@@ -11,7 +11,7 @@ from starlette.responses import Response
 
 from raftchat.chat.accounts import ACCOUNTS_MAX
 from raftchat.chat.team import commands
-from raftchat.chat.team.team import INVITES_MAX, Invite
+from raftchat.chat.team.invite import INVITES_MAX, Invite
 from raftchat.config import Config
 from raftchat.server.access.administration import administrator, require_password_login
 from raftchat.server.access.commits import commit_account_change

@@ -15,7 +15,7 @@ from starlette.types import Scope
 
 from raftchat.chat.account_commands import LOOPBACK, Role, register
 from raftchat.chat.team.commands import CLOSED_LEVEL, accept, code_digest, set_up
-from raftchat.chat.team.team import Invite
+from raftchat.chat.team.invite import Invite
 from raftchat.server.access.administration import by_of
 from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.respond import json_response

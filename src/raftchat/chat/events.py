@@ -1,0 +1,108 @@
+"""The events that concern every part of the state (`part.py`). An event that concerns few stands beside its sender."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Container
+from dataclasses import dataclass, field
+from typing import Any, NamedTuple
+
+from raftchat.chat.commands import Command
+
+
+class AccountDeleted(NamedTuple):
+    account: int
+    entry_index: int
+
+
+class ReadersChanged(NamedTuple):
+    """A command about a room's privacy or members was applied. Perhaps it had no effect."""
+
+    key: bytes
+    members: Container[int] | None
+    """The only accounts that may read the room from now on. None: it is public."""
+    was_private: bool
+    entry_index: int
+
+
+class MessageDeleted(NamedTuple):
+    """Somebody deleted it, or a restore found it missing."""
+
+    key: bytes
+    id: int
+    entry_index: int
+
+
+class MessagesRemoved(NamedTuple):
+    """Retention removed a room's oldest messages, or all went with their room."""
+
+    key: bytes
+    below: int | None
+    """The room's new floor. None: all."""
+    last_id: int
+    """No removed message has a higher ID."""
+
+
+class RoomRemoved(NamedTuple):
+    """Its messages, if it had any, were removed before. A later room of this name is another one."""
+
+    key: bytes
+    by_retention: bool
+    """It was merely empty for long, so what somebody set up for its name may stay."""
+
+
+class Restored(NamedTuple):
+    """The state becomes that of a new cluster. A secret that was revoked after the copy must not be valid again."""
+
+    keeps_retention: bool
+
+
+@dataclass(frozen=True, slots=True)
+class Exported:
+    """A line of an export (docs/deploy.md), to which each part adds its members. Parts get one of the subclasses."""
+
+    line: dict[str, Any]
+    is_whole: bool
+    """False: it is for one reader, and has no secrets and nobody's own settings."""
+    copy_file: Callable[[str, str], str]
+    """`copy_file(digest, what it is)` puts an uploaded file beside the export, and returns its path."""
+
+
+@dataclass(frozen=True, slots=True)
+class TeamExported(Exported):
+    pass
+
+
+@dataclass(frozen=True, slots=True)
+class AccountExported(Exported):
+    account: int
+
+
+@dataclass(frozen=True, slots=True)
+class RoomExported(Exported):
+    key: bytes
+
+
+@dataclass(frozen=True, slots=True)
+class MessageExported(Exported):
+    """The line already has the message as it is served."""
+
+    key: bytes
+    id: int
+
+
+@dataclass(frozen=True, slots=True)
+class MessageImported:
+    """The inverse of `MessageExported`. A part adds the commands that bring its members back."""
+
+    key: bytes
+    id: int
+    """In the new log."""
+    line: dict[str, Any]
+    """The members that the import does not know itself. They may be malformed."""
+    account_of: Callable[[str], int | None]
+    """By a name in the export."""
+    commands: list[Command] = field(default_factory=list)
+
+
+OF_EVERY_PART = (AccountDeleted, ReadersChanged, MessageDeleted, MessagesRemoved, RoomRemoved, Restored, Exported)
+"""A part handles each of these, or names it in `unaffected_by`."""

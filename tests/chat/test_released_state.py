@@ -1,0 +1,27 @@
+"""This version writes the commands of the last release byte for byte, and the same log gives the same state."""
+
+from __future__ import annotations
+
+import os
+import subprocess
+import sys
+
+import pytest
+
+from raftchat.chat.state import COMMANDS
+from tests.chat.random_story import stories
+from tests.released import LATEST, ROOT
+
+pytestmark = pytest.mark.process
+
+
+@pytest.mark.parametrize("seeds", [15, pytest.param(300, marks=pytest.mark.deep)])
+def test_each_entry_gives_the_released_bytes_refusal_and_hash(seeds: int) -> None:
+    command = [sys.executable, "-m", "tests.chat.random_story", str(seeds)]
+    environment = os.environ | {"PYTHONPATH": str(LATEST.build())}
+    released = subprocess.run(command, cwd=ROOT, env=environment, capture_output=True, text=True, check=True)
+    ours = stories(seeds)
+    for line, theirs in zip(ours, released.stdout.rstrip("\n").split("\n"), strict=True):
+        assert line == theirs
+    applied = {int(line.split()[0]) for line in ours if line.split()[-2] == "None"}
+    assert applied >= {kind for kind, row in COMMANDS.items() if row.since_level <= LATEST.feature_level}
