@@ -1,7 +1,7 @@
-"""The asyncio client for raft-chat: failover between nodes, no duplicate posts, no silent gaps in streams.
+"""The Python client for raft-chat: failover between nodes, no duplicate posts, no silent gaps in streams.
 
     async with Client(["http://127.0.0.1:12380", "http://127.0.0.1:22380"]) as chat:
-        posted = await chat.post("general", "bot", "hello")
+        posted = await chat.post("general", "hello", user="bot")
         async with chat.stream(["general"], since=posted.id) as stream:
             async for event in stream:
                 match event:
@@ -13,17 +13,19 @@
 A post is retried with one Idempotency-Key, node after node, until one reports the outcome. A stream resumes after its
 last delivered ID, on any node. Retries back off with full jitter.
 
-Needs `pip install '.[client]'` in the repository. Imports nothing of the server.
+`SyncClient` has the same calls without `async` and `await`. The package imports nothing of the server.
 """
 
 from __future__ import annotations
 
+from raftchat.client.accounts import Account, NewToken, Session
 from raftchat.client.client import Client
 from raftchat.client.errors import ClientError, Problem, Refused, Unknown, Unreachable
 from raftchat.client.hooks import Delivery, Hook, HookPolicy
 from raftchat.client.search import Found
 from raftchat.client.stream import Stream
-from raftchat.client.team import Invite
+from raftchat.client.sync import SyncClient, SyncStream
+from raftchat.client.team import Invite, TeamProfile
 from raftchat.client.timing import Backoff, Clock, LoopClock
 from raftchat.client.types import (
     Access,
@@ -50,6 +52,7 @@ from raftchat.client.types import (
 
 __all__ = [
     "Access",
+    "Account",
     "AccountChanged",
     "Arrival",
     "Backoff",
@@ -69,6 +72,7 @@ __all__ = [
     "LoopClock",
     "Message",
     "MyRoom",
+    "NewToken",
     "Page",
     "Posted",
     "Presence",
@@ -79,7 +83,11 @@ __all__ = [
     "Room",
     "RoomMember",
     "RoomPage",
+    "Session",
     "Stream",
+    "SyncClient",
+    "SyncStream",
+    "TeamProfile",
     "TopicChanged",
     "Typing",
     "Unknown",

@@ -38,8 +38,8 @@ class Unreachable(ClientError):
 class Unknown(ClientError):
     """The request may have taken effect: no node reported the outcome in time, or a retry was refused.
 
-    Retry a post with `key`, on any node. Keys are kept for 24 h, and less only if millions of posts followed. If `key`
-    is None, the request was not a post, and can simply be repeated.
+    Retry a post or an edit with `key`, on any node. Keys are kept for 24 h, and less only if millions of posts
+    followed. Other requests have no key. Repeat them, but look first whether a token or a hook was created.
     """
 
     def __init__(self, key: str | None, why: str) -> None:

@@ -1,4 +1,4 @@
-"""`Client.files`: uploads and downloads with progress and flat memory, avatars, and the team's logo."""
+"""The client's calls about files: uploads and downloads with progress and flat memory, avatars, the team's logo."""
 
 from __future__ import annotations
 
@@ -6,46 +6,23 @@ import asyncio
 import hashlib
 import io
 import os
-from collections.abc import AsyncIterator, Awaitable, Callable
 from contextlib import AbstractContextManager, nullcontext
 from pathlib import Path
-from typing import IO, TYPE_CHECKING, Any
+from typing import IO, Any
 from urllib.parse import quote
 
+from raftchat.client.connection import Body as Body
+from raftchat.client.connection import Connection
+from raftchat.client.connection import OnProgress as OnProgress
 from raftchat.client.errors import ClientError, Problem, Refused
+from raftchat.client.paths import user_path
 from raftchat.client.types import File
 
-if TYPE_CHECKING:
-    import httpx2
-
-OnProgress = Callable[[int, int], None]
-"""Bytes done, bytes in all. An upload that is repeated begins at 0 again."""
-
-_STEP_BYTES = 256 * 1024
 _RANGE_BYTES = 4 * 1024 * 1024
 _UNASKED_MAX_BYTES = 1024 * 1024
 """Before a larger body is sent, the node is asked for its limit: httpx2 reads no refusal while it sends."""
 _SLOWEST_BYTES_PER_S = 50_000
 """An upload gets the time that it needs at this rate, besides the client's patience."""
-
-
-class Body:
-    """A request body that each attempt reads from its beginning."""
-
-    def __init__(self, source: IO[bytes], on_progress: OnProgress) -> None:
-        self._source = source
-        self._on_progress = on_progress
-        self.size_bytes = source.seek(0, os.SEEK_END)
-        self.was_read = not self.size_bytes
-        """Whether an attempt came to the end. Until then, no node can have stored it."""
-
-    async def __aiter__(self) -> AsyncIterator[bytes]:
-        sent = self._source.seek(0)
-        while piece := await asyncio.to_thread(self._source.read, min(_STEP_BYTES, self.size_bytes - sent)):
-            sent += len(piece)
-            self.was_read |= sent == self.size_bytes
-            yield piece
-            self._on_progress(sent, self.size_bytes)
 
 
 def _opened(source: bytes | os.PathLike[str] | str | IO[bytes]) -> AbstractContextManager[IO[bytes]]:
@@ -54,12 +31,7 @@ def _opened(source: bytes | os.PathLike[str] | str | IO[bytes]) -> AbstractConte
     return io.BytesIO(source) if isinstance(source, bytes) else nullcontext(source)
 
 
-class Files:
-    """Every call is safe to repeat, and is retried on other nodes. They raise Refused, Unreachable or Unknown."""
-
-    def __init__(self, request: Callable[..., Awaitable[httpx2.Response]]) -> None:
-        self._request = request
-
+class FileCalls(Connection):
     async def upload(
         self,
         source: bytes | os.PathLike[str] | str | IO[bytes],
@@ -68,7 +40,7 @@ class Files:
         media_type: str = "application/octet-stream",
         on_progress: OnProgress = lambda done, total: None,
     ) -> File:
-        """Store bytes, a path or a seekable file on a majority. Pass the result to `Client.post` within a day.
+        """Store bytes, a path or a seekable file on a majority. Pass the result to `post` within a day.
 
         `name` defaults to that of the path. Without `media_type`, the node goes by bytes and name. A file
         above the node's limit raises Refused with the code `file_too_large`.
@@ -106,6 +78,14 @@ class Files:
         """A PNG, JPEG, GIF or WebP. None removes it."""
         await self._set_picture("/me/avatar", picture)
 
+    async def remove_avatar(self, user: str) -> None:
+        """Remove another account's avatar. For administrators."""
+        await self._request("DELETE", f"{user_path(user)}/avatar")
+
+    async def logo(self) -> bytes:
+        """Raises Refused if the team has none."""
+        return (await self._request("GET", "/team/logo")).content
+
     async def set_logo(self, picture: bytes | None) -> None:
         """Like `set_avatar`, for administrators."""
         await self._set_picture("/team/logo", picture)
@@ -130,3 +110,14 @@ class Files:
         if size_bytes > (max_bytes := response.json()["MaxUpload"]):
             detail = f"The file has {size_bytes:,} bytes; the limit is {max_bytes:,}."
             raise Refused(Problem(413, "file_too_large", detail))
+
+
+class Files:
+    """`Client.files`: released names of these calls."""
+
+    def __init__(self, calls: FileCalls) -> None:
+        self.upload = calls.upload
+        self.download = calls.download
+        self.set_avatar = calls.set_avatar
+        self.set_logo = calls.set_logo
+        self.pictures = calls.pictures

@@ -1,11 +1,14 @@
-"""The client's requests about webhooks: `Client.hooks`."""
+"""The client's calls about webhooks."""
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
 from typing import Any
+
+from raftchat.client.connection import Connection, only_given
+from raftchat.client.paths import room_path
 
 
 @dataclass(frozen=True, slots=True)
@@ -39,9 +42,9 @@ class Hook:
     deliveries: tuple[Delivery, ...]
     """Newest first."""
     url: str | None = field(repr=False)
-    """Where to post to an incoming hook. Only `create` returns it."""
+    """Where to post to an incoming hook. Only `create_hook` returns it."""
     secret: str | None = field(repr=False)
-    """The signing key of an outgoing hook. Only `create` returns it."""
+    """The signing key of an outgoing hook. Only `create_hook` returns it."""
 
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> Hook:
@@ -65,35 +68,41 @@ class HookPolicy:
     enabled: bool
 
 
-class Hooks:
-    """All methods raise Refused or Unreachable. Changes also raise Unknown."""
-
-    def __init__(self, request: Callable[..., Awaitable[Any]], room_path: Callable[[str], str]) -> None:
-        self._request = request
-        self._room_path = room_path
-
-    async def create(self, room: str, label: str = "", *, target: str | None = None, word: str = "") -> Hook:
-        """An incoming hook, or with `target` an outgoing one. Needs `Client.login`: an API token is refused."""
+class HookCalls(Connection):
+    async def create_hook(self, room: str, label: str = "", *, target: str | None = None, word: str = "") -> Hook:
+        """An incoming hook, or with `target` an outgoing one. Needs `login`: an API token is refused."""
         body = {"Label": label, "Word": word} | ({} if target is None else {"Target": target})
-        response = await self._request("POST", f"{self._room_path(room)}/hooks", json=body, idempotent=False)
+        response = await self._request("POST", f"{room_path(room)}/hooks", json=body, idempotent=False)
         return Hook.from_json(response.json())
 
-    async def list(self, room: str) -> tuple[Hook, ...]:
-        return tuple(map(Hook.from_json, (await self._request("GET", f"{self._room_path(room)}/hooks")).json()))
+    async def list_hooks(self, room: str) -> tuple[Hook, ...]:
+        return tuple(map(Hook.from_json, (await self._request("GET", f"{room_path(room)}/hooks")).json()))
 
-    async def remove(self, room: str, hook_id: int) -> None:
-        await self._request("DELETE", f"{self._room_path(room)}/hooks/{hook_id}")
+    async def delete_hook(self, room: str, hook_id: int) -> None:
+        await self._request("DELETE", f"{room_path(room)}/hooks/{int(hook_id)}")
 
-    async def retry(self, room: str, hook_id: int) -> None:
+    async def retry_hook(self, room: str, hook_id: int) -> None:
         """Let a failing or stopped hook try again now."""
-        await self._request("POST", f"{self._room_path(room)}/hooks/{hook_id}/retry")
+        await self._request("POST", f"{room_path(room)}/hooks/{int(hook_id)}/retry")
 
-    async def policy(self) -> HookPolicy:
+    async def hook_policy(self) -> HookPolicy:
         """For administrators."""
         value = (await self._request("GET", "/hooks/outgoing")).json()
         return HookPolicy(tuple(value["Allowed"]), value["Enabled"])
 
-    async def set_policy(self, *, allowed: Sequence[str] | None = None, enabled: bool | None = None) -> None:
+    async def set_hook_policy(self, *, allowed: Sequence[str] | None = None, enabled: bool | None = None) -> None:
         """Change what is given. For administrators."""
-        body = {name: value for name, value in (("Allowed", allowed), ("Enabled", enabled)) if value is not None}
+        body = only_given({"Allowed": allowed, "Enabled": enabled})
         await self._request("PUT", "/hooks/outgoing", json=body)
+
+
+class Hooks:
+    """`Client.hooks`: released names of these calls."""
+
+    def __init__(self, calls: HookCalls) -> None:
+        self.create = calls.create_hook
+        self.list = calls.list_hooks
+        self.remove = calls.delete_hook
+        self.retry = calls.retry_hook
+        self.policy = calls.hook_policy
+        self.set_policy = calls.set_hook_policy

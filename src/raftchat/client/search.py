@@ -1,17 +1,14 @@
-"""The client's requests that find messages."""
+"""The client's calls that list messages of all rooms: search results, mentions and saved messages."""
 
 from __future__ import annotations
 
-from abc import ABC, abstractmethod
 from collections.abc import AsyncIterator, Mapping
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Any
-from urllib.parse import parse_qsl, urlsplit
+from typing import Any
 
+from raftchat.client.connection import Connection, only_given
+from raftchat.client.paths import segment
 from raftchat.client.types import Message
-
-if TYPE_CHECKING:
-    import httpx2
 
 
 @dataclass(frozen=True, slots=True)
@@ -26,12 +23,7 @@ class Found:
         return cls(value["RoomName"], Message.from_json(value["Post"]), tuple(slice(*mark) for mark in value["Marks"]))
 
 
-class SearchCalls(ABC):
-    """A part of `Client`. Pages are fetched as they are needed, and raise Refused or Unreachable."""
-
-    @abstractmethod
-    async def _request(self, method: str, path: str, **arguments: Any) -> httpx2.Response: ...
-
+class SearchCalls(Connection):
     def search(self, query: str, *, before: int | None = None, utc_offset_minutes: int = 0) -> AsyncIterator[Found]:
         """The messages that match, newest first, such as `'deploy* -staging from:zoe'`. `before`: only lower IDs."""
         return self._found("/search", {"q": query, "utc_offset": utc_offset_minutes}, before)
@@ -40,13 +32,21 @@ class SearchCalls(ABC):
         """The messages that mention your account, newest first."""
         return self._found("/me/mentions", {}, before)
 
-    async def _found(self, path: str, params: dict[str, Any], before: int | None) -> AsyncIterator[Found]:
-        if before is not None:
-            params["before"] = before
-        while True:
-            response = await self._request("GET", path, params=params)
-            for value in response.json():
-                yield Found.from_json(value)
-            if "next" not in response.links:
-                return
-            params = dict(parse_qsl(urlsplit(response.links["next"]["url"]).query))
+    def saved(self, *, before: int | None = None) -> AsyncIterator[Found]:
+        """The messages that your account has saved, newest first."""
+        return self._found("/me/saved", {}, before)
+
+    async def save(self, room: str, message_id: int) -> None:
+        """Add a message to `saved`."""
+        await self._request("PUT", _saved_path(room, message_id))
+
+    async def unsave(self, room: str, message_id: int) -> None:
+        await self._request("DELETE", _saved_path(room, message_id))
+
+    async def _found(self, path: str, params: Mapping[str, Any], before: int | None) -> AsyncIterator[Found]:
+        async for value in self._items(path, only_given({**params, "before": before})):
+            yield Found.from_json(value)
+
+
+def _saved_path(room: str, message_id: int) -> str:
+    return f"/me/saved/{segment(room)}/{int(message_id)}"

@@ -1,13 +1,23 @@
-"""`Client.team`: the team's profile, invite links, and new accounts. All calls raise as `Client.set_private` does."""
+"""The client's calls about the team: its profile, invite links, and joining it."""
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 from typing import Any
 
+from raftchat.client.connection import Connection, names, only_given
 from raftchat.client.errors import Problem, Refused
+
+
+@dataclass(frozen=True, slots=True)
+class TeamProfile:
+    name: str
+    """Empty if the team has none."""
+    closed: bool
+    logo: str | None
+    """The hash of the picture."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -29,19 +39,14 @@ class Invite:
         return cls(value["ID"], value.get("URL"), expires_at, value["Uses"], value["Used"], rooms, value["State"])
 
 
-class Team:
-    def __init__(self, request: Callable[..., Awaitable[Any]]) -> None:
-        self._request = request
+class TeamCalls(Connection):
+    async def team_profile(self) -> TeamProfile:
+        """Needs no login."""
+        value = await self._get("/team/profile")
+        return TeamProfile(value["Name"], value.get("Closed", False), value.get("Logo"))
 
-    async def name(self) -> str:
-        """Empty if the team has none."""
-        return str((await self._request("GET", "/team/profile")).json()["Name"])
-
-    async def rename(self, name: str) -> None:
+    async def rename_team(self, name: str) -> None:
         await self._request("PUT", "/team/profile", json={"Name": name})
-
-    async def is_closed(self) -> bool:
-        return bool((await self._request("GET", "/team/profile")).json().get("Closed"))
 
     async def set_closed(self, closed: bool) -> None:
         """In a closed team, only accounts read and post, and only administrators create or invite them."""
@@ -62,24 +67,49 @@ class Team:
         """
         if closed is not None and setup is None:
             raise ValueError("closed needs a setup link; an administrator calls set_closed")
-        links = {"Invite": invite, "Setup": setup}
-        codes = {member: link.rpartition("/")[2] for member, link in links.items() if link is not None}
         # A node of 0.2.0 would create the administrator and leave the team open.
-        if closed and not (await self._request("POST", "/team/check", json=codes)).json().get("MayClose"):
+        if closed and not (await self.check_link(invite=invite, setup=setup)).get("MayClose"):
             raise Refused(Problem(409, "upgrade_pending", "A team can be closed once all nodes are upgraded."))
-        wish = {} if closed is None else {"Closed": closed}
-        await self._request("POST", "/users", json={"User": user, "Password": password, **codes, **wish})
+        body = {"User": user, "Password": password, **_codes(invite, setup), "Closed": closed}
+        await self._request("POST", "/users", json=only_given(body))
 
-    async def invite(
+    async def check_link(self, *, invite: str | None = None, setup: str | None = None) -> Mapping[str, Any]:
+        """Who invites and to which rooms, as JSON has it. Raises Refused if `register` would not take the link."""
+        return dict((await self._request("POST", "/team/check", json=_codes(invite, setup))).json())
+
+    async def create_invite(
         self, *, expires_in: str | int | None = None, uses: int | None = None, rooms: Sequence[str] = ()
     ) -> Invite:
         """`expires_in`: seconds, or a text such as "30d". A retry may leave another invite whose link nobody has."""
-        wish = {"ExpiresIn": expires_in, "Uses": uses, "Rooms": list(rooms)}
-        return Invite.from_json((await self._request("POST", "/invites", json=wish)).json())
+        body = {"ExpiresIn": expires_in, "Uses": uses, "Rooms": names(rooms)}
+        return Invite.from_json((await self._request("POST", "/invites", json=body)).json())
 
     async def invites(self) -> tuple[Invite, ...]:
         """Newest first."""
         return tuple(map(Invite.from_json, (await self._request("GET", "/invites", params={"list": True})).json()))
 
-    async def revoke(self, invite_id: int) -> None:
-        await self._request("DELETE", f"/invites/{invite_id}")
+    async def revoke_invite(self, invite_id: int) -> None:
+        await self._request("DELETE", f"/invites/{int(invite_id)}")
+
+
+def _codes(invite: str | None, setup: str | None) -> dict[str, str]:
+    return {member: link.rpartition("/")[2] for member, link in only_given({"Invite": invite, "Setup": setup}).items()}
+
+
+class Team:
+    """`Client.team`: released names of these calls."""
+
+    def __init__(self, calls: TeamCalls) -> None:
+        self._profile = calls.team_profile
+        self.rename = calls.rename_team
+        self.set_closed = calls.set_closed
+        self.register = calls.register
+        self.invite = calls.create_invite
+        self.invites = calls.invites
+        self.revoke = calls.revoke_invite
+
+    async def name(self) -> str:
+        return (await self._profile()).name
+
+    async def is_closed(self) -> bool:
+        return (await self._profile()).closed

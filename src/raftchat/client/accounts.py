@@ -1,0 +1,158 @@
+"""The client's calls about accounts, logins and tokens."""
+
+from __future__ import annotations
+
+from collections.abc import AsyncIterator, Mapping, Sequence
+from dataclasses import dataclass, field
+from datetime import datetime
+from typing import Any
+
+from raftchat.client.connection import Connection, authorization, names, only_given
+from raftchat.client.paths import user_path
+
+
+@dataclass(frozen=True, slots=True)
+class Account:
+    id: int
+    user: str
+    role: str
+    """`admin` or `member`."""
+    disabled: bool
+    created_at: datetime
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> Account:
+        created_at = datetime.fromisoformat(value["CreatedAt"])
+        return cls(value["ID"], value["User"], value["Role"], value["Disabled"], created_at)
+
+
+@dataclass(frozen=True, slots=True)
+class Session:
+    """A login or an API token, without its secret."""
+
+    id: int
+    kind: str
+    """`login` or `api`."""
+    label: str
+    rooms: tuple[str, ...] | None
+    """The rooms that it is limited to. None: all."""
+    created_at: datetime
+    expires_at: datetime | None
+    current: bool
+    """This client uses it."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> Session:
+        return cls(
+            value["ID"],
+            value["Kind"],
+            value["Label"],
+            None if value["Rooms"] is None else tuple(value["Rooms"]),
+            datetime.fromisoformat(value["CreatedAt"]),
+            datetime.fromisoformat(value["ExpiresAt"]) if value["ExpiresAt"] else None,
+            value["Current"],
+        )
+
+
+@dataclass(frozen=True, slots=True)
+class NewToken:
+    token: str = field(repr=False)
+    """The secret, for `Client(token=…)`. No node shows it again."""
+    session: Session
+
+
+class AccountCalls(Connection):
+    async def login(self, user: str, password: str) -> None:
+        """Use this account until `logout`, also in new streams."""
+        answer = await self._request("POST", "/login", json={"User": user, "Password": password})
+        self._headers.update(authorization(answer.json()["Token"]))
+        self._http.cookies.clear()  # The login cookie is for browsers.
+
+    async def logout(self) -> None:
+        """End the login and invalidate its token."""
+        await self._request("POST", "/logout")
+        self._headers.pop("Authorization", None)
+
+    async def me(self) -> Account:
+        """The account of the token. Raises Refused for a guest."""
+        return Account.from_json(await self._get("/me"))
+
+    async def change_password(self, password: str, new_password: str) -> None:
+        """Change your own password. Your other logins end."""
+        body = {"Password": password, "NewPassword": new_password}
+        await self._request("PUT", "/me/password", json=body, idempotent=False)
+
+    async def people(self, contains: str = "", *, limit: int = 100) -> tuple[str, ...]:
+        """The names of accounts that contain this text."""
+        return tuple(value["User"] for value in await self._get("/me/people", contains=contains, limit=limit))
+
+    async def online(self) -> tuple[str, ...]:
+        """The names of the accounts that have a stream with `presence`."""
+        return tuple(value["User"] for value in await self._get("/me/presence"))
+
+    async def create_token(
+        self,
+        label: str = "",
+        *,
+        rooms: Sequence[str] | None = None,
+        expires_in: str | int | None = None,
+        user: str | None = None,
+    ) -> NewToken:
+        """An API token for a program. It needs `login`. Administrators may name another `user`.
+
+        `rooms` limits the token to these. `expires_in`: seconds, or a text such as "30d".
+        """
+        body = {"Label": label, "Rooms": None if rooms is None else names(rooms), "ExpiresIn": expires_in}
+        response = await self._request("POST", f"{_account_path(user)}/tokens", json=only_given(body), idempotent=False)
+        value = response.json()
+        return NewToken(value["Token"], Session.from_json(value))
+
+    async def sessions(self, *, user: str | None = None) -> tuple[Session, ...]:
+        """Your logins and API tokens. Administrators may name another `user`."""
+        return tuple(map(Session.from_json, await self._get(f"{_account_path(user)}/sessions")))
+
+    async def revoke_session(self, session_id: int, *, user: str | None = None) -> None:
+        """End one login or API token."""
+        await self._request("DELETE", f"{_account_path(user)}/sessions/{int(session_id)}")
+
+    async def revoke_sessions(self, *, user: str | None = None) -> None:
+        """End all your sessions but this one, or all sessions of `user`."""
+        await self._request("DELETE", f"{_account_path(user)}/sessions")
+
+    async def users(self, contains: str = "") -> AsyncIterator[Account]:
+        """Every account whose name contains this text. For administrators; others have `people`."""
+        async for value in self._items("/users", only_given({"contains": contains or None})):
+            yield Account.from_json(value)
+
+    async def user(self, user: str) -> Account:
+        """For administrators."""
+        return Account.from_json(await self._get(user_path(user)))
+
+    async def create_user(self, user: str, password: str, *, role: str | None = None) -> Account:
+        """Create an account for somebody else, who would use `register`. `role`: `admin` or `member`."""
+        body = only_given({"User": user, "Password": password, "Role": role})
+        return Account.from_json((await self._request("POST", "/users", json=body)).json())
+
+    async def delete_user(self, user: str) -> None:
+        """For administrators."""
+        await self._request("DELETE", user_path(user))
+
+    async def disable_user(self, user: str) -> None:
+        """End all sessions of an account, and refuse new logins. For administrators."""
+        await self._request("POST", f"{user_path(user)}/disable")
+
+    async def enable_user(self, user: str) -> None:
+        """For administrators."""
+        await self._request("POST", f"{user_path(user)}/enable")
+
+    async def set_role(self, user: str, role: str) -> None:
+        """`role`: `admin` or `member`. For administrators."""
+        await self._request("PUT", f"{user_path(user)}/role", json={"Role": role})
+
+    async def set_password(self, user: str, password: str) -> None:
+        """Set an account's password, and end all its sessions. For administrators."""
+        await self._request("PUT", f"{user_path(user)}/password", json={"Password": password})
+
+
+def _account_path(user: str | None) -> str:
+    return "/me" if user is None else user_path(user)

@@ -1,0 +1,74 @@
+"""The client's calls for operators: the cluster's nodes, retention and the audit log.
+
+Their values are those of the API's JSON, which docs/reference.md describes.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+import httpx2
+
+from raftchat.client.connection import Connection, only_given
+from raftchat.client.paths import room_path
+
+
+class ClusterCalls(Connection):
+    async def status(self) -> Mapping[str, Any]:
+        """What one node knows of the cluster: members, leader, term."""
+        return dict(await self._get("/raft"))
+
+    async def node(self, node_id: int) -> Mapping[str, Any]:
+        """One of the members in `status`."""
+        return dict(await self._get(f"/raft/{int(node_id)}"))
+
+    async def add_node(self, node_id: int, peer_url: str, *, learner: bool = False) -> None:
+        """Announce a node, which is then started with `--join`. A `learner` does not become a voter by itself."""
+        role = {"role": "learner" if learner else "voter"}
+        await self._change_nodes("POST", f"/raft/{int(node_id)}", content=peer_url, params=role)
+
+    async def remove_node(self, node_id: int, *, force: bool = False) -> None:
+        """Remove a node for ever. `force`: even if files may be lost with it."""
+        await self._change_nodes("DELETE", f"/raft/{int(node_id)}", params={"force": force})
+
+    async def promote_node(self, node_id: int) -> None:
+        """Make a learner a voter."""
+        await self._change_nodes("POST", f"/raft/{int(node_id)}/promote")
+
+    async def demote_node(self, node_id: int, *, force: bool = False) -> None:
+        """Make a voter a learner. `force` is as in `remove_node`."""
+        await self._change_nodes("POST", f"/raft/{int(node_id)}/demote", params={"force": force})
+
+    async def transfer_leadership(self, to: int | None = None) -> None:
+        """Hand leadership to this voter, or to the most up-to-date one."""
+        await self._change_nodes("POST", "/raft/transfer", json=only_given({"To": to}))
+
+    async def retention(self, *, room: str | None = None) -> Mapping[str, Any]:
+        """The retention policy of the cluster, or of one room."""
+        return dict(await self._get(_retention_path(room)))
+
+    async def set_retention(
+        self, policy: Mapping[str, Any], *, room: str | None = None, dry_run: bool = False
+    ) -> Mapping[str, Any]:
+        """Replace the whole policy, as with `{"MaxAge": "30d"}`. Returns it, or with `dry_run` what it would remove."""
+        response = await self._request("PUT", _retention_path(room), json=dict(policy), params={"dry_run": dry_run})
+        return dict(response.json())
+
+    async def delete_retention(self, *, room: str | None = None, dry_run: bool = False) -> Mapping[str, Any] | None:
+        """Remove the policy. `dry_run` only returns what would be removed without it."""
+        response = await self._request("DELETE", _retention_path(room), params={"dry_run": dry_run})
+        return dict(response.json()) if dry_run else None
+
+    async def audit(self, *, limit: int = 100) -> tuple[Mapping[str, Any], ...]:
+        """The newest acts of administrators and owners, the newest last."""
+        return tuple(await self._get("/audit", limit=limit))
+
+    async def _change_nodes(self, method: str, path: str, **arguments: Any) -> None:
+        # Such a change may wait for elections, so only `patience_s` ends it.
+        timeout = httpx2.Timeout(None, connect=self._http.timeout.connect)
+        await self._request(method, path, idempotent=False, timeout=timeout, **arguments)
+
+
+def _retention_path(room: str | None) -> str:
+    return "/retention" if room is None else f"{room_path(room)}/retention"

@@ -1,0 +1,262 @@
+"""What all calls of the client stand on: a request is retried, node after node, until it gets a final answer."""
+
+from __future__ import annotations
+
+import asyncio
+import os
+import uuid
+from collections.abc import AsyncIterator, Callable, Mapping, Sequence
+from random import Random
+from ssl import PROTOCOL_TLS_CLIENT, SSLContext, create_default_context
+from typing import IO, Any, Self
+
+import httpx2
+
+from raftchat.client.errors import Problem, Refused, Unknown, Unreachable
+from raftchat.client.nodes import Nodes
+from raftchat.client.timing import Backoff, Clock, LoopClock, retry_after_s
+
+OnProgress = Callable[[int, int], None]
+"""Bytes done, bytes in all. An upload that is repeated begins at 0 again."""
+
+_STEP_BYTES = 256 * 1024
+_CONNECT_TIMEOUT_S = 3.0
+_KEY_MAX_CHARS = 255
+
+# 429 and 503 ask for a retry, and 507 ends once there is space. The others come from a proxy or from one node's fault.
+_RETRYABLE = frozenset((408, 429, 500, 502, 503, 504, 507))
+# After these errors, no part of the request was sent.
+_NOT_SENT = (httpx2.ConnectError, httpx2.ConnectTimeout, httpx2.PoolTimeout, httpx2.LocalProtocolError)
+
+
+class Body:
+    """A request body that each attempt reads from its beginning."""
+
+    def __init__(self, source: IO[bytes], on_progress: OnProgress) -> None:
+        self._source = source
+        self._on_progress = on_progress
+        self.size_bytes = source.seek(0, os.SEEK_END)
+        self.was_read = not self.size_bytes
+        """Whether an attempt came to the end. Until then, no node can have stored it."""
+
+    async def __aiter__(self) -> AsyncIterator[bytes]:
+        sent = self._source.seek(0)
+        while piece := await asyncio.to_thread(self._source.read, min(_STEP_BYTES, self.size_bytes - sent)):
+            sent += len(piece)
+            self.was_read |= sent == self.size_bytes
+            yield piece
+            self._on_progress(sent, self.size_bytes)
+
+
+def random_key() -> str:
+    return uuid.uuid4().hex
+
+
+class Connection:
+    """The nodes, the token and the open connections. `Client` explains the arguments."""
+
+    def __init__(
+        self,
+        urls: str | Sequence[str],
+        *,
+        patience_s: float = 60.0,
+        timeout_s: float = 15.0,
+        token: str | None = None,
+        ssl: SSLContext | None = None,
+        clock: Clock | None = None,
+        random: Random | None = None,
+        transport: httpx2.AsyncBaseTransport | None = None,
+        new_key: Callable[[], str] = random_key,
+    ) -> None:
+        self._nodes = Nodes([urls] if isinstance(urls, str) else urls)
+        self._stream_nodes = self._nodes.copy()
+        if patience_s <= 0 or timeout_s <= 0:
+            raise ValueError("patience_s and timeout_s have to be positive")
+        self._patience_s = patience_s
+        self._clock = clock or LoopClock()
+        self._random = random or Random()
+        self._new_key = new_key
+        self._headers = {} if token is None else authorization(token)
+        if ssl is None:
+            encrypted = any(url.startswith("https:") for url in self._nodes.urls)
+            # Reading the system's authorities takes longer than a post.
+            ssl = create_default_context() if encrypted else SSLContext(PROTOCOL_TLS_CLIENT)
+        self._ssl = ssl
+        self._http = httpx2.AsyncClient(
+            # This timeout restarts with each chunk. `_attempt` limits the total time.
+            timeout=httpx2.Timeout(timeout_s, connect=min(timeout_s, _CONNECT_TIMEOUT_S)),
+            follow_redirects=False,
+            trust_env=False,
+            verify=ssl,
+            transport=transport,
+        )
+
+    async def __aenter__(self) -> Self:
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        await self.close()
+
+    async def close(self) -> None:
+        """Close the connections. Streams close by themselves."""
+        await self._http.aclose()
+
+    def _key(self, given: str | None) -> str:
+        """The caller's idempotency key, or a new one. Raises ValueError."""
+        key = self._new_key() if given is None else given
+        if not _is_visible(key) or len(key) > _KEY_MAX_CHARS:
+            raise ValueError(f"a key has 1 to {_KEY_MAX_CHARS} visible characters of ASCII")
+        return key
+
+    async def _get(self, path: str, **params: Any) -> Any:
+        return (await self._request("GET", path, params=params)).json()
+
+    async def _items(self, path: str, params: Mapping[str, Any]) -> AsyncIterator[Any]:
+        """The items of a list. Each page is read when it is needed, from the link in the page before it."""
+        while True:
+            response = await self._request("GET", path, params=params)
+            for value in response.json():
+                yield value
+            if "next" not in response.links:
+                return
+            params = dict(httpx2.URL(response.links["next"]["url"]).params)
+
+    async def _request(
+        self,
+        method: str,
+        path: str,
+        *,
+        key: str | None = None,
+        idempotent: bool = True,
+        extra_s: float = 0.0,
+        **arguments: Any,
+    ) -> httpx2.Response:
+        """Retry until there is a final answer. `key` is its idempotency key. `extra_s`: time for a large body.
+
+        Raises Refused if the answer is not 2xx, and Unreachable if there is none. Raises Unknown instead if an attempt
+        may have changed something: a refusal says nothing about earlier attempts. Unless the request is `idempotent`,
+        such an attempt is the last.
+        """
+        arguments["headers"] = {**self._headers, **arguments.get("headers", {})}
+        if extra_s:
+            # The node answers only when a majority has copied the body, which is much faster than sending it.
+            usual = self._http.timeout
+            arguments["timeout"] = httpx2.Timeout(
+                usual.write, connect=usual.connect, read=(usual.read or 0) + extra_s / 20
+            )
+        end_s = self._clock.now_s() + self._patience_s
+        backoff = Backoff(self._random)
+        may_be_done = False
+        while True:
+            url = self._nodes.current
+            least_s = 0.0
+            try:
+                response = await self._attempt(end_s + extra_s, method, url, path, **arguments)
+            except _NoAnswer as error:
+                why = f"{url}: {error}"
+                is_cut_short = isinstance(body := arguments.get("content"), Body) and not body.was_read
+                may_be_done |= error.was_sent and method != "GET" and not is_cut_short
+            else:
+                if response.is_success:
+                    return response
+                problem = _problem(response)
+                why = f"{url}: {problem}"
+                if response.status_code not in _RETRYABLE:
+                    raise Unknown(key, why) if may_be_done else Refused(problem)
+                may_be_done |= method != "GET" and (problem.code == "outcome_unknown" or not problem.retryable)
+                if response.status_code == 429:
+                    least_s = retry_after_s(response.headers.get("retry-after"), response.headers.get("date"))
+                # A rate limit concerns the sender. This node is healthy, and the next one may not be.
+                if problem.code != "too_many_posts":
+                    self._nodes.failed(url)
+            delay_s = max(least_s, backoff.failed())
+            if self._clock.now_s() + delay_s >= end_s or (may_be_done and not idempotent):
+                raise Unknown(key, why) if may_be_done else Unreachable(why)
+            await self._clock.sleep_s(delay_s)
+
+    async def _attempt(self, end_s: float, method: str, url: str, path: str, **arguments: Any) -> httpx2.Response:
+        """Send the request once to the node at `url`, and record whether the node failed. Raises _NoAnswer."""
+        limit_s = end_s - self._clock.now_s()
+        kind = _kind(method, path, arguments.get("params", {}))
+        asked_s: float | None = None
+        was_sent = is_answering = False
+
+        async def trace(event: str, _: object) -> None:
+            # The time before the first event is spent waiting for the pool, and says nothing about the node.
+            nonlocal asked_s, was_sent
+            asked_s = self._clock.now_s() if asked_s is None else asked_s
+            was_sent |= event.startswith(("http11.", "http2."))
+
+        try:
+            async with (
+                asyncio.timeout(limit_s) as limit,
+                self._http.stream(method, url + path, extensions={"trace": trace}, **arguments) as response,
+            ):
+                is_answering = True
+                self._nodes.answered(url, kind, self._clock.now_s())
+                if method == "GET":
+                    # A page may have 8 MiB. Over a slow link, another attempt would come no further than this one.
+                    limit.reschedule(None)
+                await response.aread()
+                return response
+        except (asyncio.CancelledError, TimeoutError) as error:
+            # The caller cancelled, or `patience_s` is over. The time may have been too short for any node.
+            if asked_s is not None and not is_answering:
+                self._nodes.gave_up(url, kind, asked_s, self._clock.now_s())
+            if isinstance(error, asyncio.CancelledError):
+                raise
+            raise _NoAnswer(f"no answer within {limit_s:.3g} s", was_sent=was_sent) from None
+        except httpx2.RequestError as error:
+            # An exhausted pool is not the node's fault.
+            if not isinstance(error, httpx2.PoolTimeout):
+                self._nodes.failed(url)
+            why = str(error) or type(error).__name__
+            raise _NoAnswer(why, was_sent=not isinstance(error, _NOT_SENT)) from error
+
+
+class _NoAnswer(Exception):
+    def __init__(self, why: str, *, was_sent: bool) -> None:
+        super().__init__(why)
+        self.was_sent = was_sent
+        """Some of the request may have come to the node."""
+
+
+def _kind(method: str, path: str, params: Mapping[str, Any]) -> str:
+    """Classify a request. A node without a leader answers some kinds at once, and lets the others wait."""
+    if method != "GET":
+        return "change"
+    return "local read" if path == "/raft" or params.get("consistency") == "local" else "read"
+
+
+def _is_visible(text: str) -> bool:
+    return bool(text) and all("!" <= char <= "~" for char in text)
+
+
+def authorization(text: str) -> dict[str, str]:
+    """The header for a token. The ValueError does not quote it, because errors get logged."""
+    token = text.strip()
+    if not _is_visible(token):
+        raise ValueError("the token is empty, or has characters in it that no token has")
+    return {"Authorization": f"Bearer {token}"}
+
+
+def only_given(values: Mapping[str, object]) -> dict[str, Any]:
+    return {name: value for name, value in values.items() if value is not None}
+
+
+def read_params(given: Mapping[str, object], local: bool) -> dict[str, Any]:
+    return only_given({**given, "consistency": "local" if local else None})
+
+
+def names(given: Sequence[str]) -> list[str]:
+    """A text is one name, although it is a sequence too."""
+    return [given] if isinstance(given, str) else list(given)
+
+
+def _problem(response: httpx2.Response) -> Problem:
+    """Parse an error answer. One from a proxy has no code, and does not tell whether the request took effect."""
+    try:
+        value = response.json()
+        return Problem(response.status_code, value["code"], value["detail"], value["retryable"])
+    except (ValueError, LookupError, TypeError):
+        return Problem(response.status_code, detail=response.reason_phrase)

@@ -1,0 +1,167 @@
+"""The client's calls that post, change and read messages."""
+
+from __future__ import annotations
+
+import functools
+import json
+from collections.abc import AsyncIterator, Callable, Sequence
+from datetime import datetime
+from typing import Any, TypeVar, cast, overload
+from urllib.parse import quote
+
+from raftchat.client.connection import Connection, only_given, read_params
+from raftchat.client.paths import message_path, room_path
+from raftchat.client.types import File, Message, Page, Posted
+
+_PAGE_LIMIT = 1000
+_F = TypeVar("_F", bound=Callable[..., Any])
+
+
+def _user_may_come_first(post: _F) -> _F:
+    """Also take the released order of arguments: `post(room, user, text)`."""
+
+    @functools.wraps(post)
+    async def either(self: object, *given: Any, **named: Any) -> Any:
+        if len(given) == 3 or (len(given) == 2 and "text" in named):
+            room, user, *text = given
+            return await post(self, room, *text, user=user, **named)
+        return await post(self, *given, **named)
+
+    return cast("_F", either)
+
+
+class MessageCalls(Connection):
+    @overload
+    async def post(
+        self,
+        room: str,
+        text: str,
+        *,
+        user: str | None = None,
+        key: str | None = None,
+        reply_to: int | None = None,
+        files: Sequence[File] = (),
+    ) -> Posted: ...
+
+    @overload
+    async def post(
+        self,
+        room: str,
+        user: str | None,
+        text: str,
+        *,
+        key: str | None = None,
+        reply_to: int | None = None,
+        files: Sequence[File] = (),
+    ) -> Posted: ...
+
+    @_user_may_come_first  # type: ignore[misc]  # The decorator adds the second overload.
+    async def post(
+        self,
+        room: str,
+        text: str,
+        *,
+        user: str | None = None,
+        key: str | None = None,
+        reply_to: int | None = None,
+        files: Sequence[File] = (),
+    ) -> Posted:
+        """Post once, however many attempts it takes. A guest gives a name as `user`.
+
+        After Unknown, post again with its `key`. Raises ValueError unless a key has 1 to 255 visible ASCII characters.
+        """
+        key = self._key(key)
+        given = {
+            "Message": text,
+            "User": user,
+            "ReplyTo": reply_to,
+            "Files": [file.to_json() for file in files] or None,
+        }
+        body = json.dumps(only_given(given)).encode()
+        headers = {"Idempotency-Key": key, "Content-Type": "application/json"}
+        response = await self._request("POST", room_path(room), content=body, headers=headers, key=key)
+        answer = response.json()
+        before = "idempotent-replayed" in response.headers
+        return Posted(answer["ID"], datetime.fromisoformat(answer["PostedAt"]), key, before)
+
+    async def edit(self, room: str, message_id: int, text: str, *, key: str | None = None) -> datetime:
+        """Replace the text of your message, and return the time of the edit. `key` is as in `post`."""
+        key = self._key(key)
+        path, headers = message_path(room, message_id), {"Idempotency-Key": key}
+        response = await self._request("PATCH", path, json={"Message": text}, headers=headers, key=key)
+        return datetime.fromisoformat(response.json()["EditedAt"])
+
+    async def delete(self, room: str, message_id: int) -> None:
+        """Delete a message: yours, or any as the room's owner or as an administrator."""
+        await self._request("DELETE", message_path(room, message_id))
+
+    async def message(self, room: str, message_id: int) -> Message:
+        """One message as it is now, such as the one that a reply answers."""
+        return Message.from_json(await self._get(message_path(room, message_id)))
+
+    async def messages(
+        self,
+        room: str,
+        *,
+        before: int | None = None,
+        after: int | None = None,
+        around: int | None = None,
+        thread: int | None = None,
+        limit: int = 100,
+        min_index: int | None = None,
+        local: bool = False,
+    ) -> Page:
+        """The newest messages, or those next to an ID; an unknown room has none.
+
+        `thread`: only the thread that this message begins or is in.
+        """
+        given = {"before": before, "after": after, "around": around, "thread": thread, "min_index": min_index}
+        response = await self._request("GET", room_path(room), params={"limit": limit, **read_params(given, local)})
+        link = response.headers.get("link", "")
+        messages = tuple(Message.from_json(value) for value in response.json())
+        return Page(messages, 'rel="prev"' in link, 'rel="next"' in link)
+
+    async def history(self, room: str, *, after: int = 0, thread: int | None = None) -> AsyncIterator[Message]:
+        """Every message of a room or thread with a higher ID, oldest first, page by page, until there are no more."""
+        while True:
+            page = await self.messages(room, after=after, thread=thread, limit=_PAGE_LIMIT)
+            for message in page.messages:
+                yield message
+            if not page.newer or not page.messages:
+                return
+            after = page.messages[-1].id
+
+    async def message_at(self, room: str, time: datetime) -> int | None:
+        """The ID of the room's first message at or after a time, or else of its last one. None: it has none."""
+        response = await self._request("GET", f"{room_path(room)}/at", params={"time": time.astimezone().isoformat()})
+        number: int | None = response.json()["ID"]
+        return number
+
+    async def react(self, room: str, message_id: int, emoji: str, *, on: bool = True) -> None:
+        """Add your reaction, or take it back. `emoji`: the character itself; ValueError for ASCII such as `:+1:`."""
+        if emoji.isascii():  # With `..`, the request would delete the message.
+            raise ValueError("a reaction is an emoji, not its name")
+        path = f"{message_path(room, message_id)}/reactions/{quote(emoji, safe='')}"
+        await self._request("PUT" if on else "DELETE", path)
+
+    async def unreact(self, room: str, message_id: int, emoji: str) -> None:
+        await self.react(room, message_id, emoji, on=False)
+
+    async def pin(self, room: str, message_id: int, *, on: bool = True) -> None:
+        await self._request("PUT" if on else "DELETE", f"{room_path(room)}/pins/{int(message_id)}")
+
+    async def unpin(self, room: str, message_id: int) -> None:
+        await self.pin(room, message_id, on=False)
+
+    async def pins(self, room: str) -> tuple[Message, ...]:
+        """The pinned messages, oldest first."""
+        return tuple(map(Message.from_json, await self._get(f"{room_path(room)}/pins")))
+
+    async def typing(self, room: str) -> None:
+        """Tell the room's readers that you are typing. Repeat it every few seconds."""
+        await self._request("POST", f"{room_path(room)}/typing")
+
+    async def claim_notification(self, room: str, message_id: int) -> bool:
+        """Whether this device should notify of the message: it is unread, and your account has not asked before."""
+        response = await self._request("POST", "/me/notifications", json={"RoomName": room, "ID": message_id})
+        return bool(response.json()["Show"])

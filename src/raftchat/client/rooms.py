@@ -1,0 +1,94 @@
+"""The client's calls about rooms and their members."""
+
+from __future__ import annotations
+
+from collections.abc import AsyncIterator, Mapping
+from typing import Any
+
+from raftchat.client.connection import Connection, only_given, read_params
+from raftchat.client.paths import room_path, segment
+from raftchat.client.types import MyRoom, Room, RoomMember, RoomPage
+
+
+class RoomCalls(Connection):
+    async def rooms(self, *, prefix: str = "", after: str = "", limit: int = 1000, local: bool = False) -> RoomPage:
+        """One page of the list of rooms."""
+        given = {"prefix": prefix or None, "after": after or None}
+        params = {"details": "true", "limit": limit, **read_params(given, local)}
+        response = await self._request("GET", "/rooms", params=params)
+        more = 'rel="next"' in response.headers.get("link", "")
+        return RoomPage(tuple(Room.from_json(value) for value in response.json()), more)
+
+    async def all_rooms(self, *, prefix: str = "") -> AsyncIterator[Room]:
+        """Every room, in order of names, page by page."""
+        after = ""
+        while True:
+            page = await self.rooms(prefix=prefix, after=after)
+            for room in page.rooms:
+                yield room
+            if not page.more or not page.rooms:
+                return
+            after = page.rooms[-1].name
+
+    async def my_rooms(self, *, prefix: str = "") -> AsyncIterator[MyRoom]:
+        """Every room as your account has it, in order of names."""
+        async for value in self._items("/me/rooms", {"prefix": prefix}):
+            yield MyRoom.from_json(value)
+
+    async def set_my_room(
+        self,
+        room: str,
+        *,
+        joined: bool | None = None,
+        starred: bool | None = None,
+        notify: str | None = None,
+        read_id: int | None = None,
+        back: bool = False,
+    ) -> MyRoom:
+        """Change what is given. A lower `read_id` counts only with `back`."""
+        body = only_given({"Joined": joined, "Starred": starred, "Notify": notify, "ReadID": read_id})
+        response = await self._request("PUT", f"/me{room_path(room)}", json=body, params={"back": back})
+        return MyRoom.from_json(response.json())
+
+    async def create_room(self, room: str) -> None:
+        """Create a public room that stays without messages."""
+        await self._request("PUT", room_path(room), json={"Create": True})
+
+    async def delete_room(self, room: str, *, dry_run: bool = False) -> Mapping[str, Any] | None:
+        """Remove a room and all its messages. `dry_run` only returns what would be removed, as JSON has it."""
+        response = await self._request("DELETE", room_path(room), params={"dry_run": dry_run})
+        return dict(response.json()) if dry_run else None
+
+    async def direct(self, *users: str) -> str:
+        """The name of the room of exactly you and these people. Post to it and read it like any other."""
+        return str((await self._request("POST", "/direct", json={"Users": users})).json()["Name"])
+
+    async def topic(self, room: str) -> str:
+        """Empty if the room has none."""
+        return str((await self._request("GET", f"{room_path(room)}/topic")).json()["Topic"])
+
+    async def set_topic(self, room: str, text: str) -> None:
+        await self._request("PUT", f"{room_path(room)}/topic", json={"Topic": text})
+
+    async def set_private(self, room: str, private: bool = True) -> None:
+        """Make a room private and become its owner, or make an empty room public again."""
+        await self._request("PUT", room_path(room), json={"Private": private})
+
+    async def members(self, room: str) -> tuple[RoomMember, ...]:
+        """The members of a private room."""
+        return tuple(map(RoomMember.from_json, await self._get(f"{room_path(room)}/members")))
+
+    async def member(self, room: str, user: str) -> RoomMember:
+        return RoomMember.from_json(await self._get(_member_path(room, user)))
+
+    async def add_member(self, room: str, user: str, *, owner: bool = False) -> None:
+        """Make an account a member of a private room, or an owner."""
+        await self._request("PUT", _member_path(room, user), json={"Role": "owner" if owner else "member"})
+
+    async def remove_member(self, room: str, user: str) -> None:
+        """Remove an account from a private room. Name yourself to leave."""
+        await self._request("DELETE", _member_path(room, user))
+
+
+def _member_path(room: str, user: str) -> str:
+    return f"{room_path(room)}/members/{segment(user)}"

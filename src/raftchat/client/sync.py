@@ -1,0 +1,283 @@
+"""`SyncClient`: the calls of `Client` for programs without asyncio.
+
+It has no requests of its own. Each method takes its signature, types and docstring from the method of `Client`.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import functools
+import inspect
+from collections.abc import AsyncIterator, Callable, Coroutine, Iterator, Sequence
+from concurrent.futures import Future
+from random import Random
+from ssl import SSLContext
+from typing import Any, Concatenate, ParamSpec, Self, TypeVar
+
+import httpx2
+
+from raftchat.client.client import Client
+from raftchat.client.connection import random_key
+from raftchat.client.errors import Unreachable
+from raftchat.client.loop_thread import Closed, LoopThread, result, wait
+from raftchat.client.stream import Stream
+from raftchat.client.timing import Clock
+from raftchat.client.types import Event
+
+P = ParamSpec("P")
+T = TypeVar("T")
+_F = TypeVar("_F", bound=Callable[..., Any])
+
+
+class SyncStream:
+    """A context manager, and an iterator of `Event` that ends only when it or its client is closed. See `Stream`.
+
+    Entering raises Unreachable if no node answers within the client's `patience_s`. After that, the stream reconnects
+    for as long as it takes. One thread reads it, and any thread may close it.
+    """
+
+    def __init__(self, stream: Stream, loop: LoopThread, patience_s: float) -> None:
+        self._stream = stream
+        self._loop = loop
+        self._patience_s = patience_s
+        self._coming: Future[Event | None] | None = None
+        """A wait that timed out or was interrupted. The next wait takes it over, so its event is not lost."""
+        self.position = stream.position
+        """All of this stream's events up to and including this ID were delivered. None: it was never entered."""
+        self.epoch = stream.epoch
+
+    @property
+    def node(self) -> str | None:
+        """The node that it is connected to at the moment."""
+        return self._stream.node
+
+    @property
+    def online(self) -> set[str]:
+        """With `presence`: who is online, by the events so far."""
+        return self._stream.online.copy()
+
+    def __enter__(self) -> Self:
+        self.close()
+        self._loop.run(self._enter())
+        self.position, self.epoch = self._stream.position, self._stream.epoch
+        return self
+
+    async def _enter(self) -> None:
+        # The inner stream may be ahead by an event that nobody received.
+        self._stream.position, self._stream.epoch = self.position, self.epoch
+        try:
+            async with asyncio.timeout(self._patience_s):
+                await self._stream.__aenter__()
+        except TimeoutError:
+            raise Unreachable(f"no node opened the stream within {self._patience_s:g} s") from None
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+    def __iter__(self) -> Self:
+        return self
+
+    def __next__(self) -> Event:
+        return self.next()
+
+    def next(self, timeout_s: float | None = None) -> Event:
+        """The next event. Raises TimeoutError, after which the stream goes on, and StopIteration if it is closed."""
+        try:
+            coming = self._coming = self._coming or self._loop.start(_next(self._stream))
+            if not wait(coming, timeout_s):
+                raise TimeoutError(f"no event within {timeout_s} s")
+            self._coming = None
+            event = result(coming)
+        except Closed:
+            event = None
+        if event is None:
+            raise StopIteration
+        self.position, self.epoch = self._stream.position, self._stream.epoch
+        return event
+
+    def close(self) -> None:
+        """Close the connection, and end the iteration of a waiting thread."""
+        with contextlib.suppress(Closed):
+            self._loop.run(self._stream.close())
+        self._coming = None
+
+
+async def _next(items: AsyncIterator[T]) -> T | None:
+    return await anext(items, None)
+
+
+def _like(method: Callable[..., Any], twin: _F) -> _F:
+    """Give `twin` the name, docstring and signature of `method`, for `help`."""
+    signature = inspect.signature(method)
+    functools.update_wrapper(twin, method)
+    twin.__qualname__ = f"SyncClient.{method.__name__}"
+    returns = signature.return_annotation.replace("AsyncIterator", "Iterator").replace("Stream", "SyncStream")
+    vars(twin)["__signature__"] = signature.replace(return_annotation=returns)
+    return twin
+
+
+def _call(method: Callable[Concatenate[Client, P], Coroutine[Any, Any, T]]) -> Callable[Concatenate[SyncClient, P], T]:
+    def call(self: SyncClient, /, *args: P.args, **kwargs: P.kwargs) -> T:
+        return self._loop.run(method(self._client, *args, **kwargs))
+
+    return _like(method, call)
+
+
+def _each(
+    method: Callable[Concatenate[Client, P], AsyncIterator[T]],
+) -> Callable[Concatenate[SyncClient, P], Iterator[T]]:
+    def each(self: SyncClient, /, *args: P.args, **kwargs: P.kwargs) -> Iterator[T]:
+        items = method(self._client, *args, **kwargs)
+        while (item := self._loop.run(_next(items))) is not None:
+            yield item
+
+    return _like(method, each)
+
+
+def _stream(method: Callable[Concatenate[Client, P], Stream]) -> Callable[Concatenate[SyncClient, P], SyncStream]:
+    def stream(self: SyncClient, /, *args: P.args, **kwargs: P.kwargs) -> SyncStream:
+        return SyncStream(method(self._client, *args, **kwargs), self._loop, self._patience_s)
+
+    return _like(method, stream)
+
+
+class SyncClient:
+    """`Client` with calls that block, and a context manager. It has the same arguments. Many threads may share it.
+
+    It also works where an event loop runs, as in a notebook, and blocks that loop like any blocking call. Ctrl-C ends
+    a call, and the client stays usable; a change that was under way may still take effect. `on_progress` is called in
+    the client's own thread.
+    """
+
+    def __init__(
+        self,
+        urls: str | Sequence[str],
+        *,
+        patience_s: float = 60.0,
+        timeout_s: float = 15.0,
+        token: str | None = None,
+        ssl: SSLContext | None = None,
+        clock: Clock | None = None,
+        random: Random | None = None,
+        transport: httpx2.AsyncBaseTransport | None = None,
+        new_key: Callable[[], str] = random_key,
+    ) -> None:
+        self._client = Client(
+            urls,
+            patience_s=patience_s,
+            timeout_s=timeout_s,
+            token=token,
+            ssl=ssl,
+            clock=clock,
+            random=random,
+            transport=transport,
+            new_key=new_key,
+        )
+        self._patience_s = patience_s
+        self._loop = LoopThread()
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+    def close(self) -> None:
+        """Close the connections and the streams. Calls that other threads wait for raise RuntimeError."""
+        with contextlib.suppress(Closed):
+            self._loop.run(self._client.close())
+        self._loop.close()
+
+    stream = _stream(Client.stream)
+
+    post = _call(Client.post)
+    edit = _call(Client.edit)
+    delete = _call(Client.delete)
+    message = _call(Client.message)
+    messages = _call(Client.messages)
+    history = _each(Client.history)
+    message_at = _call(Client.message_at)
+    react = _call(Client.react)
+    unreact = _call(Client.unreact)
+    pin = _call(Client.pin)
+    unpin = _call(Client.unpin)
+    pins = _call(Client.pins)
+    typing = _call(Client.typing)
+    claim_notification = _call(Client.claim_notification)
+
+    search = _each(Client.search)
+    mentions = _each(Client.mentions)
+    saved = _each(Client.saved)
+    save = _call(Client.save)
+    unsave = _call(Client.unsave)
+
+    upload = _call(Client.upload)
+    download = _call(Client.download)
+    set_avatar = _call(Client.set_avatar)
+    remove_avatar = _call(Client.remove_avatar)
+    logo = _call(Client.logo)
+    set_logo = _call(Client.set_logo)
+    pictures = _call(Client.pictures)
+
+    rooms = _call(Client.rooms)
+    all_rooms = _each(Client.all_rooms)
+    my_rooms = _each(Client.my_rooms)
+    set_my_room = _call(Client.set_my_room)
+    create_room = _call(Client.create_room)
+    delete_room = _call(Client.delete_room)
+    direct = _call(Client.direct)
+    topic = _call(Client.topic)
+    set_topic = _call(Client.set_topic)
+    set_private = _call(Client.set_private)
+    members = _call(Client.members)
+    member = _call(Client.member)
+    add_member = _call(Client.add_member)
+    remove_member = _call(Client.remove_member)
+
+    login = _call(Client.login)
+    logout = _call(Client.logout)
+    me = _call(Client.me)
+    change_password = _call(Client.change_password)
+    people = _call(Client.people)
+    online = _call(Client.online)
+    create_token = _call(Client.create_token)
+    sessions = _call(Client.sessions)
+    revoke_session = _call(Client.revoke_session)
+    revoke_sessions = _call(Client.revoke_sessions)
+    users = _each(Client.users)
+    user = _call(Client.user)
+    create_user = _call(Client.create_user)
+    delete_user = _call(Client.delete_user)
+    disable_user = _call(Client.disable_user)
+    enable_user = _call(Client.enable_user)
+    set_role = _call(Client.set_role)
+    set_password = _call(Client.set_password)
+
+    team_profile = _call(Client.team_profile)
+    rename_team = _call(Client.rename_team)
+    set_closed = _call(Client.set_closed)
+    register = _call(Client.register)
+    check_link = _call(Client.check_link)
+    create_invite = _call(Client.create_invite)
+    invites = _call(Client.invites)
+    revoke_invite = _call(Client.revoke_invite)
+
+    create_hook = _call(Client.create_hook)
+    list_hooks = _call(Client.list_hooks)
+    delete_hook = _call(Client.delete_hook)
+    retry_hook = _call(Client.retry_hook)
+    hook_policy = _call(Client.hook_policy)
+    set_hook_policy = _call(Client.set_hook_policy)
+
+    status = _call(Client.status)
+    node = _call(Client.node)
+    add_node = _call(Client.add_node)
+    remove_node = _call(Client.remove_node)
+    promote_node = _call(Client.promote_node)
+    demote_node = _call(Client.demote_node)
+    transfer_leadership = _call(Client.transfer_leadership)
+    retention = _call(Client.retention)
+    set_retention = _call(Client.set_retention)
+    delete_retention = _call(Client.delete_retention)
+    audit = _call(Client.audit)
