@@ -14,7 +14,7 @@ async def main(room: str, *urls: str) -> None:
             if isinstance(event, Arrival) and (roll := re.fullmatch(r"!roll (\d{1,2})d(\d{1,3})", event.message.text)):
                 # One answer to each message, also if the bot is started twice: key and dice follow from its ID.
                 dice = Random(event.message.id).choices(range(1, max(2, int(roll[2]) + 1)), k=int(roll[1]))
-                await chat.post(room, guest("dice"), f"{dice} = {sum(dice)}", key=f"dice-{event.message.id}")
+                await chat.post(room, f"{dice} = {sum(dice)}", user=guest("dice"), key=f"dice-{event.message.id}")
 
 
 run(main(*sys.argv[1:]), interrupted=0)

@@ -25,7 +25,7 @@ from raftchat.client import Client, Refused
 
 async def describe(chat: Client, name: str) -> dict[str, Any]:
     """Empty for a public room without a topic. It does not use the room list, which some tokens may not read."""
-    topic, members = await unless_missing(chat.social.topic(name)), await unless_missing(chat.members(name))
+    topic, members = await unless_missing(chat.topic(name)), await unless_missing(chat.members(name))
     about: dict[str, Any] = {"Topic": topic} if topic else {}
     if members:
         is_direct = name.startswith("dm-") and all(one.role != "owner" for one in members)

@@ -147,7 +147,7 @@ async def import_file(chat: Client, path: Path, name: str, progress: Progress) -
                 await before
             said = f"{name}\n{number}\n{json.dumps(line, sort_keys=True)}"
             key = hashlib.sha256(said.encode()).hexdigest()
-            posted = await chat.post(line["RoomName"], line.get("User"), line["Message"], key=key)
+            posted = await chat.post(line["RoomName"], line["Message"], user=line.get("User"), key=key)
             progress.add(before=posted.before)
         except (Refused, ValueError) as error:
             if isinstance(error, Refused) and error.problem.code in NEEDS_LOGIN:

@@ -12,8 +12,8 @@ def show(done: int, total: int) -> None:
 
 async def main(room: str, path: str, *urls: str) -> None:
     async with Client(urls, token=token()) as chat:
-        file = await chat.files.upload(path, on_progress=show)
-        posted = await chat.post(room, guest("courier"), "", files=[file])
+        file = await chat.upload(path, on_progress=show)
+        posted = await chat.post(room, "", user=guest("courier"), files=[file])
         print(f"message {posted.id}: {file.name}, {file.size_bytes} bytes, SHA-256 {file.hash}")
 
 

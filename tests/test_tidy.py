@@ -75,7 +75,7 @@ MAY_IMPORT = {
     },
     "cli": {
         *("node", "supervisor", "backup", "datadir", "peers", "ipc", "chat", "certificates", "_log", "console"),
-        *("import_export", "text_files"),
+        *("import_export", "text_files", "client"),
     },
     "__main__": {"cli"},
     "__init__": set(),

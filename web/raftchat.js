@@ -9,6 +9,7 @@
 //
 // After `await chat.login({ user, password })`, or with `new RaftChat({ nodes, token })`, send() needs no user.
 
+import { Calls } from "./raftchat-calls.js";
 import { FileCalls } from "./raftchat-files.js";
 import { WayHome } from "./raftchat-home.js";
 import { Hooks } from "./raftchat-hooks.js";
@@ -37,7 +38,7 @@ async function roomPage(response) {
 
 const messagePath = (room, id) => `rooms/${encodeURIComponent(room)}/messages/${id}`;
 
-export class RaftChat {
+export class RaftChat extends Calls {
   hooks = new Hooks(this);
   team = new TeamCalls(this);
   #listeners = new Map();
@@ -54,7 +55,8 @@ export class RaftChat {
   #isForeign = false; // logged in at another node, so the home node has no cookie
   #account = null;
 
-  // nodes: base URLs, the preferred one first. rooms: stream only these. since, epoch: where the stream resumes.
+  // nodes: a base URL, or several with the preferred one first.
+  // rooms: stream only these. since, epoch: where the stream resumes.
   // outbox: load(), save(entry), remove(key). token: an account's token.
   // home: the node that served this page; it gets the browser's cookie instead of a token.
   // me: also stream changes to the account's rooms and role.
@@ -80,7 +82,8 @@ export class RaftChat {
     heartbeat = 0,
     io = {},
   }) {
-    this.#nodes = new Nodes(nodes, home);
+    super();
+    this.#nodes = new Nodes(typeof nodes === "string" || nodes instanceof URL ? [nodes] : nodes, home);
     this.#token = token;
     this.#io = {
       fetch: (...given) => fetch(...given),
@@ -265,14 +268,24 @@ export class RaftChat {
     return (await this.#call("POST", "me/notifications", { RoomName: room, ID: id })).Show;
   }
 
+  // One attempt to post, without the outbox of `send`: { ID, PostedAt }. Repeat it with the same key. Throws Problem.
+  post({ key = this.#io.newKey(), ...message }) {
+    return this.#post({ key, ...message });
+  }
+
   // Edits one of the user's messages: { ID, EditedAt }. Throws Problem.
   edit({ room, id, text, key = this.#io.newKey() }) {
     return this.#call("PATCH", messagePath(room, id), { Message: text }, { "Idempotency-Key": key });
   }
 
   // Deletes a message; idempotent. Throws Problem.
-  remove({ room, id }) {
+  delete({ room, id }) {
     return this.#call("DELETE", messagePath(room, id));
+  }
+
+  // The released name of `delete`.
+  remove(message) {
+    return this.delete(message);
   }
 
   // One message as it is now. Throws Problem.
@@ -285,9 +298,17 @@ export class RaftChat {
     return this.#call(on ? "PUT" : "DELETE", `${messagePath(room, id)}/reactions/${encodeURIComponent(emoji)}`);
   }
 
+  unreact(reaction) {
+    return this.react({ ...reaction, on: false });
+  }
+
   // Pins or unpins a message; idempotent. Throws Problem.
   pin({ room, id, on = true }) {
     return this.#call(on ? "PUT" : "DELETE", `rooms/${encodeURIComponent(room)}/pins/${id}`);
+  }
+
+  unpin(message) {
+    return this.pin({ ...message, on: false });
   }
 
   // The pinned messages, oldest first: { messages, index }.
@@ -350,6 +371,60 @@ export class RaftChat {
 
   setLogo(blob) {
     return this.#files.setPicture("team/logo", blob);
+  }
+
+  // ---- the team and hooks: raftchat-team.js and raftchat-hooks.js describe arguments and answers
+
+  teamProfile() {
+    return this.team.profile();
+  }
+
+  renameTeam(name) {
+    return this.team.rename(name);
+  }
+
+  setClosed(closed) {
+    return this.team.setClosed(closed);
+  }
+
+  checkLink(link) {
+    return this.team.check(link);
+  }
+
+  createInvite(options) {
+    return this.team.invite(options);
+  }
+
+  invites() {
+    return this.team.invites();
+  }
+
+  revokeInvite(id) {
+    return this.team.revoke(id);
+  }
+
+  createHook(hook) {
+    return this.hooks.create(hook);
+  }
+
+  listHooks(room) {
+    return this.hooks.list(room);
+  }
+
+  deleteHook(hook) {
+    return this.hooks.remove(hook);
+  }
+
+  retryHook(hook) {
+    return this.hooks.retry(hook);
+  }
+
+  hookPolicy() {
+    return this.hooks.policy();
+  }
+
+  setHookPolicy(policy) {
+    return this.hooks.setPolicy(policy);
   }
 
   // ---- accounts

@@ -40,6 +40,8 @@ ONE = [
 ]
 """Commands that are answered with a list."""
 ARGUMENTS = {
+    "post": [HOSTILE, HOSTILE],
+    "tail": [HOSTILE, "--no-follow"],
     "member add": ["4", "http://127.0.0.1:1"],
     "member remove": ["4"],
     "member promote": ["4"],
@@ -48,10 +50,10 @@ ARGUMENTS = {
     "invite revoke": ["4"],
     **{f"hook {name}": [HOSTILE] for name in ("create", "list")},
     **{f"hook {name}": [HOSTILE, "4"] for name in ("log", "retry", "remove")},
-    "room let-in": [HOSTILE, HOSTILE],
-    "room take-out": [HOSTILE, HOSTILE],
+    "room add-member": [HOSTILE, HOSTILE],
+    "room remove-member": [HOSTILE, HOSTILE],
     "user role": [HOSTILE, "admin"],
-    **{key: [HOSTILE] for key in ["room private", "room open", "room members", "token login"]},
+    **{key: [HOSTILE] for key in ["room private", "room public", "room members", "token login"]},
     **{key: [HOSTILE] for key in [f"user {name}" for name in ("add", "disable", "enable", "delete", "reset")]},
 }
 OF_FILES = {"backup", "export", "import", "key", "restore", "serve", "service", "verify", "version"}
@@ -115,7 +117,7 @@ def test_names_of_files_and_what_is_typed_wrong_are_text(tmp_path: Path) -> None
 
 
 @pytest.mark.parametrize("answer", ["hello", {}, [1], [{}], 7])
-@pytest.mark.parametrize("command", ["token login", "token create", "room let-in", *ONE])
+@pytest.mark.parametrize("command", ["token login", "token create", "room add-member", *ONE])
 def test_what_is_no_node_is_told(node: type[Recording], command: str, answer: Any, password: Path) -> None:
     node.answer = answer
     assert said(command, password=password).endswith("is not raft-chat\n")

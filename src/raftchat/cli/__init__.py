@@ -12,6 +12,7 @@ from importlib import import_module
 import click
 
 from raftchat import __version__
+from raftchat.cli.help import NodeCommand
 from raftchat.console.terminal import as_text
 
 COMMANDS = {
@@ -22,12 +23,14 @@ COMMANDS = {
     "hook": "raftchat.cli.hook",
     "key": "raftchat.cli.key",
     "member": "raftchat.cli.member",
+    "post": "raftchat.cli.post",
     "restore": "raftchat.cli.restore",
     "room": "raftchat.cli.room",
     "search": "raftchat.cli.search",
     "serve": "raftchat.cli.serve",
     "service": "raftchat.cli.service",
     "status": "raftchat.cli.status",
+    "tail": "raftchat.cli.tail",
     "token": "raftchat.cli.token",
     "trust": "raftchat.cli.trust",
     "user": "raftchat.cli.user",
@@ -35,10 +38,28 @@ COMMANDS = {
     "version": "raftchat.cli.version",
 }
 """Subcommand → its module, which defines the command under its own name."""
+COMMAND_GROUPS = {
+    "Chat": ("post", "tail", "search", "room"),
+    "People and programs": ("invite", "user", "token", "hook"),
+    "Nodes": ("serve", "status", "member", "service", "key", "version"),
+    "Data": ("backup", "restore", "verify", "trust", "import", "export"),
+}
+EPILOG = """
+\b
+Examples:
+  raft-chat post general hello
+  raft-chat tail general
+  curl -L http://127.0.0.1:12380/rooms/general
+
+`raft-chat COMMAND --help` explains a command. Every option of a node can also be given as RAFTCHAT_<NAME> in the
+environment, or in the file of --config.
+
+Exit codes: 0 done, 1 refused or failed, 2 wrong usage, 3 cannot start, 4 corrupt data.
+"""
 
 
 class _Commands(click.Group):
-    """A group whose default subcommand is `serve`. Its help includes the options of `serve`.
+    """A group whose default subcommand is `serve`. Its help includes the usual options of `serve`.
 
     Only the called subcommand is imported, because every import delays the start of a node.
     """
@@ -71,17 +92,23 @@ class _Commands(click.Group):
             raise
 
     def format_options(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
-        self.format_commands(ctx, formatter)
-        serve = self.get_command(ctx, "serve")
-        assert serve is not None
-        records = [record for option in serve.params if (record := option.get_help_record(ctx)) is not None]
-        with formatter.section("Options of a node"):
-            formatter.write_dl(records)
+        commands = {name: command for name in COMMANDS if (command := self.get_command(ctx, name))}
+        name_width = max(map(len, commands))
+        text_width = formatter.width - name_width - 4
+        for title, names in COMMAND_GROUPS.items():
+            with formatter.section(title):
+                formatter.write_dl(
+                    [(name.ljust(name_width), commands[name].get_short_help_str(text_width)) for name in names]
+                )
+        serve = commands["serve"]
+        assert isinstance(serve, NodeCommand)
+        serve.format_summary(ctx, formatter)
         click.Command.format_options(self, ctx, formatter)
-        self.epilog = serve.epilog
 
 
-@click.group(cls=_Commands, context_settings={"help_option_names": ["-h", "--help"], "max_content_width": 120})
+@click.group(
+    cls=_Commands, epilog=EPILOG, context_settings={"help_option_names": ["-h", "--help"], "max_content_width": 120}
+)
 @click.version_option(__version__, prog_name="raft-chat")
 def main() -> None:
     """A highly-available chat server that needs no database.
@@ -91,5 +118,5 @@ def main() -> None:
     \b
       raft-chat --id 1 --cluster http://127.0.0.1:12379 --port 12380
 
-    Its web client is then at http://127.0.0.1:12380. More examples are at the end.
+    Its web client is then at http://127.0.0.1:12380.
     """

@@ -70,16 +70,14 @@ def url_option(function: Any) -> Any:
         cls=Setting,
         envvar="RAFTCHAT_URL",
         metavar="URL",
-        callback=_checked,
+        callback=lambda ctx, param, url: _discover() if url is None else checked_url(ctx, param, url),
         help=f"HTTP API of any node. By default, the command tries port {DEFAULT_PORT} of this machine. If no node "
         "answers there, it uses and names a node on a loopback address that is run by root, a system account or you.  "
         "[default: RAFTCHAT_URL, else the node on this machine]",
     )(function)
 
 
-def _checked(ctx: click.Context, param: click.Parameter, url: str | None) -> str:
-    if url is None:
-        return _discover()
+def checked_url(ctx: click.Context, param: click.Parameter, url: str) -> str:
     url = url.strip()
     try:
         parts = urlsplit(url)
@@ -115,6 +113,21 @@ def _discover() -> _DiscoveredUrl:
     return found
 
 
+def local_cluster() -> list[str]:
+    """The node that `_discover` chooses, then the other trusted nodes of its cluster on this machine.
+
+    Raises RequestFailed if there is no node, so that nobody waits for one.
+    """
+    first = _discover()
+    trusted = [node for node in local_nodes.running() if node.is_trusted]
+    clusters = {node.cluster for node in trusted if node.url == first}
+    if not clusters:
+        ask(first, "/livez", as_guest=True)
+    elif first.notice:
+        output.echo(first.notice, err=True)
+    return [first, *(_DiscoveredUrl(node.url) for node in trusted if node.cluster in clusters and node.url != first)]
+
+
 def _is_node(url: str) -> bool:
     """Whether raft-chat answers at `url`. A timeout counts as yes, so that a busy node is not skipped."""
     try:
@@ -125,7 +138,12 @@ def _is_node(url: str) -> bool:
 
 
 def token_headers() -> dict[str, str]:
-    """The Authorization header from RAFTCHAT_TOKEN or RAFTCHAT_TOKEN_FILE, if one is set. Raises RequestFailed.
+    """The Authorization header, if there is a token. Raises RequestFailed."""
+    return {} if (found := token()) is None else {"Authorization": f"Bearer {found}"}
+
+
+def token() -> str | None:
+    """The token from RAFTCHAT_TOKEN or RAFTCHAT_TOKEN_FILE, if one is set. Raises RequestFailed.
 
     There is no flag for the token, because every user of the machine can read a command line.
     """
@@ -134,13 +152,13 @@ def token_headers() -> dict[str, str]:
     if token is None and path is not None:
         token, source = _read_token(path), f"{path} (RAFTCHAT_TOKEN_FILE)"
     if token is None:
-        return {}
+        return None
     token = token.strip().lstrip("\ufeff")
     if not token:
         raise RequestFailed(f"{source} is empty; get a token with `raft-chat token login NAME`")
     if not token.isascii() or not token.isprintable():
         raise RequestFailed(f"{source} contains no token; a token is one word: rct_…")
-    return {"Authorization": f"Bearer {token}"}
+    return token
 
 
 def _read_token(path: str) -> str:
@@ -219,7 +237,7 @@ def _answer(url: str, request: Request, timeout_s: float = TIMEOUT_S, *, as_gues
         output.echo(url.notice, err=True)
         url.notice = ""
     # Ignore the environment's proxy: a proxy for the web cannot reach a node.
-    opener = build_opener(ProxyHandler({}), _NoRedirects(), HTTPSHandler(context=_tls(url)))
+    opener = build_opener(ProxyHandler({}), _NoRedirects(), HTTPSHandler(context=tls_context(url)))
     # The User-Agent becomes the label of a login session.
     headers = {"User-Agent": f"raft-chat {__version__}"} | ({} if as_guest else token_headers())
     for name, value in headers.items():
@@ -255,7 +273,7 @@ def _no_answer(url: str, error: Exception) -> str:
     return f"no node answers at {url} ({detail}); set --url to the URL that a node printed when it started"
 
 
-def _tls(url: str) -> ssl.SSLContext | None:
+def tls_context(url: str) -> ssl.SSLContext | None:
     """The TLS context for `url`; None for the default one.
 
     The certificate of a discovered node is not verified, because certificates rarely cover loopback addresses. The
@@ -272,13 +290,15 @@ def _problem(error: HTTPError) -> tuple[str, str]:
     """The detail, with a remedy, and the code of a problem document. For other answers, the HTTP reason phrase."""
     try:
         problem = json.load(error)
-        detail = str(problem["detail"])
-        if problem.get("code") in ("login_required", "token_invalid"):
-            # Replace the advice for programs with advice for the command line.
-            detail = detail.partition(":")[0].rstrip(".")
-            detail += ": `raft-chat token login NAME --out FILE`, then `export RAFTCHAT_TOKEN_FILE=FILE`"
-        elif problem.get("retryable") and "again" not in detail:
-            detail += " This may be tried again."
-        return detail, str(problem.get("code", ""))
-    except (ValueError, KeyError, TypeError):
+        code = str(problem.get("code", ""))
+        return with_remedy(str(problem["detail"]), code, retryable=bool(problem.get("retryable"))), code
+    except (ValueError, KeyError, TypeError, AttributeError):
         return error.reason, ""
+
+
+def with_remedy(detail: str, code: str, *, retryable: bool = False) -> str:
+    """A problem's detail, with advice for the command line in place of that for programs."""
+    if code in ("login_required", "token_invalid"):
+        remedy = "`raft-chat token login NAME --out FILE`, then `export RAFTCHAT_TOKEN_FILE=FILE`"
+        return f"{detail.partition(':')[0].rstrip('.')}: {remedy}"
+    return f"{detail} This may be tried again." if retryable and "again" not in detail else detail

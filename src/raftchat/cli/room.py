@@ -10,6 +10,7 @@ import click
 
 from raftchat.cli import api, lookalikes, output
 from raftchat.cli.api import example
+from raftchat.cli.help import AliasedGroup
 from raftchat.console import terminal
 from raftchat.units import format_size
 
@@ -28,12 +29,14 @@ Exit codes: 0 done, 1 refused, or no node answered, 2 wrong usage.
 
 
 @click.group(
+    cls=AliasedGroup,
+    released={"let-in": "add-member", "take-out": "remove-member", "open": "public"},
     epilog=example(
         "raft-chat room list",
         "raft-chat room private board",
-        "raft-chat room let-in board bob --owner",
+        "raft-chat room add-member board bob --owner",
         "raft-chat room members board",
-        "raft-chat room take-out board bob",
+        "raft-chat room remove-member board bob",
     )
     + "\n\nAll commands except `list` need an owner's or administrator's token: RAFTCHAT_TOKEN_FILE names its file "
     "(`raft-chat token login`), or RAFTCHAT_TOKEN holds it.",
@@ -61,10 +64,10 @@ def private(url: str, name: str) -> None:
     output.echo(f"{name} is private.")
 
 
-@room.command("open", epilog=example("raft-chat room open board"))
+@room.command(epilog=example("raft-chat room public board"))
 @api.url_option
 @click.argument("name")
-def open_room(url: str, name: str) -> None:
+def public(url: str, name: str) -> None:
     """Make NAME public again. It must have no messages."""
     with api.exit_on_error():
         lookalikes.refuse_lookalike(url, name)
@@ -103,12 +106,14 @@ def _members(url: str, name: str) -> list[dict[str, Any]]:
         return found
 
 
-@room.command("let-in", epilog=example("raft-chat room let-in board bob", "raft-chat room let-in board bob --owner"))
+@room.command(
+    "add-member", epilog=example("raft-chat room add-member board bob", "raft-chat room add-member board bob --owner")
+)
 @api.url_option
 @click.argument("name")
 @click.argument("user")
 @click.option("--owner", is_flag=True, help="Make USER an owner. Without this flag, an owner becomes a plain member.")
-def let_in(url: str, name: str, user: str, owner: bool) -> None:
+def add_member(url: str, name: str, user: str, owner: bool) -> None:
     """Add USER to the private room NAME."""
     with api.exit_on_error(), lookalikes.hints(url, room=name, user=user):
         role = {"Role": "owner" if owner else "member"}
@@ -116,11 +121,11 @@ def let_in(url: str, name: str, user: str, owner: bool) -> None:
     output.echo(f"{member['User']} is in {name}{' and owns it' if owner else ''}.")
 
 
-@room.command("take-out", epilog=example("raft-chat room take-out board bob"))
+@room.command("remove-member", epilog=example("raft-chat room remove-member board bob"))
 @api.url_option
 @click.argument("name")
 @click.argument("user")
-def take_out(url: str, name: str, user: str) -> None:
+def remove_member(url: str, name: str, user: str) -> None:
     """Remove USER from the private room NAME. Name yourself to leave."""
     with api.exit_on_error(), lookalikes.hints(url, room=name, user=user):
         api.send(url, _member_path(name, user), "DELETE")

@@ -22,6 +22,7 @@ import click
 
 from raftchat.certificates import BadCertificate, server_context
 from raftchat.cli import local_nodes
+from raftchat.cli.help import NodeCommand
 from raftchat.cli.node_options import DEFAULT_CLUSTER, DEFAULT_PORT, data_dir_of, require_no_gaps
 from raftchat.cli.param_types import Duration, GivenPath, Hosts, Networks, Number, PeerUrls, PublicUrls
 from raftchat.cli.serve_options import (
@@ -84,7 +85,7 @@ taken, another node's directory, a newer format, a permission), 4 corrupt data, 
 """
 
 
-@click.command(epilog=EPILOG)
+@click.command(cls=NodeCommand, epilog=EPILOG)
 @config_option
 @option("--id", "node_id", type=Number(1), default=1, help="This node's id: its place in --cluster, from 1.")
 @option(

@@ -30,7 +30,7 @@ NODE_OPTIONS = {
     for option in serve.params
     if isinstance(option, click.Option) and option.expose_value
 }
-CONFIG_HEAD = "# `raft-chat --help` explains the options. After a change: systemctl restart raft-chat\n"
+CONFIG_HEAD = "# `raft-chat serve --help` explains the options. After a change: systemctl restart raft-chat\n"
 EPILOG = f"""
 \b
 Examples:
@@ -67,8 +67,8 @@ def service() -> None:
 def install(dry_run: bool, **given: str | bool | None) -> None:
     """Create the account raft-chat, the configuration and the units, and start the node. Needs root.
 
-    Takes the options of a node (raft-chat --help). A later call keeps the options that it does not name, and does not
-    restart a running node.
+    Takes the options of a node (raft-chat serve --help). A later call keeps the options that it does not name, and
+    does not restart a running node.
     """
     with _as_click_error():
         stored, named = _stored(), _named(given)

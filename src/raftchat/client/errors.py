@@ -45,3 +45,4 @@ class Unknown(ClientError):
     def __init__(self, key: str | None, why: str) -> None:
         super().__init__(f"it may be done: {why}" if key is None else f"{why} (Idempotency-Key {key})")
         self.key = key
+        self.why = why

@@ -37,10 +37,10 @@ class SyncStream:
     for as long as it takes. One thread reads it, and any thread may close it.
     """
 
-    def __init__(self, stream: Stream, loop: LoopThread, patience_s: float) -> None:
+    def __init__(self, stream: Stream, loop: LoopThread, client: Client) -> None:
         self._stream = stream
         self._loop = loop
-        self._patience_s = patience_s
+        self._client = client
         self._coming: Future[Event | None] | None = None
         """A wait that timed out or was interrupted. The next wait takes it over, so its event is not lost."""
         self.position = stream.position
@@ -66,11 +66,12 @@ class SyncStream:
     async def _enter(self) -> None:
         # The inner stream may be ahead by an event that nobody received.
         self._stream.position, self._stream.epoch = self.position, self.epoch
+        patience_s, urls = self._client._patience_s, self._client._nodes.urls
         try:
-            async with asyncio.timeout(self._patience_s):
+            async with asyncio.timeout(patience_s):
                 await self._stream.__aenter__()
         except TimeoutError:
-            raise Unreachable(f"no node opened the stream within {self._patience_s:g} s") from None
+            raise Unreachable(f"{', '.join(urls)}: no stream within {patience_s:g} s") from None
 
     def __exit__(self, *_: object) -> None:
         self.close()
@@ -137,7 +138,7 @@ def _each(
 
 def _stream(method: Callable[Concatenate[Client, P], Stream]) -> Callable[Concatenate[SyncClient, P], SyncStream]:
     def stream(self: SyncClient, /, *args: P.args, **kwargs: P.kwargs) -> SyncStream:
-        return SyncStream(method(self._client, *args, **kwargs), self._loop, self._patience_s)
+        return SyncStream(method(self._client, *args, **kwargs), self._loop, self._client)
 
     return _like(method, stream)
 
@@ -174,7 +175,6 @@ class SyncClient:
             transport=transport,
             new_key=new_key,
         )
-        self._patience_s = patience_s
         self._loop = LoopThread()
 
     def __enter__(self) -> Self:

@@ -1,0 +1,74 @@
+"""The layout of `--help`: commands and a node's options in groups, the usual ones first."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Any
+
+import click
+
+NODE_OPTION_GROUPS = {
+    "Usual options": ("--id", "--cluster", "--port", "--host", "--data-dir", "--join", "--config"),
+    "Access": ("--auth", "--local-admin", "--allow-origins"),
+    "HTTPS and proxies": ("--tls-cert", "--tls-key", "--public-urls", "--trusted-proxies"),
+    "Peer security": ("--cluster-key-file", "--peer-cert", "--peer-key", "--peer-ca"),
+    "Limits": ("--max-upload", "--post-rate", "--connections-per-address", "--login-attempts", "--registrations"),
+    "Retention": ("--max-age", "--max-messages", "--max-bytes", "--max-rooms", "--empty-room-age"),
+    "Logging": ("--log-format", "--log-level"),
+    "Tuning": (
+        *("--workers", "--election-timeout", "--heartbeat-interval", "--request-timeout"),
+        *("--segment-size", "--delete-grace"),
+    ),
+}
+_NAME_COLUMN_MAX = 18
+"""A longer name gets a line of its own, so that 80 columns leave room for the text."""
+
+
+class NodeCommand(click.Command):
+    """A command whose help has its options in `NODE_OPTION_GROUPS`, and the rest after them."""
+
+    def format_options(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
+        for title, records in self._groups(ctx):
+            _write_section(formatter, title, records)
+
+    def format_summary(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
+        """The usual options in full, and only the names of the others."""
+        (title, records), *_ = self._groups(ctx)
+        _write_section(formatter, f"{title} of a node", records)
+        with formatter.section("More options of a node (raft-chat serve --help explains them)"):
+            for title, flags in list(NODE_OPTION_GROUPS.items())[1:]:
+                _write_flags(formatter, title, flags)
+
+    def _groups(self, ctx: click.Context) -> Iterator[tuple[str, list[tuple[str, str]]]]:
+        left = {option.opts[0]: record for option in self.get_params(ctx) if (record := option.get_help_record(ctx))}
+        for title, flags in NODE_OPTION_GROUPS.items():
+            yield title, [left.pop(flag) for flag in flags]
+        yield "Other options", list(left.values())
+
+
+def _write_section(formatter: click.HelpFormatter, title: str, records: list[tuple[str, str]]) -> None:
+    with formatter.section(title):
+        formatter.write_dl(records, col_max=_NAME_COLUMN_MAX)
+
+
+def _write_flags(formatter: click.HelpFormatter, title: str, flags: tuple[str, ...]) -> None:
+    """click would break a line at a hyphen inside a name."""
+    line = f"  {title:{_NAME_COLUMN_MAX}} "
+    margin = " " * len(line)
+    for flag in flags:
+        if len(f"{line} {flag}") > formatter.width:
+            formatter.write(f"{line}\n")
+            line = margin
+        line += f" {flag}"
+    formatter.write(f"{line}\n")
+
+
+class AliasedGroup(click.Group):
+    """A group that also takes the released names of its commands. Help does not show them."""
+
+    def __init__(self, *arguments: Any, released: dict[str, str], **attributes: Any) -> None:
+        super().__init__(*arguments, **attributes)
+        self._released = released
+
+    def get_command(self, ctx: click.Context, cmd_name: str) -> click.Command | None:
+        return super().get_command(ctx, self._released.get(cmd_name, cmd_name))

@@ -1,0 +1,127 @@
+"""`raft-chat post ROOM`: posts a text and files, exactly once, also while a node fails."""
+
+from __future__ import annotations
+
+import getpass
+import os
+import shlex
+import sys
+import uuid
+
+import click
+
+from raftchat import text_files
+from raftchat.cli import api, chat_client, output
+from raftchat.cli.param_types import GivenPath, Number
+from raftchat.client import File, SyncClient, Unknown
+from raftchat.config import Config
+from raftchat.console import terminal
+from raftchat.units import format_size
+
+EPILOG = (
+    api.example(
+        "raft-chat post general 'The build is green.'",
+        "df -h | raft-chat post ops",
+        "raft-chat post ops -- '-5 degrees in the server room'",
+        "raft-chat post ops 'Last night' --file report.pdf --file load.png",
+        'raft-chat post ops "Deployed $COMMIT" --key "deploy-$COMMIT"',
+    )
+    + "\n\nAn account posts with its token: RAFTCHAT_TOKEN_FILE names its file, or RAFTCHAT_TOKEN holds it."
+    "\n\nExit codes: 0 posted, 1 refused, interrupted or no node answered, 2 wrong usage. If "
+    "the message may have been posted, the error names the --key with which to repeat the command."
+)
+_TEXT_MAX_BYTES = Config().message_size_max_bytes
+_INPUT_MAX_BYTES = 4 * _TEXT_MAX_BYTES + 16
+"""No encoding needs more for a text that fits. The node checks the exact size."""
+
+
+@click.command(epilog=EPILOG)
+@click.argument("room")
+@click.argument("text", nargs=-1)
+@click.option(
+    "--file",
+    "paths",
+    type=GivenPath(exists=True, dir_okay=False),
+    multiple=True,
+    help="Attach this file. May be repeated.",
+)
+@click.option("--reply-to", type=Number(1), metavar="ID", help="Answer this message, in its thread.")
+@click.option("--user", metavar="NAME", help="A guest's name.  [default: the token's account, else your login name]")
+@click.option(
+    "--key",
+    metavar="KEY",
+    help="Idempotency key: a repeated command with the same key posts nothing new, for 24 hours.",
+)
+@click.option("--json", "as_json", is_flag=True, help="Print ID, time and key as a JSON object.")
+@chat_client.options
+def post(
+    room: str,
+    text: tuple[str, ...],
+    paths: tuple[str, ...],
+    reply_to: int | None,
+    user: str | None,
+    key: str | None,
+    as_json: bool,
+    urls: list[str],
+    timeout_ms: int,
+) -> None:
+    """Post a message to ROOM, and print its ID.
+
+    The text comes from standard input if TEXT is -, or if there is neither TEXT nor --file. When a node fails, the
+    command repeats the post at another one, and it still appears once.
+    """
+    if streams := [path for path in paths if not os.path.isfile(path)]:
+        raise click.UsageError(f"{streams[0]} is no regular file, so it could not be sent again: save it to a file")
+    if not text and not paths and sys.stdin is not None and sys.stdin.isatty():
+        raise click.UsageError("there is nothing to post: give TEXT or --file, or pipe a text into the command")
+    message = _standard_input() if text == ("-",) or not (text or paths) else " ".join(text)
+    if not message.strip() and not paths:
+        raise click.UsageError("there is nothing to post: the text is empty")
+    key = uuid.uuid4().hex if key is None else key
+    with chat_client.connected(urls, timeout_ms) as chat:
+        message.encode()  # Raises for an argument that is not UTF-8, before anything is uploaded.
+        user = _login_name() if user is None and api.token() is None else user
+        files = [_upload(chat, path) for path in paths]
+        try:
+            posted = chat.post(room, message, user=user, key=key, reply_to=reply_to, files=files)
+        except (Unknown, KeyboardInterrupt) as error:
+            why = error.why.rstrip(".") if isinstance(error, Unknown) else "interrupted"
+            remedy = f"To post it at most once, repeat the command with --key {shlex.quote(key)}"
+            raise api.RequestFailed(f"{why}. The message may have been posted. {remedy}") from None
+    if as_json:
+        at = posted.posted_at.isoformat(timespec="milliseconds").replace("+00:00", "Z")
+        click.echo(terminal.as_json({"ID": posted.id, "PostedAt": at, "Key": key, "Replayed": posted.before}))
+    else:
+        output.echo(str(posted.id))
+
+
+def _standard_input() -> str:
+    """Its text without the line ends at its end. Raises ClickException, without reading all of a long input."""
+    data = b"" if sys.stdin is None else sys.stdin.buffer.read(_INPUT_MAX_BYTES + 1)
+    if len(data) > _INPUT_MAX_BYTES:
+        limit = format_size(_TEXT_MAX_BYTES)
+        raise click.ClickException(f"standard input is longer than a message may be ({limit}): send it with --file")
+    try:
+        return text_files.decode(data, "standard input").rstrip("\n")
+    except text_files.Unreadable as error:
+        raise click.ClickException(f"{error}, or send it with --file") from None
+
+
+def _login_name() -> str:
+    try:
+        return getpass.getuser()
+    except (KeyError, OSError):  # In a container, the user may have no name.
+        raise click.UsageError("a guest needs a name: give --user") from None
+
+
+def _upload(chat: SyncClient, path: str) -> File:
+    name = os.fsencode(os.path.basename(path)).decode(errors="replace")
+    try:
+        if not sys.stderr.isatty():
+            return chat.upload(path, name)
+        with output.progress(name) as on_progress:
+            return chat.upload(path, name, on_progress=on_progress)
+    except Unknown as error:
+        raise api.RequestFailed(f"nothing was posted, because the upload of {path} failed: {error.why}") from None
+    except OSError as error:
+        raise api.RequestFailed(text_files.explain(path, error)) from None

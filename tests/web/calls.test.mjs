@@ -1,0 +1,39 @@
+// The client's flat calls: the request that each one makes.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+
+import { RaftChat } from "../../web/raftchat.js";
+import { World } from "./fakes.mjs";
+
+const message = { room: "a b", id: 7 };
+const CALLS = [
+  ["post", [{ room: "r", user: "u", text: "t" }], 'POST /rooms/r {"Message":"t","User":"u"}'],
+  ["delete", [message], "DELETE /rooms/a%20b/messages/7"],
+  ["remove", [message], "DELETE /rooms/a%20b/messages/7"],
+  ["unreact", [{ ...message, emoji: "👍" }], "DELETE /rooms/a%20b/messages/7/reactions/%F0%9F%91%8D"],
+  ["unpin", [message], "DELETE /rooms/a%20b/pins/7"],
+  ["save", [message], "PUT /me/saved/a%20b/7"],
+  ["unsave", [message], "DELETE /me/saved/a%20b/7"],
+  ["saved", [{ limit: 5, before: 9 }], "GET /me/saved?limit=5&before=9"],
+  ["deleteRoom", ["r"], "DELETE /rooms/r"],
+  ["deleteRoom", ["r", { dryRun: true }], "DELETE /rooms/r?dry_run=true"],
+  ["addMember", [{ room: "r", user: "a/b", owner: true }], 'PUT /rooms/r/members/a%2Fb {"Role":"owner"}'],
+  ["createToken", [{ label: "bot" }], 'POST /me/tokens {"Label":"bot"}'],
+  ["revokeSession", [{ id: 3, user: "bob" }], "DELETE /users/bob/sessions/3"],
+  ["addNode", [{ id: 4, url: "http://d:1" }], "POST /raft/4?role=voter http://d:1"],
+  ["setRetention", [{ MaxAge: "1d" }, { room: "r" }], 'PUT /rooms/r/retention {"MaxAge":"1d"}'],
+  ["renameTeam", ["Us"], 'PUT /team/profile {"Name":"Us"}'],
+  ["deleteHook", [message], "DELETE /rooms/a%20b/hooks/7"],
+];
+
+for (const [name, given, expected] of CALLS) {
+  test(`${name} sends ${expected}`, async () => {
+    const world = new World();
+    const called = new RaftChat({ nodes: "http://a:1", io: world.io })[name](...given);
+    const { method, url, body, answer } = world.request;
+    assert.equal(`${method} ${url.pathname}${url.search} ${body ?? ""}`.trim(), expected);
+    answer(200, []);
+    await called;
+  });
+}

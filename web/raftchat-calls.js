@@ -1,0 +1,234 @@
+// The calls of raftchat.js that are one request each and need none of the client's state. `RaftChat` inherits them.
+// They are named as in the Python client, resolve to the API's JSON, and throw Problem.
+
+import { pageQuery, resultPage } from "./raftchat-search.js";
+
+/** @typedef {{ room: string, id: number }} MessageKey */
+/** @typedef {Record<string, string | number | boolean | undefined>} Query */
+
+const part = encodeURIComponent;
+const roomPath = (/** @type {string} */ room) => `rooms/${part(room)}`;
+const userPath = (/** @type {string} */ user) => `users/${part(user)}`;
+const accountPath = (/** @type {string | undefined} */ user) => (user === undefined ? "me" : userPath(user));
+const retentionPath = (/** @type {string | undefined} */ room) =>
+  room === undefined ? "retention" : `${roomPath(room)}/retention`;
+
+export class Calls {
+  /**
+   * @param {string} method
+   * @param {string} path
+   * @param {object | string} [body] A string is sent as it is.
+   * @param {Query} [query]
+   */
+  async #call(method, path, body, query) {
+    return (await this.#response(method, path, body, query)).json();
+  }
+
+  /** @type {(method: string, path: string, body?: object | string, query?: Query) => Promise<any>} */
+  #response(method, path, body, query = {}) {
+    const given = Object.fromEntries(Object.entries(query).filter(([, value]) => value !== undefined));
+    const options = { method, body: typeof body === "string" ? body : JSON.stringify(body) };
+    return /** @type {any} */ (this).request(path, given, options);
+  }
+
+  // ---- saved messages
+
+  /** @param {MessageKey} message */
+  save({ room, id }) {
+    return this.#call("PUT", `me/saved/${part(room)}/${part(id)}`);
+  }
+
+  /** @param {MessageKey} message */
+  unsave({ room, id }) {
+    return this.#call("DELETE", `me/saved/${part(room)}/${part(id)}`);
+  }
+
+  /**
+   * Like `search`, for the messages that the account has saved.
+   * @param {{ limit?: number, before?: number | null }} [page]
+   */
+  async saved({ limit, before } = {}) {
+    return resultPage(await this.#response("GET", "me/saved", undefined, pageQuery({ limit, before })));
+  }
+
+  // ---- rooms
+
+  /** @param {string} room @returns {Promise<string>} Empty if the room has none. */
+  async topic(room) {
+    return (await this.#call("GET", `${roomPath(room)}/topic`)).Topic;
+  }
+
+  /** Removes a room and all its messages. @param {string} room @param {{ dryRun?: boolean }} [options] */
+  deleteRoom(room, { dryRun } = {}) {
+    return this.#call("DELETE", roomPath(room), undefined, { dry_run: dryRun });
+  }
+
+  /** Whoever makes a room private owns it. Only an empty room becomes public again. @param {string} room */
+  setPrivate(room, isPrivate = true) {
+    return this.#call("PUT", roomPath(room), { Private: isPrivate });
+  }
+
+  /** @param {string} room */
+  members(room) {
+    return this.#call("GET", `${roomPath(room)}/members`);
+  }
+
+  /** @param {{ room: string, user: string }} member */
+  member({ room, user }) {
+    return this.#call("GET", `${roomPath(room)}/members/${part(user)}`);
+  }
+
+  /** @param {{ room: string, user: string, owner?: boolean }} member */
+  addMember({ room, user, owner = false }) {
+    return this.#call("PUT", `${roomPath(room)}/members/${part(user)}`, { Role: owner ? "owner" : "member" });
+  }
+
+  /** @param {{ room: string, user: string }} member */
+  removeMember({ room, user }) {
+    return this.#call("DELETE", `${roomPath(room)}/members/${part(user)}`);
+  }
+
+  // ---- accounts; administrators may name another `user` where it is optional
+
+  me() {
+    return this.#call("GET", "me");
+  }
+
+  /** [{ User }] of the accounts whose names contain this text. */
+  people(contains = "", limit = 100) {
+    return this.#call("GET", "me/people", undefined, { contains, limit });
+  }
+
+  /** [{ User }] of the accounts that have a stream with `presence`. */
+  online() {
+    return this.#call("GET", "me/presence");
+  }
+
+  /** The hashes of the logo and the avatars. */
+  pictures() {
+    return this.#call("GET", "team/pictures");
+  }
+
+  /**
+   * An API token. Only this answer has its secret, `Token`.
+   * @param {{ label?: string, rooms?: string[], expiresIn?: string | number, user?: string }} [token]
+   */
+  createToken({ label, rooms, expiresIn, user } = {}) {
+    return this.#call("POST", `${accountPath(user)}/tokens`, { Label: label, Rooms: rooms, ExpiresIn: expiresIn });
+  }
+
+  /** Logins and API tokens. @param {{ user?: string }} [whose] */
+  sessions({ user } = {}) {
+    return this.#call("GET", `${accountPath(user)}/sessions`);
+  }
+
+  /** @param {{ id: number, user?: string }} session */
+  revokeSession({ id, user }) {
+    return this.#call("DELETE", `${accountPath(user)}/sessions/${Number(id)}`);
+  }
+
+  /** Without `user`, the current login stays. @param {{ user?: string }} [whose] */
+  revokeSessions({ user } = {}) {
+    return this.#call("DELETE", `${accountPath(user)}/sessions`);
+  }
+
+  // ---- for administrators
+
+  /** { users, more } @param {{ contains?: string, after?: string, limit?: number }} [query] */
+  async users(query = {}) {
+    const response = await this.#response("GET", "users", undefined, query);
+    return { users: await response.json(), more: response.headers.has("Link") };
+  }
+
+  /** @param {string} user */
+  user(user) {
+    return this.#call("GET", userPath(user));
+  }
+
+  /** @param {{ user: string, password: string, role?: "admin" | "member" }} account */
+  createUser({ user, password, role }) {
+    return this.#call("POST", "users", { User: user, Password: password, Role: role });
+  }
+
+  /** @param {string} user */
+  deleteUser(user) {
+    return this.#call("DELETE", userPath(user));
+  }
+
+  /** @param {string} user */
+  disableUser(user) {
+    return this.#call("POST", `${userPath(user)}/disable`);
+  }
+
+  /** @param {string} user */
+  enableUser(user) {
+    return this.#call("POST", `${userPath(user)}/enable`);
+  }
+
+  /** @param {string} user @param {"admin" | "member"} role */
+  setRole(user, role) {
+    return this.#call("PUT", `${userPath(user)}/role`, { Role: role });
+  }
+
+  /** @param {string} user @param {string} password */
+  setPassword(user, password) {
+    return this.#call("PUT", `${userPath(user)}/password`, { Password: password });
+  }
+
+  /** @param {string} user */
+  removeAvatar(user) {
+    return this.#call("DELETE", `${userPath(user)}/avatar`);
+  }
+
+  // ---- the cluster
+
+  /** Members, leader and term. */
+  status() {
+    return this.#call("GET", "raft");
+  }
+
+  /** @param {{ id: number, url: string, learner?: boolean }} node `url` is its peer URL. */
+  addNode({ id, url, learner = false }) {
+    return this.#call("POST", `raft/${part(id)}`, url, { role: learner ? "learner" : "voter" });
+  }
+
+  /** @param {number} id @param {{ force?: boolean }} [options] */
+  removeNode(id, { force } = {}) {
+    return this.#call("DELETE", `raft/${part(id)}`, undefined, { force });
+  }
+
+  /** @param {number} id */
+  promoteNode(id) {
+    return this.#call("POST", `raft/${part(id)}/promote`);
+  }
+
+  /** @param {number} id @param {{ force?: boolean }} [options] */
+  demoteNode(id, { force } = {}) {
+    return this.#call("POST", `raft/${part(id)}/demote`, undefined, { force });
+  }
+
+  /** @param {number} [to] Without it, the most up-to-date voter. */
+  transferLeadership(to) {
+    return this.#call("POST", "raft/transfer", { To: to });
+  }
+
+  /** The policy of the cluster, or of one room. @param {{ room?: string }} [options] */
+  retention({ room } = {}) {
+    return this.#call("GET", retentionPath(room));
+  }
+
+  /** @param {object} policy Such as { MaxAge: "30d" }. @param {{ room?: string, dryRun?: boolean }} [options] */
+  setRetention(policy, { room, dryRun } = {}) {
+    return this.#call("PUT", retentionPath(room), policy, { dry_run: dryRun });
+  }
+
+  /** @param {{ room?: string, dryRun?: boolean }} [options] */
+  deleteRetention({ room, dryRun } = {}) {
+    return this.#call("DELETE", retentionPath(room), undefined, { dry_run: dryRun });
+  }
+
+  /** The newest acts of administrators and owners. */
+  audit(limit = 100) {
+    return this.#call("GET", "audit", undefined, { limit });
+  }
+}
