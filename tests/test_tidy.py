@@ -21,6 +21,8 @@ from tests.sim.mutants.planted import MUTANTS
 
 PACKAGE = ROOT / "src" / "raftchat"
 
+DRIVERS = {"server.routes", "server.websocket", "server.fast_path", "server.hooks"}
+BELOW_DRIVERS = {"chat", "ipc", "server.http", "server.services", "server.access", "server.actions", "server.views"}
 # What each package may import of ours, besides itself and `FOR_ALL`. None of it makes a circle.
 MAY_IMPORT = {
     "log": set(),
@@ -52,7 +54,10 @@ MAY_IMPORT = {
     "server.access": {"chat", "ipc", "server.http", "server.services"},
     "server.files": {"chat", "datadir", "ipc", "server.http", "server.services", "server.access"},
     "server.web_bundle": set(),
+    "server.actions": {"chat", "ipc", "server.http", "server.services", "server.access", "server.files"},
+    "server.views": {"chat", "ipc", "server.http", "server.services"},
     "server.routes": {
+        *("server.actions", "server.views", "server.hooks", "server.outgoing"),
         "server.files",
         "search",
         "chat",
@@ -65,9 +70,9 @@ MAY_IMPORT = {
         "server.monitoring",
     },
     "server.outgoing": {"chat", "server.http", "server.services", "server.access"},
-    "server.hooks": {"server.outgoing", "chat", "server.http", "server.services", "server.access", "server.routes"},
-    "server.websocket": {"chat", "ipc", "server.http", "server.services", "server.access", "server.routes"},
-    "server.fast_path": {"chat", "ipc", "server.http", "server.services", "server.access", "server.routes"},
+    "server.hooks": BELOW_DRIVERS | {"server.outgoing"},
+    "server.websocket": BELOW_DRIVERS,
+    "server.fast_path": BELOW_DRIVERS,
     "server": {
         *("chat", "datadir", "ipc", "certificates", "_log", "console", "server.http", "server.services"),
         *("server.access", "server.routes", "server.websocket", "server.fast_path", "server.hooks"),
@@ -164,6 +169,26 @@ def test_imports_point_the_way_the_architecture_says() -> None:
             there = room(name)
             if there in MAY_IMPORT and there not in {here, *FOR_ALL} | MAY_IMPORT[here]:
                 wrong.append(f"{module} imports {name}")
+    assert not wrong, wrong
+
+
+def test_no_driver_imports_routes_and_no_action_imports_a_driver() -> None:
+    """`test_imports_point_the_way_the_architecture_says` holds the source to the table; this holds the table."""
+    assert not [driver for driver in DRIVERS if "server.routes" in MAY_IMPORT[driver]]
+    assert not [name for name in BELOW_DRIVERS if MAY_IMPORT[name] & DRIVERS]
+
+
+def test_actions_know_no_http() -> None:
+    """Of `server/http/` they take only the errors, and name those by their codes."""
+    http = re.compile(r"starlette|uvicorn|websockets|http\b|raftchat\.server\.http(?!\.problems)")
+    wrong = []
+    for module, path in modules().items():
+        if room(module) == "server.actions":
+            wrong += [f"{module} imports {name}" for name in imported(path, module) if http.match(name)]
+            for node in ast.walk(ast.parse(path.read_text())):
+                name = getattr(node, "id", None) or getattr(node, "attr", None) or getattr(node, "arg", None)
+                if name in ("scope", "request", "headers", "status"):
+                    wrong.append(f"{module} uses {name}")
     assert not wrong, wrong
 
 

@@ -16,7 +16,7 @@ import pytest
 
 from raftchat.config import Config
 from raftchat.ipc import frames
-from raftchat.server.routes.history import PageRequest, Pages
+from raftchat.server.views.pages import PageRequest, Pages
 from tests.server.support import FakeRaft, Worker, read_answer, record, running, wait_for
 from tests.server.test_login import member
 from tests.server.test_revocation_races import revocation

@@ -20,6 +20,7 @@ from raftchat.server.access.administration import administers_as_guest
 from raftchat.server.access.identity import (
     SESSION,
     Credential,
+    caller_of,
     credential_in,
     identify,
     is_current,
@@ -121,7 +122,8 @@ class App:
 
     def _admit_guest(self, scope: Scope) -> None:
         """Raises Problem `login_required`."""
-        if self._services.auth == "required" and not administers_as_guest(self._services, scope):
+        services = self._services
+        if services.auth == "required" and not administers_as_guest(services, caller_of(scope), scope["raw_path"]):
             raise login_required()
 
     def _recheck_guest_after_body(self, scope: Scope, receive: Receive) -> Receive:

@@ -7,14 +7,11 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from starlette.types import Scope
-
 from raftchat.chat.account_commands import LOCAL_ADMIN, LOOPBACK, By, record
 from raftchat.chat.accounts import Session
 from raftchat.chat.rooms.access_commands import RoomRole, note
+from raftchat.server.access.caller import Caller, Place
 from raftchat.server.access.commits import commit_account_change
-from raftchat.server.access.identity import session_of
-from raftchat.server.access.local_clients import is_local_client, is_loopback_host
 from raftchat.server.access.rights import login_required, refuse_api_token
 from raftchat.server.http.problems import Problem
 from raftchat.server.http.query import Query
@@ -25,9 +22,9 @@ _ADMINISTRATIVE = frozenset((b"/audit", b"/raft", b"/retention"))
 """Paths whose handlers call `administrator` themselves. So do all under `_ACCOUNTS` and /raft/."""
 
 
-def require_loopback(scope: Scope) -> None:
+def require_loopback(caller: Caller) -> None:
     """Until there is an administrator, every local client is one. Raises Problem `loopback_only`."""
-    if not is_local_client(scope):
+    if caller.place is Place.ELSEWHERE:
         raise Problem(
             "loopback_only",
             "Only root and the node's user may do this, on the node's own machine. Connect without a proxy to "
@@ -36,72 +33,59 @@ def require_loopback(scope: Scope) -> None:
         )
 
 
-def is_local_admin(services: Services, scope: Scope) -> bool:
-    """Whether `Config.local_admin` lets this guest administer, although there are administrators.
-
-    Host must be a loopback name, even over TLS. That detects a proxy which passes on its client's Host and adds no
-    forwarding header.
-    """
-    if not services.config.local_admin or session_of(scope) is not None or not is_local_client(scope):
-        return False
-    hosts = [value for name, value in scope["headers"] if name == b"host"]
-    return len(hosts) == 1 and is_loopback_host(hosts[0])
+def _is_local_admin(services: Services, caller: Caller) -> bool:
+    """Whether `Config.local_admin` lets this guest administer, although there are administrators."""
+    return services.config.local_admin and caller.session is None and caller.place is Place.LOCAL_BY_NAME
 
 
-def administers_as_guest(services: Services, scope: Scope) -> bool:
+def administers_as_guest(services: Services, caller: Caller, path: bytes) -> bool:
     """Whether this request is exempt from `--auth required`, because `administrator` accepts it as a local guest.
 
     Until there is an administrator, this lets the operator set up members and accounts. Rooms still need a login.
     """
-    path: bytes = scope["raw_path"]
     if services.replica.state.accounts.admins:
-        return path.startswith(_ACCOUNTS) and is_local_admin(services, scope)
-    return (path in _ADMINISTRATIVE or path.startswith((_ACCOUNTS, b"/raft/"))) and is_local_client(scope)
+        return path.startswith(_ACCOUNTS) and _is_local_admin(services, caller)
+    return (path in _ADMINISTRATIVE or path.startswith((_ACCOUNTS, b"/raft/"))) and caller.place is not Place.ELSEWHERE
 
 
-def by_of(scope: Scope, account_id: int) -> By:
-    client = scope.get("client")
-    return By(account_id, client[0] if client is not None else "")
-
-
-def administrator(services: Services, scope: Scope) -> By:
+def administrator(services: Services, caller: Caller) -> By:
     """The administrator who sent the request. The right is checked again when the command is applied.
 
     Raises Problem `login_required`, `admin_only`; `loopback_only` while there is no administrator.
     """
     if not services.replica.state.accounts.admins:
-        require_loopback(scope)
-        return by_of(scope, LOOPBACK)
-    session = session_of(scope)
+        require_loopback(caller)
+        return caller.acting_as(LOOPBACK)
+    session = caller.session
     if session is None:
-        if is_local_admin(services, scope):
-            return by_of(scope, LOCAL_ADMIN)
+        if _is_local_admin(services, caller):
+            return caller.acting_as(LOCAL_ADMIN)
         raise login_required()
     if not session.account.is_admin or session.rooms is not None:
         raise Problem("admin_only")
-    return by_of(scope, session.account.id)
+    return caller.acting_as(session.account.id)
 
 
-async def settled_administrator(services: Services, scope: Scope, query: Query) -> By:
+async def settled_administrator(services: Services, caller: Caller, query: Query) -> By:
     """`administrator` for a read. Catches up first, so that outdated rights never reveal newer data. Raises Problem as
     `administrator` and `wait_current` do."""
     await services.wait_readable(query.local(), query.min_index())
-    return administrator(services, scope)
+    return administrator(services, caller)
 
 
-def require_password_login(by: By, scope: Scope) -> None:
+def require_password_login(by: By, caller: Caller) -> None:
     """Guards actions that would extend the life or rights of an administrator's API token. Raises Problem `api_token`.
 
     Loopback clients pass: their right comes from their connection, not from a token.
     """
     if by.account not in (LOOPBACK, LOCAL_ADMIN):
-        refuse_api_token(session_of(scope))
+        refuse_api_token(caller.session)
 
 
-def require_administrator_if_any(services: Services, scope: Scope) -> None:
+def require_administrator_if_any(services: Services, caller: Caller) -> None:
     """Guards data that is public until there is an administrator. Raises Problem `login_required`, `admin_only`."""
     if services.replica.state.accounts.admins:
-        administrator(services, scope)
+        administrator(services, caller)
 
 
 class Manager(NamedTuple):
@@ -121,23 +105,23 @@ class Manager(NamedTuple):
         await commit_account_change(services, self.session, command)
 
 
-def cluster_manager(services: Services, scope: Scope) -> Manager:
+def cluster_manager(services: Services, caller: Caller) -> Manager:
     """Raises Problem as `administrator` does."""
-    return Manager(administrator(services, scope), None, session_of(scope))
+    return Manager(administrator(services, caller), None, caller.session)
 
 
-async def room_manager(services: Services, scope: Scope, key: bytes) -> Manager:
+async def room_manager(services: Services, caller: Caller, key: bytes) -> Manager:
     """Require an owner of the room or an administrator. Raises Problem `owner_only` for its other members, and as
     `administrator` does for everybody else, whether or not the room exists."""
-    session = session_of(scope)
+    session = caller.session
     if session is not None and session.rooms is None:
         if services.visibility.role(session, key) is not RoomRole.OWNER and not session.account.is_admin:
             # The account may just have got the role through another node.
             await services.wait_current()
         if services.visibility.role(session, key) is RoomRole.OWNER and not session.account.is_admin:
-            return Manager(by_of(scope, session.account.id), key, session)
+            return Manager(caller.acting_as(session.account.id), key, session)
     try:
-        return cluster_manager(services, scope)
+        return cluster_manager(services, caller)
     except Problem as problem:
         if problem.code != "login_required" and services.visibility.role(session, key) is not None:
             raise owner_only() from None

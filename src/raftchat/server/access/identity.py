@@ -16,6 +16,8 @@ from typing import NamedTuple
 from starlette.types import Scope
 
 from raftchat.chat.accounts import Session
+from raftchat.server.access.caller import Caller
+from raftchat.server.access.local_clients import place_of
 from raftchat.server.http.cookies import (
     GUEST,
     drop_cookies,
@@ -189,3 +191,8 @@ def session_of(scope: Scope) -> Session | None:
     """The session that `App` found for the request; None for a guest."""
     session: Session | None = scope.get(SESSION)
     return session
+
+
+def caller_of(scope: Scope) -> Caller:
+    """Who sent the request. For a connection from loopback, this asks the kernel once."""
+    return Caller(session_of(scope), scope.get("client"), place_of(scope))

@@ -16,6 +16,7 @@ from urllib.parse import urlsplit
 
 from starlette.types import Scope
 
+from raftchat.server.access.caller import Place
 from raftchat.server.http.host_and_tls import is_tls
 from raftchat.server.http.socket_owner import PEER
 
@@ -26,6 +27,14 @@ _PROXY_ACCOUNTS = frozenset(("www-data", "caddy", "haproxy", "nginx", "apache", 
 _UID_MAP = Path("/proc/self/uid_map")
 _OVERFLOW_UID = Path("/proc/sys/kernel/overflowuid")
 _ALL_USERS_MAPPED = ["0", "0", "4294967295"]
+
+
+def place_of(scope: Scope) -> Place:
+    """Host is examined even over TLS. That detects a proxy which passes on its client's Host and adds no header."""
+    if not is_local_client(scope):
+        return Place.ELSEWHERE
+    hosts = [value for name, value in scope["headers"] if name == b"host"]
+    return Place.LOCAL_BY_NAME if len(hosts) == 1 and is_loopback_host(hosts[0]) else Place.LOCAL
 
 
 def is_local_client(scope: Scope) -> bool:

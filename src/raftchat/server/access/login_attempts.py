@@ -10,11 +10,10 @@ import math
 from dataclasses import dataclass
 from hashlib import blake2b
 
-from starlette.types import Scope
-
 from raftchat.chat.errors import Refused
 from raftchat.chat.names import alike
 from raftchat.ipc.frames import WHO_SIZE_BYTES
+from raftchat.server.access.caller import Caller
 from raftchat.server.http.problems import Problem, no_leader
 from raftchat.server.http.rate_limits import address_key, is_near
 from raftchat.server.services.services import Services
@@ -38,12 +37,11 @@ class Attempt:
         return Problem("login_failed")
 
 
-async def begin_attempt(services: Services, name: str, scope: Scope) -> Attempt:
+async def begin_attempt(services: Services, caller: Caller, name: str) -> Attempt:
     """To be called before a password is compared. Raises Problem: `too_many_logins`, `passwords_busy`, `no_leader`."""
     services.passwords.require_capacity()
-    client = scope.get("client")
-    host = str(client[0]) if client is not None else ""
-    attempt = Attempt(services, _account(name), _digest(address_key(host)), client is None or is_near(client))
+    near = caller.address is None or is_near(caller.address)
+    attempt = Attempt(services, _account(name), _digest(address_key(caller.host)), near)
     try:
         wait_ms = await services.link.attempt(
             attempt.account, attempt.address, near=attempt.near, timeout_ms=services.config.request_timeout_ms

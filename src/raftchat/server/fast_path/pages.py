@@ -1,4 +1,4 @@
-"""The fast path for `GET /rooms/{room}`. `server/routes/history.py` renders the page."""
+"""The fast path for `GET /rooms/{room}`. `server/views/pages.py` renders the page."""
 
 from __future__ import annotations
 
@@ -10,9 +10,9 @@ from raftchat.server.access.identity import Credential, is_current, live_session
 from raftchat.server.access.rights import require_login, require_room
 from raftchat.server.fast_path.cycle import ANSWER, NO_EVENT, Connection, FastCycle, MakeCycle, lines
 from raftchat.server.http.problems import Problem, no_leader
-from raftchat.server.routes.history import PAGE, PageRequest, Pages
 from raftchat.server.services._fast_reads import PageHead
 from raftchat.server.services.services import Services
+from raftchat.server.views.pages import PAGE, PageRequest, Pages
 
 _STATUS = b"HTTP/1.1 200 OK\r\n"
 _PAGE_LINES = lines(PAGE)

@@ -1,4 +1,4 @@
-"""The fast path for `POST /rooms/{room}`. `server/routes/new_message.py` validates and encodes the post."""
+"""The fast path for `POST /rooms/{room}`. `server/actions/posting.py` validates and encodes the post."""
 
 from __future__ import annotations
 
@@ -8,20 +8,19 @@ from typing import Any
 
 from raftchat.chat.accounts import Session
 from raftchat.chat.commands import KIND_POST
-from raftchat.chat.errors import Refused
-from raftchat.chat.text import check_user
 from raftchat.ipc.outcome import Failure, Outcome
+from raftchat.server.access.caller import Caller
 from raftchat.server.access.identity import Credential, live_session
-from raftchat.server.access.rights import require_login, require_name, require_room, require_visible
+from raftchat.server.actions.posting import check, must_wait, passes_plainly, prepare
+from raftchat.server.actions.writing import Writer, admit, failed
 from raftchat.server.fast_path.cycle import NO_EVENT, Connection, FastCycle, lines
 from raftchat.server.fast_path.request_head_cache import RequestHeadCache
 from raftchat.server.http.json_body import json_of
 from raftchat.server.http.problems import Problem
 from raftchat.server.http.trusted_proxies import ForwardedClient
-from raftchat.server.routes.message_fields import needs_preparing
-from raftchat.server.routes.new_message import CREATED, command_of_post, created, failed, value_of_post
 from raftchat.server.services._fast_posts import FastPosts, PostHead
 from raftchat.server.services.services import Services
+from raftchat.server.views.posted import CREATED, created
 
 _CREATED = (
     b"HTTP/1.1 201 Created\r\n%b"
@@ -41,25 +40,25 @@ class PostCycle(FastCycle):
     def _run(self, session: Session | None) -> None:
         services = self._services
         self._began_s = services.clock_s()
-        services.post_limit.check(self._client(), session)
-        key, body = services.room_of_segment(self._segment), json_of(self.body)
-        if needs_preparing(body) or services.visibility.is_hidden(session, key):
+        writer = admit(services, Caller(session, self._client()))
+        room, body = services.room_of_segment(self._segment), json_of(self.body)
+        if must_wait(services, writer, room, body):
             # The loop keeps only a weak reference to the task.
-            self._settling = asyncio.get_running_loop().create_task(self._settle(key, body, session))
+            self._settling = asyncio.get_running_loop().create_task(self._settle(writer, room, body))
         else:
-            value = value_of_post(services, key, body, session)
-            services.link.propose(services.pack(KIND_POST, key, value), self._decided)
+            value = check(services, writer, room, body)
+            services.link.propose(services.pack(KIND_POST, room, value), self._decided)
 
     def _client(self) -> Any:
         """A cached head is not parsed again, and may come from anybody. Only a trusted proxy is believed."""
         proxy = self._protocol.proxy
         return self._protocol.client if proxy is None else self._named or proxy
 
-    async def _settle(self, key: bytes, body: Any, session: Session | None) -> None:
+    async def _settle(self, writer: Writer, room: bytes, body: Any) -> None:
         """Propose a post that must wait for this worker to catch up with the leader."""
         services = self._services
         try:
-            record = services.pack(*await command_of_post(services, key, body, session))
+            record = services.pack(KIND_POST, room, await prepare(services, writer, room, body))
         except Exception as error:
             self._fail(error)
         else:
@@ -102,25 +101,7 @@ def post_head(
 
 
 def fast_posts(services: Services, head_cache: RequestHeadCache) -> FastPosts:
-    """Create the C fast path. Its callbacks use the same rule functions as `PostCycle`."""
-    config = services.config
-
-    def may_post(session: Session | None, key: bytes, name: bytes) -> bool:
-        # Only `PostCycle` applies the rate limit, asks the leader about a guest, and marks a guest's message.
-        if config.post_rate_per_s or (session is None and services.watches_guests):
-            return False
-        try:
-            user = name.decode()
-            check_user(user, config)
-            require_login(services, session)
-            require_room(session, key)
-            require_visible(services, session, key)
-            require_name(services, user, session)
-        except (UnicodeDecodeError, Refused, Problem):
-            return False
-        if session is not None:
-            services.own_rooms.join_to_post(session, key)
-        return True
+    """Create the C fast path. It leaves every post that it does not take to a `PostCycle`."""
 
     def end(head: PostHead, keep_alive: bool, protocol: Connection, began_s: float, outcome: Outcome) -> None:
         PostCycle(services, None, head.segment, keep_alive, head.credential, protocol).end(outcome, began_s)
@@ -129,12 +110,12 @@ def fast_posts(services: Services, head_cache: RequestHeadCache) -> FastPosts:
         head_cache.find,
         services.link,
         partial(live_session, services),
-        may_post,
+        partial(passes_plainly, services),
         end,
         services.counters.observe_posts,
         services.clock_s,
         services.replica,
         NO_EVENT,
-        config.message_size_max_bytes,
+        services.config.message_size_max_bytes,
         lines(CREATED),
     )

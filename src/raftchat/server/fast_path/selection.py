@@ -11,8 +11,8 @@ from raftchat.server.fast_path.posts import post_head
 from raftchat.server.http.host_and_tls import is_tls, is_tls_at_proxy
 from raftchat.server.http.query import whole_number
 from raftchat.server.http.trusted_proxies import TrustedProxies
-from raftchat.server.routes.history import Pages
 from raftchat.server.services.services import Services
+from raftchat.server.views.pages import Pages
 
 _ROOM = b"/rooms/"
 _CREDENTIALS = frozenset((b"authorization", b"cookie"))

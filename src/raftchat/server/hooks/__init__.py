@@ -1,1 +1,1 @@
-"""Webhooks in a worker: the routes that manage them, the URL that takes Slack's payloads, and what they send."""
+"""Webhooks in a worker: the URL that takes Slack's payloads, and what outgoing hooks send."""

@@ -10,7 +10,6 @@ from typing import Any
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.chat.commands import KIND_POST, Command
 from raftchat.chat.errors import Refused
 from raftchat.chat.hooks.addresses import URL_SIZE_MAX
 from raftchat.chat.hooks.emoji_names import emoji_of
@@ -18,22 +17,22 @@ from raftchat.chat.hooks.markdown import shortened
 from raftchat.chat.hooks.mrkdwn import string_of
 from raftchat.chat.hooks.registry import Hook
 from raftchat.chat.hooks.slack import Converted, converted
-from raftchat.chat.message import post_value
 from raftchat.chat.text import check_user
 from raftchat.config import Config
+from raftchat.server.access.caller import Caller
 from raftchat.server.access.identity import digest_of
 from raftchat.server.access.respond import api_headers, text_headers
+from raftchat.server.actions.posting import post_as_hook
+from raftchat.server.actions.writing import admit
 from raftchat.server.hooks.clipping import Clipper
 from raftchat.server.hooks.payload import payload_of
 from raftchat.server.hooks.status import hook_status, session_for
 from raftchat.server.http import api
 from raftchat.server.http.api import Json
 from raftchat.server.http.body import read_body
+from raftchat.server.http.idempotency import idempotency_key, key_parameter
 from raftchat.server.http.problems import Problem, refused_body
 from raftchat.server.http.query import whole_number
-from raftchat.server.routes.idempotency import key_parameter
-from raftchat.server.routes.message_fields import conversation_members
-from raftchat.server.routes.new_message import commit_post, idempotency_key
 from raftchat.server.services.services import Services
 
 HOOK_ID = api.path("id", api.INDEX | api.ID)
@@ -69,7 +68,7 @@ async def _post_to_hook(services: Services, request: Request) -> Response:
     # The hook may just have been created or removed through another node.
     await services.wait_current()
     # Before the body, so that no stranger makes a worker hold megabytes.
-    services.post_limit.check(request.scope.get("client"), session_for(services, _active_hook(services, request)))
+    admit(services, Caller(session_for(services, _active_hook(services, request)), request.scope.get("client")))
     sent = await read_body(request.scope, request.receive, config.hook_body_size_max_bytes)
     # A large one would hold up the worker's other clients.
     is_large = len(sent) > config.message_size_max_bytes
@@ -82,9 +81,7 @@ async def _post_to_hook(services: Services, request: Request) -> Response:
         "Message": message.markdown,
         "ReplyTo": whole_number(string_of(payload.get("thread_ts")).partition(".")[0]),
     }
-    members = conversation_members(services, hook.key, body | {"Message": message.mentions}, by_hook=True)
-    value = post_value(body, config, members | {"Hook": _hook_member(hook, payload)})
-    await commit_post(services, None, Command(KIND_POST, hook.key, value), key)
+    await post_as_hook(services, hook.key, body, message.mentions, _hook_member(hook, payload), key)
     # Senders compare the body with exactly these two bytes.
     return Response(b"ok", media_type="text/plain", headers=text_headers(api_headers(services)))
 

@@ -17,6 +17,7 @@ from raftchat.config import Config
 from raftchat.ipc.membership_requests import NODE_LIMIT, URL_SIZE_MAX_BYTES, Action, Change
 from raftchat.ipc.outcome import Failure
 from raftchat.server.access.administration import administrator, cluster_manager, require_administrator_if_any
+from raftchat.server.access.identity import caller_of
 from raftchat.server.access.respond import json_response, no_content
 from raftchat.server.files.storing import require_complete, require_copied
 from raftchat.server.http import api
@@ -76,7 +77,7 @@ def _view_description(config: Config) -> str:
 
 
 async def _report(services: Services, request: Request) -> dict[str, Any]:
-    require_administrator_if_any(services, request.scope)
+    require_administrator_if_any(services, caller_of(request.scope))
     # The Raft process answers at once or hangs, so a longer timeout would not help.
     return await raft_status(services, services.config.status_timeout_ms, "raft_process_silent", view=True)
 
@@ -140,7 +141,7 @@ async def _member(services: Services, request: Request) -> Response:
 )
 async def _add_member(services: Services, request: Request) -> Response:
     node = _node(request)
-    administrator(services, request.scope)
+    administrator(services, caller_of(request.scope))
     query = query_of(services, request)
     query.require_known("role")
     role = query.text("role", strict=True)
@@ -177,7 +178,7 @@ async def _remove_member(services: Services, request: Request) -> Response:
 
 async def _leaving_node(services: Services, request: Request) -> int:
     node = _node(request)
-    administrator(services, request.scope)
+    administrator(services, caller_of(request.scope))
     if not query_of(services, request).flag("force", strict=True):
         await require_copied(services, node)
     return node
@@ -194,7 +195,7 @@ async def _leaving_node(services: Services, request: Request) -> int:
 )
 async def _promote(services: Services, request: Request) -> Response:
     node = _node(request)
-    administrator(services, request.scope)
+    administrator(services, caller_of(request.scope))
     await require_complete(services, node)
     return await _change(services, request, Change(Action.PROMOTE, node))
 
@@ -226,7 +227,7 @@ async def _demote(services: Services, request: Request) -> Response:
     exclusive=True,
 )
 async def _transfer_leadership(services: Services, request: Request) -> Response:
-    administrator(services, request.scope)
+    administrator(services, caller_of(request.scope))
     body = await read_body(request.scope, request.receive, services.config.body_size_max_bytes)
     return await _change(services, request, Change(Action.TRANSFER, _transfer_to(body, services.config)))
 
@@ -234,7 +235,7 @@ async def _transfer_leadership(services: Services, request: Request) -> Response
 async def _change(services: Services, request: Request, change: Change) -> Response:
     of = f"{change.node} {change.url}".strip() if change.node else ""
     what = f"{change.action} member" if change.node else str(change.action)
-    await cluster_manager(services, request.scope).audit(services, what, of)
+    await cluster_manager(services, caller_of(request.scope)).audit(services, what, of)
     config = services.config
     # A little longer than the Raft process waits for a leader and a decision, because its answer is more precise.
     timeout_ms = config.request_timeout_ms + config.leader_wait_max_ms + 3 * config.election_timeout_ms

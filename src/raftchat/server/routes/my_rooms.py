@@ -5,7 +5,7 @@ Does not know how records are stored (`chat/rooms/my_rooms.py`) or how marks sha
 
 from __future__ import annotations
 
-from typing import Annotated, Any, Literal
+from typing import Annotated, Literal
 from urllib.parse import quote, urlencode
 
 import orjson
@@ -28,9 +28,10 @@ from raftchat.server.http.query import INDEX_MAX
 from raftchat.server.http.security import Headers
 from raftchat.server.http.shape import Rule, Shape, given, schema_of
 from raftchat.server.routes.request import own_session, query_of, room_of
-from raftchat.server.routes.rooms import details_shape, page_of_rooms, page_parameters, room_json
+from raftchat.server.routes.rooms import details_shape, page_of_rooms, page_parameters
 from raftchat.server.services.services import Services
 from raftchat.server.services.unread import EXAMINED_MAX, UNREAD_MAX, TimeSlices, count_unread
+from raftchat.server.views.rooms import my_room_json
 
 _LIST_LEVEL_WAIT_MS = 300
 """Short, because the web client shows nothing until it has the list or the refusal."""
@@ -47,28 +48,6 @@ class MyRoomChange(Shape):
         Annotated[int, Meta(ge=0, le=INDEX_MAX)] | UnsetType,
         Rule("Messages up to this ID are read. At first 0.", code="read_id_invalid", digits_only=True),
     ] = UNSET
-
-
-async def my_room_json(services: Services, session: Session, key: bytes, slices: TimeSlices) -> dict[str, Any] | None:
-    """One room as the session's account has it. None if the session sees no such room."""
-    state = services.replica.state
-    room = state.listed_room(key)
-    if room is None or not services.visibility.sees(session, key):
-        return None
-    shown, record = room_json(services, session, room), state.my_rooms.record(session.account.id, key)
-    unread = await count_unread(services.replica, session.account, key, record.read_id, slices)
-    if not services.visibility.sees(session, key):
-        return None
-    invited = max(unread.last_mention, unread.last_personal) > record.left_at
-    return shown | {
-        "Joined": record.joined or invited or key in state.access.rooms,
-        "Starred": record.starred,
-        "Notify": record.notify,
-        "ReadID": record.read_id,
-        "Unread": unread.messages,
-        "Mentions": unread.mentions,
-        "Direct": shown.get("Direct"),
-    }
 
 
 @api.Route(

@@ -5,34 +5,34 @@ Does not know how administrators manage accounts (`user_admin.py`), or password 
 
 from __future__ import annotations
 
-from typing import Annotated, Any, ClassVar
+from typing import Annotated, ClassVar
 from urllib.parse import quote
 
 from starlette.requests import Request
 from starlette.responses import Response
 
 from raftchat.chat import account_commands as commands
-from raftchat.chat.account_commands import By, Role, SessionKind
-from raftchat.chat.accounts import SESSIONS_MAX, Account, Session
+from raftchat.chat.account_commands import By, Role
+from raftchat.chat.accounts import SESSIONS_MAX, Session
 from raftchat.chat.errors import Refused
 from raftchat.chat.names import check_account_name
 from raftchat.config import Config
 from raftchat.server.access.administration import administrator, require_password_login
 from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.identity import (
-    TOKEN_SIZE_BYTES,
+    caller_of,
     cookies_in,
     credential_in,
     digest_of,
     forget_cookies,
     identify,
     login_cookies,
-    new_token,
     session_of,
 )
 from raftchat.server.access.login_attempts import begin_attempt
 from raftchat.server.access.respond import json_response, no_content
 from raftchat.server.access.rights import login_required
+from raftchat.server.actions.login import log_in
 from raftchat.server.http import api
 from raftchat.server.http.api import Json
 from raftchat.server.http.body import read_object, read_shape
@@ -47,6 +47,7 @@ from raftchat.server.routes.team.links import LinkCode, has_code, register_by_li
 from raftchat.server.services.pending import rfc3339
 from raftchat.server.services.services import Services
 from raftchat.server.services.web_sessions import login_of, together
+from raftchat.server.views.accounts import account_json, me_json
 
 ROLE: Json = {"enum": ["admin", "member"]}
 TOKEN: Json = {"type": "string", "description": "For `Authorization: Bearer`. It is shown only once."}
@@ -92,33 +93,6 @@ def account_members(config: Config) -> Json:
         "Disabled": {"type": "boolean"},
         "CreatedAt": api.TIME,
     }
-
-
-def account_json(account: Account) -> dict[str, Any]:
-    return {
-        "ID": account.id,
-        "User": account.name,
-        "Role": account.role,
-        "Disabled": account.disabled,
-        "CreatedAt": rfc3339(account.created_ms).decode(),
-    }
-
-
-def session_json(session: Session, own: Session | None = None) -> dict[str, Any]:
-    return {
-        "ID": session.id,
-        "Kind": session.kind,
-        "Label": session.label,
-        "Rooms": None if session.rooms is None else sorted(room.decode() for room in session.rooms),
-        "CreatedAt": rfc3339(session.created_ms).decode(),
-        "ExpiresAt": rfc3339(session.expires_ms).decode(),
-        "Current": session is own,
-    }
-
-
-def me_json(session: Session) -> dict[str, Any]:
-    login = login_of(session) or session
-    return {**account_json(session.account), "Session": session_json(login, login)}
 
 
 @api.Route(
@@ -170,14 +144,14 @@ def _registrar(services: Services, request: Request, role: Role) -> By | None:
     session = session_of(request.scope)
     is_admin = session is not None and session.account.is_admin and session.rooms is None
     if role is Role.ADMIN or is_admin:
-        by = administrator(services, request.scope)
+        by = administrator(services, caller_of(request.scope))
         if role is Role.ADMIN:
-            require_password_login(by, request.scope)
+            require_password_login(by, caller_of(request.scope))
         return by
     if services.auth != "required":
         return None
     try:
-        return administrator(services, request.scope)
+        return administrator(services, caller_of(request.scope))
     except Problem:
         raise Problem("registration_closed", "Only administrators can create accounts here.") from None
 
@@ -200,35 +174,10 @@ def _registrar(services: Services, request: Request, role: Role) -> By | None:
 )
 async def _login(services: Services, request: Request) -> Response:
     config = services.config
-    credentials = await read_shape(request, config, Credentials)
-    name, password = credentials.user, credentials.password
-    # The account may just have been created through another node.
-    await services.wait_current()
-    attempt = await begin_attempt(services, name, request.scope)
-    account = services.replica.state.accounts.resolve_for_login(name)
-    password_id = 0 if account is None else account.password_id
-    right = await services.passwords.verify(None if account is None else account.password_hash, password)
-    if account is None or not right:
-        raise attempt.failed()
-    attempt.succeeded()
-    token = new_token(services.random_bytes(TOKEN_SIZE_BYTES))
-    command = commands.begin_session(
-        account.id,
-        digest_of(token.encode()),
-        SessionKind.LOGIN,
-        lifetime_ms=config.session_age_ms,
-        if_password=password_id,
-        label=_readable(request.headers.get("user-agent", ""))[:100],
-    )
-    try:
-        index = await commit_account_change(services, None, command)
-    except Problem as problem:
-        raise attempt.failed() if problem.code == "password_changed" else problem from None
-    session = account.sessions.get(index)
-    if session is None:
-        raise attempt.failed()  # The session has ended already: the account was disabled, or got a new password.
+    credentials, agent = await read_shape(request, config, Credentials), request.headers.get("user-agent", "")
+    token, session = await log_in(services, caller_of(request.scope), credentials.user, credentials.password, agent)
     cookies = login_cookies(services, request.scope, token, config.session_age_ms // 1000)
-    value = {"Token": token, **account_json(account), "ExpiresAt": rfc3339(session.expires_ms).decode()}
+    value = {"Token": token, **account_json(session.account), "ExpiresAt": rfc3339(session.expires_ms).decode()}
     return json_response(services, value, headers=cookies)
 
 
@@ -301,7 +250,7 @@ async def _change_password(services: Services, request: Request) -> Response:
     account = session.account
     change = await read_shape(request, services.config, NewPassword)
     # Attempts are limited here too, so that a stolen token does not help to guess the password.
-    attempt = await begin_attempt(services, account.name, request.scope)
+    attempt = await begin_attempt(services, caller_of(request.scope), account.name)
     password_id = account.password_id
     if not await services.passwords.verify(account.password_hash, change.password):
         raise attempt.failed()
@@ -310,11 +259,6 @@ async def _change_password(services: Services, request: Request) -> Response:
     command = commands.set_password(account.id, password_hash, if_password=password_id, keep=session.id)
     await commit_account_change(services, session, command)
     return no_content(services)
-
-
-def _readable(header: str) -> str:
-    """Drop unprintable characters: session labels are also shown on terminals."""
-    return "".join(char for char in header if char.isprintable())
 
 
 @api.schemas

@@ -10,7 +10,7 @@ from raftchat.chat.files.commands import LOGO, remove_picture, set_picture
 from raftchat.config import Config
 from raftchat.server.access.administration import Manager, cluster_manager
 from raftchat.server.access.commits import commit_account_change
-from raftchat.server.access.identity import session_of
+from raftchat.server.access.identity import caller_of, session_of
 from raftchat.server.access.respond import json_response, no_content
 from raftchat.server.access.rights import require_all_rooms
 from raftchat.server.files.download import Download
@@ -83,7 +83,7 @@ async def _change_my_avatar(services: Services, request: Request) -> Response:
 )
 async def _delete_avatar(services: Services, request: Request) -> Response:
     await settle_read(services, request)
-    manager = cluster_manager(services, request.scope)
+    manager = cluster_manager(services, caller_of(request.scope))
     if (account := services.replica.state.accounts.resolve(user_of_segment(request.path_params["user"]))) is None:
         raise Problem("account_not_found")
     await manager.audit(services, "remove avatar", account.name)
@@ -122,7 +122,7 @@ async def _get_logo(services: Services, request: Request) -> Response:
 )
 async def _put_logo(services: Services, request: Request) -> Response:
     await settle_read(services, request)
-    return await _put(services, request, LOGO, cluster_manager(services, request.scope))
+    return await _put(services, request, LOGO, cluster_manager(services, caller_of(request.scope)))
 
 
 @api.Route(
@@ -136,7 +136,7 @@ async def _put_logo(services: Services, request: Request) -> Response:
 )
 async def _delete_logo(services: Services, request: Request) -> Response:
     await settle_read(services, request)
-    await cluster_manager(services, request.scope).audit(services, "remove logo", "")
+    await cluster_manager(services, caller_of(request.scope)).audit(services, "remove logo", "")
     return await _delete(services, request, LOGO)
 
 

@@ -8,8 +8,10 @@ from starlette.requests import Request
 from starlette.responses import Response
 
 from raftchat.ipc.frames import SIGNAL_LEVEL
+from raftchat.server.access.identity import caller_of
 from raftchat.server.access.respond import json_response, no_content
 from raftchat.server.access.rights import require_all_rooms, require_room, settle_if_hidden
+from raftchat.server.actions.reach import find_room
 from raftchat.server.http import api
 from raftchat.server.http.body import read_shape
 from raftchat.server.http.problems import no_leader
@@ -80,11 +82,8 @@ async def _post_typing(services: Services, request: Request) -> Response:
 async def _claim_notification(services: Services, request: Request) -> Response:
     session, claim = own_session(request), await read_shape(request, services.config, NotificationClaim)
     key, message_id = claim.room_name.encode(), claim.id
-    require_room(session, key)
-    await services.wait_current()
-    await services.require_level(SIGNAL_LEVEL)
+    room = await find_room(services, caller_of(request.scope), key, level=SIGNAL_LEVEL)
     state, account = services.replica.state, session.account.id
-    room = state.room(key) if services.visibility.sees(session, key) else None
     is_unread = (
         room is not None
         and max(room.floor - 1, state.my_rooms.record(account, key).read_id) < message_id <= room.last_id

@@ -20,9 +20,9 @@ from raftchat.chat.rooms import access_commands as commands
 from raftchat.chat.rooms import my_rooms
 from raftchat.chat.rooms.access import MADE_MAX, MEMBERS_MAX, ROOMS_MAX, Member
 from raftchat.chat.rooms.access_commands import RoomRole
-from raftchat.server.access.administration import administrator, by_of, owner_only
+from raftchat.server.access.administration import administrator, owner_only
 from raftchat.server.access.commits import commit_account_change
-from raftchat.server.access.identity import session_of
+from raftchat.server.access.identity import caller_of, session_of
 from raftchat.server.access.respond import json_response, no_content
 from raftchat.server.access.rights import auth_open, login_required, require_all_rooms, require_room, require_visible
 from raftchat.server.http import api
@@ -136,7 +136,8 @@ async def _make_private(services: Services, scope: Scope, key: bytes, session: S
         access = services.replica.state.access
         if key in access.rooms and not access.is_vacant(key):
             raise Problem("room_private")
-        await commit_account_change(services, session, commands.make_private(key, by_of(scope, session.account.id)))
+        by = caller_of(scope).acting_as(session.account.id)
+        await commit_account_change(services, session, commands.make_private(key, by))
     return _room_response(services, key, services.visibility.role(session, key), private=True, is_new=made)
 
 
@@ -239,7 +240,7 @@ async def _remove_room_member(services: Services, request: Request) -> Response:
     account = _account(services, request)
     if session is not None and session.account is account and services.visibility.role(session, key) is not None:
         require_all_rooms(session)
-        by = by_of(request.scope, session.account.id)
+        by = caller_of(request.scope).acting_as(session.account.id)
     else:
         by = _owner_or_admin(services, request.scope, key, session, refusal=Problem("room_not_found"))
     private = services.replica.state.access.rooms.get(key)
@@ -277,7 +278,7 @@ async def _visible_room(services: Services, request: Request) -> bytes:
         raise Problem("room_not_found")
     if services.visibility.role(session, key) is None:
         try:
-            administrator(services, request.scope)
+            administrator(services, caller_of(request.scope))
         except Problem:
             raise Problem("room_not_found") from None
     return key
@@ -291,10 +292,10 @@ def _owner_or_admin(services: Services, scope: Scope, key: bytes, session: Sessi
         if key in services.replica.state.directs.people:
             raise Problem("room_direct")
         if role is RoomRole.OWNER or session.account.is_admin:
-            return by_of(scope, session.account.id)
+            return caller_of(scope).acting_as(session.account.id)
         raise owner_only()
     try:
-        by = administrator(services, scope)
+        by = administrator(services, caller_of(scope))
     except Problem:
         raise refusal from None
     if key not in services.replica.state.access.rooms:

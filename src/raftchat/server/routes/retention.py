@@ -24,6 +24,7 @@ from raftchat.chat.retention_clock import RetentionClock
 from raftchat.config import EMPTY_ROOM_AGE_DEFAULT_MS, Config
 from raftchat.server.access.administration import Manager, cluster_manager, room_manager
 from raftchat.server.access.commits import commit_change
+from raftchat.server.access.identity import caller_of
 from raftchat.server.access.respond import json_response, no_content
 from raftchat.server.http import api
 from raftchat.server.http.api import Json
@@ -79,7 +80,11 @@ def _key_of(services: Services, request: Request) -> bytes:
 
 
 async def _manager(services: Services, request: Request, key: bytes) -> Manager:
-    return await room_manager(services, request.scope, key) if key else cluster_manager(services, request.scope)
+    return (
+        await room_manager(services, caller_of(request.scope), key)
+        if key
+        else cluster_manager(services, caller_of(request.scope))
+    )
 
 
 @api.Route(

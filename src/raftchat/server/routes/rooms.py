@@ -6,7 +6,6 @@ Does not know messages (`history.py`, `new_message.py`).
 from __future__ import annotations
 
 from collections.abc import Container, Sequence
-from typing import Any
 from urllib.parse import quote, urlencode
 
 from starlette.requests import Request
@@ -20,7 +19,7 @@ from raftchat.chat.rooms.room import Room
 from raftchat.config import Config
 from raftchat.server.access.administration import room_manager, settled_administrator
 from raftchat.server.access.commits import commit_change
-from raftchat.server.access.identity import session_of
+from raftchat.server.access.identity import caller_of, session_of
 from raftchat.server.access.respond import api_headers, json_response, respond, text_headers
 from raftchat.server.access.rights import require_all_rooms, require_room
 from raftchat.server.http import api
@@ -30,8 +29,8 @@ from raftchat.server.http.query import Query
 from raftchat.server.http.security import Headers
 from raftchat.server.routes.request import query_of
 from raftchat.server.routes.retention import DRY_RUN, DRY_RUN_ANSWER, plan_json
-from raftchat.server.services.pending import rfc3339
 from raftchat.server.services.services import Services
+from raftchat.server.views.rooms import room_json
 
 _REDIRECT = {
     "description": "The room exists; the query is kept",
@@ -90,26 +89,6 @@ def page_of_rooms(
     return rooms[:limit], more or len(rooms) > limit
 
 
-def room_json(services: Services, session: Session | None, room: Room) -> dict[str, Any]:
-    state, key = services.replica.state, room.name.encode()
-    shown: dict[str, Any] = {
-        "Name": room.name,
-        "Messages": room.count - state.changes.deleted_in(key),
-        "Bytes": room.bytes,
-        "FirstID": room.first_id,
-        "LastID": room.last_id,
-        "LastPostedAt": rfc3339(room.last_time_ms).decode(),
-    }
-    if key in state.access.rooms:
-        shown |= {"Private": True, "Role": services.visibility.role(session, key)}
-        if (people := state.directs.names(key, state.accounts)) is not None:
-            shown["Direct"] = people
-    # Administrators also list rooms that they may not read.
-    if (topic := state.topics.text(key)) and services.visibility.sees(session, key):
-        shown["Topic"] = topic
-    return shown
-
-
 @api.Route(
     "GET /rooms",
     "getRooms",
@@ -149,7 +128,7 @@ async def _get_rooms(services: Services, request: Request) -> Response:
     after, prefix, details = query.text("after", strict=True), query.text("prefix") or "", query.flag("details")
     everything = query.flag("all")
     if everything:
-        await settled_administrator(services, request.scope, query)
+        await settled_administrator(services, caller_of(request.scope), query)
     else:
         await services.wait_readable(query.local(), query.min_index())
     rooms, more = page_of_rooms(services, session, limit, after, prefix, everything=everything)
@@ -223,7 +202,7 @@ async def _remove_room(services: Services, scope: Scope, receive: Receive, send:
     Answers 204 even if there is no such room, so that a repeated request ends like the first. Raises Problem.
     """
     key = services.room_of_segment(segment)
-    manager = await room_manager(services, scope, key)
+    manager = await room_manager(services, caller_of(scope), key)
     if Query(scope["query_string"], services.config).flag("dry_run", strict=True):
         await services.wait_current()
         await json_response(services, plan_json(_losses(services, key)))(scope, receive, send)

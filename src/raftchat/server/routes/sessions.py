@@ -21,6 +21,7 @@ from raftchat.server.access.administration import require_password_login
 from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.identity import (
     TOKEN_SIZE_BYTES,
+    caller_of,
     cookies_in,
     digest_of,
     new_token,
@@ -35,12 +36,13 @@ from raftchat.server.http.api import Json
 from raftchat.server.http.body import read_object, text_of
 from raftchat.server.http.problems import Problem, refused_body, refused_name
 from raftchat.server.http.query import whole_number
-from raftchat.server.routes.own_account import TOKEN, session_json
+from raftchat.server.routes.own_account import TOKEN
 from raftchat.server.routes.request import own_session, query_of
 from raftchat.server.routes.user_admin import admin_and_account
 from raftchat.server.services.pending import rfc3339
 from raftchat.server.services.services import Services
 from raftchat.server.services.web_sessions import label_of, listed, login_of, together
+from raftchat.server.views.accounts import session_json
 from raftchat.units import parse_duration_ms
 
 _DAY_MS = 86_400_000
@@ -67,7 +69,7 @@ async def _account(
         return session.account, None
     by, account = await admin_and_account(services, request)
     if always or (login and account.id == by.account):
-        require_password_login(by, request.scope)
+        require_password_login(by, caller_of(request.scope))
     return account, by
 
 

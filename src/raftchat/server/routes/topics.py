@@ -10,12 +10,14 @@ from starlette.responses import Response
 from raftchat.chat.errors import Refused
 from raftchat.chat.rooms.topics import LEVEL, TOPIC_MAX_BYTES, TOPICS_MAX, set_topic
 from raftchat.server.access.commits import commit_account_change
-from raftchat.server.access.identity import session_of
+from raftchat.server.access.identity import caller_of
 from raftchat.server.access.respond import json_response
 from raftchat.server.access.rights import require_room
+from raftchat.server.actions.reach import reach_room
+from raftchat.server.actions.writing import admit
 from raftchat.server.http import api
 from raftchat.server.http.body import read_shape
-from raftchat.server.http.problems import Problem, refused_body
+from raftchat.server.http.problems import refused_body
 from raftchat.server.http.shape import Rule, Shape
 from raftchat.server.routes.request import own_session, query_of, room_of
 from raftchat.server.services.services import Services
@@ -40,12 +42,8 @@ class Topic(Shape):
     parameters=api.CONSISTENCY,
 )
 async def _get_topic(services: Services, request: Request) -> Response:
-    session, query = session_of(request.scope), query_of(services, request)
-    key = room_of(services, request)
-    require_room(session, key)
-    await services.wait_readable(query.local(), query.min_index())
-    if not services.visibility.sees(session, key):
-        raise Problem("room_not_found")
+    query, key = query_of(services, request), room_of(services, request)
+    await reach_room(services, caller_of(request.scope), key, query)
     return json_response(services, Topic(services.replica.state.topics.text(key)))
 
 
@@ -65,16 +63,13 @@ async def _put_topic(services: Services, request: Request) -> Response:
     session = own_session(request)
     key = room_of(services, request)
     require_room(session, key)
-    services.post_limit.check(request.scope.get("client"), session)
+    writer = admit(services, caller_of(request.scope))
     text = (await read_shape(request, services.config, Topic)).topic
     try:
         command = set_topic(key, text)
     except Refused as refused:
         raise refused_body(refused) from None
-    await services.wait_current()
-    await services.require_level(LEVEL)
-    if not services.visibility.sees(session, key):
-        raise Problem("room_not_found")
+    await reach_room(services, writer, key, level=LEVEL)
     if text != services.replica.state.topics.text(key):
         await commit_account_change(services, session, command)
     return json_response(services, Topic(text))

@@ -19,7 +19,7 @@ from raftchat.chat.rooms.access import ACTS_MAX
 from raftchat.config import Config
 from raftchat.server.access.administration import administrator, require_password_login, settled_administrator
 from raftchat.server.access.commits import commit_account_change
-from raftchat.server.access.identity import session_of
+from raftchat.server.access.identity import caller_of, session_of
 from raftchat.server.access.respond import json_response, no_content
 from raftchat.server.http import api
 from raftchat.server.http.api import Json
@@ -29,12 +29,13 @@ from raftchat.server.http.problems import Problem
 from raftchat.server.http.query import user_of_segment
 from raftchat.server.http.security import Headers
 from raftchat.server.http.shape import Rule, Shape
-from raftchat.server.routes.own_account import account_json, account_members
+from raftchat.server.routes.own_account import account_members
 from raftchat.server.routes.people import CONTAINS, find_accounts
 from raftchat.server.routes.request import query_of
 from raftchat.server.services.pending import rfc3339
 from raftchat.server.services.services import Services
 from raftchat.server.services.web_sessions import listed
+from raftchat.server.views.accounts import account_json
 
 _ACT_ERRORS = (400, 401, 403, 404, 409, 503, 507)
 _NEEDS_LOGIN = "An API token cannot do this to an administrator."
@@ -64,7 +65,7 @@ def _act(record: AuditRecord) -> Act:
 async def admin_and_account(services: Services, request: Request) -> tuple[By, Account]:
     """The acting administrator, and the account that the path names. Raises Problem `account_not_found`, and as
     `settled_administrator` does."""
-    by = await settled_administrator(services, request.scope, query_of(services, request))
+    by = await settled_administrator(services, caller_of(request.scope), query_of(services, request))
     account = services.replica.state.accounts.named(user_of_segment(request.path_params["user"]))
     if account is None:
         raise Problem("account_not_found")
@@ -89,7 +90,7 @@ async def _get_users(services: Services, request: Request) -> Response:
     query = query_of(services, request)
     limit = query.limit(services.config.users_limit_default, services.config.users_limit_max)
     after, part = query.text("after", strict=True), query.text("contains") or ""
-    await settled_administrator(services, request.scope, query)
+    await settled_administrator(services, caller_of(request.scope), query)
     found, more = await find_accounts(services, part, after, limit, disabled=True)
     headers: Headers = []
     if more:
@@ -126,7 +127,7 @@ async def _get_user(services: Services, request: Request) -> Response:
 async def _delete_user(services: Services, request: Request) -> Response:
     by, account = await admin_and_account(services, request)
     if account.role is Role.ADMIN:
-        require_password_login(by, request.scope)
+        require_password_login(by, caller_of(request.scope))
     return await _commit(services, request, commands.delete(account.id, by))
 
 
@@ -153,7 +154,7 @@ async def _get_audit(services: Services, request: Request) -> Response:
     """The audit records of administrators and of room owners, the newest last."""
     query = query_of(services, request)
     limit = query.limit(services.config.users_limit_default, services.config.users_limit_max)
-    await settled_administrator(services, request.scope, query)
+    await settled_administrator(services, caller_of(request.scope), query)
     state = services.replica.state
     # Owners' records are stored separately, so that they cannot push out those of administrators.
     records = sorted((*state.accounts.audit, *state.access.acts))
@@ -188,7 +189,7 @@ async def _disable(services: Services, request: Request) -> Response:
 async def _enable(services: Services, request: Request) -> Response:
     by, account = await admin_and_account(services, request)
     if account.role is Role.ADMIN:
-        require_password_login(by, request.scope)
+        require_password_login(by, caller_of(request.scope))
     return await _commit(services, request, commands.enable(account.id, by))
 
 
@@ -204,11 +205,11 @@ async def _enable(services: Services, request: Request) -> Response:
     body=api.json_body(NewRole),
 )
 async def _set_role(services: Services, request: Request) -> Response:
-    administrator(services, request.scope)
+    administrator(services, caller_of(request.scope))
     role = (await read_shape(request, services.config, NewRole)).role
     by, account = await admin_and_account(services, request)
     if role is Role.ADMIN:
-        require_password_login(by, request.scope)
+        require_password_login(by, caller_of(request.scope))
     return await _commit(services, request, commands.set_role(account.id, role, by))
 
 
@@ -222,11 +223,11 @@ async def _set_role(services: Services, request: Request) -> Response:
     body=api.json_body(Password),
 )
 async def _reset_password(services: Services, request: Request) -> Response:
-    administrator(services, request.scope)
+    administrator(services, caller_of(request.scope))
     password = (await read_shape(request, services.config, Password)).password
     by, account = await admin_and_account(services, request)
     if account.role is Role.ADMIN:
-        require_password_login(by, request.scope)
+        require_password_login(by, caller_of(request.scope))
     password_hash = await services.passwords.hash(password)
     return await _commit(services, request, commands.set_password(account.id, password_hash, if_password=None, by=by))
 

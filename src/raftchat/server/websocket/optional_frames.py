@@ -12,12 +12,12 @@ import orjson
 from raftchat.chat.account_commands import Role
 from raftchat.chat.accounts import Session
 from raftchat.server.http.problems import Problem
-from raftchat.server.routes.my_rooms import my_room_json
-from raftchat.server.routes.own_account import me_json
 from raftchat.server.services.hub import Rooms, text_frame
 from raftchat.server.services.own_rooms import Watcher
 from raftchat.server.services.services import Services
 from raftchat.server.services.unread import TimeSlices
+from raftchat.server.views.accounts import me_json
+from raftchat.server.views.rooms import my_room_json
 from raftchat.server.websocket.protocol import INTERNAL_ERROR, SocketProtocol
 
 

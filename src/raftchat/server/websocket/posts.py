@@ -1,4 +1,4 @@
-"""Parses the frames that a WebSocket client sends, and proposes its posts."""
+"""Parses the frames that a WebSocket client sends, and proposes its posts. `server/actions/posting.py` checks them."""
 
 from __future__ import annotations
 
@@ -14,13 +14,14 @@ import orjson
 from raftchat.chat.accounts import Session
 from raftchat.chat.commands import KIND_POST, Command
 from raftchat.chat.errors import Refused
-from raftchat.chat.message import Members
 from raftchat.chat.text import room_key
 from raftchat.ipc.outcome import Failure, Outcome, Posted
+from raftchat.server.access.caller import Caller
+from raftchat.server.actions.message_fields import needs_preparing
+from raftchat.server.actions.posting import check, final_outcome, is_final, prepare_caught_up
+from raftchat.server.actions.writing import Writer, admit, failed, propose
+from raftchat.server.http.idempotency import check_key
 from raftchat.server.http.problems import Problem, refused_name
-from raftchat.server.routes.idempotency import check_key, final_outcome, is_final, keyed_record
-from raftchat.server.routes.message_fields import needs_preparing, prepare_members
-from raftchat.server.routes.new_message import failed, value_of_post
 from raftchat.server.services.hub import Sink
 from raftchat.server.services.services import Services
 from raftchat.server.services.socket_login import SocketLogin
@@ -30,6 +31,7 @@ _TOKEN = re.compile(rb'\s*\{\s*"Token"')
 
 
 class _Post(NamedTuple):
+    writer: Writer
     key: str | None
     room: bytes
     """The room's key."""
@@ -79,7 +81,7 @@ class SocketPosts:
         try:
             body = parsed(payload)
             key = _key_of(body)
-            self._services.post_limit.check(self._client, self._login.session)
+            writer = admit(self._services, Caller(self._login.session, self._client))
             room = self._room_of(body)
         except Problem as problem:
             self._services.counters.requests_refused += 1
@@ -92,13 +94,13 @@ class SocketPosts:
                 self.answers.refuse(key, failed(self._services, Failure.OVERLOADED, keyed=key is not None))
                 return
             self._pending += 1
-            self._waiting.append(_Post(key, room, frame, needs_preparing(body)))
+            self._waiting.append(_Post(writer, key, room, frame, needs_preparing(body)))
             self._count(len(frame))
             if self._catching_up is None:
                 self._catching_up = asyncio.get_running_loop().create_task(self._catch_up())
         else:
             self._pending += 1
-            self._propose(key, room, body)
+            self._check_and_propose(writer, key, room, body)
         # Backpressure, with the same byte limit as for outgoing frames. A loop, because the post that wakes it may not
         # have been a queued one.
         while self._pending >= config.socket_posts_max or (
@@ -139,14 +141,23 @@ class SocketPosts:
             self._catching_up = None
 
     async def _prepare_and_propose(self, post: _Post) -> None:
-        body, members = parsed(post.frame), None
-        if post.needs_preparing and not self._login.revoked:
-            try:
-                members = await prepare_members(self._services, post.room, body, self._login.session)
-            except Problem as problem:
-                self._end(post.key, problem)
-                return
-        self._propose(post.key, post.room, body, members)
+        if self._login.revoked:
+            self._end(post.key, None)
+            return
+        try:
+            value = await prepare_caught_up(self._services, post.writer, post.room, parsed(post.frame))
+            self._propose(post.writer, post.key, post.room, value)
+        except Problem as problem:
+            self._end(post.key, problem)
+
+    def _check_and_propose(self, writer: Writer, key: str | None, room: bytes, body: dict[str, Any]) -> None:
+        if self._login.revoked:
+            self._end(key, None)
+            return
+        try:
+            self._propose(writer, key, room, check(self._services, writer, room, body))
+        except Problem as problem:
+            self._end(key, problem)
 
     def _next(self) -> _Post:
         post = self._waiting.popleft()
@@ -157,23 +168,17 @@ class SocketPosts:
         self._waiting_bytes += size_bytes
         self._on_all_sockets.total += size_bytes
 
-    def _propose(self, key: str | None, room: bytes, body: dict[str, Any], members: Members | None = None) -> None:
-        if self._login.revoked:
-            self._end(key, None)
-            return
-        services, session = self._services, self._login.session
-        try:
-            command = Command(KIND_POST, room, value_of_post(services, room, body, session, members))
-            idempotency = None if key is None else _checked(key, services.config.key_size_max_bytes)
-        except Problem as problem:
-            self._end(key, problem)
-            return
+    def _propose(self, writer: Writer, key: str | None, room: bytes, value: bytes) -> None:
+        """Raises Problem `invalid_key`."""
+        services = self._services
         decided = partial(self._decided, key, services.clock_s())
-        if idempotency is None:
-            services.link.propose(services.pack(*command), decided)
+        if key is None:
+            services.link.propose(services.pack(KIND_POST, room, value), decided)
         else:
-            settle = partial(self._settle, session, command, idempotency, decided)
-            services.link.propose_keyed(keyed_record(services, command, idempotency), settle)
+            command, idempotency = Command(KIND_POST, room, value), _checked(key, services.config.key_size_max_bytes)
+            propose(
+                services, idempotency, command, partial(self._settle, writer.session, command, idempotency, decided)
+            )
 
     def _end(self, key: str | None, problem: Problem | None) -> None:
         """Finish a post without an outcome. `problem` is None if the socket is closed."""

@@ -15,7 +15,7 @@ from raftchat.chat.team.invite import INVITES_MAX, Invite
 from raftchat.config import Config
 from raftchat.server.access.administration import administrator, require_password_login
 from raftchat.server.access.commits import commit_account_change
-from raftchat.server.access.identity import session_of
+from raftchat.server.access.identity import caller_of, session_of
 from raftchat.server.access.respond import json_response, no_content
 from raftchat.server.http import api
 from raftchat.server.http.api import Json
@@ -53,7 +53,7 @@ async def _get_invites(services: Services, request: Request) -> Response:
     await services.wait_readable(query.local(), query.min_index())
     if not wants_list and services.visibility.sees(session_of(request.scope), b"invites"):
         return redirect_to_room(services, request, b"invites")
-    administrator(services, request.scope)
+    administrator(services, caller_of(request.scope))
     invites = services.replica.state.team.invites.values()
     return json_response(services, [_invite_json(services, invite) for invite in reversed(invites)])
 
@@ -74,8 +74,8 @@ async def _get_invites(services: Services, request: Request) -> Response:
 )
 async def _create_invite(services: Services, request: Request) -> Response:
     config = services.config
-    by = administrator(services, request.scope)
-    require_password_login(by, request.scope)
+    by = administrator(services, caller_of(request.scope))
+    require_password_login(by, caller_of(request.scope))
     wants_qr = query_of(services, request).flag("qr", strict=True)
     body = await read_object(request, config, "ExpiresIn", "Uses", "Rooms")
     code = commands.new_code(services.random_bytes)
@@ -100,7 +100,7 @@ async def _create_invite(services: Services, request: Request) -> Response:
     parameters=[api.path("id", api.INDEX | api.ID, "The invite's ID.")],
 )
 async def _revoke_invite(services: Services, request: Request) -> Response:
-    by, wanted = administrator(services, request.scope), whole_number(request.path_params["id"])
+    by, wanted = administrator(services, caller_of(request.scope)), whole_number(request.path_params["id"])
     await services.wait_current()
     if wanted is None or all(invite.id != wanted for invite in services.replica.state.team.invites.values()):
         raise Problem("invite_not_found")

@@ -16,8 +16,8 @@ from starlette.types import Scope
 from raftchat.chat.account_commands import LOOPBACK, Role, register
 from raftchat.chat.team.commands import CLOSED_LEVEL, accept, code_digest, set_up
 from raftchat.chat.team.invite import Invite
-from raftchat.server.access.administration import by_of
 from raftchat.server.access.commits import commit_account_change
+from raftchat.server.access.identity import caller_of
 from raftchat.server.access.respond import json_response
 from raftchat.server.http import api
 from raftchat.server.http.body import read_object
@@ -122,7 +122,7 @@ async def register_by_link(services: Services, scope: Scope, body: dict[str, Any
     if services.replica.state.accounts.guards(name) is not None:
         raise Problem("name_taken")
     closed = await closed_of(services, body) if invite is None else None
-    password_hash, by = await services.passwords.hash(password), by_of(scope, LOOPBACK)
+    password_hash, by = await services.passwords.hash(password), caller_of(scope).acting_as(LOOPBACK)
     if invite is not None:
         return await commit_account_change(services, None, accept(body["Invite"], name, password_hash, by.address))
     try:

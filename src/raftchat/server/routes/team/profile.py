@@ -13,7 +13,7 @@ from raftchat.chat.text import check_team_name
 from raftchat.config import Config
 from raftchat.server.access.administration import administrator
 from raftchat.server.access.commits import commit_account_change
-from raftchat.server.access.identity import session_of
+from raftchat.server.access.identity import caller_of, session_of
 from raftchat.server.access.respond import json_response
 from raftchat.server.http import api
 from raftchat.server.http.api import Json
@@ -84,7 +84,7 @@ async def _get_team(services: Services, request: Request) -> Response:
     access=api.Access.GUESTS,
 )
 async def _name_team(services: Services, request: Request) -> Response:
-    by = administrator(services, request.scope)
+    by = administrator(services, caller_of(request.scope))
     body, session = await read_object(request, services.config), session_of(request.scope)
     name = given(parse(TeamName, body, services.config).name)
     if name is None and "Closed" not in body:

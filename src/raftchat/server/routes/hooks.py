@@ -16,7 +16,7 @@ from raftchat.chat.text import check_label
 from raftchat.config import Config
 from raftchat.server.access.administration import administrator, room_manager
 from raftchat.server.access.commits import commit_account_change
-from raftchat.server.access.identity import TOKEN_SIZE_BYTES, digest_of, session_of
+from raftchat.server.access.identity import TOKEN_SIZE_BYTES, caller_of, digest_of, session_of
 from raftchat.server.access.respond import json_response, no_content
 from raftchat.server.access.rights import is_api_token, login_required, require_room, require_visible
 from raftchat.server.hooks.incoming import HOOK_ID
@@ -153,7 +153,7 @@ def _requester(services: Services, request: Request) -> int:
     if (session := session_of(request.scope)) is not None:
         return session.account.id
     try:
-        return administrator(services, request.scope).account
+        return administrator(services, caller_of(request.scope)).account
     except Problem:
         raise login_required() from None
 
@@ -170,7 +170,9 @@ async def _managed(services: Services, request: Request, what: str) -> Hook:
     if hook is None or hook.key != key or services.visibility.is_hidden(session, key):
         raise Problem("hook_not_found")
     if hook.by != by:
-        await (await room_manager(services, request.scope, key)).audit(services, what, f"{hook.room} {hook.id}")
+        await (await room_manager(services, caller_of(request.scope), key)).audit(
+            services, what, f"{hook.room} {hook.id}"
+        )
     return hook
 
 

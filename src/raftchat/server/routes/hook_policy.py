@@ -11,6 +11,7 @@ from raftchat.chat.hooks.commands import LEVEL, OFF, allow_targets, switch_outgo
 from raftchat.config import Config
 from raftchat.server.access.administration import cluster_manager, settled_administrator
 from raftchat.server.access.commits import commit_account_change
+from raftchat.server.access.identity import caller_of
 from raftchat.server.access.respond import json_response
 from raftchat.server.http import api
 from raftchat.server.http.api import Json
@@ -33,7 +34,7 @@ _AUDITED_MAX = 500
     parameters=api.CONSISTENCY,
 )
 async def _get_hook_policy(services: Services, request: Request) -> Response:
-    await settled_administrator(services, request.scope, query_of(services, request))
+    await settled_administrator(services, caller_of(request.scope), query_of(services, request))
     return _policy_response(services)
 
 
@@ -52,7 +53,7 @@ def _policy_response(services: Services) -> Response:
     body=api.json_body("HookPolicyChange"),
 )
 async def _put_hook_policy(services: Services, request: Request) -> Response:
-    manager = cluster_manager(services, request.scope)
+    manager = cluster_manager(services, caller_of(request.scope))
     body = await read_object(request, services.config, "Allowed", "Enabled")
     if type(enabled := body.get("Enabled", True)) is not bool:
         raise Problem("enabled_wrong_type", "Enabled must be true or false.", kind="invalid_body")

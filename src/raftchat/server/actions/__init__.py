@@ -1,0 +1,17 @@
+"""The uses of the chat, each with its checks in one order. REST, WebSockets, hooks and the fast path are its drivers.
+
+A driver authenticates, parses, calls and encodes:
+
+    writer = admit(services, Caller(session, address))        # counts for --post-rate, before anything is parsed
+    posted = await post(services, writer, room, body, key)    # or raises Problem, with a code such as `room_private`
+
+| module | actions |
+|---|---|
+| `reach` | `reach_room`, `reach_message`: what the caller may see, once this worker knows enough to tell |
+| `posting` | `post`, and its steps for the drivers that cannot afford a task for each post |
+| `changing` | `edit`, `delete` |
+| `reacting` | `react`, `pin` |
+| `login` | `log_in` |
+
+`room` is a room's key, and `key` an idempotency key. Actions do not know requests, frames or status codes.
+"""

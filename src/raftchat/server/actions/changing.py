@@ -1,0 +1,127 @@
+"""Editing and deleting a message.
+
+A post records only its author's name. The name proves authorship only if nobody else could have used it: `--auth` is
+optional or required, and the post is newer than the account. Does not know how an edited message is rendered
+(`chat/rendering.py`).
+"""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable
+from functools import partial
+from typing import Any
+
+from raftchat.chat.account_commands import LOOPBACK
+from raftchat.chat.accounts import Session
+from raftchat.chat.commands import Command, delete_message, edit_message, parse_change
+from raftchat.chat.errors import Refused
+from raftchat.ipc.outcome import Failure, Posted
+from raftchat.server.access.administration import room_manager
+from raftchat.server.access.commits import outcome_of
+from raftchat.server.access.identity import require_current
+from raftchat.server.access.rights import auth_open, login_required, require_room
+from raftchat.server.actions.message_fields import conversation_members
+from raftchat.server.actions.reach import Message, find_message, message_not_found, reach_message, stored_message
+from raftchat.server.actions.writing import Writer, failed, propose
+from raftchat.server.http.problems import Problem, refused_body, refused_command
+from raftchat.server.services.services import Services
+
+
+async def edit(
+    services: Services,
+    writer: Writer,
+    room: bytes,
+    message_id: int,
+    read_text: Callable[[], Awaitable[Any]],
+    key: bytes | None = None,
+) -> Posted:
+    """Give the writer's own message a new text. `read_text` is called only for an account. Raises Problem."""
+    session = writer.session
+    require_room(session, room)
+    if services.auth == "open":
+        raise auth_open()
+    if session is None:
+        raise login_required()
+    text = await read_text()
+    found = await reach_message(services, writer, room, message_id)
+    if not _is_author(services, session, found):
+        raise Problem("not_author", "Only the account that posted a message may edit it.")
+    members = found.members | {"Mentions": [], "EditedAt": ""} | conversation_members(services, room, {"Message": text})
+    try:
+        command = edit_message(room, message_id, session.account.id, found.user, text, services.config, members)
+    except Refused as refused:
+        raise refused_body(refused) from None
+    posted = await _commit(services, session, command, key)
+    if posted is None:
+        raise message_not_found(room, message_id)
+    return posted
+
+
+async def delete(services: Services, writer: Writer, room: bytes, message_id: int, key: bytes | None = None) -> None:
+    """Delete a message as its author, an owner of its room, or an administrator. Raises Problem.
+
+    A message that does not exist is no fault: it is gone either way.
+    """
+    session = writer.session
+    found = await find_message(services, writer, room, message_id)
+    if session is not None and found is not None and _is_author(services, session, found):
+        by = session.account.id
+    else:
+        try:
+            manager = await room_manager(services, writer, room)
+        except Problem as problem:
+            if problem.code in ("admin_only", "owner_only") and found is None:
+                return
+            if problem.code in ("admin_only", "owner_only", "login_required"):
+                raise _not_author(services, session) from None
+            raise
+        by = max(manager.by.account, LOOPBACK)  # All loopback clients count as one account.
+        # Administrators may delete messages in rooms that they cannot read.
+        if stored_message(services, room, message_id) is None:
+            return
+        await manager.audit(services, "delete message", f"{room.decode()} {message_id}")
+    await _commit(services, session, delete_message(room, message_id, by), key)
+
+
+def _is_author(services: Services, session: Session, found: Message) -> bool:
+    account = session.account
+    if "Guest" in found.members:
+        return False
+    # Before there was the account, others may have posted under its name.
+    return services.auth != "open" and account.name == found.user and found.id > account.id
+
+
+def _not_author(services: Services, session: Session | None) -> Problem:
+    is_open = services.auth == "open"
+    if session is None:
+        return login_required("of an administrator: with --auth open nobody else may delete" if is_open else "")
+    if is_open:
+        return Problem("not_author", "With --auth open, only an administrator may delete a message.")
+    return Problem("not_author", "Only its author, an owner of its room, or an administrator may delete a message.")
+
+
+async def _commit(services: Services, session: Session | None, command: Command, key: bytes | None) -> Posted | None:
+    """Commit an edit or deletion; None if the message is gone. Raises Problem as a post does, and `token_invalid`,
+    `too_many_edits`, `too_many_own_changes`, `too_many_changes`."""
+    change = parse_change(*command)
+    require_current(services, session)
+    took_effect = False
+
+    def check_effect(posted: Posted) -> None:
+        # Called as the entry is applied: a moment later the message may be gone.
+        nonlocal took_effect
+        took_effect = services.replica.state.changes.entries.get(posted.id) == change.id
+
+    outcome = await outcome_of(partial(propose, services, key), command, check_effect)
+    if isinstance(outcome, Failure):
+        raise failed(services, outcome, keyed=key is not None)
+    if key is not None and not took_effect:
+        # This may repeat an earlier request, whose entry this worker has not applied yet.
+        await services.wait_applied(outcome.id)
+        check_effect(outcome)
+    if took_effect:
+        return outcome
+    if stored_message(services, command.key, change.id) is not None:
+        state = services.replica.state
+        raise refused_command(state.changes.change_refusal(state, command.key, change) or "too_many_changes")
+    return None

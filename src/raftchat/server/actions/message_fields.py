@@ -1,0 +1,81 @@
+"""How a post gets the values of its members (fields).
+
+`conversation_members` sets them from the body and the state; `prepare_members` does if that has to wait. Programs may
+post back what they were served, so members that do not apply are left out, not refused.
+"""
+
+from __future__ import annotations
+
+from typing import Any
+
+from raftchat.chat.accounts import Session
+from raftchat.chat.conversation.mentions import EVERYBODY, may_mention, mentions_in
+from raftchat.chat.conversation.store import LATE_REPLIES_LEVEL
+from raftchat.chat.message import MEMBERS_LEVEL
+from raftchat.chat.state import ChatState
+from raftchat.server.actions.reach import stored_message
+from raftchat.server.files.storing import named_files, names_files
+from raftchat.server.http.problems import Problem
+from raftchat.server.services.services import Services
+
+_LEVEL_WAIT_MS = 300
+"""A new cluster reaches its level within this time. During an upgrade the post goes without members, as it used to."""
+
+
+def needs_preparing(body: Any) -> bool:
+    """Whether this decoded body refers to something that may just have been made through another node.
+
+    Then the worker must catch up with the leader and call `prepare_members`.
+    """
+    if type(body) is not dict:
+        return False
+    return "ReplyTo" in body or names_files(body) or (type(text := body.get("Message")) is str and may_mention(text))
+
+
+async def prepare_members(
+    services: Services, session: Session | None, room: bytes, body: dict[str, Any]
+) -> dict[str, Any]:
+    """Wait for the feature level and for the files. Returns the members that result from it. Raises Problem."""
+    if not services.replica.level_overdue:
+        try:
+            await services.require_level(MEMBERS_LEVEL, _LEVEL_WAIT_MS)
+        except Problem:
+            services.replica.level_overdue = True
+    return {"Files": await named_files(services, session, room, body["Files"])} if names_files(body) else {}
+
+
+def conversation_members(
+    services: Services, room: bytes, body: dict[str, Any], *, by_hook: bool = False
+) -> dict[str, Any]:
+    """`ReplyTo`, `Thread` and `Mentions` of a post to this room. Raises Problem `unreadable`."""
+    state = services.replica.state
+    members: dict[str, Any] = {}
+    if state.level < MEMBERS_LEVEL:
+        return members
+    if type(parent := body.get("ReplyTo")) is int and (found := stored_message(services, room, parent)) is not None:
+        root = found.members.get("Thread", parent)
+        if root < state.rooms[room].floor and (
+            state.level < LATE_REPLIES_LEVEL or state.conversation.replies(room, parent)
+        ):
+            root = parent  # Below that level, a reply to an expired thread begins a new one. That one goes on.
+        members = {"ReplyTo": parent, "Thread": root}
+    # A longer text is about to be refused.
+    if type(text := body.get("Message")) is str and "@" in text and len(text) <= services.config.message_size_max_bytes:
+        members["Mentions"] = _mentions(state, room, text, by_hook)
+    return members
+
+
+def _mentions(state: ChatState, room: bytes, text: str, by_hook: bool) -> list[str]:
+    """The `Mentions` of a text in this room."""
+    readers: set[str] = set(EVERYBODY)
+
+    def name_of(typed: str) -> str | None:
+        account = state.accounts.resolve(typed)
+        if account is None:
+            return None
+        if state.may_read(account.id, room):
+            readers.add(account.name)
+        return account.name
+
+    found = mentions_in(text, name_of, state.accounts.begins_name, quotes_too=by_hook)
+    return [name for name in found if name in readers]

@@ -1,0 +1,197 @@
+"""Posting a message. `check` has the order of a post's checks; every driver's posts pass through it or its parts.
+
+`post` does everything. The fast path and WebSockets cannot afford a task for each post. Unless a post must wait,
+they call `check` and propose its result at once.
+
+A repeated post usually gets the first answer. If somebody has removed the room since, the message is posted again. Its
+new key is derived from the old key and the old ID. So it is reposted only once, whichever nodes are asked and whatever
+version leads.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from contextlib import AbstractAsyncContextManager, suppress
+from functools import partial
+from typing import Any
+
+import orjson
+
+from raftchat.chat.accounts import Session
+from raftchat.chat.commands import KIND_POST, Command
+from raftchat.chat.errors import Refused
+from raftchat.chat.keys import key_after
+from raftchat.chat.message import Members, post_value
+from raftchat.chat.text import check_user
+from raftchat.ipc.outcome import Failure, Outcome, Posted
+from raftchat.server.access.commits import outcome_of
+from raftchat.server.access.identity import require_current
+from raftchat.server.access.rights import require_login, require_name, require_room, require_visible, settle_if_hidden
+from raftchat.server.actions.message_fields import conversation_members, needs_preparing, prepare_members
+from raftchat.server.actions.writing import Writer, failed, propose
+from raftchat.server.files.receiving import IncomingFile
+from raftchat.server.files.storing import require_file_limits, store_on_majority
+from raftchat.server.http.problems import Problem, refused_body
+from raftchat.server.services.services import Services
+
+Upload = AbstractAsyncContextManager[tuple[dict[str, Any], Sequence[IncomingFile]]]
+"""Entering it receives a post's body and its files. Leaving it drops the files that were not stored."""
+
+
+async def post(services: Services, writer: Writer, room: bytes, body: Any, key: bytes | None = None) -> Posted:
+    """Post a decoded `NewMessage`. On return a majority has it. Raises Problem."""
+    return await commit(services, writer.session, room, await prepare(services, writer, room, body), key)
+
+
+async def post_as_hook(
+    services: Services, room: bytes, body: dict[str, Any], mentioning: str, hook: Members, key: bytes | None
+) -> Posted:
+    """Post for an incoming hook, whose secret is its right to the room and to any name. Raises Problem.
+
+    `mentioning`: the part of the text that may mention somebody. `hook`: the message's member `Hook`.
+    """
+    members = conversation_members(services, room, body | {"Message": mentioning}, by_hook=True)
+    try:
+        value = post_value(body, services.config, members | {"Hook": hook})
+    except Refused as refused:
+        raise refused_body(refused) from None
+    return await commit(services, None, room, value, key)
+
+
+# The checks
+
+
+def check(services: Services, writer: Writer, room: bytes, body: Any, members: Members | None = None) -> bytes:
+    """Check the right to the room, then the body, then the name. Returns the record's value. Raises Problem.
+
+    The writer's account joins the room. `members`: the result of `prepare_members`, if the body needs that.
+    """
+    session = writer.session
+    _require_right(services, session, room)
+    if members is not None:
+        members = {**conversation_members(services, room, body), **members}
+    if session is None:
+        if services.watches_guests:
+            members = {**(members or {}), "Guest": True}
+    elif type(body) is dict and "User" not in body:
+        body["User"] = session.account.name
+    try:
+        value = post_value(body, services.config, members)
+    except Refused as refused:
+        raise refused_body(refused) from None
+    require_name(services, body["User"], session)
+    if session is not None:
+        services.own_rooms.join_to_post(session, room)
+    return value
+
+
+def _require_right(services: Services, session: Session | None, room: bytes) -> None:
+    """Raises Problem `login_required`, `room_forbidden`, `room_private`."""
+    if session is None:
+        require_login(services, session)
+    else:
+        require_room(session, room)
+    if services.replica.state.access.rooms:
+        require_visible(services, session, room)
+
+
+def passes_plainly(services: Services, session: Session | None, room: bytes, name: bytes) -> bool:
+    """Whether `admit` and `check` would pass a valid text under this name, and add nothing to it.
+
+    For the C fast path, which checks and encodes the text itself. It refuses nothing: it leaves the post to Python.
+    """
+    if services.config.post_rate_per_s or (session is None and services.watches_guests):
+        return False
+    try:
+        _require_right(services, session, room)
+        check_user(user := name.decode(), services.config)
+        require_name(services, user, session)
+    except (UnicodeDecodeError, Refused, Problem):
+        return False
+    if session is not None:
+        services.own_rooms.join_to_post(session, room)
+    return True
+
+
+# What a post may have to wait for
+
+
+def must_wait(services: Services, writer: Writer, room: bytes, body: Any) -> bool:
+    """Whether the post needs `prepare`: what it refers to, or its right to the room, may be new to this worker."""
+    return needs_preparing(body) or services.visibility.is_hidden(writer.session, room)
+
+
+async def prepare(services: Services, writer: Writer, room: bytes, body: Any) -> bytes:
+    """Like `check`, but first waits for all that the post depends on."""
+    if needs_preparing(body):
+        await services.wait_current()
+    else:
+        await settle_if_hidden(services, writer.session, room)
+    return await prepare_caught_up(services, writer, room, body)
+
+
+async def prepare_caught_up(services: Services, writer: Writer, room: bytes, body: Any) -> bytes:
+    """`prepare` for a driver that catches up with the leader itself, once for many posts."""
+    members = None
+    if needs_preparing(body):
+        _require_right(services, writer.session, room)  # A post that is refused must keep no files.
+        members = await prepare_members(services, writer.session, room, body)
+        require_current(services, writer.session)
+    return check(services, writer, room, body, members)
+
+
+async def prepare_upload(services: Services, writer: Writer, room: bytes, upload: Upload) -> bytes:
+    """`prepare` for a post that brings its files along. On return a majority stores them."""
+    await settle_if_hidden(services, writer.session, room)
+    _require_right(services, writer.session, room)  # Before any file is received.
+    async with upload as (body, files):
+        members = {"Files": [file.attachment() for file in files]}
+        await services.wait_current()
+        require_file_limits(services, room, members["Files"])
+        if files:
+            check(services, writer, room, body, members)  # A post that is refused must store nothing.
+            await store_on_majority(services, files)
+    require_current(services, writer.session)
+    return check(services, writer, room, body, members)
+
+
+# The outcome
+
+
+async def commit(services: Services, session: Session | None, room: bytes, value: bytes, key: bytes | None) -> Posted:
+    """Commit the `value` of a checked post. Raises Problem."""
+    outcome = await outcome_of(partial(propose, services, key), Command(KIND_POST, room, value))
+    if key is not None:
+        outcome = await final_outcome(services, session, room, value, key, outcome)
+    if isinstance(outcome, Failure):
+        raise failed(services, outcome, keyed=key is not None)
+    return outcome
+
+
+def is_final(services: Services, room: bytes, outcome: Outcome) -> bool:
+    """Whether the outcome of a keyed post to this room is final. If not, call `final_outcome`."""
+    if not isinstance(outcome, Posted):
+        return True
+    return not outcome.before and not services.replica.state.removed_rooms.had(room, outcome.id)
+
+
+async def final_outcome(
+    services: Services, session: Session | None, room: bytes, value: bytes, key: bytes, outcome: Outcome
+) -> Outcome:
+    """The final outcome of a keyed post. Posts the record's `value` again if the message was removed with its room.
+
+    On return this worker has applied the message, unless the node is behind. Raises Problem if the client may no longer
+    post it.
+    """
+    while isinstance(outcome, Posted) and not is_final(services, room, outcome):
+        with suppress(Problem):
+            # The post, or the removal of its room, may just have happened through another node.
+            await services.wait_readable(local=False, min_index=outcome.id)
+        if not services.replica.state.removed_rooms.had(room, outcome.id):
+            break
+        require_current(services, session)
+        _require_right(services, session, room)
+        require_name(services, orjson.loads(b"{%b}" % value)["User"], session)
+        key = key_after(key, outcome.id)
+        outcome = await outcome_of(partial(propose, services, key), Command(KIND_POST, room, value))
+    return outcome

@@ -1,0 +1,64 @@
+"""Reactions and pins. Both are switches, so repeating one changes nothing."""
+
+from __future__ import annotations
+
+from raftchat.chat.account_commands import bind_to_session
+from raftchat.chat.accounts import Session
+from raftchat.chat.commands import Command
+from raftchat.chat.conversation import commands
+from raftchat.chat.hooks.emoji_names import usual_form
+from raftchat.ipc.outcome import Failure, Posted
+from raftchat.server.access.commits import outcome_of
+from raftchat.server.access.rights import login_required, require_room
+from raftchat.server.actions.reach import find_message
+from raftchat.server.actions.writing import Writer
+from raftchat.server.http.problems import Problem, failed_change, refused_command
+from raftchat.server.services.services import Services
+
+
+async def react(services: Services, writer: Writer, room: bytes, message_id: int, emoji: str, *, on: bool) -> None:
+    """Add the writer's reaction to a message, or take it back. Raises Problem."""
+    session = _logged_in(writer)
+    require_room(session, room)
+    if not commands.is_emoji(emoji):
+        raise Problem("emoji_invalid", "A reaction is one emoji: the character itself, not its name.")
+    command = commands.react(room, message_id, session.account.id, usual_form(emoji), on)
+    await _toggle(services, writer, session, command)
+
+
+async def pin(services: Services, writer: Writer, room: bytes, message_id: int, *, on: bool) -> None:
+    """Pin a message, or unpin it. Raises Problem."""
+    session = _logged_in(writer)
+    await _toggle(services, writer, session, commands.pin(room, message_id, session.account.id, on))
+
+
+def _logged_in(writer: Writer) -> Session:
+    if writer.session is None:
+        raise login_required()
+    return writer.session
+
+
+async def _toggle(services: Services, writer: Writer, session: Session, command: Command) -> None:
+    """Switching off succeeds even if there is no such message."""
+    room, toggle = command.key, commands.parse_toggle(command.kind, command.value)
+    refusal = None
+    if await find_message(services, writer, room, toggle.id, level=commands.LEVEL) is None:
+        refusal = "message_not_found"
+    elif not services.replica.state.conversation.is_done(room, toggle):
+        refusal = await _commit(services, bind_to_session(command, session.account.id, session.id))
+    if refusal is not None and (toggle.on or refusal != "message_not_found"):
+        raise refused_command(refusal)
+
+
+async def _commit(services: Services, command: Command) -> str | None:
+    """Why the command had no effect, if so. Reactions are frequent, so they share batches with posts."""
+    refusal = None
+
+    def read_refusal(posted: Posted) -> None:
+        nonlocal refusal
+        refusal = services.replica.state.refusal(posted.id)
+
+    outcome = await outcome_of(services.link.propose, services.pack(*command), read_refusal)
+    if isinstance(outcome, Failure):
+        raise failed_change(outcome)
+    return refusal

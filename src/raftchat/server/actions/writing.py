@@ -1,0 +1,45 @@
+"""What posts, edits, deletions and reactions share: the rate limit, idempotency keys, and the way into the log.
+
+Does not know how keys are stored (`chat/keys.py`).
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from raftchat.chat.commands import Command
+from raftchat.chat.keys import digest_of, meta_of, other_form
+from raftchat.chat.message import repeatable
+from raftchat.ipc.outcome import Failure, Outcome
+from raftchat.server.access.caller import Caller
+from raftchat.server.http.problems import Problem, failed_post
+from raftchat.server.services.raft_link import KeyedRecord
+from raftchat.server.services.services import Services
+
+
+class Writer(Caller, frozen=True):
+    """A caller that `admit` has counted. The actions that write take only this, so no driver can forget the limit."""
+
+
+def admit(services: Services, caller: Caller) -> Writer:
+    """Count one write, before its request is parsed: a flood must cost little. Raises Problem `too_many_posts`."""
+    services.post_limit.check(caller.address, caller.session)
+    return Writer(caller.session, caller.address, caller.place)
+
+
+def propose(services: Services, key: bytes | None, command: Command, decided: Callable[[Outcome], None]) -> None:
+    """Add a checked command to the next batch. `key`: the idempotency key as the client sent it."""
+    if key is None:
+        services.link.propose(services.pack(*command), decided)
+    else:
+        meta = meta_of(key, command.key, repeatable(command.value))
+        services.link.propose_keyed(KeyedRecord(services.pack(*command, meta), digest_of(other_form(key))), decided)
+
+
+def failed(services: Services, failure: Failure, *, keyed: bool = False) -> Problem:
+    """Count a failed post and return its answer. `keyed`: it has an idempotency key, so a retry is always safe."""
+    if failure is Failure.UNKNOWN:
+        services.counters.posts_unknown += 1
+    else:
+        services.counters.posts_failed += 1
+    return failed_post(failure, keyed=keyed)

@@ -1,0 +1,46 @@
+"""The `Idempotency-Key` header: its description and its form. `server/actions/idempotency.py` gives it its effect."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from raftchat.config import Config
+from raftchat.server.http.api import Json
+from raftchat.server.http.problems import Problem
+
+_KEY_HEADER = b"idempotency-key"
+
+
+def key_parameter(config: Config) -> Json:
+    return {
+        "name": "Idempotency-Key",
+        "in": "header",
+        "description": (
+            f"1 to {config.key_size_max_bytes} visible ASCII characters, with or without the quotes of a structured"
+            " field; a new key for each message. All requests with one key and message are one post, on any node,"
+            " across leader changes, restarts and restores. Every answer is the first one; later ones have"
+            " `Idempotent-Replayed: true`. The same key with another message or room: 409 `key_reused`. A key is known"
+            f" for {config.key_age_ms // 3_600_000} h after its post, also when the message was deleted or removed by"
+            f" retention. If somebody removed its room, the message is posted again. Beyond {config.keys_max:,} keyed"
+            f" posts in that time, the oldest keys go earlier, but not within {config.key_age_min_ms // 60_000}"
+            " minutes; `raftchat_keys_forgotten_early_total` counts them."
+        ),
+        "schema": {"type": "string", "minLength": 1, "maxLength": config.key_size_max_bytes, "pattern": "^[!-~]+$"},
+    }
+
+
+def check_key(key: bytes, size_max_bytes: int) -> None:
+    """Raises Problem `invalid_key`."""
+    if not (1 <= len(key) <= size_max_bytes and all(0x21 <= byte <= 0x7E for byte in key)):
+        raise Problem("invalid_key", f"An idempotency key is 1 to {size_max_bytes} visible characters of ASCII.")
+
+
+def idempotency_key(headers: Iterable[tuple[bytes, bytes]], size_max_bytes: int) -> bytes | None:
+    """The request's Idempotency-Key as it is, None if there is none. Raises Problem `invalid_key`."""
+    keys = [value for name, value in headers if name == _KEY_HEADER]
+    if not keys:
+        return None
+    check_key(keys[0], size_max_bytes)
+    if len(keys) > 1:
+        raise Problem("invalid_key", f"Idempotency-Key is given {len(keys)} times.")
+    return keys[0]

@@ -1,0 +1,14 @@
+"""The HTTP answer to a post. `server/services/_fast_posts.pyx` writes the same in C."""
+
+from __future__ import annotations
+
+from raftchat.ipc.outcome import Posted
+from raftchat.server.http.security import API_HEADERS, Headers
+
+CREATED: Headers = [(b"content-type", b"application/json"), *API_HEADERS]
+
+
+def created(segment: bytes, posted: Posted) -> tuple[bytes, bytes]:
+    """The body of a 201, and its Location."""
+    answer = b'{"ID":%d,"PostedAt":"%b"}' % (posted.id, posted.posted_at)
+    return answer, b"/rooms/%b?around=%d&limit=1" % (segment, posted.id)
