@@ -17,7 +17,7 @@ import uvicorn
 import uvloop
 from starlette.types import Receive, Scope, Send
 
-from raftchat.server.services.hub import text_frame
+from raftchat.server.services.fanout.hub import text_frame
 from tests.server.support import TIME_MS, record, running, wait_for
 
 SOCKETS = 500

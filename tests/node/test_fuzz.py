@@ -25,8 +25,8 @@ from raftchat.ipc.frames import SIZE, Accepted, BadFrame, FrameSplitter, Hello
 from raftchat.ipc.membership_requests import Change
 from raftchat.node.workers import Worker, Workers
 from raftchat.peers.codec import HEADER_SIZE_BYTES, AppendEntries, Forward, decode, encode
-from raftchat.server.services.pending import PendingPosts
-from raftchat.server.services.raft_link import KeyedRecord, RaftLink
+from raftchat.server.services.link.pending import PendingPosts
+from raftchat.server.services.link.raft_link import KeyedRecord, RaftLink
 from tests.fuzz import FRAMES, Memory, Mutator
 from tests.ipc.test_frames import CASES
 from tests.node.test_driver import CONFIG, Node, post

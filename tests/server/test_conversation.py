@@ -18,7 +18,7 @@ from raftchat.chat.commands import RoomTrim, trim_json, trim_rooms
 from raftchat.chat.conversation import store
 from raftchat.chat.conversation.commands import react
 from raftchat.chat.feature_level import raise_level
-from raftchat.server.services import conversation_frames
+from raftchat.server.services.fanout import conversation_frames
 from raftchat.server.services.services import Services
 from raftchat.server.views.pages import Pages
 from tests.server.support import running

@@ -16,7 +16,7 @@ import pytest
 from raftchat.chat.feature_level import raise_level
 from raftchat.datadir.file_store import FileStore
 from raftchat.ipc.file_requests import PIECE_MAX_BYTES, Holding
-from raftchat.server.services.raft_link import RaftLink
+from raftchat.server.services.link.raft_link import RaftLink
 from tests.server.support import Worker, running
 from tests.server.test_login import FAST, bearer
 from tests.server.test_own_rooms import Team

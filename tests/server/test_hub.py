@@ -14,7 +14,7 @@ from websockets.frames import Frame, Opcode
 from websockets.streams import StreamReader
 
 from raftchat import _log
-from raftchat.server.services.hub import Hub, Rooms, text_frame
+from raftchat.server.services.fanout.hub import Hub, Rooms, text_frame
 from tests.server.support import TIME_MS, record
 
 

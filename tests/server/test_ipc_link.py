@@ -13,8 +13,8 @@ from raftchat.config import KIB, Config
 from raftchat.ipc import frames
 from raftchat.ipc.frames import Accepted, FrameReader, FrameType
 from raftchat.ipc.outcome import Failure, Outcome, Posted
-from raftchat.server.services.pending import PendingPosts
-from raftchat.server.services.raft_link import KeyedRecord, Listener, RaftLink
+from raftchat.server.services.link.pending import PendingPosts
+from raftchat.server.services.link.raft_link import KeyedRecord, Listener, RaftLink
 
 Scenario = Callable[[RaftLink, socket.socket], Awaitable[None]]
 

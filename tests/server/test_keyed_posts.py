@@ -11,7 +11,7 @@ from raftchat.chat.keys import meta_of
 from raftchat.config import Config
 from raftchat.ipc.frames import Accepted, Refusal
 from raftchat.ipc.outcome import Outcome, Posted
-from raftchat.server.services.raft_link import KeyedRecord
+from raftchat.server.services.link.raft_link import KeyedRecord
 from tests.server.support import TIME_MS, Worker, record, running, wait_for
 from tests.server.test_posts import later, problem
 

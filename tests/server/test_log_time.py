@@ -11,9 +11,9 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from raftchat.config import Config
-from raftchat.server.services.hub import Hub
-from raftchat.server.services.pending import PendingPosts
-from raftchat.server.services.replica import Replica
+from raftchat.server.services.applying.replica import Replica
+from raftchat.server.services.fanout.hub import Hub
+from raftchat.server.services.link.pending import PendingPosts
 from tests.chat.memory_log import MemoryLog
 
 BEGIN_MS = 1_700_000_000_000

@@ -15,7 +15,7 @@ from websockets.sync.client import connect
 
 from raftchat.chat.account_commands import SessionKind
 from raftchat.chat.accounts import SESSIONS_MAX
-from raftchat.server.services.applied import Slice
+from raftchat.server.services.applying.applied import Slice
 from tests.server.support import Worker, running, wait_for
 from tests.server.test_login import FAST, PASSWORD, bearer, login, member, register, who
 from tests.server.test_posts import problem

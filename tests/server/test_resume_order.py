@@ -22,8 +22,8 @@ from raftchat.chat import apply
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
 from raftchat.ipc.outcome import Posted
-from raftchat.server.services.audience import Audience
-from raftchat.server.services.hub import Hub
+from raftchat.server.services.fanout.hub import Hub
+from raftchat.server.services.sockets.audience import Audience
 from raftchat.server.services.visibility import RoomVisibility
 from raftchat.server.websocket.answers import SocketAnswers
 from raftchat.server.websocket.resume import Resume

@@ -7,9 +7,9 @@ import time
 from typing import Any, cast
 
 from raftchat.config import Config
-from raftchat.server.services import replica
-from raftchat.server.services.hub import Hub
-from raftchat.server.services.pending import PendingPosts
+from raftchat.server.services.applying import replica
+from raftchat.server.services.fanout.hub import Hub
+from raftchat.server.services.link.pending import PendingPosts
 
 SEGMENTS = 8
 

@@ -13,7 +13,7 @@ from raftchat import _log
 from raftchat.chat import account_commands
 from raftchat.chat.account_commands import LOOPBACK, By
 from raftchat.chat.policy import Policy
-from raftchat.server.services.replica import UnusableSnapshot
+from raftchat.server.services.applying.replica import UnusableSnapshot
 from tests.server.manual_maintenance import ManualMaintenance
 from tests.server.support import TIME_MS, FakeRaft, Worker, record, running, wait_for
 from tests.server.test_monitoring_routes import samples

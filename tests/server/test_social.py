@@ -21,7 +21,7 @@ from raftchat.chat.rooms import access_commands, direct, topics
 from raftchat.chat.rooms.access_commands import RoomRole
 from raftchat.chat.state import ChatState
 from raftchat.ipc.frames import encode_signal
-from raftchat.server.services.social.presence import EXPIRY_S, INTERVAL_S
+from raftchat.server.services.ephemeral.presence import EXPIRY_S, INTERVAL_S
 from tests.server.support import running
 from tests.server.test_login import FAST, member
 from tests.server.test_own_rooms import ADMIN, Team

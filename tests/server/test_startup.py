@@ -17,7 +17,7 @@ from websockets.sync.client import connect
 from raftchat import _log
 from raftchat.chat.account_commands import LOOPBACK, By, Role, register
 from raftchat.chat.rooms.access_commands import make_private
-from raftchat.server.services import replica
+from raftchat.server.services.applying import replica
 from tests.server.support import TIME_MS, FakeRaft, Worker, record, wait_for
 from tests.server.test_login import FAST
 from tests.server.test_posts import problem

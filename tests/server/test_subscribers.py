@@ -16,9 +16,9 @@ from raftchat.chat.rooms.my_rooms import RecordChanged
 from raftchat.chat.rooms.topics import TopicChanged, set_topic
 from raftchat.chat.state import ChatState
 from raftchat.server.services import subscribers
-from raftchat.server.services.account_frames import ACCOUNT_FRAMES, AccountFrame
-from raftchat.server.services.applied import Slice, Stage
+from raftchat.server.services.applying.applied import Slice, Stage
 from raftchat.server.services.services import Services
+from raftchat.server.services.sockets.account_frames import ACCOUNT_FRAMES, AccountFrame
 from tests.server.support import running, wait_for
 from tests.server.test_login import FAST
 from tests.server.test_private_rooms import NAME

@@ -33,25 +33,25 @@ from raftchat.server.http_server import HttpServer
 from raftchat.server.monitoring.counters import Counters, Sums
 from raftchat.server.outgoing.sender import Sender
 from raftchat.server.routes.team.links import announce_setup
-from raftchat.server.services.account_frames import AccountSockets
-from raftchat.server.services.audience import Audience
+from raftchat.server.services.applying.replica import Reader, Replica
 from raftchat.server.services.audit_log import log_actions
+from raftchat.server.services.ephemeral.notifications import Notifications
+from raftchat.server.services.ephemeral.presence import Presence
+from raftchat.server.services.ephemeral.signals import Signals
+from raftchat.server.services.ephemeral.typing_frames import TypingFrames
+from raftchat.server.services.fanout.hub import Hub
 from raftchat.server.services.files import WorkerFiles
-from raftchat.server.services.hub import Hub
+from raftchat.server.services.link.pending import PendingPosts
+from raftchat.server.services.link.raft_link import Listener, RaftLink
 from raftchat.server.services.own_rooms import OwnRooms
 from raftchat.server.services.page_cache import PageCache
-from raftchat.server.services.pending import PendingPosts
-from raftchat.server.services.raft_link import Listener, RaftLink
-from raftchat.server.services.replica import Reader, Replica
 from raftchat.server.services.search import Searches
 from raftchat.server.services.services import Services
-from raftchat.server.services.social.notifications import Notifications
-from raftchat.server.services.social.presence import Presence
-from raftchat.server.services.social.signals import Signals
-from raftchat.server.services.social.team_frames import TeamFrames
-from raftchat.server.services.social.topic_frames import TopicFrames
-from raftchat.server.services.social.typing_frames import TypingFrames
-from raftchat.server.services.socket_login import SocketLogins
+from raftchat.server.services.sockets.account_frames import AccountSockets
+from raftchat.server.services.sockets.audience import Audience
+from raftchat.server.services.sockets.socket_login import SocketLogins
+from raftchat.server.services.sockets.team_frames import TeamFrames
+from raftchat.server.services.sockets.topic_frames import TopicFrames
 from raftchat.server.services.subscribers import subscribe_declared
 from raftchat.server.services.visibility import RoomVisibility
 

@@ -13,7 +13,7 @@ from raftchat.chat.message import repeatable
 from raftchat.ipc.outcome import Failure, Outcome
 from raftchat.server.access.caller import Caller
 from raftchat.server.http.problems import Problem, failed_post
-from raftchat.server.services.raft_link import KeyedRecord
+from raftchat.server.services.link.raft_link import KeyedRecord
 from raftchat.server.services.services import Services
 
 

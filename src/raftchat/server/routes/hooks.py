@@ -32,7 +32,7 @@ from raftchat.server.http.query import whole_number
 from raftchat.server.outgoing.request import TIMEOUT_S
 from raftchat.server.outgoing.sender import ATTEMPTS_MAX, PAUSE_MAX_S, STEPS_PER_S
 from raftchat.server.routes.request import room_of, settle_read
-from raftchat.server.services.pending import rfc3339
+from raftchat.server.services.link.pending import rfc3339
 from raftchat.server.services.services import Services
 
 _WORD_MAX = 64

@@ -44,7 +44,7 @@ from raftchat.server.http.shape import Rule, Shape, parse
 from raftchat.server.routes.request import own_session, settle_read
 from raftchat.server.routes.team.closing import Closing
 from raftchat.server.routes.team.links import LinkCode, has_code, register_by_link
-from raftchat.server.services.pending import rfc3339
+from raftchat.server.services.link.pending import rfc3339
 from raftchat.server.services.services import Services
 from raftchat.server.services.web_sessions import login_of, together
 from raftchat.server.views.accounts import account_json, me_json

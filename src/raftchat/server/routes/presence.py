@@ -17,9 +17,9 @@ from raftchat.server.http.body import read_shape
 from raftchat.server.http.problems import no_leader
 from raftchat.server.http.shape import Rule, Shape
 from raftchat.server.routes.request import own_session, room_of
+from raftchat.server.services.ephemeral.notifications import REMEMBERED_MAX
+from raftchat.server.services.ephemeral.presence import EXPIRY_S, INTERVAL_S
 from raftchat.server.services.services import Services
-from raftchat.server.services.social.notifications import REMEMBERED_MAX
-from raftchat.server.services.social.presence import EXPIRY_S, INTERVAL_S
 
 
 class NotificationClaim(Shape):

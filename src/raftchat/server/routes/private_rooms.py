@@ -1,6 +1,6 @@
 """Private rooms: `PUT /rooms/{room}` creates a room or sets its privacy; `/rooms/{room}/members` has its members.
 
-Does not know the effects on reads, posts and streams (`server/services/visibility.py`, `server/services/audience.py`),
+Does not know the effects on reads, posts and streams (`server/services/visibility.py`, `server/services/sockets/`),
 nor the checks made when a change is applied (`chat/rooms/access.py`).
 """
 
@@ -33,7 +33,7 @@ from raftchat.server.http.query import user_of_segment
 from raftchat.server.http.security import Headers
 from raftchat.server.http.shape import Rule, Shape, given, missing, parse
 from raftchat.server.routes.request import query_of, room_of
-from raftchat.server.services.pending import rfc3339
+from raftchat.server.services.link.pending import rfc3339
 from raftchat.server.services.services import Services
 
 _MANAGERS = "For owners of the room and for administrators; else 403 `owner_only`."

@@ -39,7 +39,7 @@ from raftchat.server.http.query import whole_number
 from raftchat.server.routes.own_account import TOKEN
 from raftchat.server.routes.request import own_session, query_of
 from raftchat.server.routes.user_admin import admin_and_account
-from raftchat.server.services.pending import rfc3339
+from raftchat.server.services.link.pending import rfc3339
 from raftchat.server.services.services import Services
 from raftchat.server.services.web_sessions import label_of, listed, login_of, together
 from raftchat.server.views.accounts import session_json

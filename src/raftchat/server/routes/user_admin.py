@@ -32,7 +32,7 @@ from raftchat.server.http.shape import Rule, Shape
 from raftchat.server.routes.own_account import account_members
 from raftchat.server.routes.people import CONTAINS, find_accounts
 from raftchat.server.routes.request import query_of
-from raftchat.server.services.pending import rfc3339
+from raftchat.server.services.link.pending import rfc3339
 from raftchat.server.services.services import Services
 from raftchat.server.services.web_sessions import listed
 from raftchat.server.views.accounts import account_json

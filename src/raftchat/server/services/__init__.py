@@ -2,13 +2,16 @@
 
 | modules | do |
 |---|---|
-| `raft_link`, `batch_timer`, `pending`, `read_rounds` | send posts and reads to the Raft process, and await them |
+| `link/` | send posts and reads to the Raft process, and await them |
 | `_fast_*.pyx` | the same in C, for `server/fast_path/` |
-| `replica` | applies committed entries to this worker's chat state |
-| `hub`, `edited_frames`, `conversation_frames` | send the applied messages to WebSockets |
-| `visibility`, `audience`, `socket_login`, `web_sessions` | decide which rooms a session or socket sees |
+| `applying/`, `subscribers` | apply committed entries to this worker's chat state, and tell the subscribers |
+| `fanout/` | send the applied messages to WebSockets |
+| `sockets/` | keep each socket's login and rooms current, and send the frames about other changes |
+| `ephemeral/` | presence, typing and notifications, which are never in the log |
+| `visibility`, `web_sessions` | decide which rooms a session sees, and whether it is alive |
 | `page_cache`, `search`, `unread` | read the log for routes |
-| `own_rooms`, `files`, `audit_log`, `social/` | follow the state, each for one feature |
+| `own_rooms`, `files`, `file_checksums` | keep what one feature needs between requests |
+| `audit_log` | logs the actions of administrators and owners |
 
 They do not know routes.
 """

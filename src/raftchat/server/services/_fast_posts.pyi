@@ -9,8 +9,8 @@ from raftchat.server.access.identity import Credential
 from raftchat.server.fast_path.cycle import Connection, FastCycle
 from raftchat.server.fast_path.request_head_cache import CachedHead
 from raftchat.server.services._fast_connection import FastConnection
-from raftchat.server.services.pending import Resolve
-from raftchat.server.services.raft_link import RaftLink
+from raftchat.server.services.link.pending import Resolve
+from raftchat.server.services.link.raft_link import RaftLink
 
 class _Replica(Protocol):
     """The part of `Replica` that is needed."""

@@ -5,7 +5,7 @@ from typing import Any, final
 
 from raftchat.server.fast_path.cycle import Connection
 from raftchat.server.fast_path.pages import PageCycle
-from raftchat.server.services.raft_link import RaftLink
+from raftchat.server.services.link.raft_link import RaftLink
 
 Read = tuple[float, Callable[[int], None]]
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 import logging
 from itertools import takewhile
 
-from raftchat.server.services.applied import Slice
-from raftchat.server.services.replica import Replica
+from raftchat.server.services.applying.applied import Slice
+from raftchat.server.services.applying.replica import Replica
 
 log = logging.getLogger(__name__)
 

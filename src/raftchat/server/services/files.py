@@ -14,9 +14,9 @@ from raftchat.chat.files.commands import LOGO
 from raftchat.config import Config
 from raftchat.datadir.file_store import FileStore
 from raftchat.server.http.problems import Problem
+from raftchat.server.services.applying.replica import Replica
+from raftchat.server.services.fanout.hub import Sink, text_frame
 from raftchat.server.services.file_checksums import KnownFiles
-from raftchat.server.services.hub import Sink, text_frame
-from raftchat.server.services.replica import Replica
 
 
 class WorkerFiles:

@@ -7,9 +7,9 @@ from collections.abc import Callable
 
 from raftchat.chat.accounts import Session
 from raftchat.chat.rooms.my_rooms import Mark, RecordChanged, set_marks
-from raftchat.server.services.applied import Slice
-from raftchat.server.services.raft_link import RaftLink
-from raftchat.server.services.replica import Replica
+from raftchat.server.services.applying.applied import Slice
+from raftchat.server.services.applying.replica import Replica
+from raftchat.server.services.link.raft_link import RaftLink
 
 
 class Watcher:

@@ -14,8 +14,8 @@ from typing import Final
 
 from raftchat.chat.conversation.store import Changed
 from raftchat.chat.rooms.room import Room
-from raftchat.server.services.applied import Slice, Stage
-from raftchat.server.services.replica import Replica
+from raftchat.server.services.applying.applied import Slice, Stage
+from raftchat.server.services.applying.replica import Replica
 
 _ENTRY_BYTES: Final = 500
 """Approximate size of a cache entry without its body."""

@@ -14,21 +14,21 @@ from raftchat.server.http.problems import Problem, no_leader, unreadable
 from raftchat.server.http.rate_limits import PostLimit, RegistrationLimit
 from raftchat.server.http.slow_clients import SlowClients
 from raftchat.server.monitoring.counters import Counters, Sums
-from raftchat.server.services.account_frames import AccountSockets
-from raftchat.server.services.audience import Audience
+from raftchat.server.services.applying.replica import NotApplied, Replica
+from raftchat.server.services.ephemeral.notifications import Notifications
+from raftchat.server.services.ephemeral.presence import Presence
+from raftchat.server.services.ephemeral.typing_frames import TypingFrames
+from raftchat.server.services.fanout.hub import Hub
 from raftchat.server.services.files import WorkerFiles
-from raftchat.server.services.hub import Hub
+from raftchat.server.services.link.raft_link import RaftLink
 from raftchat.server.services.own_rooms import OwnRooms
 from raftchat.server.services.page_cache import PageCache
-from raftchat.server.services.raft_link import RaftLink
-from raftchat.server.services.replica import NotApplied, Replica
 from raftchat.server.services.search import Searches
-from raftchat.server.services.social.notifications import Notifications
-from raftchat.server.services.social.presence import Presence
-from raftchat.server.services.social.team_frames import TeamFrames
-from raftchat.server.services.social.topic_frames import TopicFrames
-from raftchat.server.services.social.typing_frames import TypingFrames
-from raftchat.server.services.socket_login import SocketLogins
+from raftchat.server.services.sockets.account_frames import AccountSockets
+from raftchat.server.services.sockets.audience import Audience
+from raftchat.server.services.sockets.socket_login import SocketLogins
+from raftchat.server.services.sockets.team_frames import TeamFrames
+from raftchat.server.services.sockets.topic_frames import TopicFrames
 from raftchat.server.services.visibility import RoomVisibility, auth_mode
 
 _LEVEL_PAUSE_S = 0.05

@@ -15,7 +15,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from functools import partial
 
-from raftchat.server.services.applied import Slice
+from raftchat.server.services.applying.applied import Slice
 from raftchat.server.services.services import Services
 
 _Declared = Callable[[Services, Slice], None]

@@ -15,7 +15,7 @@ import orjson
 from raftchat.chat import rendering
 from raftchat.chat.accounts import Account
 from raftchat.chat.conversation.mentions import EVERYBODY
-from raftchat.server.services.replica import Replica
+from raftchat.server.services.applying.replica import Replica
 
 log = logging.getLogger(__name__)
 

@@ -10,8 +10,8 @@ from collections.abc import Container
 from raftchat.chat.accounts import Session
 from raftchat.chat.rooms.access import Access
 from raftchat.chat.rooms.access_commands import RoomRole
-from raftchat.server.services.hub import NONE
-from raftchat.server.services.replica import Replica
+from raftchat.server.services.applying.replica import Replica
+from raftchat.server.services.fanout.hub import NONE
 
 
 def auth_mode(replica: Replica, flag: str) -> str:

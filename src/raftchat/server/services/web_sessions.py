@@ -9,7 +9,7 @@ from __future__ import annotations
 
 from raftchat.chat.account_commands import SessionKind
 from raftchat.chat.accounts import Account, Session
-from raftchat.server.services.replica import Replica
+from raftchat.server.services.applying.replica import Replica
 
 _LABEL = "page of login\u00a0"
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from raftchat.chat.accounts import Account, Session
-from raftchat.server.services.pending import rfc3339
+from raftchat.server.services.link.pending import rfc3339
 from raftchat.server.services.web_sessions import login_of
 
 

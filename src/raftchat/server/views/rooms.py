@@ -6,7 +6,7 @@ from typing import Any
 
 from raftchat.chat.accounts import Session
 from raftchat.chat.rooms.room import Room
-from raftchat.server.services.pending import rfc3339
+from raftchat.server.services.link.pending import rfc3339
 from raftchat.server.services.services import Services
 from raftchat.server.services.unread import TimeSlices, count_unread
 

@@ -14,7 +14,7 @@ import orjson
 
 from raftchat.ipc.outcome import Posted
 from raftchat.server.http.problems import Problem
-from raftchat.server.services.hub import Sink, text_frame
+from raftchat.server.services.fanout.hub import Sink, text_frame
 
 
 class Applied(Protocol):

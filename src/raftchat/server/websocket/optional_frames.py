@@ -12,7 +12,7 @@ import orjson
 from raftchat.chat.account_commands import Role
 from raftchat.chat.accounts import Session
 from raftchat.server.http.problems import Problem
-from raftchat.server.services.hub import Rooms, text_frame
+from raftchat.server.services.fanout.hub import Rooms, text_frame
 from raftchat.server.services.own_rooms import Watcher
 from raftchat.server.services.services import Services
 from raftchat.server.services.unread import TimeSlices

@@ -22,9 +22,9 @@ from raftchat.server.actions.posting import check, final_outcome, is_final, prep
 from raftchat.server.actions.writing import Writer, admit, failed, propose
 from raftchat.server.http.idempotency import check_key
 from raftchat.server.http.problems import Problem, refused_name
-from raftchat.server.services.hub import Sink
+from raftchat.server.services.fanout.hub import Sink
 from raftchat.server.services.services import Services
-from raftchat.server.services.socket_login import SocketLogin
+from raftchat.server.services.sockets.socket_login import SocketLogin
 from raftchat.server.websocket.answers import SocketAnswers
 
 _TOKEN = re.compile(rb'\s*\{\s*"Token"')

@@ -12,12 +12,12 @@ from collections.abc import Iterable
 import orjson
 
 from raftchat.chat.conversation.store import Changed
-from raftchat.server.services.conversation_frames import ConversationFrames, MissedChanges
-from raftchat.server.services.edited_frames import EditedFrames
-from raftchat.server.services.hub import FrameSource, Rooms, frame_head, text_frame
-from raftchat.server.services.replica import Replica
+from raftchat.server.services.applying.replica import Replica
+from raftchat.server.services.fanout.conversation_frames import ConversationFrames, MissedChanges
+from raftchat.server.services.fanout.edited_frames import EditedFrames
+from raftchat.server.services.fanout.hub import FrameSource, Rooms, frame_head, text_frame
 from raftchat.server.services.services import Services
-from raftchat.server.services.socket_login import SocketLogin
+from raftchat.server.services.sockets.socket_login import SocketLogin
 from raftchat.server.websocket.answers import SocketAnswers
 from raftchat.server.websocket.protocol import SocketProtocol
 

@@ -9,9 +9,9 @@ from raftchat.config import KIB, MIB, Config
 from raftchat.server.http import api
 from raftchat.server.http.api import Json
 from raftchat.server.http.problems import Problem
-from raftchat.server.services.account_frames import ACCOUNT_FRAMES
+from raftchat.server.services.ephemeral.presence import INTERVAL_S
 from raftchat.server.services.services import Services
-from raftchat.server.services.social.presence import INTERVAL_S
+from raftchat.server.services.sockets.account_frames import ACCOUNT_FRAMES
 from raftchat.server.websocket.stream import HEARTBEAT_MAX_S
 
 

@@ -7,9 +7,9 @@ import re
 
 import orjson
 
-from raftchat.server.services.hub import Rooms
+from raftchat.server.services.fanout.hub import Rooms
 from raftchat.server.services.services import Services
-from raftchat.server.services.socket_login import SocketLogin
+from raftchat.server.services.sockets.socket_login import SocketLogin
 from raftchat.server.websocket.protocol import SocketProtocol
 
 _TYPING = re.compile(r'\s*\{\s*"Typing"')

@@ -1,6 +1,6 @@
 """The ASGI application of `/ws`: runs a WebSocket from handshake and login to its close.
 
-`resume.py` sends history, `server/services/hub.py` sends live messages, and `posts.py` handles the client's posts.
+`resume.py` sends history, `server/services/fanout/` sends live messages, and `posts.py` handles the client's posts.
 """
 
 from __future__ import annotations
@@ -21,10 +21,10 @@ from raftchat.server.access.respond import reject_socket
 from raftchat.server.access.rights import covers, require_rooms, settle_guest
 from raftchat.server.http.problems import Problem, no_leader, refused_name
 from raftchat.server.http.query import Query
-from raftchat.server.services.account_frames import ACCOUNT_FRAMES, AccountFrame
-from raftchat.server.services.hub import Rooms, text_frame
+from raftchat.server.services.fanout.hub import Rooms, text_frame
 from raftchat.server.services.services import Services
-from raftchat.server.services.socket_login import POLICY_VIOLATION, SocketLogin
+from raftchat.server.services.sockets.account_frames import ACCOUNT_FRAMES, AccountFrame
+from raftchat.server.services.sockets.socket_login import POLICY_VIOLATION, SocketLogin
 from raftchat.server.websocket.answers import SocketAnswers
 from raftchat.server.websocket.optional_frames import OptionalFrames
 from raftchat.server.websocket.posts import SocketPosts, WaitingBytes, is_token, token_of

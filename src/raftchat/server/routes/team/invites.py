@@ -27,7 +27,7 @@ from raftchat.server.routes.request import query_of
 from raftchat.server.routes.rooms import redirect_to_room
 from raftchat.server.routes.sessions import lifetime_of, rooms_of
 from raftchat.server.routes.team.links import inviter
-from raftchat.server.services.pending import rfc3339
+from raftchat.server.services.link.pending import rfc3339
 from raftchat.server.services.services import Services
 
 _LIFETIME_DAYS = 7

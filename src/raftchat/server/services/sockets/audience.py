@@ -1,6 +1,6 @@
 """Keeps each WebSocket's subscription in line with its rights, as logins, members and room privacy change.
 
-The subscription in `hub.py` is updated before any message that follows the change is published.
+The subscription in `fanout/hub.py` is updated before any message that follows the change is published.
 """
 
 from __future__ import annotations
@@ -12,9 +12,9 @@ import orjson
 from raftchat.chat.accounts import Session
 from raftchat.chat.rooms.access import AccessChanged
 from raftchat.chat.team.team import TeamChanged
-from raftchat.server.services.applied import Slice, Stage
-from raftchat.server.services.hub import NONE, Hub, Rooms, Sink, text_frame
-from raftchat.server.services.replica import Replica
+from raftchat.server.services.applying.applied import Slice, Stage
+from raftchat.server.services.applying.replica import Replica
+from raftchat.server.services.fanout.hub import NONE, Hub, Rooms, Sink, text_frame
 from raftchat.server.services.visibility import RoomVisibility
 
 K = TypeVar("K")

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import orjson
 
-from raftchat.server.services.audience import Login
-from raftchat.server.services.hub import Rooms, Sink, text_frame
+from raftchat.server.services.fanout.hub import Rooms, Sink, text_frame
+from raftchat.server.services.sockets.audience import Login
 from raftchat.server.services.visibility import RoomVisibility
 
 

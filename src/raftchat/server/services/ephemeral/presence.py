@@ -12,9 +12,9 @@ from math import inf
 import orjson
 
 from raftchat.chat.accounts import Session
-from raftchat.server.services.hub import Sink, text_frame
-from raftchat.server.services.replica import Replica
-from raftchat.server.services.social.signals import Signals
+from raftchat.server.services.applying.replica import Replica
+from raftchat.server.services.ephemeral.signals import Signals
+from raftchat.server.services.fanout.hub import Sink, text_frame
 
 INTERVAL_S = 3
 """A socket gets at most one `Typing` and one `Presence` frame about a person in this time."""

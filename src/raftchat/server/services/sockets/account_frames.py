@@ -1,4 +1,4 @@
-"""Frames that go to the sockets of one account, if they asked for them. `subscribers.py` has an example.
+"""Frames that go to the sockets of one account, if they asked for them. `services/subscribers.py` has an example.
 
 They are sent at once and are not repeated after `since`. So they carry no `Index` to resume from, and a client that
 reconnects reads the current state over REST.
@@ -12,7 +12,7 @@ from dataclasses import dataclass
 import orjson
 
 from raftchat.chat.accounts import Session
-from raftchat.server.services.hub import Rooms, Sink, text_frame
+from raftchat.server.services.fanout.hub import Rooms, Sink, text_frame
 from raftchat.server.services.visibility import RoomVisibility
 
 ACCOUNT_FRAMES: dict[str, AccountFrame] = {}

@@ -28,11 +28,11 @@ from raftchat.chat.rooms.access_commands import KIND_ACCESS
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
 from raftchat.ipc.frames import Leader
-from raftchat.server.services.applied import Slice, Stage, Subscriber
-from raftchat.server.services.conversation_frames import ConversationFrames
-from raftchat.server.services.edited_frames import EditedFrames
-from raftchat.server.services.hub import FrameSource, Hub
-from raftchat.server.services.pending import PendingPosts
+from raftchat.server.services.applying.applied import Slice, Stage, Subscriber
+from raftchat.server.services.fanout.conversation_frames import ConversationFrames
+from raftchat.server.services.fanout.edited_frames import EditedFrames
+from raftchat.server.services.fanout.hub import FrameSource, Hub
+from raftchat.server.services.link.pending import PendingPosts
 
 log = logging.getLogger(__name__)
 

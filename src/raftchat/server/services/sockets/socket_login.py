@@ -5,8 +5,8 @@ from __future__ import annotations
 from typing import Protocol
 
 from raftchat.chat.accounts import Session
-from raftchat.server.services.applied import Slice, Stage
-from raftchat.server.services.replica import Replica
+from raftchat.server.services.applying.applied import Slice, Stage
+from raftchat.server.services.applying.replica import Replica
 from raftchat.server.services.web_sessions import is_alive
 
 POLICY_VIOLATION = 1008

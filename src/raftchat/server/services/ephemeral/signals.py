@@ -8,8 +8,8 @@ from collections.abc import Callable
 import orjson
 
 from raftchat.ipc.frames import SIGNAL_LEVEL
-from raftchat.server.services.raft_link import RaftLink
-from raftchat.server.services.replica import Replica
+from raftchat.server.services.applying.replica import Replica
+from raftchat.server.services.link.raft_link import RaftLink
 
 log = logging.getLogger(__name__)
 

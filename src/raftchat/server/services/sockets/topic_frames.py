@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from raftchat.chat.rooms.topics import TopicChanged
-from raftchat.server.services.applied import Slice
-from raftchat.server.services.hub import Sink
-from raftchat.server.services.replica import Replica
-from raftchat.server.services.social.listeners import Listeners
+from raftchat.server.services.applying.applied import Slice
+from raftchat.server.services.applying.replica import Replica
+from raftchat.server.services.fanout.hub import Sink
+from raftchat.server.services.sockets.listeners import Listeners
 from raftchat.server.services.visibility import RoomVisibility
 
 

@@ -10,7 +10,7 @@ import orjson
 from raftchat.chat import rendering
 from raftchat.chat.message_edits import Changes
 from raftchat.chat.rendering import render_edited
-from raftchat.server.services.hub import FloorOf, FrameSource
+from raftchat.server.services.fanout.hub import FloorOf, FrameSource
 
 
 class Reader(FrameSource, rendering.Reader, Protocol):

@@ -9,7 +9,7 @@ from itertools import islice
 import orjson
 
 from raftchat.chat.conversation.store import Changed, Conversation
-from raftchat.server.services.hub import FloorOf, FrameSource
+from raftchat.server.services.fanout.hub import FloorOf, FrameSource
 
 _LOOK_AHEAD = 4096
 """Changes that one walk over the rows finds."""

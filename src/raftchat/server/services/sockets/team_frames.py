@@ -5,9 +5,9 @@ from __future__ import annotations
 import orjson
 
 from raftchat.chat.team.team import TeamChanged
-from raftchat.server.services.applied import Slice, Stage
-from raftchat.server.services.hub import Sink, text_frame
-from raftchat.server.services.replica import Replica
+from raftchat.server.services.applying.applied import Slice, Stage
+from raftchat.server.services.applying.replica import Replica
+from raftchat.server.services.fanout.hub import Sink, text_frame
 
 
 class TeamFrames:

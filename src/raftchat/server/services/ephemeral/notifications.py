@@ -9,7 +9,7 @@ import asyncio
 from collections import OrderedDict
 from itertools import count
 
-from raftchat.server.services.social.signals import Signals
+from raftchat.server.services.ephemeral.signals import Signals
 
 REMEMBERED_MAX = 20_000
 _TIMEOUT_S = 3

@@ -7,10 +7,10 @@ from collections.abc import Callable
 from typing import NamedTuple
 
 from raftchat.chat.accounts import Session
-from raftchat.server.services.replica import Replica
-from raftchat.server.services.social.listeners import Listeners
-from raftchat.server.services.social.presence import INTERVAL_S
-from raftchat.server.services.social.signals import Signals
+from raftchat.server.services.applying.replica import Replica
+from raftchat.server.services.ephemeral.presence import INTERVAL_S
+from raftchat.server.services.ephemeral.signals import Signals
+from raftchat.server.services.sockets.listeners import Listeners
 from raftchat.server.services.visibility import RoomVisibility
 
 

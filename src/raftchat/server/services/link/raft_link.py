@@ -20,9 +20,9 @@ from raftchat.ipc.frames import FrameType, Hello, Leader, Refusal, encode_propos
 from raftchat.ipc.membership_requests import Change, ChangeResult
 from raftchat.ipc.outcome import Failure, Outcome
 from raftchat.server.services._fast_posts import Outbox
-from raftchat.server.services.batch_timer import BatchTimer
-from raftchat.server.services.pending import PendingPosts
-from raftchat.server.services.read_rounds import ReadRounds
+from raftchat.server.services.link.batch_timer import BatchTimer
+from raftchat.server.services.link.pending import PendingPosts
+from raftchat.server.services.link.read_rounds import ReadRounds
 
 log = logging.getLogger(__name__)
 

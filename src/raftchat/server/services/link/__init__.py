@@ -1,0 +1,1 @@
+"""The worker's link to its Raft process: sends proposals and reads, and awaits their outcome."""
