@@ -12,6 +12,7 @@ from pathlib import Path
 
 import pytest
 
+from raftchat import _log
 from raftchat.backup.verify import verify
 from raftchat.chat.commands import KIND_POST, Command, delete_message
 from raftchat.chat.feature_level import raise_level
@@ -19,6 +20,7 @@ from raftchat.chat.files.attachments import attachment
 from raftchat.chat.files.commands import LOGO, set_picture
 from raftchat.chat.message import encode_post
 from raftchat.chat.state import ChatState
+from raftchat.config import Config
 from raftchat.datadir import identity, snapshot
 from raftchat.datadir.file_store import FileStore
 from tests.backup.data_dir import DataDir, as_copy
@@ -121,6 +123,17 @@ def test_a_file_that_the_node_lacked_costs_no_message(tmp_path: Path) -> None:
     state, output = restore(node.copied(tmp_path), tmp_path / "new")
     assert state.applied_index == index - 1
     assert lacking(state, tmp_path / "new") == {sha256(b"lost long ago").hexdigest()}
+    assert "files missing: 1" in output
+
+
+def test_an_entry_that_is_older_than_a_copy_may_take_is_not_late(tmp_path: Path) -> None:
+    node = Busy(tmp_path / "node")
+    node.share(b"left out by the copy tool")
+    node.log.append(_log.pack(_log.KIND_NOOP, b"", b""), node.term, EPOCH_MS + 2 * Config().delete_grace_ms)
+    node.sync()
+    node.close()
+    state, output = restore(as_copy(node, tmp_path), tmp_path / "new")
+    assert state.applied_index == node.log_last_index
     assert "files missing: 1" in output
 
 

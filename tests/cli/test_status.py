@@ -47,7 +47,7 @@ def test_it_names_the_members_that_lack_files() -> None:
 def test_waiting_ends_when_all_have_what_was_committed_although_posts_go_on() -> None:
     members = CompleteMembers()
     assert members.waits_for(with_files(5) | {"Leader": 0}) == ["no leader is known"]
-    assert members.waits_for(with_files(5, Connected=False)) == ["node 3 is down"]
+    assert members.waits_for(with_files(5, Connected=False)) == ["node 3 is down: start it, or remove it if it is dead"]
     assert members.waits_for(with_files(5, Recovering=True)) == ["node 3 is recovering"]
     assert members.waits_for(with_files(5, Promoting=True)) == ["node 3 is not a voter yet"]
     silent = with_files(5)

@@ -171,3 +171,23 @@ def test_a_copy_of_a_busy_node_restores_whole(new_cluster: Callable[..., Cluster
         cluster.start()
         shown = {file["Hash"] for message in node.history("files") for file in message["Files"]}
         assert acknowledged <= shown == stored(node)
+
+
+@pytest.mark.deep
+def test_a_copy_without_its_newest_file_keeps_the_messages_after_it(
+    new_cluster: Callable[..., Cluster], tmp_path: Path
+) -> None:
+    cluster = new_cluster(1, *FLAGS).start()
+    node, copy = cluster[1], tmp_path / "copy"
+    with Person(node) as person:
+        person.share("a", b"too large")
+    node.must_post("a", "later")
+    status(node, "--wait")
+    shutil.copytree(
+        node.data_dir, copy, ignore=shutil.ignore_patterns("ballast", "*.tmp", sha256(b"too large").hexdigest())
+    )
+    wipe(node)
+    command("restore", copy, "--cluster", cluster.peers[0], "--data-dir", node.data_dir)
+    cluster.start()
+    assert node.texts("a") == ["", "later"]
+    assert code(node.get(path_of(b"too large"))) == (410, "file_gone")

@@ -213,13 +213,19 @@ def test_a_file_is_gone_only_if_the_members_that_were_asked_are_todays(node: Nod
     assert holding is (Holding.NOWHERE if is_current else Holding.FAILED)
 
 
-def test_a_missing_file_makes_the_directory_newer_than_its_post(node: Node, tmp_path: Path) -> None:
-    """Else a restore would take it for a file that came while the copy was made, and end there."""
-    local = alone(tmp_path)
+@pytest.mark.parametrize("post", ["missing", "here", "shown before", "deleted at once"])
+def test_each_post_with_a_file_makes_the_directory_newer(node: Node, tmp_path: Path, post: str) -> None:
+    """Else a restore would take an absent file for one that came while the copy was made, and end there."""
+    local, references = alone(tmp_path), node.state.files.references
+    if post == "shown before":
+        references.add(b"a", 1, node.digest, 5)
+    local.round(node.state)
     node.state.applied_time_ms = ahead_ms = node.store.changed_ms() + HOUR_MS
     local.round(node.state)
     assert node.store.changed_ms() < ahead_ms
-    node.state.files.references.add(b"a", 1, 64 * "0", 5)
+    references.add(b"a", 2, node.digest if post in ("here", "shown before") else 64 * "0", 5)
+    if post == "deleted at once":
+        references.forget_message(b"a", 2)
     local.round(node.state)
     assert node.store.changed_ms() > ahead_ms
 

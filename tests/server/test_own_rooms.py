@@ -66,7 +66,7 @@ def test_counts_follow_from_the_mark_and_the_log(team: Team) -> None:
         return record["ReadID"], record["Unread"], record["Mentions"]
 
     first, second, third = (team.post(team.zoe, text, "hall").json()["ID"] for text in ("@YAN!", "@all", "plain"))
-    team.post(team.zoe, "me@yan.org @yann @yan.li @all-hands `@yan` ```\n@here\n```", "hall")
+    team.post(team.zoe, "me@yan.org @yann @yan.li @all-hands `@yan`\n```\n@here\n```", "hall")
     last = team.post(team.yan, "@all", "hall").json()["ID"]
     assert counts() == (0, 4, 2)
     commands = team.state.commands

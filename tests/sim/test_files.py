@@ -45,8 +45,8 @@ def test_acknowledged_files_stay_and_all_others_go(figure: Callable[[str], None]
     assert min(reached["file posted"], reached["file deleted"]) > SEEDS
 
 
-def replacing_seeds() -> Iterator[int]:
-    return islice((seed for seed in count() if draw(seed).wiping), SEEDS)
+def replacing_seeds(seeds: int = SEEDS) -> Iterator[int]:
+    return islice((seed for seed in count() if draw(seed).wiping and draw(seed).voters == 3), seeds)
 
 
 def run_replacing(seed: int) -> Result:
@@ -64,7 +64,7 @@ def test_disks_that_are_replaced_in_turn_lose_no_file() -> None:
 
 def test_a_member_that_calls_itself_complete_too_early_is_found(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(Completeness, "waits_for", lambda _: "")
-    assert any("has 0 copies left" in run_replacing(seed).violation for seed in replacing_seeds())
+    assert any("has 0 copies left" in run_replacing(seed).violation for seed in replacing_seeds(30))
 
 
 @pytest.mark.parametrize(

@@ -119,7 +119,7 @@ class Uploader(Fault):
             if not self._copies(digest) and node.driver.caught_up and missing.give_up(digest):
                 self._reached["file given up"] += 1
             elif now_us >= self._fetch_ends_us[node.id] and self._fetch(node, digest) is Holding.FETCHING:
-                self._fetch_ends_us[node.id] = now_us + TICK_US
+                self._fetch_ends_us[node.id] = now_us + 3 * TICK_US
 
     def _confirm(self, node: SimNode) -> None:
         inventory, asked_ms = self._inventory(node), node.clock.monotonic_ms()
@@ -177,7 +177,7 @@ class Uploader(Fault):
             return
         if any(self._completeness[node.id].waits_for() for node in nodes):
             self._reached["operator waits for files"] += 1
-        elif len(self._posted) >= 5:
+        elif len(self._posted) >= 8:
             node = min(nodes, key=lambda node: node.storage.incarnation)
             lose(node, None)
             self._wiped |= self._disks[node.id]

@@ -3,9 +3,10 @@
 A copy tool lists `files/` once. If it copies `log/` afterwards, the log has posts whose files came too late. They were
 acknowledged after the copy began, and so was everything that follows them. A restore therefore ends before the first.
 
-It must not end at a file that the node itself lacked, which may be years old. The modification time of `files/` tells
-the two apart: the node advances it whenever it lacks a file (`FileStore.note_lacking`), and `cp -a`, `rsync -a` and
-`tar` read it before they list the directory. A tool that does not preserve it makes no file look late.
+It must not end at a file that is absent for another reason, because the post may be years old. The modification time of
+`files/` tells them apart: the node advances it after each entry that shows a file (`FileStore.note_entries`), and
+`cp -a`, `rsync -a` and `tar` read it before they list the directory. A tool that does not preserve it makes no file
+look late. Since a mistake would cost messages, a late entry must also be no older than a copy may take.
 """
 
 from __future__ import annotations
@@ -19,19 +20,22 @@ from raftchat.chat.files.attachments import sizes_of
 from raftchat.chat.files.commands import KIND_PICTURE, parse
 from raftchat.chat.message import members_in
 from raftchat.chat.state import ChatState
+from raftchat.config import Config
 from raftchat.datadir import snapshot
 from raftchat.datadir.file_store import FileStore
 
 LEVEL = 3
 """Older nodes do not advance that time."""
+_COPY_TIME_MAX_MS = Config().delete_grace_ms
 
 
 def last_whole_index(copy: Copy, last_state: ChatState) -> int | None:
     """The entry before the first one whose file came too late; None if there is none. Raises as reading a log does."""
     store = FileStore(copy.directory)
-    listed_ms = store.changed_ms()
-    if not copy.is_copy or listed_ms is None or last_state.level < LEVEL:
+    changed_ms = store.changed_ms()
+    if not copy.is_copy or changed_ms is None or last_state.level < LEVEL:
         return None
+    listed_ms = max(changed_ms, last_state.applied_time_ms - _COPY_TIME_MAX_MS)
     chosen = None
     for chosen in copy.candidates():
         if chosen.snapshot is None or chosen.snapshot.time_ms < listed_ms or _is_whole(chosen.snapshot_path, store):

@@ -36,7 +36,7 @@ class CompleteMembers:
 
 def _why_unfit(member: dict[str, Any]) -> str:
     if not member.get("Connected"):
-        return "is down"
+        return "is down: start it, or remove it if it is dead"
     if member.get("Recovering"):
         return f"is recovering: {member['Waiting']}" if "Waiting" in member else "is recovering"
     if "CompleteIndex" not in member.get("Files", {}):

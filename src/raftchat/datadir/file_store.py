@@ -87,17 +87,17 @@ class FileStore:
     def sync(self) -> None:
         sync_directory(self.directory)
 
-    def note_lacking(self, time_ms: int) -> None:
-        """Record in the directory's modification time that a file of an entry with this log time is missing.
+    def note_entries(self, time_ms: int) -> None:
+        """Record in the directory's modification time that the node knows the entries up to this log time.
 
-        A restore can then tell a file that the node lacked from one that came after a copy had listed the directory.
+        A restore can then tell a file that is absent from one that came after a copy had listed the directory.
         """
         time_ns = max(time.time_ns(), (time_ms + 1) * 1_000_000)
         with contextlib.suppress(FileNotFoundError):
             os.utime(self.directory, ns=(time_ns, time_ns))
 
     def changed_ms(self) -> int | None:
-        """When a file was last added, removed or found missing; None: there is no directory."""
+        """When a file was last added or removed, or entries were noted; None: there is no directory."""
         try:
             return os.stat(self.directory).st_mtime_ns // 1_000_000
         except FileNotFoundError:

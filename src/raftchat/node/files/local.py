@@ -53,6 +53,7 @@ class LocalFiles:
         self._flush_error: OSError | None = None
         self._flushing = threading.Lock()
         self._count = self._size_bytes = 0
+        self._shown = 0, 0
         self._scan_ms = self._check_ms = self._confirm_ms = self._retry_ms = -inf
         self._is_scarce = self._has_temporary = False
 
@@ -139,11 +140,13 @@ class LocalFiles:
         config, inventory = self._config, self.inventory
         if scans := now_ms >= self._scan_ms:
             self._scan_ms = now_ms + config.file_scan_interval_ms
+        shown = len(state.files.references), state.files.pictures_revision
+        is_news, self._shown = scans or state.files.changed or shown != self._shown, shown
         inventory.follow(state, now_ms, time.time_ns() // 1_000_000, scarce=self._is_scarce, everything=scans)
         self._count, self._size_bytes = state.files.references.files, state.files.references.size_bytes
         self.puller.catch_up()
-        if inventory.missing.wanted or inventory.missing.gone:
-            self._store.note_lacking(state.applied_time_ms)
+        if is_news:
+            self._store.note_entries(state.applied_time_ms)
         if now_ms >= self._check_ms:
             self._check_ms = now_ms + config.store_retry_ms
             self._has_temporary = self._store.remove_abandoned()
