@@ -283,6 +283,12 @@ KINDS = {
 and `outcome_unknown_keyed` stands for `outcome_unknown`."""
 
 
+def declare(code: str, kind: Kind) -> None:
+    """Add a code that only one feature raises, from that feature's module."""
+    assert code not in KINDS, f"{code} is declared already"
+    KINDS[code] = kind
+
+
 class Problem(Exception):
     def __init__(
         self, code: str, detail: str = "", *, kind: str | None = None, headers: Iterable[tuple[bytes, bytes]] = ()
