@@ -108,7 +108,11 @@ def test_what_is_no_json_in_utf8_is_told_for_what_it_is(house: House, route: tup
     body = BODIES[route] | {"X": "grün"}
     first = next(iter(BODIES[route]))
     for encoding in ("latin-1", "utf-16", "utf-16-le", "utf-16-be", "utf-32"):
-        assert "UTF-8" in told(house.ask(route, to_bytes(body, encoding)), 400, "invalid_json")
+        answer = house.ask(route, to_bytes(body, encoding))
+        if route[1] == "/hooks/{id}/{secret}":
+            assert answer.text == "ok", "an alert is posted in whatever encoding its script has"
+        else:
+            assert "UTF-8" in told(answer, 400, "invalid_json")
     form = told(house.ask(route, httpx2.QueryParams({first: PASSWORD}).__str__().encode()), 400, "invalid_json")
     assert f'is a form; send JSON, as {{"{first}":"…"}}' in form
     parts = httpx2.Request("POST", "http://x", files={first: (None, PASSWORD)})

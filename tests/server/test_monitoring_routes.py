@@ -354,7 +354,7 @@ def test_what_routes_answer_is_documented(shared: Worker) -> None:
         ("/rooms/{room}/hooks/{id}/retry", "post"): [("/rooms/a/hooks/1/retry", b"", 404)],
         ("/hooks/outgoing", "get"): [("/hooks/outgoing", b"", 200)],
         ("/hooks/outgoing", "put"): [("/hooks/outgoing", b"{", 400)],
-        ("/hooks/{id}/{secret}", "post"): [("/hooks/1/x", b"{", 400)],
+        ("/hooks/{id}/{secret}", "post"): [("/hooks/1/x", b"{", 404)],
         ("/files/{hash}/{name}", "get"): [(f"/files/{0:064}/a", b"", 404)],
         ("/me/avatar", "put"): [("/me/avatar", b"{", 401)],
         ("/me/avatar", "delete"): [("/me/avatar", b"", 401)],

@@ -85,6 +85,9 @@ class Node:
         )
         self.ids: dict[str, list[int]] = {"a": [], "b": []}
 
+    def subscribe(self, *_: object) -> None:
+        """No rights change here."""
+
     @property
     def applied_index(self) -> int:
         return self.state.applied_index
