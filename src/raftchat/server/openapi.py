@@ -18,7 +18,7 @@ from raftchat.server.access.respond import text_headers
 from raftchat.server.http import api
 from raftchat.server.http.api import Json
 from raftchat.server.http.security import API_HEADERS
-from raftchat.server.http.shape import schema_of
+from raftchat.server.http.shape import schema_of, shapes_in
 from raftchat.server.routing import declared_routes
 from raftchat.server.services.services import Services
 from raftchat.units import format_duration
@@ -109,6 +109,8 @@ def _request_body(body: Json) -> Json:
 
 
 def _all_schemas(config: Config) -> Json:
+    for inner in [inner for shapes in api.SHAPES.values() for shape in shapes for inner in shapes_in(shape)]:
+        api.ref(inner)
     schemas = {name: schema_of(config, *shapes) for name, shapes in api.SHAPES.items()}
     for by_name in api.SCHEMAS:
         own = by_name(config)

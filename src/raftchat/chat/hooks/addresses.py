@@ -9,7 +9,7 @@ from __future__ import annotations
 import re
 from collections.abc import Sequence
 from ipaddress import IPv6Address, ip_address, ip_network
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 from raftchat.chat.errors import Refused
 
@@ -55,9 +55,9 @@ def target_of(url: str) -> Target:
     return Target(scheme, found[2].lower().strip("[]"), int(found[3] or _PORTS[scheme]), "/" + path.removeprefix("/"))
 
 
-def allow_list(given: Any) -> list[str]:
+def allow_list(given: list[str]) -> list[str]:
     """The entries in their normal form. Raises Refused `allowed_invalid`."""
-    if type(given) is not list or len(given) > ALLOWED_MAX or any(type(entry) is not str for entry in given):
+    if len(given) > ALLOWED_MAX:
         raise Refused("allowed_invalid", f"Allowed must be an array of at most {ALLOWED_MAX} strings.")
     return sorted({_normal(entry.strip()) for entry in given})
 

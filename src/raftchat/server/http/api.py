@@ -23,10 +23,9 @@ from typing import Annotated, Any, TypeVar
 
 from msgspec import Meta
 
-from raftchat.chat.text import check_label
 from raftchat.config import Config
 from raftchat.server.http.query import INDEX_MAX
-from raftchat.server.http.shape import REFERENCE, Rule, Shape
+from raftchat.server.http.shape import REFERENCE, SUFFIX, Rule, Shape
 
 Json = dict[str, Any]
 Handler = Callable[..., Any]
@@ -156,7 +155,6 @@ Label = Annotated[
     str,
     Rule(
         lambda config: f"At most {config.name_size_max_bytes} bytes of UTF-8, without control or invisible characters.",
-        check=check_label,
         schema=lambda config: {"maxLength": config.name_size_max_bytes, "pattern": LABEL_PATTERN},
     ),
 ]
@@ -166,7 +164,7 @@ def ref(schema: str | type[Shape], *more: type[Shape]) -> Json:
     """Refers to a shape, or by name to one of `@api.schemas`. `more`: shapes whose members the object has too."""
     if isinstance(schema, str):
         return {"$ref": REFERENCE.format(name=schema)}
-    name = schema.__name__.removesuffix("Shape")  # For a name that the chat has too: `InviteShape`.
+    name = schema.__name__.removesuffix(SUFFIX)
     if SHAPES.setdefault(name, (schema, *more)) != (schema, *more):
         raise ValueError(f"{schema.__module__} declares a shape that exists already: {name}")
     return ref(name)

@@ -7,13 +7,12 @@ from typing import Any
 from starlette.requests import Request
 from starlette.types import Receive, Scope
 
-from raftchat.chat.errors import missing_member_detail
 from raftchat.config import Config
 from raftchat.server.http.json_body import json_of
 from raftchat.server.http.problems import Problem
 from raftchat.server.http.query import whole_number
 from raftchat.server.http.security import Headers
-from raftchat.server.http.shape import S, _refuse_typos, parse
+from raftchat.server.http.shape import S, parse
 
 IS_UPLOAD = "raftchat.is_upload"
 """Key in the scope, set by a route: the body may take any time, as long as it keeps arriving."""
@@ -74,24 +73,12 @@ async def read_shape(request: Request, config: Config, shape: type[S]) -> S:
     return parse(shape, await read_object(request, config), config)
 
 
-async def read_object(request: Request, config: Config, *optional: str) -> dict[str, Any]:
+async def read_object(request: Request, config: Config) -> dict[str, Any]:
     """For a handler that has other checks to make before it calls `parse`. Raises Problem, ClientGone."""
     value = json_of(await read_body(request.scope, request.receive, config.body_size_max_bytes))
     if type(value) is not dict:
         raise Problem("body_wrong_type", "The body must be a JSON object.", kind="invalid_body")
-    _refuse_typos(value, list(optional))
     return value
-
-
-def text_of(body: dict[str, Any], member: str, default: str | None = None) -> str:
-    """A member that is a string. Raises Problem `…_missing`, `…_wrong_type`."""
-    value = body.get(member, default)
-    if isinstance(value, str):
-        return value
-    what = member.lower()
-    if member not in body:
-        raise Problem(f"{what}_missing", missing_member_detail(member, body), kind="invalid_body")
-    raise Problem(f"{what}_wrong_type", f"{member} must be a string.", kind="invalid_body")
 
 
 def _too_large(scope: Scope, size_max_bytes: int) -> Problem:

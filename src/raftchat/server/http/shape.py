@@ -8,8 +8,7 @@ This reads `{"Text":"…","Bold":true}`. It refuses with `text_missing`, `text_w
 `bold_wrong_type`: the first that applies, in the order of the declaration. Unknown members are ignored.
 
 msgspec checks each member and describes its type. It is not given the whole body, because it would report the first
-mistake in the client's order, and without a code. A shape inside another needs an `api.ref` of its own, and its rules
-only describe it.
+mistake in the client's order, and without a code. The rules of a shape inside another only describe it.
 """
 
 from __future__ import annotations
@@ -33,6 +32,8 @@ S = TypeVar("S", bound="Shape")
 T = TypeVar("T")
 
 REFERENCE = "#/components/schemas/{name}"
+SUFFIX = "Shape"
+"""Ends the name of a class whose plain name is taken, such as `InviteShape`. The document leaves it out."""
 _ACRONYMS = ("id", "qr", "url")
 _JSON_TYPES = {str: "string", int: "integer", float: "number", bool: "boolean", list: "array", dict: "object"}
 _SIMILARITY_MIN = 0.7
@@ -53,7 +54,10 @@ class Shape(msgspec.Struct, rename=_json_name):
 
 @dataclass(frozen=True, eq=False)
 class Rule:
-    """What a member's type does not say. If a member has several rules, later ones override what they set."""
+    """What a member's type does not say. If a member has several rules, later ones override what they set.
+
+    Write a rule with a lambda outside the class: in an annotation, a lambda cannot see the names of its module.
+    """
 
     description: str | Callable[[Config], str] = ""
     _: KW_ONLY
@@ -99,6 +103,14 @@ def schema_of(config: Config, *shapes: type[Shape]) -> Json:
     return schema | {"properties": {member.name: member.schema(config) for member in members}} | shapes[0].keywords
 
 
+def shapes_in(shape: type[Shape]) -> Iterator[type[Shape]]:
+    """Those that its schema refers to, at any depth."""
+    for field in msgspec.structs.fields(shape):
+        for part in _parts_of(field.type):
+            if isinstance(part, type) and issubclass(part, Shape):
+                yield from (part, *shapes_in(part))
+
+
 @cache
 def _members_of(shape: type[Shape]) -> list[_Member]:
     """Made on first use, so that a worker's start does not pay for it."""
@@ -108,7 +120,8 @@ def _members_of(shape: type[Shape]) -> list[_Member]:
 class _Member:
     def __init__(self, field: msgspec.structs.FieldInfo) -> None:
         self.attribute, self.name, self.required = field.name, field.encode_name, field.required
-        self.rule = Rule(**{key: value for rule in _rules_in(field.type) for key, value in vars(rule).items() if value})
+        rules = [part for part in _parts_of(field.type) if isinstance(part, Rule)]
+        self.rule = Rule(**{key: value for rule in rules for key, value in vars(rule).items() if value})
         self._type, self._default = self.rule.sent_as or field.type, field.default
         # msgspec prepares a Struct once, but any other type for each call.
         self._holder: Any = msgspec.defstruct("Holder", [("value", self._type)])
@@ -156,9 +169,11 @@ class _Member:
         return Problem(code, detail, kind="invalid_body")
 
 
-def _rules_in(annotation: Any) -> Iterator[Rule]:
+def _parts_of(annotation: Any) -> Iterator[Any]:
+    """The annotation, and all types and rules in it, from left to right."""
+    yield annotation
     for part in get_args(annotation):
-        yield from [part] if isinstance(part, Rule) else _rules_in(part)
+        yield from _parts_of(part)
 
 
 def _flat(schema: Json, named: Json) -> Json:
@@ -166,6 +181,10 @@ def _flat(schema: Json, named: Json) -> Json:
     target = named.get(schema.get("$ref", "").rpartition("/")[2], schema)
     if "enum" in target:
         return {"type": _JSON_TYPES[type(target["enum"][0])], "enum": target["enum"]}
+    if "$ref" in schema:
+        return {"$ref": schema["$ref"].removesuffix(SUFFIX)}
+    if "items" in schema:
+        return schema | {"items": _flat(schema["items"], named)}
     options = [_flat(option, named) for option in schema.get("anyOf", ())]
     if not options or any("type" not in option for option in options):
         return schema

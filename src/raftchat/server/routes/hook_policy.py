@@ -2,21 +2,21 @@
 
 from __future__ import annotations
 
+from typing import Annotated
+
+from msgspec import UNSET, Meta, UnsetType
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.chat.errors import Refused
 from raftchat.chat.hooks.addresses import ALLOWED_MAX, allow_list
 from raftchat.chat.hooks.commands import LEVEL, OFF, allow_targets, switch_outgoing
-from raftchat.config import Config
 from raftchat.server.access.administration import cluster_manager, settled_administrator
 from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.identity import caller_of
 from raftchat.server.access.respond import json_response
 from raftchat.server.http import api
-from raftchat.server.http.api import Json
-from raftchat.server.http.body import read_object
-from raftchat.server.http.problems import Problem, refused_body
+from raftchat.server.http.body import read_shape
+from raftchat.server.http.shape import Rule, Shape
 from raftchat.server.routes.request import query_of
 from raftchat.server.services.services import Services
 
@@ -24,11 +24,38 @@ _AUDITED_MAX = 500
 """Characters of a change in the audit log, which is held in memory."""
 
 
+_Allowed = Annotated[
+    list[str],
+    Meta(max_length=ALLOWED_MAX),
+    Rule(
+        "Origins of receivers (`https://bot.example.org`), at first none. A name that leads to an internal"
+        " address also needs that address or its network (10.0.0.0/24).",
+        check=lambda entries, config: allow_list(entries),
+        code="allowed_invalid",
+        restricts=True,
+    ),
+]
+_Enabled = Annotated[
+    bool,
+    Rule("False after a restore. Turning it on skips unsent messages, and resumes incoming hooks.", restricts=True),
+]
+
+
+class HookPolicy(Shape):
+    allowed: _Allowed
+    enabled: _Enabled
+
+
+class HookPolicyChange(Shape):
+    enabled: _Enabled | UnsetType = UNSET
+    allowed: _Allowed | UnsetType = UNSET
+
+
 @api.Route(
     "GET /hooks/outgoing",
     "getHookPolicy",
     "Whether outgoing hooks send, and where they may",
-    answers=api.answer(api.ref("HookPolicy")),
+    answers=api.answer(HookPolicy),
     errors=(400, 401, 403, 503),
     description=api.ADMINISTRATORS,
     parameters=api.CONSISTENCY,
@@ -40,58 +67,32 @@ async def _get_hook_policy(services: Services, request: Request) -> Response:
 
 def _policy_response(services: Services) -> Response:
     hooks = services.replica.state.hooks
-    return json_response(services, {"Allowed": hooks.allowed, "Enabled": hooks.epoch in (None, services.replica.epoch)})
+    return json_response(services, HookPolicy(hooks.allowed, hooks.epoch in (None, services.replica.epoch)))
 
 
 @api.Route(
     "PUT /hooks/outgoing",
     "putHookPolicy",
     "Replace the allow list, or turn outgoing hooks on or off",
-    answers=api.answer(api.ref("HookPolicy"), "Committed"),
+    answers=api.answer(HookPolicy, "Committed"),
     errors=(400, 401, 403, 408, 409, 413, 415, 422, 503, 507),
     description=f"{api.ADMINISTRATORS} Missing members stay as they are.",
-    body=api.json_body("HookPolicyChange"),
+    body=api.json_body(HookPolicyChange),
 )
 async def _put_hook_policy(services: Services, request: Request) -> Response:
     manager = cluster_manager(services, caller_of(request.scope))
-    body = await read_object(request, services.config, "Allowed", "Enabled")
-    if type(enabled := body.get("Enabled", True)) is not bool:
-        raise Problem("enabled_wrong_type", "Enabled must be true or false.", kind="invalid_body")
-    try:
-        allowed = allow_list(body.get("Allowed", []))
-    except Refused as refused:
-        raise refused_body(refused) from None
+    change = await read_shape(request, services.config, HookPolicyChange)
+    allowed, enabled = change.allowed, change.enabled is not False
     await services.wait_current()
     await services.require_level(LEVEL)
     hooks, by = services.replica.state.hooks, manager.by.account
     epoch = services.replica.epoch if enabled else OFF
     # The first change ties the hooks to this epoch.
-    if ("Enabled" in body or hooks.epoch is None) and epoch != hooks.epoch:
+    if (change.enabled is not UNSET or hooks.epoch is None) and epoch != hooks.epoch:
         await manager.audit(services, "turn outgoing hooks", "on" if enabled else "off")
         await commit_account_change(services, manager.session, switch_outgoing(by, epoch))
-    if "Allowed" in body and allowed != hooks.allowed:
+    if allowed is not UNSET and allowed != hooks.allowed:
         changes = (("+" if entry in allowed else "-") + entry for entry in sorted({*allowed} ^ {*hooks.allowed}))
         await manager.audit(services, "allow hook receivers", " ".join(changes)[:_AUDITED_MAX])
         await commit_account_change(services, manager.session, allow_targets(by, allowed))
     return _policy_response(services)
-
-
-@api.schemas
-def _schemas(config: Config) -> Json:
-    members: Json = {
-        "Allowed": {
-            "type": "array",
-            "items": {"type": "string"},
-            "maxItems": ALLOWED_MAX,
-            "description": (
-                "Origins of receivers (`https://bot.example.org`), at first none. A name that leads to an internal"
-                " address also needs that address or its network (10.0.0.0/24)."
-            ),
-        },
-        "Enabled": {
-            "type": "boolean",
-            "description": "False after a restore. Turning it on skips unsent messages, and resumes incoming hooks.",
-        },
-    }
-    schemas = {"HookPolicy": api.shape(members), "HookPolicyChange": api.shape({}, **members)}
-    return schemas

@@ -3,14 +3,15 @@
 from __future__ import annotations
 
 import base64
-from typing import Any
+from typing import Annotated, Any
 
+from msgspec import UNSET, Meta, UnsetType
 from starlette.requests import Request
 from starlette.responses import Response
 
 from raftchat.chat.errors import Refused
 from raftchat.chat.hooks.addresses import URL_SIZE_MAX, target_of
-from raftchat.chat.hooks.commands import LEVEL, Delivery, create_hook, remove_hook, retry_hook
+from raftchat.chat.hooks.commands import LEVEL, create_hook, remove_hook, retry_hook
 from raftchat.chat.hooks.registry import DELIVERIES_MAX, HOOKS_MAX, OUTGOING_MAX, OWN_HOOKS_MAX, ROOM_HOOKS_MAX, Hook
 from raftchat.chat.text import check_label
 from raftchat.config import Config
@@ -23,12 +24,12 @@ from raftchat.server.hooks.incoming import HOOK_ID
 from raftchat.server.hooks.outgoing import SECRET_PREFIX
 from raftchat.server.hooks.status import STATUSES, hook_status
 from raftchat.server.http import api
-from raftchat.server.http.api import Json
-from raftchat.server.http.body import read_object, text_of
+from raftchat.server.http.body import read_object
 from raftchat.server.http.host_and_tls import request_origin
 from raftchat.server.http.paths import proxy_prefix
 from raftchat.server.http.problems import Problem, refused_body
 from raftchat.server.http.query import whole_number
+from raftchat.server.http.shape import Rule, Shape, parse
 from raftchat.server.outgoing.request import TIMEOUT_S
 from raftchat.server.outgoing.sender import ATTEMPTS_MAX, PAUSE_MAX_S, STEPS_PER_S
 from raftchat.server.routes.request import room_of, settle_read
@@ -42,11 +43,53 @@ _CHANGE_ERRORS = (400, 401, 403, 404, 422, 429, 503, 507)
 _MANAGERS = "For its creator, the room's owners and administrators."
 
 
+_Word = Annotated[
+    str, Rule("Outgoing: send only messages that begin with it, in any case.", schema={"maxLength": _WORD_MAX})
+]
+_STATUS = Rule(
+    "; ".join(f"`{status}`: {meaning}" for status, meaning in STATUSES.items()) + ".", schema={"enum": list(STATUSES)}
+)
+
+
+class NewHook(Shape):
+    label: api.Label = ""
+    target: Annotated[
+        str | UnsetType,
+        Rule("The receiver's URL. Missing: an incoming hook.", schema={"maxLength": URL_SIZE_MAX}, restricts=True),
+    ] = UNSET
+    word: Annotated[_Word, Rule(restricts=True)] = ""
+
+
+class DeliveryShape(Shape):
+    message_id: api.Id
+    tried_at: api.Time
+    attempts: Annotated[int, Meta(ge=1)]
+    status: Annotated[int | None, Rule("Of the last answer, if there was one.")]
+    error: Annotated[str | None, Rule("Why the last attempt failed. null: the message was taken.")]
+
+
+class HookShape(Shape):
+    id: api.Id
+    label: api.Label
+    created_by: Annotated[str | None, Rule("null: a client on a node's machine.")]
+    created_at: api.Time
+    status: Annotated[str, _STATUS]
+    url: Annotated[str | UnsetType, Rule("Incoming: where to post. Its path works on every node.")] = UNSET
+    secret: Annotated[str | UnsetType, Rule("Outgoing: the key of the signatures.")] = UNSET
+    target: Annotated[
+        str | UnsetType, Rule("Outgoing: the receiver's URL. Others than the creator get only its origin.")
+    ] = UNSET
+    word: _Word | UnsetType = UNSET
+    deliveries: Annotated[list[DeliveryShape], Meta(max_length=DELIVERIES_MAX), Rule("Newest first.")] | UnsetType = (
+        UNSET
+    )
+
+
 @api.Route(
     "GET /rooms/{room}/hooks",
     "getHooks",
     "A room's hooks, with their last deliveries",
-    answers=api.answer({"type": "array", "items": api.ref("Hook")}, "Oldest first"),
+    answers=api.answer(api.array(HookShape), "Oldest first"),
     errors=(400, 401, 403, 422, 503),
     description="For accounts that see the room.",
     parameters=api.CONSISTENCY,
@@ -57,16 +100,14 @@ async def _get_hooks(services: Services, request: Request) -> Response:
     by = _requester(services, request)
     if services.visibility.is_hidden(session_of(request.scope), key):
         return json_response(services, [])
-    return json_response(
-        services, [_hook_json(services, hook, by) for hook in services.replica.state.hooks.of_room(key)]
-    )
+    return json_response(services, [_shown(services, hook, by) for hook in services.replica.state.hooks.of_room(key)])
 
 
 @api.Route(
     "POST /rooms/{room}/hooks",
     "createHook",
     "Create an incoming or outgoing hook",
-    answers=api.answer(api.ref("Hook"), "Committed. Only this answer has `URL` or `Secret`.", status=201),
+    answers=api.answer(HookShape, "Committed. Only this answer has `URL` or `Secret`.", status=201),
     errors=(400, 401, 403, 408, 409, 413, 415, 422, 429, 503, 507),
     description=(
         "For accounts that may write in the room, but not with an API token. A hook ends with its room, its"
@@ -77,7 +118,7 @@ async def _get_hooks(services: Services, request: Request) -> Response:
         f" later messages wait. 410, or {ATTEMPTS_MAX:,} failures, stop the hook. Deleted messages are not sent."
         f" All hooks together send at most {STEPS_PER_S} requests a second."
     ),
-    body=api.json_body("NewHook"),
+    body=api.json_body(NewHook),
 )
 async def _create_hook(services: Services, request: Request) -> Response:
     key, session = _key(services, request), session_of(request.scope)
@@ -85,9 +126,7 @@ async def _create_hook(services: Services, request: Request) -> Response:
     if is_api_token(session):
         raise Problem("api_token", "A hook would outlast this token. Create it after a login with a password.")
     services.post_limit.check(request.scope.get("client"), session)
-    label, target, word = _new_hook_members(
-        await read_object(request, services.config, "Target", "Word"), services.config
-    )
+    label, target, word = _new_hook_members(await read_object(request, services.config), services.config)
     await services.wait_current()
     await services.require_level(LEVEL)
     require_visible(services, session, key)
@@ -99,8 +138,12 @@ async def _create_hook(services: Services, request: Request) -> Response:
     hook_id = await commit_account_change(services, session, command)
     if (hook := services.replica.state.hooks.by_id.get(hook_id)) is None:
         raise Problem("room_private", "You lost access to the room while the hook was created.")
-    once = {"Secret": secret} if target else {"URL": f"{_base_url(services, request)}/hooks/{hook_id}/{secret}"}
-    return json_response(services, _hook_json(services, hook, by) | once, 201)
+    shown = _shown(services, hook, by)
+    if target:
+        shown.secret = secret
+    else:
+        shown.url = f"{_base_url(services, request)}/hooks/{hook_id}/{secret}"
+    return json_response(services, shown, 201)
 
 
 @api.Route(
@@ -176,39 +219,30 @@ async def _managed(services: Services, request: Request, what: str) -> Hook:
     return hook
 
 
-def _hook_json(services: Services, hook: Hook, reader: int) -> dict[str, Any]:
+def _shown(services: Services, hook: Hook, reader: int) -> HookShape:
     creator = services.replica.state.accounts.by_id.get(hook.by)
-    shown: dict[str, Any] = {
-        "ID": hook.id,
-        "Label": hook.label,
-        "CreatedBy": None if creator is None else creator.name,
-        "CreatedAt": rfc3339(hook.created_ms).decode(),
-        "Status": hook_status(services, hook),
-    }
+    name, created_at = None if creator is None else creator.name, rfc3339(hook.created_ms).decode()
+    shown = HookShape(hook.id, hook.label, name, created_at, hook_status(services, hook))
     if hook.url:
         # The path of a receiver is often its password.
-        shown["Target"] = hook.url if reader == hook.by else target_of(hook.url).origin
-        shown["Word"] = hook.word
-        shown["Deliveries"] = [_delivery_json(delivery) for delivery in reversed(hook.deliveries)]
+        shown.target = hook.url if reader == hook.by else target_of(hook.url).origin
+        shown.word = hook.word
+        shown.deliveries = [
+            DeliveryShape(
+                one.message, rfc3339(one.time_ms).decode(), one.attempts, one.status or None, one.error or None
+            )
+            for one in reversed(hook.deliveries)
+        ]
     return shown
-
-
-def _delivery_json(delivery: Delivery) -> dict[str, Any]:
-    return {
-        "MessageID": delivery.message,
-        "TriedAt": rfc3339(delivery.time_ms).decode(),
-        "Attempts": delivery.attempts,
-        "Status": delivery.status or None,
-        "Error": delivery.error or None,
-    }
 
 
 def _new_hook_members(body: dict[str, Any], config: Config) -> tuple[str, str, str]:
     """Label, target and word of a new hook. Raises Problem."""
-    label, target, word = (text_of(body, member, "") for member in ("Label", "Target", "Word"))
+    new = parse(NewHook, body, config)
+    label, target, word = new.label, new.target or "", new.word
     try:
         check_label(label, config)
-        if "Target" in body:
+        if new.target is not UNSET:
             target_of(target)
         elif word or "URL" in body:
             raise Refused("target_missing", "An outgoing hook needs its receiver's URL as Target.")
@@ -217,45 +251,3 @@ def _new_hook_members(body: dict[str, Any], config: Config) -> tuple[str, str, s
     except Refused as refused:
         raise refused_body(refused) from None
     return label, target, word
-
-
-@api.schemas
-def _schemas(config: Config) -> Json:
-    def text(description: str, *, or_null: bool = False) -> Json:
-        return {"type": ["string", "null"] if or_null else "string", "description": description}
-
-    label = {"type": "string", "maxLength": config.name_size_max_bytes, "pattern": api.LABEL_PATTERN}
-    word = text("Outgoing: send only messages that begin with it, in any case.") | {"maxLength": _WORD_MAX}
-    target = text("The receiver's URL. Missing: an incoming hook.") | {"maxLength": URL_SIZE_MAX}
-    statuses = "; ".join(f"`{status}`: {meaning}" for status, meaning in STATUSES.items())
-    return {
-        "NewHook": api.shape({}, Label=label, Target=target, Word=word),
-        "Hook": api.shape(
-            {
-                "ID": api.ID,
-                "Label": label,
-                "CreatedBy": text("null: a client on a node's machine.", or_null=True),
-                "CreatedAt": api.TIME,
-                "Status": {"enum": list(STATUSES), "description": f"{statuses}."},
-            },
-            URL=text("Incoming: where to post. Its path works on every node."),
-            Secret=text("Outgoing: the key of the signatures."),
-            Target=text("Outgoing: the receiver's URL. Others than the creator get only its origin."),
-            Word=word,
-            Deliveries={
-                "type": "array",
-                "items": api.ref("Delivery"),
-                "maxItems": DELIVERIES_MAX,
-                "description": "Newest first.",
-            },
-        ),
-        "Delivery": api.shape(
-            {
-                "MessageID": api.ID,
-                "TriedAt": api.TIME,
-                "Attempts": {"type": "integer", "minimum": 1},
-                "Status": {"type": ["integer", "null"], "description": "Of the last answer, if there was one."},
-                "Error": text("Why the last attempt failed. null: the message was taken.", or_null=True),
-            }
-        ),
-    }

@@ -20,6 +20,7 @@ from raftchat.server.http.body import read_object
 from raftchat.server.http.idempotency import idempotency_key, key_parameter
 from raftchat.server.http.problems import Problem
 from raftchat.server.http.query import INDEX_MAX, whole_number
+from raftchat.server.http.shape import Shape
 from raftchat.server.routes.new_message import text_shape
 from raftchat.server.routes.request import query_of, room_of
 from raftchat.server.services.services import Services
@@ -34,6 +35,11 @@ _QUOTA_RULES = {
     )
     for right, what in ((Right.EDIT, "edits"), (Right.DELETE, "deletions of its own messages"))
 }
+
+
+class Edited(Shape):
+    id: api.Id
+    edited_at: api.Time
 
 
 @api.Route(
@@ -56,7 +62,7 @@ async def _get_message(services: Services, request: Request) -> Response:
     "PATCH /rooms/{room}/messages/{id}",
     "editMessage",
     "Change the text of a message",
-    answers=api.answer(api.ref("Edited"), "The message"),
+    answers=api.answer(Edited, "The message"),
     errors=(400, 401, 403, 404, 408, 409, 413, 415, 422, 429, 503, 507),
     description=(
         "The message keeps ID, time and place, and gets `EditedAt`. For the account that posted it: the name must"
@@ -76,7 +82,7 @@ async def _edit_message(services: Services, request: Request) -> Response:
     key = idempotency_key(request.scope["headers"], services.config.key_size_max_bytes)
     room, message_id = message_in_path(services, request)
     posted = await edit(services, writer, room, message_id, read_text, key)
-    return json_response(services, {"ID": message_id, "EditedAt": posted.posted_at.decode()})
+    return json_response(services, Edited(message_id, posted.posted_at.decode()))
 
 
 @api.Route(
@@ -115,7 +121,4 @@ def message_in_path(services: Services, request: Request) -> tuple[bytes, int]:
 
 @api.schemas
 def _schemas(config: Config) -> Json:
-    return {
-        "MessageEdit": api.shape({"Message": text_shape(config)}),
-        "Edited": api.shape({"ID": api.ID, "EditedAt": api.TIME}),
-    }
+    return {"MessageEdit": api.shape({"Message": text_shape(config)})}

@@ -47,14 +47,7 @@ from raftchat.server.routes.team.links import LinkCode, has_code, register_by_li
 from raftchat.server.services.link.pending import rfc3339
 from raftchat.server.services.services import Services
 from raftchat.server.services.web_sessions import login_of, together
-from raftchat.server.views.accounts import account_json, me_json
-
-ROLE: Json = {"enum": ["admin", "member"]}
-TOKEN: Json = {"type": "string", "description": "For `Authorization: Bearer`. It is shown only once."}
-
-
-def _user_shape(config: Config) -> Json:
-    return api.name_shape(config) | {"description": f"At most {config.name_size_max_bytes} bytes of UTF-8."}
+from raftchat.server.views.accounts import AccountShape, Me, Token, UserName, me_of
 
 
 def _check_name(name: str, config: Config) -> None:
@@ -65,7 +58,7 @@ def _check_name(name: str, config: Config) -> None:
 
 
 class NewAccount(Shape):
-    user: Annotated[str, Rule(check=_check_name, schema=_user_shape)]
+    user: Annotated[UserName, Rule(check=_check_name)]
     password: ChosenPassword
     role: Role = Role.MEMBER
 
@@ -75,7 +68,7 @@ class NewAccount(Shape):
 
 
 class Credentials(Shape):
-    user: Annotated[str, Rule(schema=_user_shape)]
+    user: UserName
     password: TypedPassword
 
 
@@ -84,22 +77,16 @@ class NewPassword(Shape):
     new_password: Annotated[ChosenPassword, Rule(code="newpassword_{}")]
 
 
-def account_members(config: Config) -> Json:
-    """The schemas of the JSON members that `account_json` returns."""
-    return {
-        "ID": {"type": "integer"},
-        "User": _user_shape(config),
-        "Role": ROLE,
-        "Disabled": {"type": "boolean"},
-        "CreatedAt": api.TIME,
-    }
+class Login(AccountShape):
+    token: Token
+    expires_at: api.Time
 
 
 @api.Route(
     "POST /users",
     "register",
     "Create an account",
-    answers=api.answer(api.ref("Account"), status=201),
+    answers=api.answer(AccountShape, status=201),
     errors=(400, 401, 403, 404, 409, 413, 415, 422, 429, 503, 507),
     description=(
         "Anybody may register with a valid `Setup` or `Invite`; else 403 `setup_…` or `invite_…`. Without them:"
@@ -136,7 +123,7 @@ def _created(services: Services, index: int) -> Response:
     if account is None:
         raise Problem("account_not_found", "The account was created, but somebody else deleted it at once.")
     location = (b"location", f"/users/{quote(account.name, safe='')}".encode())
-    return json_response(services, account_json(account), 201, [location])
+    return json_response(services, AccountShape.of(account), 201, [location])
 
 
 def _registrar(services: Services, request: Request, role: Role) -> By | None:
@@ -160,7 +147,7 @@ def _registrar(services: Services, request: Request, role: Role) -> By | None:
     "POST /login",
     "login",
     "Log in",
-    answers=api.answer(api.ref("Login")),
+    answers=api.answer(Login),
     errors=(400, 401, 403, 413, 415, 422, 429, 503, 507),
     description=lambda config: (
         f"The token is valid on every node, for {config.session_age_ms // 86_400_000} days. The answer also sets a"
@@ -177,7 +164,7 @@ async def _login(services: Services, request: Request) -> Response:
     credentials, agent = await read_shape(request, config, Credentials), request.headers.get("user-agent", "")
     token, session = await log_in(services, caller_of(request.scope), credentials.user, credentials.password, agent)
     cookies = login_cookies(services, request.scope, token, config.session_age_ms // 1000)
-    value = {"Token": token, **account_json(session.account), "ExpiresAt": rfc3339(session.expires_ms).decode()}
+    value = Login.of(session.account, token=token, expires_at=rfc3339(session.expires_ms).decode())
     return json_response(services, value, headers=cookies)
 
 
@@ -213,13 +200,13 @@ async def _logout(services: Services, request: Request) -> Response:
     "GET /me",
     "me",
     "The account and the session of the token",
-    answers=api.answer(api.ref("Me")),
+    answers=api.answer(Me),
     errors=(400, 401, 503),
 )
 async def _me(services: Services, request: Request) -> Response:
     session = own_session(request)
     await settle_read(services, request)
-    return json_response(services, me_json(session), headers=_own_cookie(services, request, session))
+    return json_response(services, me_of(session), headers=_own_cookie(services, request, session))
 
 
 def _own_cookie(services: Services, request: Request, session: Session) -> Headers:
@@ -259,13 +246,3 @@ async def _change_password(services: Services, request: Request) -> Response:
     command = commands.set_password(account.id, password_hash, if_password=password_id, keep=session.id)
     await commit_account_change(services, session, command)
     return no_content(services)
-
-
-@api.schemas
-def _schemas(config: Config) -> Json:
-    account = account_members(config)
-    return {
-        "Account": api.shape(account),
-        "Login": api.shape({**account, "Token": TOKEN, "ExpiresAt": api.TIME}),
-        "Me": api.shape({**account, "Session": api.ref("Session")}),
-    }

@@ -6,8 +6,9 @@ A token is shown once, to its creator; nobody can look it up later. Does not kno
 from __future__ import annotations
 
 import hmac
-from typing import Any
+from typing import Annotated
 
+from msgspec import Meta, field
 from starlette.requests import Request
 from starlette.responses import Response
 
@@ -32,17 +33,16 @@ from raftchat.server.access.origins import is_own_page
 from raftchat.server.access.respond import json_response, no_content
 from raftchat.server.access.rights import require_all_rooms
 from raftchat.server.http import api
-from raftchat.server.http.api import Json
-from raftchat.server.http.body import read_object, text_of
-from raftchat.server.http.problems import Problem, refused_body, refused_name
+from raftchat.server.http.body import read_shape
+from raftchat.server.http.problems import Problem, refused_name
 from raftchat.server.http.query import whole_number
-from raftchat.server.routes.own_account import TOKEN
+from raftchat.server.http.shape import Rule, Shape
 from raftchat.server.routes.request import own_session, query_of
 from raftchat.server.routes.user_admin import admin_and_account
 from raftchat.server.services.link.pending import rfc3339
 from raftchat.server.services.services import Services
 from raftchat.server.services.web_sessions import label_of, listed, login_of, together
-from raftchat.server.views.accounts import session_json
+from raftchat.server.views.accounts import SessionShape, Token
 from raftchat.units import parse_duration_ms
 
 _DAY_MS = 86_400_000
@@ -53,6 +53,57 @@ _ENDING_OWN = "Not by an API token."
 _ENDING_OTHERS = f"{api.ADMINISTRATORS} Of one's own account not by an API token."
 _TOKEN_LIMIT = f"An account has at most {SESSIONS_MAX} API tokens (409 `too_many_tokens`)."
 _SESSION_ID = api.path("id", {"type": "integer", "minimum": 1}, "The session's ID.")
+
+
+def _checked_lifetime_ms(given: int | str, config: Config) -> int:
+    try:
+        lifetime_ms = parse_duration_ms(str(given), "s")
+    except ValueError as error:
+        raise Refused("expires_in_invalid", f"ExpiresIn: {error}.") from None
+    if not 0 < lifetime_ms <= config.token_age_max_ms:
+        raise Refused("expires_in_invalid", f"ExpiresIn: it lasts at most {config.token_age_max_ms // _DAY_MS} days.")
+    return lifetime_ms
+
+
+def _checked_rooms(rooms: list[str], config: Config) -> list[str]:
+    if len(rooms) > config.socket_rooms_max:
+        raise Refused("rooms_too_many", f"Rooms has at most {config.socket_rooms_max} names.")
+    try:
+        for room in rooms:
+            room_key(room, config)
+    except Refused as refused:
+        raise refused_name(refused) from None
+    return sorted(set(rooms))
+
+
+LifetimeMs = Annotated[
+    int | None, Rule(sent_as=str | int | None, check=_checked_lifetime_ms, code="expires_in_invalid", restricts=True)
+]
+ROOMS = Rule(check=_checked_rooms, code="rooms_wrong_type", restricts=True)
+
+
+def _lifetimes(config: Config) -> str:
+    return (
+        f"Seconds, or a text with its unit (m, h, d). Missing: {config.token_age_ms // _DAY_MS}d. At most"
+        f" {config.token_age_max_ms // _DAY_MS}d."
+    )
+
+
+class TokenWish(Shape):
+    label: Annotated[api.Label, Rule(check=check_label)] = ""
+    lifetime_ms: Annotated[LifetimeMs, Rule(_lifetimes)] = field(default=None, name="ExpiresIn")
+    rooms: Annotated[Annotated[list[str], Meta(min_length=1)] | None, ROOMS, Rule("Only these rooms. null: all.")] = (
+        None
+    )
+
+
+class NewToken(SessionShape):
+    token: Token
+
+
+class PageToken(Shape):
+    token: Token
+    expires_at: api.Time
 
 
 async def _account(
@@ -77,7 +128,7 @@ async def _account(
     "GET /me/sessions",
     "getMySessions",
     "The logins and API tokens of one's own account",
-    answers=api.answer({"type": "array", "items": api.ref("Session")}),
+    answers=api.answer(api.array(SessionShape)),
     errors=(400, 401, 403, 503),
     description=_LISTING,
 )
@@ -85,14 +136,14 @@ async def _account(
     "GET /users/{user}/sessions",
     "getUsersSessions",
     "The logins and API tokens of an account",
-    answers=api.answer({"type": "array", "items": api.ref("Session")}),
+    answers=api.answer(api.array(SessionShape)),
     errors=(400, 401, 403, 404, 503),
     description=f"{_LISTING} {api.ADMINISTRATORS}",
 )
 async def _get_sessions(services: Services, request: Request) -> Response:
     account, _ = await _account(services, request, login=False)
     own, now_ms = _own_login(request), services.replica.log_time_ms
-    return json_response(services, [session_json(s, own) for s in listed(account) if s.expires_ms > now_ms])
+    return json_response(services, [SessionShape.of(s, own) for s in listed(account) if s.expires_ms > now_ms])
 
 
 @api.Route(
@@ -157,50 +208,45 @@ async def _end_session(services: Services, request: Request) -> Response:
     "POST /me/tokens",
     "makeMyToken",
     "Create an API token of one's own account",
-    answers=api.answer(api.ref("NewToken"), status=201),
+    answers=api.answer(NewToken, status=201),
     errors=(400, 401, 403, 404, 409, 413, 415, 422, 503, 507),
     description=f"By a login: not by an API token. {_TOKEN_LIMIT}",
-    body=api.json_body("TokenWish"),
+    body=api.json_body(TokenWish),
 )
 @api.Route(
     "POST /users/{user}/tokens",
     "makeUsersToken",
     "Create an API token of an account",
-    answers=api.answer(api.ref("NewToken"), status=201),
+    answers=api.answer(NewToken, status=201),
     errors=(400, 401, 403, 404, 409, 413, 415, 422, 503, 507),
     description=f"{api.ADMINISTRATORS} Not by an API token. {_TOKEN_LIMIT}",
-    body=api.json_body("TokenWish"),
+    body=api.json_body(TokenWish),
 )
 async def _make_token(services: Services, request: Request) -> Response:
     account, by = await _account(services, request, login=True, always=True)
-    body = await read_object(request, services.config, "Rooms", "ExpiresIn")
-    label = text_of(body, "Label", "")
-    try:
-        check_label(label, services.config)
-    except Refused as refused:
-        raise refused_body(refused) from None
+    wish = await read_shape(request, services.config, TokenWish)
     token = new_token(services.random_bytes(TOKEN_SIZE_BYTES))
     command = commands.begin_session(
         account.id,
         digest_of(token.encode()),
         SessionKind.API,
-        lifetime_ms=lifetime_of(body, services.config, services.config.token_age_ms),
-        label=label,
-        rooms=rooms_of(body, services.config),
+        lifetime_ms=wish.lifetime_ms or services.config.token_age_ms,
+        label=wish.label,
+        rooms=wish.rooms,
         by=by,
     )
     index = await commit_account_change(services, session_of(request.scope), command)
     session = account.sessions.get(index)
     if session is None:
         raise Problem("session_not_found", "The token was created, but somebody else revoked it at once.")
-    return json_response(services, {"Token": token, **session_json(session)}, 201)
+    return json_response(services, NewToken.of(session, token=token), 201)
 
 
 @api.Route(
     "POST /me/page-token",
     "makePageToken",
     "A token that the web client shows to other nodes",
-    answers=api.answer(api.ref("PageToken")),
+    answers=api.answer(PageToken),
     errors=(400, 401, 403, 409, 503, 507),
     description=lambda config: (
         "For the web client of this node, with the cookie, which other nodes do not get; 403 `origin_forbidden`"
@@ -242,73 +288,4 @@ async def _make_page_token(services: Services, request: Request) -> Response:
     session = accounts.sessions.get(digest)
     if session is None:
         raise token_invalid()
-    return json_response(services, {"Token": token, "ExpiresAt": rfc3339(session.expires_ms).decode()})
-
-
-def lifetime_of(body: dict[str, Any], config: Config, default_ms: int) -> int:
-    """`ExpiresIn` in milliseconds. Raises Problem `expires_in_invalid`."""
-    given = body.get("ExpiresIn")
-    if type(given) is float and given.is_integer():
-        given = int(given)  # JSON does not tell 2.0 from 2.
-    try:
-        if given is None:
-            lifetime_ms = default_ms
-        elif type(given) in (int, str):
-            lifetime_ms = parse_duration_ms(str(given), "s")
-        else:
-            raise ValueError("ExpiresIn is a duration, as 90d, or seconds")
-        if not 0 < lifetime_ms <= config.token_age_max_ms:
-            raise ValueError(f"it lasts at most {config.token_age_max_ms // _DAY_MS} days")
-    except ValueError as error:
-        raise Problem("expires_in_invalid", f"ExpiresIn: {error}.", kind="invalid_body") from None
-    return lifetime_ms
-
-
-def rooms_of(body: dict[str, Any], config: Config) -> list[str] | None:
-    rooms = body.get("Rooms")
-    if rooms is None:
-        return None
-    if type(rooms) is not list or not rooms or not all(type(room) is str for room in rooms):
-        raise Problem("rooms_wrong_type", "Rooms is an array of names of rooms, or null for all.", kind="invalid_body")
-    if len(rooms) > config.socket_rooms_max:
-        raise Problem("rooms_too_many", f"At most {config.socket_rooms_max} rooms.", kind="invalid_body")
-    try:
-        for room in rooms:
-            room_key(room, config)
-    except Refused as refused:
-        raise refused_name(refused) from None
-    return sorted(set(rooms))
-
-
-@api.schemas
-def _schemas(config: Config) -> Json:
-    rooms = {"type": ["array", "null"], "items": {"type": "string"}, "description": "Only these rooms. null: all."}
-    session = {
-        "ID": {"type": "integer"},
-        "Kind": {"enum": ["login", "api"]},
-        "Label": {"type": "string"},
-        "Rooms": rooms,
-        "CreatedAt": api.TIME,
-        "ExpiresAt": api.TIME,
-        "Current": {"type": "boolean", "description": "The session of this request."},
-    }
-    label = {
-        "type": "string",
-        "default": "",
-        "maxLength": config.name_size_max_bytes,
-        "pattern": api.LABEL_PATTERN,
-        "description": f"At most {config.name_size_max_bytes} bytes of UTF-8, without control or invisible characters.",
-    }
-    age = {
-        "type": ["string", "integer", "null"],
-        "description": (
-            f"Seconds, or a text with its unit (m, h, d). Missing: {config.token_age_ms // _DAY_MS}d. At most"
-            f" {config.token_age_max_ms // _DAY_MS}d."
-        ),
-    }
-    return {
-        "PageToken": api.shape({"Token": TOKEN, "ExpiresAt": api.TIME}),
-        "Session": api.shape(session),
-        "NewToken": api.shape({**session, "Token": TOKEN}),
-        "TokenWish": {"type": "object", "properties": {"Label": label, "Rooms": rooms, "ExpiresIn": age}},
-    }
+    return json_response(services, PageToken(token, rfc3339(session.expires_ms).decode()))

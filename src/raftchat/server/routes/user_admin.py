@@ -5,7 +5,7 @@ Does not know registration (`own_account.py`) or sessions (`sessions.py`).
 
 from __future__ import annotations
 
-from typing import Annotated, Any
+from typing import Annotated
 from urllib.parse import urlencode
 
 from starlette.requests import Request
@@ -16,29 +16,30 @@ from raftchat.chat.account_commands import By, Role
 from raftchat.chat.accounts import AUDIT_MAX, Account, AuditRecord
 from raftchat.chat.commands import Command
 from raftchat.chat.rooms.access import ACTS_MAX
-from raftchat.config import Config
 from raftchat.server.access.administration import administrator, require_password_login, settled_administrator
 from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.identity import caller_of, session_of
 from raftchat.server.access.respond import json_response, no_content
 from raftchat.server.http import api
-from raftchat.server.http.api import Json
 from raftchat.server.http.body import read_shape
 from raftchat.server.http.passwords import ChosenPassword
 from raftchat.server.http.problems import Problem
 from raftchat.server.http.query import user_of_segment
 from raftchat.server.http.security import Headers
 from raftchat.server.http.shape import Rule, Shape
-from raftchat.server.routes.own_account import account_members
 from raftchat.server.routes.people import CONTAINS, find_accounts
 from raftchat.server.routes.request import query_of
 from raftchat.server.services.link.pending import rfc3339
 from raftchat.server.services.services import Services
 from raftchat.server.services.web_sessions import listed
-from raftchat.server.views.accounts import account_json
+from raftchat.server.views.accounts import AccountShape
 
 _ACT_ERRORS = (400, 401, 403, 404, 409, 503, 507)
 _NEEDS_LOGIN = "An API token cannot do this to an administrator."
+
+
+class AccountWithSessions(AccountShape):
+    sessions: int
 
 
 class NewRole(Shape):
@@ -76,7 +77,7 @@ async def admin_and_account(services: Services, request: Request) -> tuple[By, A
     "GET /users",
     "getUsers",
     "The accounts in order of name",
-    answers=api.answer({"type": "array", "items": api.ref("AccountWithSessions")}),
+    answers=api.answer(api.array(AccountWithSessions)),
     errors=(400, 401, 403, 503),
     description=api.ADMINISTRATORS,
     parameters=lambda config: [
@@ -96,20 +97,20 @@ async def _get_users(services: Services, request: Request) -> Response:
     if more:
         following = urlencode({"after": found[-1].name, "limit": limit} | ({"contains": part} if part else {}))
         headers.append((b"link", f'</users?{following}>; rel="next"'.encode()))
-    return json_response(services, [_user_json(account) for account in found], headers=headers)
+    return json_response(services, [_shown(account) for account in found], headers=headers)
 
 
 @api.Route(
     "GET /users/{user}",
     "getUser",
     "One account",
-    answers=api.answer(api.ref("AccountWithSessions")),
+    answers=api.answer(AccountWithSessions),
     errors=(400, 401, 403, 404, 503),
     description=api.ADMINISTRATORS,
 )
 async def _get_user(services: Services, request: Request) -> Response:
     _, account = await admin_and_account(services, request)
-    return json_response(services, _user_json(account))
+    return json_response(services, _shown(account))
 
 
 @api.Route(
@@ -161,8 +162,8 @@ async def _get_audit(services: Services, request: Request) -> Response:
     return json_response(services, [_act(record) for record in records[-limit:]])
 
 
-def _user_json(account: Account) -> dict[str, Any]:
-    return {**account_json(account), "Sessions": len(listed(account))}
+def _shown(account: Account) -> AccountWithSessions:
+    return AccountWithSessions.of(account, sessions=len(listed(account)))
 
 
 @api.Route(
@@ -235,8 +236,3 @@ async def _reset_password(services: Services, request: Request) -> Response:
 async def _commit(services: Services, request: Request, command: Command) -> Response:
     await commit_account_change(services, session_of(request.scope), command)
     return no_content(services)
-
-
-@api.schemas
-def _schemas(config: Config) -> Json:
-    return {"AccountWithSessions": api.shape({**account_members(config), "Sessions": {"type": "integer"}})}

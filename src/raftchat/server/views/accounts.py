@@ -2,35 +2,57 @@
 
 from __future__ import annotations
 
-from typing import Any
+from typing import Annotated, Any, Self
 
+from raftchat.chat.account_commands import Role, SessionKind
 from raftchat.chat.accounts import Account, Session
+from raftchat.server.http import api
+from raftchat.server.http.shape import Rule, Shape
 from raftchat.server.services.link.pending import rfc3339
 from raftchat.server.services.web_sessions import login_of
 
-
-def account_json(account: Account) -> dict[str, Any]:
-    return {
-        "ID": account.id,
-        "User": account.name,
-        "Role": account.role,
-        "Disabled": account.disabled,
-        "CreatedAt": rfc3339(account.created_ms).decode(),
-    }
+UserName = Annotated[
+    str, Rule(lambda config: f"At most {config.name_size_max_bytes} bytes of UTF-8.", schema=api.name_shape)
+]
+Token = Annotated[str, Rule("For `Authorization: Bearer`. It is shown only once.")]
 
 
-def session_json(session: Session, own: Session | None = None) -> dict[str, Any]:
-    return {
-        "ID": session.id,
-        "Kind": session.kind,
-        "Label": session.label,
-        "Rooms": None if session.rooms is None else sorted(room.decode() for room in session.rooms),
-        "CreatedAt": rfc3339(session.created_ms).decode(),
-        "ExpiresAt": rfc3339(session.expires_ms).decode(),
-        "Current": session is own,
-    }
+class AccountShape(Shape):
+    id: int
+    user: UserName
+    role: Role
+    disabled: bool
+    created_at: api.Time
+
+    @classmethod
+    def of(cls, account: Account, **more: Any) -> Self:
+        """`more`: the members that a subclass adds."""
+        return cls(
+            account.id, account.name, account.role, account.disabled, rfc3339(account.created_ms).decode(), **more
+        )
 
 
-def me_json(session: Session) -> dict[str, Any]:
+class SessionShape(Shape):
+    id: int
+    kind: SessionKind
+    label: str
+    rooms: Annotated[list[str] | None, Rule("Only these rooms. null: all.")]
+    created_at: api.Time
+    expires_at: api.Time
+    current: Annotated[bool, Rule("The session of this request.")]
+
+    @classmethod
+    def of(cls, session: Session, own: Session | None = None, **more: Any) -> Self:
+        """`more`: the members that a subclass adds."""
+        rooms = None if session.rooms is None else sorted(room.decode() for room in session.rooms)
+        created_at, expires_at = rfc3339(session.created_ms).decode(), rfc3339(session.expires_ms).decode()
+        return cls(session.id, session.kind, session.label, rooms, created_at, expires_at, session is own, **more)
+
+
+class Me(AccountShape):
+    session: SessionShape
+
+
+def me_of(session: Session) -> Me:
     login = login_of(session) or session
-    return {**account_json(session.account), "Session": session_json(login, login)}
+    return Me.of(session.account, session=SessionShape.of(login, login))

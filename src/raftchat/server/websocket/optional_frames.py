@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import asyncio
 
+import msgspec
 import orjson
 
 from raftchat.chat.account_commands import Role
@@ -16,7 +17,7 @@ from raftchat.server.services.fanout.hub import Rooms, text_frame
 from raftchat.server.services.own_rooms import Watcher
 from raftchat.server.services.services import Services
 from raftchat.server.services.unread import TimeSlices
-from raftchat.server.views.accounts import me_json
+from raftchat.server.views.accounts import me_of
 from raftchat.server.views.rooms import my_room_json
 from raftchat.server.websocket.protocol import INTERNAL_ERROR, SocketProtocol
 
@@ -87,7 +88,7 @@ class OptionalFrames:
                 watcher.woken.clear()
                 if account.role is not role:
                     role = account.role
-                    self._send({"Account": me_json(session)})
+                    self._send({"Account": msgspec.to_builtins(me_of(session))})
                 await self._send_records(session, watcher.rooms)
                 await watcher.woken.wait()
         except Problem:
