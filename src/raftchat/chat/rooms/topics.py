@@ -9,9 +9,6 @@ import re
 from collections.abc import Iterable
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-import orjson
-
-from raftchat.chat.account_commands import take_session
 from raftchat.chat.commands import Command
 from raftchat.chat.entries import Entry
 from raftchat.chat.errors import Refused
@@ -27,6 +24,7 @@ from raftchat.chat.events import (
 from raftchat.chat.journal import Journal
 from raftchat.chat.long_json import in_order
 from raftchat.chat.part import Part, command, on
+from raftchat.chat.values import Requested
 
 if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
@@ -39,13 +37,22 @@ TOPICS_MAX = 20_000
 _CONTROL = re.compile("[\x00-\x1f\x7f-\x9f]+")
 
 
+class SetTopic(Requested):
+    kind, in_room = KIND_TOPIC, True
+    topic: str
+
+    def __post_init__(self) -> None:
+        if (size := len(self.topic.encode())) > TOPIC_MAX_BYTES:
+            detail = f"The topic has {size} bytes in UTF-8; at most {TOPIC_MAX_BYTES} are allowed."
+            raise Refused("topic_too_long", detail)
+
+
 def set_topic(key: bytes, text: str) -> Command:
     """An empty text removes the topic. Raises Refused `topic_too_long`, `topic_control_character`."""
-    if (size := len(text.encode())) > TOPIC_MAX_BYTES:
-        raise Refused("topic_too_long", f"The topic has {size} bytes in UTF-8; at most {TOPIC_MAX_BYTES} are allowed.")
+    given = SetTopic(text)
     if _CONTROL.search(text):
         raise Refused("topic_control_character", "The topic contains a line break or another control character.")
-    return Command(KIND_TOPIC, key, orjson.dumps({"Topic": text}))
+    return given.command(key)
 
 
 def fitted(text: str) -> str:
@@ -87,12 +94,8 @@ class Topics(Part):
 
     @command(KIND_TOPIC, since_level=LEVEL, may_change_rights=False, needs_space=True)
     def _set(self, state: ChatState, entry: Entry) -> str | None:
-        key, given = entry.key, orjson.loads(entry.value)
-        if not key.decode() or type(given) is not dict or given.keys() - {"Session"} != {"Topic"}:
-            raise ValueError("a topic has its room as the key, and the members Topic and Session")
-        session, text = take_session(given), given["Topic"]
-        if type(text) is not str or len(text.encode()) > TOPIC_MAX_BYTES:
-            raise ValueError(f"a topic is a text of at most {TOPIC_MAX_BYTES} bytes")
+        given = SetTopic.parse(entry)
+        key, session, text = entry.key, given.session, given.topic
         if state.accounts.session_ended(session, entry.time_ms):
             return "token_invalid"
         if not state.is_listed(key) or (session is not None and not state.may_read(session[0], key)):

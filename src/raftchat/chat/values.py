@@ -1,0 +1,86 @@
+"""How a command is declared: once, as a class from which its encoder and its strict parser follow.
+
+    class SetTopic(Requested):
+        kind, in_room = KIND_TOPIC, True
+        topic: str
+
+    SetTopic("Lunch").command(b"hall")         # the value is {"Topic":"Lunch"}
+    SetTopic.parse(entry).topic
+
+Members are stored in the order of their declaration, and one that has its default is left out. A kind with several acts
+is a base class with `tag_field="Act"`, and has a subclass with a `tag` for each. What a type cannot say is checked in
+`__post_init__`. A node halts at a command that it cannot parse, so a new member or act needs a feature level.
+
+orjson reads and writes the text, as in all releases. msgspec alone would take integers beyond 64 bits, which neither an
+older node nor a snapshot can hold.
+"""
+
+from __future__ import annotations
+
+from functools import cache, reduce
+from operator import or_
+from typing import TYPE_CHECKING, Annotated, Any, ClassVar, Self, TypeAlias, TypeVar
+
+import msgspec
+import orjson
+
+from raftchat.chat.commands import Command
+from raftchat.chat.entries import Entry
+
+T = TypeVar("T")
+
+Natural = Annotated[int, msgspec.Meta(ge=0)]
+Positive = Annotated[int, msgspec.Meta(ge=1)]
+Filled = Annotated[str, msgspec.Meta(min_length=1)]
+# For a member whose default is None. It may be left out, but a stored null is refused.
+if TYPE_CHECKING:
+    Omittable: TypeAlias = T | None
+else:
+    Omittable = Annotated[T, "omittable"]
+
+
+def encode(value: object) -> bytes:
+    return orjson.dumps(msgspec.to_builtins(value))
+
+
+def decode(shape: type[T], value: bytes) -> T:
+    """Raises ValueError unless the JSON has exactly this shape."""
+    return msgspec.convert(orjson.loads(value), shape)
+
+
+def _stored_name(attribute: str) -> str:
+    """`read_id` is stored as `ReadID`."""
+    return "".join(word.upper() if word in ("id", "url") else word.title() for word in attribute.split("_"))
+
+
+class Value(msgspec.Struct, forbid_unknown_fields=True, omit_defaults=True, rename=_stored_name):
+    """A JSON object in the log."""
+
+    kind: ClassVar[int]
+    in_room: ClassVar[bool | None] = False
+    """Whether the entry's key is a room, or is empty. None: it may be either."""
+
+    def command(self, key: bytes = b"") -> Command:
+        return Command(self.kind, key, encode(self))
+
+    @classmethod
+    def parse(cls, entry: Entry | Command) -> Self:
+        """Raises ValueError if the key or the value is malformed. The base class of acts returns one of them."""
+        given: Self = decode(_acts(cls), entry.value)
+        if given.in_room not in (None, bool(entry.key.decode())):
+            raise ValueError("the key must be a room" if given.in_room else "the key must be empty")
+        return given
+
+
+class Requested(Value, kw_only=True):
+    """A command that `account_commands.bind_to_session` can bind to the requester's session."""
+
+    session: Omittable[tuple[int, int]] = None
+    """The IDs of the account and the session, for `Accounts.session_ended`."""
+
+
+@cache
+def _acts(shape: type[Value]) -> Any:
+    """The union of the last subclasses of a tagged class. Any other class stands for itself."""
+    subclasses = shape.__subclasses__() if shape.__struct_config__.tag_field else []
+    return reduce(or_, map(_acts, subclasses)) if subclasses else shape
