@@ -1,0 +1,186 @@
+"""Every driver gives a post the same answer, and the actions work without any driver."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import socket
+from collections.abc import Callable, Coroutine, Iterator
+from contextlib import ExitStack
+from functools import partial
+from itertools import product
+from pathlib import Path
+from typing import Any
+
+import pytest
+from websockets.sync.client import ClientConnection, connect
+
+from raftchat.chat.feature_level import raise_level
+from raftchat.server.access.caller import Caller, Place
+from raftchat.server.actions import posting
+from raftchat.server.actions.changing import delete, edit
+from raftchat.server.actions.login import log_in
+from raftchat.server.actions.reach import find_message, reach_message, reach_room
+from raftchat.server.actions.reacting import pin, react
+from raftchat.server.actions.writing import admit
+from raftchat.server.fast_path import posts as fast_path
+from raftchat.server.http.problems import Problem
+from raftchat.server.services.services import Services
+from tests.server.support import read_answer, running
+from tests.server.test_login import FAST, PASSWORD, bearer
+from tests.server.test_own_rooms import Team
+from tests.server.test_private_rooms import NAME
+
+POSTED = "posted"
+BODY_BYTES = 100
+"""Bodies are padded to one size, so that they share one cached head."""
+
+
+@pytest.fixture
+def team(tmp_path: Path) -> Iterator[Team]:
+    with running(tmp_path, config=FAST) as worker:
+        team = Team(worker)
+        team.commit(raise_level(2))
+        yield team
+
+
+@pytest.fixture
+def taken_in_c(monkeypatch: pytest.MonkeyPatch) -> list[bool]:
+    """What the C fast path was told about the posts that it could encode."""
+    answers: list[bool] = []
+
+    def passes_plainly(*arguments: Any) -> bool:
+        answers.append(posting.passes_plainly(*arguments))
+        return answers[-1]
+
+    monkeypatch.setattr(fast_path, "passes_plainly", passes_plainly)
+    return answers
+
+
+def code_of(answer: bytes) -> str:
+    return json.loads(answer).get("code", POSTED)
+
+
+def over_http(connection: socket.socket, token: str, header: str, room: str, body: dict[str, str]) -> str:
+    lines = [f"POST /rooms/{room} HTTP/1.1", "Host: chat", f"Content-Length: {BODY_BYTES}", header]
+    lines += [f"{name}: {value}" for name, value in bearer(token).items()]
+    connection.sendall("\r\n".join([*lines, "", json.dumps(body).ljust(BODY_BYTES)]).encode())
+    return code_of(read_answer(connection).partition(b"\r\n\r\n")[2])
+
+
+def over_socket(stream: ClientConnection, room: str, body: dict[str, str]) -> str:
+    stream.send(json.dumps({"RoomName": room, **body}))
+    while True:
+        frame = json.loads(stream.recv(15))
+        if "Ack" in frame or "Error" in frame:
+            return frame["Error"]["code"] if "Error" in frame else POSTED
+
+
+def drivers(team: Team, token: str, stack: ExitStack) -> dict[str, Callable[[str, dict[str, str]], str]]:
+    address = ("127.0.0.1", team.worker.port)
+    connection = stack.enter_context(socket.create_connection(address, timeout=15))
+    stream = stack.enter_context(connect(f"ws://127.0.0.1:{address[1]}/ws", additional_headers=bearer(token)))
+
+    def as_form(room: str, body: dict[str, str]) -> str:
+        fields = {name: (None, value) for name, value in body.items()}
+        return code_of(team.worker.client.post(f"/rooms/{room}", files=fields, headers=bearer(token)).content)
+
+    return {
+        "ASGI": partial(over_http, connection, token, "X-Forwarded-Prefix: /chat"),
+        # The C code leaves a body with a third member to Python.
+        "fast path": lambda room, body: over_http(connection, token, "Accept: */*", room, body | {"Third": ""}),
+        "fast path in C": partial(over_http, connection, token, "Accept: */*"),
+        "WebSocket": partial(over_socket, stream),
+        "form": as_form,
+    }
+
+
+def test_every_driver_refuses_a_post_for_the_same_first_fault(taken_in_c: list[bool], team: Team) -> None:
+    """The order is: the room's name, the right to the room, the text, the form of the name, and whose name it is."""
+    limited = team.ask("POST", "/me/tokens", team.bob, {"Rooms": ["hall"]}).json()["Token"]
+    # The token, its own name, and the faults of posting to `porch`, to the private room, and as zoe.
+    callers = [
+        ("", "guest", None, "room_private", "name_registered"),
+        (team.bob, "bob", None, "room_private", "user_not_yours"),
+        (team.yan, "yan", None, None, "user_not_yours"),
+        (limited, "bob", "room_forbidden", "room_forbidden", "user_not_yours"),
+    ]
+    # A mention makes a post wait for the leader, which is another way through each driver.
+    texts = {"hello": None, "@zoe": None, " ": "message_empty", "@zoe \0": "message_nul"}
+    for token, own_name, in_porch, in_private, as_zoe in callers:
+        rooms = {"porch": in_porch, NAME: in_private, "x" * 300: "room_too_long"}
+        names = {own_name: None, "": "user_empty", "zoe": as_zoe}
+        with ExitStack() as stack:
+            ways = drivers(team, token, stack)
+            for room, text, name in product(rooms, texts, names):
+                expected = rooms[room] or texts[text] or names[name] or POSTED
+                codes = {way: send(room, {"Message": text, "User": name}) for way, send in ways.items()}
+                assert codes == dict.fromkeys(ways, expected), (own_name, room, text, name)
+    assert set(taken_in_c) == {True, False}
+
+
+def test_a_hook_refuses_a_post_for_its_key_then_its_secret_then_its_text(team: Team) -> None:
+    """A hook has no faults of room or name: its secret is its right, and it mends the name."""
+    url = team.ask("POST", f"/rooms/{NAME}/hooks", team.yan, {}).json()["URL"]
+    keys, urls = {"a b": "invalid_key", "a": None}, {url + "0": "hook_not_found", url: None}
+    texts = {" ": "message_empty", "hello": None}
+    for key, to, text in product(keys, urls, texts):
+        answer = team.ask("POST", to, body={"text": text, "username": "zoe"}, **{"Idempotency-Key": key})
+        code = POSTED if answer.content == b"ok" else code_of(answer.content)
+        assert code == (keys[key] or urls[to] or texts[text] or POSTED)
+
+
+def play(team: Team, scenario: Callable[[Services], Coroutine[Any, Any, None]]) -> None:
+    worker = team.worker
+    asyncio.run_coroutine_threadsafe(scenario(worker.server._services), worker.call(asyncio.get_running_loop)).result(30)
+
+
+async def logged_in(services: Services, name: str) -> Caller:
+    return Caller((await log_in(services, Caller(None), name, PASSWORD, "test")).session)
+
+
+async def refusal(action: Coroutine[Any, Any, Any]) -> str:
+    with pytest.raises(Problem) as raised:
+        await action
+    return raised.value.code
+
+
+def test_a_message_is_posted_edited_marked_and_deleted_without_a_request(team: Team) -> None:
+    async def new_text() -> str:
+        return "better"
+
+    async def scenario(services: Services) -> None:
+        yan, room = admit(services, await logged_in(services, "yan")), NAME.encode()
+        posted = await posting.post(services, yan, room, {"Message": "good"})
+        await edit(services, yan, room, posted.id, new_text)
+        await react(services, yan, room, posted.id, "👍", on=True)
+        await pin(services, yan, room, posted.id, on=True)
+        (shown,) = json.loads(services.replica.messages(room, [posted.id]))
+        assert (shown["Message"], shown["Pinned"], shown["Reactions"][0]["Users"]) == ("better", True, ["yan"])
+        await delete(services, yan, room, posted.id)
+        assert await find_message(services, yan, room, posted.id) is None
+
+    play(team, scenario)
+
+
+def test_a_hidden_room_and_its_messages_are_reached_like_missing_ones(team: Team) -> None:
+    async def scenario(services: Services) -> None:
+        yan, bob, room = await logged_in(services, "yan"), await logged_in(services, "bob"), NAME.encode()
+        assert (await reach_room(services, yan, room)).name == NAME
+        assert (await reach_message(services, yan, room, team.message)).user == "zoe"
+        for caller, key in ((bob, room), (Caller(None), room), (yan, b"nowhere")):
+            assert await refusal(reach_room(services, caller, key)) == "room_not_found"
+            assert await refusal(reach_message(services, caller, key, team.message)) == "message_not_found"
+
+    play(team, scenario)
+
+
+def test_a_caller_is_the_operator_only_if_its_driver_says_so(team: Team) -> None:
+    async def scenario(services: Services) -> None:
+        room, address = NAME.encode(), ("127.0.0.1", 1)
+        visitor, operator = admit(services, Caller(None, address)), admit(services, Caller(None, address, Place.LOCAL))
+        assert await refusal(delete(services, visitor, room, team.message)) == "loopback_only"
+        await delete(services, operator, room, team.message)
+
+    play(team, scenario)
+    assert team.ask("GET", f"/rooms/{NAME}", team.zoe).json() == []
