@@ -79,7 +79,8 @@ def over_socket(stream: ClientConnection, room: str, body: dict[str, str]) -> st
 def drivers(team: Team, token: str, stack: ExitStack) -> dict[str, Callable[[str, dict[str, str]], str]]:
     address = ("127.0.0.1", team.worker.port)
     connection = stack.enter_context(socket.create_connection(address, timeout=15))
-    stream = stack.enter_context(connect(f"ws://127.0.0.1:{address[1]}/ws", additional_headers=bearer(token)))
+    url = f"ws://127.0.0.1:{team.worker.port}/ws?room=hall"
+    stream = stack.enter_context(connect(url, additional_headers=bearer(token)))
 
     def as_form(room: str, body: dict[str, str]) -> str:
         fields = {name: (None, value) for name, value in body.items()}
@@ -132,7 +133,9 @@ def test_a_hook_refuses_a_post_for_its_key_then_its_secret_then_its_text(team: T
 
 def play(team: Team, scenario: Callable[[Services], Coroutine[Any, Any, None]]) -> None:
     worker = team.worker
-    asyncio.run_coroutine_threadsafe(scenario(worker.server._services), worker.call(asyncio.get_running_loop)).result(30)
+    asyncio.run_coroutine_threadsafe(scenario(worker.server._services), worker.call(asyncio.get_running_loop)).result(
+        30
+    )
 
 
 async def logged_in(services: Services, name: str) -> Caller:

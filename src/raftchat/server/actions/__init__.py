@@ -12,6 +12,7 @@ A driver authenticates, parses, calls and encodes:
 | `changing` | `edit`, `delete` |
 | `reacting` | `react`, `pin` |
 | `login` | `log_in` |
+| `writing` | `admit`, which every write begins with |
 
 `room` is a room's key, and `key` an idempotency key. Actions do not know requests, frames or status codes.
 """

@@ -1,4 +1,5 @@
-"""The REST API: one module for each noun, with its handlers, their rules and their OpenAPI description.
+"""The REST API: one module for each noun, with its handlers and their OpenAPI description.
 
-Knows requests and the chat state. Does not know how a request arrived.
+The rules that other drivers share are in `server/actions/`. Knows requests and the chat state. Does not know how
+a request arrived.
 """
