@@ -43,7 +43,7 @@ class Story:
     def lines(self) -> Iterator[str]:
         level_at = self.random.randrange(20)
         for number in range(ENTRIES):
-            command = raise_level(2, "setup") if number == level_at else self._next()
+            command = raise_level(2, "setup") if number == level_at else self.next()
             index = self.log.command(command)
             advance(self.state, self.log, index, index)
             refusal = (self.state if hasattr(self.state, "refusal") else self.state.accounts).refusal(index)
@@ -51,7 +51,7 @@ class Story:
                 self.state = ChatState.decode(self.state.encode())
             yield f"{command.kind} {command.key!r} {command.value!r} {refusal} {self.state.state_hash()}"
 
-    def _next(self) -> Command:
+    def next(self) -> Command:
         pick, state = self.random.choice, self.state
         self.key, self.account, self.other = pick(ROOMS), *(pick([*state.accounts.by_id] or [1]) for _ in "12")
         self.by = By(pick((self.account, LOCAL_ADMIN)), "::1")

@@ -14,7 +14,8 @@ import pytest
 
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.state import ChatState
-from raftchat.chat.team import apply, commands
+from raftchat.chat.team import commands
+from raftchat.chat.team import team as team_part
 from raftchat.client import Client
 from tests.server.support import Worker, running
 from tests.server.test_login import FAST, PASSWORD, login
@@ -71,7 +72,7 @@ def test_only_a_new_account_uses_an_invite(door: Door) -> None:
 
 
 def test_an_invite_ends_with_its_time_or_its_creators_role(door: Door, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(apply, "INVITES_MAX", 3)
+    monkeypatch.setattr(team_part, "INVITES_MAX", 3)
     bob = door.join("bob")
     door.ask("PUT", "/users/bob/role", door.ada, {"Role": "admin"})
     bobs, short = door.code(bob), door.code(ExpiresIn="1h")

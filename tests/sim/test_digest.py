@@ -21,6 +21,7 @@ from raftchat.chat.rooms.access_commands import RoomRole
 from raftchat.chat.rooms.direct import open_direct
 from raftchat.chat.rooms.my_rooms import Mark, create_room, set_marks
 from raftchat.chat.rooms.topics import set_topic
+from raftchat.chat.saved import save
 from raftchat.chat.state import ChatState
 from raftchat.chat.team import commands as team
 from raftchat.config import Config
@@ -53,6 +54,7 @@ COMMANDS = (
     set_picture(9, "a" * 64, 100),
     team.set_name("Acme", By(9, "::1")),
     team.invite("code", 10_000, 2, ["board"], By(9, "::1")),
+    save(b"kept", 1, 10),
 )
 
 
@@ -106,7 +108,7 @@ def test_a_digest_stays_what_it_was_while_the_state_goes_on() -> None:
     ):
         apply_command(state, Entry(index, 1, 2000, command.kind, command.key, b"", command.value))
     assert before == again
-    assert differences(digest(state), before) == ["applied", "accounts", "changes", "access", "conversation"]
+    assert differences(digest(state), before) == ["applied", "accounts", "changes", "access", "conversation", "saved"]
 
 
 @pytest.mark.parametrize(
@@ -115,16 +117,17 @@ def test_a_digest_stays_what_it_was_while_the_state_goes_on() -> None:
         ({"Changes": None}, ["changes"]),
         ({"Private": None, "Direct": None}, ["access", "directs"]),
         ({"Conversation": None}, ["conversation"]),
+        ({"Saved": None}, ["saved"]),
         ({"Topics": None}, ["topics"]),
         ({"Hooks": None}, ["hooks"]),
         (
-            {"Private": None, "Accounts": None, "MyRooms": None, "Direct": None},
-            ["accounts", "access", "my_rooms", "directs"],
+            {"Private": None, "Accounts": None, "MyRooms": None, "Direct": None, "Saved": None},
+            ["accounts", "access", "my_rooms", "directs", "saved"],
         ),
         ({"MyRooms": None}, ["my_rooms"]),
         ({"RemovedBelow": [0, 0]}, ["removed"]),
         ({"RoomPolicies": []}, ["policies"]),
-        ({"Rooms": [], "Changes": None}, ["totals", "rooms", "order", "changes"]),
+        ({"Rooms": [], "Changes": None, "Saved": None}, ["totals", "rooms", "order", "changes", "saved"]),
     ],
 )
 def test_what_is_left_out_is_seen(left_out: dict[str, Any], differs: list[str]) -> None:

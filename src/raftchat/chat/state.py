@@ -32,6 +32,7 @@ from raftchat.chat.rooms.removed_rooms import RemovedRooms
 from raftchat.chat.rooms.room import Room
 from raftchat.chat.rooms.rooms import Rooms
 from raftchat.chat.rooms.topics import Topics
+from raftchat.chat.saved import Saved
 from raftchat.chat.team.team import Team
 
 VERSION = 5
@@ -58,6 +59,7 @@ class ChatState:
     team: Team
     conversation: Conversation
     leftovers: Leftovers
+    saved: Saved
 
     def __init__(self) -> None:
         self.applied_index = 0

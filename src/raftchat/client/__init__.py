@@ -46,6 +46,7 @@ from raftchat.client.types import (
     Room,
     RoomMember,
     RoomPage,
+    Saved,
     TopicChanged,
     Typing,
 )
@@ -83,6 +84,7 @@ __all__ = [
     "Room",
     "RoomMember",
     "RoomPage",
+    "Saved",
     "Session",
     "Stream",
     "SyncClient",

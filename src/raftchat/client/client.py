@@ -41,12 +41,13 @@ class Client(MessageCalls, SearchCalls, FileCalls, RoomCalls, AccountCalls, Team
         heartbeat_s: int | None = None,
         conversation: bool = False,
         presence: bool = False,
+        saved: bool = False,
     ) -> Stream:
         """Live events of `rooms`, or of all rooms. They start after ID `since` of `epoch`, or on entering.
 
         `me` adds `MyRoom` and `AccountChanged`. With `heartbeat_s`, a node that is silent three times as long is left.
         `conversation` adds `Changed` and `TopicChanged`.
-        `presence` adds `Typing` and `Presence`, and shows you as online.
+        `presence` adds `Typing` and `Presence`, and shows you as online. `saved` adds `Saved`.
         """
         backoff = Backoff(self._random)
         return Stream(
@@ -61,6 +62,7 @@ class Client(MessageCalls, SearchCalls, FileCalls, RoomCalls, AccountCalls, Team
             me=me,
             conversation=conversation,
             presence=presence,
+            saved=saved,
             heartbeat_s=heartbeat_s,
         )
 

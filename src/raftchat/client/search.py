@@ -36,6 +36,10 @@ class SearchCalls(Connection):
         """The messages that your account has saved, newest first."""
         return self._found("/me/saved", {}, before)
 
+    async def saved_in(self, room: str) -> tuple[int, ...]:
+        """The IDs of a room's messages that are in `saved`, ascending."""
+        return tuple(await self._get(f"/me/saved/{segment(room)}"))
+
     async def save(self, room: str, message_id: int) -> None:
         """Add a message to `saved`."""
         await self._request("PUT", _saved_path(room, message_id))

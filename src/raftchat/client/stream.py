@@ -30,6 +30,7 @@ from raftchat.client.types import (
     MyRoom,
     Presence,
     Reset,
+    Saved,
     TopicChanged,
     Typing,
 )
@@ -77,6 +78,7 @@ class Stream:
         heartbeat_s: int | None = None,
         conversation: bool = False,
         presence: bool = False,
+        saved: bool = False,
     ) -> None:
         """`nodes` gives the first node to try; each stream then fails over by itself. `ssl` is for `https://`."""
         self.position = since
@@ -92,7 +94,7 @@ class Stream:
         self._backoff = backoff
         self._headers = headers
         self._ssl = ssl
-        self._flags = {"me": me, "conversation": conversation, "presence": presence}
+        self._flags = {"me": me, "conversation": conversation, "presence": presence, "saved": saved}
         self._heartbeat_s = heartbeat_s
         self._frames = _Frames(_AHEAD_MAX)
         self._reader: asyncio.Task[None] | None = None
@@ -259,6 +261,8 @@ class Stream:
             presence = Presence(frame["Presence"]["User"], frame["Presence"]["Online"])
             (self.online.add if presence.online else self.online.discard)(presence.user)
             return presence
+        if "Saved" in frame:
+            return Saved(frame["Saved"]["RoomName"], frame["Saved"]["ID"], frame["Saved"]["On"])
         if "MyRoom" in frame:
             return MyRoom.from_json(frame["MyRoom"])
         if "Account" in frame:

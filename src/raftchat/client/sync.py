@@ -209,6 +209,7 @@ class SyncClient:
     search = _each(Client.search)
     mentions = _each(Client.mentions)
     saved = _each(Client.saved)
+    saved_in = _call(Client.saved_in)
     save = _call(Client.save)
     unsave = _call(Client.unsave)
 

@@ -282,6 +282,15 @@ class Typing:
 
 
 @dataclass(frozen=True, slots=True)
+class Saved:
+    """Your account saved a message, or took it off its list. It is not repeated after a reconnect."""
+
+    room: str
+    id: int
+    on: bool
+
+
+@dataclass(frozen=True, slots=True)
 class Presence:
     user: str
     online: bool
@@ -302,5 +311,16 @@ class Reset:
 
 
 Event = (
-    Arrival | Edited | Changed | Deleted | Access | Reset | MyRoom | AccountChanged | TopicChanged | Typing | Presence
+    Arrival
+    | Edited
+    | Changed
+    | Deleted
+    | Access
+    | Reset
+    | MyRoom
+    | AccountChanged
+    | TopicChanged
+    | Typing
+    | Presence
+    | Saved
 )

@@ -1,0 +1,127 @@
+"""Saved messages: an account's own list of messages to come back to."""
+
+from __future__ import annotations
+
+from itertools import islice
+from urllib.parse import urlencode
+
+import orjson
+from starlette.requests import Request
+from starlette.responses import Response
+
+from raftchat.chat.saved import LEVEL, OWN_SAVED_MAX, SavedChanged, save
+from raftchat.server.access.commits import commit_account_change
+from raftchat.server.access.identity import caller_of, require_current
+from raftchat.server.access.respond import json_response, no_content
+from raftchat.server.actions.reach import find_room, reach_message
+from raftchat.server.actions.writing import admit
+from raftchat.server.http import api, problems
+from raftchat.server.http.query import INDEX_MAX
+from raftchat.server.routes.message_by_id import MESSAGE_ID, message_in_path
+from raftchat.server.routes.request import own_session, query_of, room_of
+from raftchat.server.services.applying.applied import Slice
+from raftchat.server.services.search import reading
+from raftchat.server.services.services import Services
+from raftchat.server.services.sockets.account_frames import AccountFrame
+from raftchat.server.services.subscribers import subscriber
+
+problems.declare(
+    "too_many_saved",
+    problems.Kind(409, False, f"The account has {OWN_SAVED_MAX:,} saved messages, or the cluster has too many."),
+)
+_FRAME = AccountFrame("saved", "Saved", "the account saved a message or removed it. It has `RoomName`, `ID` and `On`.")
+_ERRORS = (400, 401, 403, 409, 422, 429, 503, 507)
+
+
+@api.Route(
+    "PUT /me/saved/{room}/{id}",
+    "putSaved",
+    "Save a message for later",
+    answers=api.COMMITTED,
+    errors=(*_ERRORS, 404),
+    description=(
+        "It stays on the list until it is removed, or the account may no longer read it. Repeating it changes nothing."
+        " It counts for `--post-rate`."
+    ),
+    parameters=[MESSAGE_ID],
+)
+@api.Route(
+    "DELETE /me/saved/{room}/{id}",
+    "deleteSaved",
+    "Take a message off the saved ones",
+    answers=api.COMMITTED,
+    errors=_ERRORS,
+    description="204 also if it was not saved.",
+    parameters=[MESSAGE_ID],
+)
+async def _save(services: Services, request: Request) -> Response:
+    session, on = own_session(request), request.method == "PUT"
+    writer = admit(services, caller_of(request.scope))
+    room, message_id = message_in_path(services, request)
+    if on:
+        await reach_message(services, writer, room, message_id, level=LEVEL)
+    else:
+        await find_room(services, writer, room)
+    if on != services.replica.state.saved.has(session.account.id, room, message_id):
+        await commit_account_change(services, session, save(room, message_id, session.account.id, on=on))
+    return no_content(services)
+
+
+@api.Route(
+    "GET /me/saved",
+    "getSaved",
+    "The account's saved messages",
+    answers=api.answer(
+        {"type": "array", "items": api.ref("Found")}, "Newest first", headers=api.INDEX_HEADER | api.LINK_HEADER
+    ),
+    errors=(400, 401, 503),
+    description="As `/search` lists messages, with empty `Marks`.",
+    parameters=lambda config: [
+        api.limit(config.search_limit_default, config.search_limit_max),
+        api.query("before", api.INDEX, "Only messages with a lower ID."),
+        *api.CONSISTENCY,
+    ],
+)
+async def _get_saved(services: Services, request: Request) -> Response:
+    session, query, replica = own_session(request), query_of(services, request), services.replica
+    limit = query.limit(services.config.search_limit_default, services.config.search_limit_max)
+    before = query.position("before")
+    await services.wait_readable(query.local(), query.min_index())
+    require_current(services, session)
+    saved = replica.state.saved.below(session.account.id, INDEX_MAX if before is None else before)
+    # One more tells whether there is another page.
+    found = list(islice(((id, room) for id, room in saved if services.visibility.sees(session, room)), limit + 1))
+    with reading():
+        rows = [
+            {"RoomName": room.decode(), "Post": orjson.Fragment(replica.messages(room, [id])[1:-1]), "Marks": []}
+            for id, room in found[:limit]
+        ]
+    headers = []
+    if len(found) > limit:
+        following = {"before": found[limit - 1][0], "limit": limit} | (
+            {"consistency": "local"} if query.local() else {}
+        )
+        headers.append((b"link", f'</me/saved?{urlencode(following)}>; rel="next"'.encode()))
+    return json_response(services, orjson.dumps(rows), headers=headers)
+
+
+@api.Route(
+    "GET /me/saved/{room}",
+    "getSavedIn",
+    "Which messages of a room the account has saved",
+    answers=api.answer({"type": "array", "items": api.ID}, "Their IDs, ascending"),
+    errors=(400, 401, 403, 422, 503),
+    parameters=api.CONSISTENCY,
+)
+async def _get_saved_in(services: Services, request: Request) -> Response:
+    session, room = own_session(request), room_of(services, request)
+    found = await find_room(services, caller_of(request.scope), room, query_of(services, request))
+    ids = [] if found is None else services.replica.state.saved.in_room(session.account.id, room)
+    return json_response(services, orjson.dumps(ids))
+
+
+@subscriber
+def _tell_sockets(services: Services, applied: Slice) -> None:
+    for changed in applied.events(SavedChanged):
+        value = {"RoomName": changed.key.decode(), "ID": changed.id, "On": changed.on}
+        services.account_sockets.send(_FRAME, changed.account, value, room=changed.key)

@@ -1,0 +1,62 @@
+"""Whatever happens to messages, rooms and accounts, the saved messages equal a plain set that is filtered after it."""
+
+from __future__ import annotations
+
+from collections import Counter
+
+import pytest
+
+from raftchat.chat.apply import advance
+from raftchat.chat.feature_level import raise_level
+from raftchat.chat.saved import KIND_SAVE, save
+from raftchat.chat.state import ChatState
+from tests.chat.random_story import ROOMS, Story
+
+
+def saved_in(state: ChatState) -> set[tuple[int, bytes, int]]:
+    accounts = state.saved._of
+    return {(account, key, message) for account in accounts for message, key in state.saved.below(account, 2**63)}
+
+
+def follow(seed: int, dropped_by: Counter[int]) -> None:
+    story, model = Story(seed), set()
+    log, random, state = story.log, story.random, story.state
+    advance(state, log, 1, log.command(raise_level(3)))
+    for _ in range(600):
+        key, on = random.choice(ROOMS), random.random() < 0.9
+        row = (
+            random.choice([*state.accounts.by_id, 1]),
+            key,
+            random.choice([1, *(e.index for e in log.posts(key)[-4:])]),
+        )
+        is_save = row[2] > 1 and random.random() < 0.4
+        command = save(key, row[2], row[0], on=on) if is_save else story.next()
+        index = log.command(command)
+        advance(state, log, index, index)
+        if is_save:
+            (model.add if on else model.discard)(row)
+        left = {
+            (account, key, message)
+            for account, key, message in model
+            if account in state.accounts.by_id and state.may_read(account, key) and state.may_be_live(key, message)
+        }
+        dropped_by[command.kind] += left != model
+        model = left
+        assert saved_in(state) == model, (seed, index)
+        assert len(state.saved) == len(model)
+        if index % 100 == 0:
+            assert saved_in(ChatState.decode(state.encode())) == model
+
+
+def test_a_saved_message_goes_with_its_account_its_room_and_the_right_to_read_it() -> None:
+    dropped_by: Counter[int] = Counter()
+    for seed in range(12):
+        follow(seed, dropped_by)
+    trim, removal, account, deletion, access = 17, 18, 20, 22, 23
+    assert set(+dropped_by) == {trim, removal, account, deletion, access, KIND_SAVE}
+
+
+def test_a_snapshot_with_a_saved_message_that_does_not_exist_is_refused() -> None:
+    encoded = ChatState().encode().removesuffix(b"}") + b',"Saved":[["a",1,1]]}'
+    with pytest.raises(ValueError, match="saved message"):
+        ChatState.decode(encoded)
