@@ -8,8 +8,8 @@ from pathlib import Path
 import pytest
 import uvloop
 
+from raftchat.chat.addresses import allow_list, may_connect, target_of
 from raftchat.chat.errors import Refused
-from raftchat.chat.hooks.addresses import allow_list, may_connect, target_of
 from raftchat.server.outgoing import request
 from raftchat.server.outgoing.sender import pause_s
 from tests.certificates import Authority

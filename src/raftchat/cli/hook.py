@@ -7,8 +7,8 @@ from urllib.parse import quote
 
 import click
 
+from raftchat.chat.addresses import allow_list
 from raftchat.chat.errors import Refused
-from raftchat.chat.hooks.addresses import allow_list
 from raftchat.cli import api, lookalikes, output
 from raftchat.cli.api import example
 from raftchat.cli.param_types import Number

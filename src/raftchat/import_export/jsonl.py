@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator
 from datetime import UTC, datetime, timedelta
 from typing import IO, Any
 
-from raftchat.chat.hooks.addresses import URL_SIZE_MAX
+from raftchat.chat.addresses import URL_SIZE_MAX
 from raftchat.chat.policy import Policy
 from raftchat.chat.rooms.my_rooms import NOTIFY
 from raftchat.import_export.archive import Archive

@@ -13,6 +13,7 @@ from dataclasses import dataclass, field, fields
 from typing import TYPE_CHECKING, Any
 
 from raftchat.chat.account_commands import LOOPBACK
+from raftchat.chat.addresses import target_of
 from raftchat.chat.commands import typed_row
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
@@ -24,7 +25,6 @@ from raftchat.chat.events import (
     Restored,
     RoomRemoved,
 )
-from raftchat.chat.hooks.addresses import target_of
 from raftchat.chat.hooks.commands import (
     KIND_DELIVERIES,
     KIND_HOOK,
@@ -99,7 +99,7 @@ class Hooks(Part):
         self.by_id: dict[int, Hook] = {}
         self.outgoing: dict[int, Hook] = {}
         self.allowed: list[str] = []
-        """See `addresses.py`."""
+        """See `chat/addresses.py`."""
         self.epoch: int | None = None
         """Outgoing hooks send only in this epoch, so a restored copy is silent. None: never turned on or off."""
         self._by_room: dict[bytes, list[Hook]] = {}

@@ -10,8 +10,8 @@ from typing import Any
 from starlette.requests import Request
 from starlette.responses import Response
 
+from raftchat.chat.addresses import URL_SIZE_MAX
 from raftchat.chat.errors import Refused
-from raftchat.chat.hooks.addresses import URL_SIZE_MAX
 from raftchat.chat.hooks.emoji_names import emoji_of
 from raftchat.chat.hooks.markdown import shortened
 from raftchat.chat.hooks.mrkdwn import string_of

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from raftchat.chat.account_commands import SessionKind
 from raftchat.chat.accounts import Session
-from raftchat.chat.hooks.addresses import target_of
+from raftchat.chat.addresses import target_of
 from raftchat.chat.hooks.registry import Hook
 from raftchat.server.services.services import Services
 

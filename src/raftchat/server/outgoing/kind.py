@@ -75,7 +75,7 @@ class Kind(Protocol[R]):
         """By ID."""
 
     def allowed(self) -> Sequence[str]:
-        """The origins and networks that it may connect to (`chat/hooks/addresses.py`)."""
+        """The origins and networks that it may connect to (`chat/addresses.py`)."""
 
     def may_send(self, receiver: R) -> bool:
         """Asked just before each request, when the state is current. False after a restore."""

@@ -18,7 +18,7 @@ from typing import NamedTuple
 import h11
 
 from raftchat import __version__
-from raftchat.chat.hooks.addresses import Target, may_connect
+from raftchat.chat.addresses import Target, may_connect
 from raftchat.retry_after import retry_after_s
 
 TIMEOUT_S = 15

@@ -14,7 +14,7 @@ from dataclasses import dataclass, field
 from typing import Any, Generic
 from weakref import WeakValueDictionary
 
-from raftchat.chat.hooks.addresses import Target, target_of
+from raftchat.chat.addresses import Target, target_of
 from raftchat.server.access.commits import commit_change
 from raftchat.server.http.problems import Problem
 from raftchat.server.outgoing import request

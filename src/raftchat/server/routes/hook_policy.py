@@ -8,7 +8,7 @@ from msgspec import UNSET, Meta, UnsetType
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.chat.hooks.addresses import ALLOWED_MAX, allow_list
+from raftchat.chat.addresses import ALLOWED_MAX, allow_list
 from raftchat.chat.hooks.commands import LEVEL, OFF, allow_targets, switch_outgoing
 from raftchat.server.access.administration import cluster_manager, settled_administrator
 from raftchat.server.access.commits import commit_account_change

@@ -9,8 +9,8 @@ from msgspec import UNSET, Meta, UnsetType
 from starlette.requests import Request
 from starlette.responses import Response
 
+from raftchat.chat.addresses import URL_SIZE_MAX, target_of
 from raftchat.chat.errors import Refused
-from raftchat.chat.hooks.addresses import URL_SIZE_MAX, target_of
 from raftchat.chat.hooks.commands import LEVEL, create_hook, remove_hook, retry_hook
 from raftchat.chat.hooks.registry import DELIVERIES_MAX, HOOKS_MAX, OUTGOING_MAX, OWN_HOOKS_MAX, ROOM_HOOKS_MAX, Hook
 from raftchat.chat.text import check_label
