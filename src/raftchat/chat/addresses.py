@@ -1,4 +1,4 @@
-"""Decides where outgoing hooks may send. Does not resolve names or connect.
+"""Decides where the leader may send requests, such as those of outgoing hooks. Does not resolve names or connect.
 
 Administrators list *origins* (`https://bot.example.org`). Whoever controls a name can point it at an internal machine.
 So a name may lead to an address that is not public only if the list also has its *network* (`10.0.0.0/24`).
