@@ -36,8 +36,8 @@ def test_emoji() -> None:
 @pytest.mark.parametrize("wrong", [{"ID": 0}, {"By": 0}, {"On": 1}, {"Emoji": ""}, {"Session": 1}, {"Other": 1}])
 def test_malformed_commands(wrong: dict[str, Any]) -> None:
     for kind in (KIND_REACTION, KIND_PIN):
-        with pytest.raises(ValueError, match=r"reaction|session"):
-            parse_toggle(kind, orjson.dumps({"ID": 1, "By": 1, "On": True, "Emoji": "👍"} | wrong))
+        with pytest.raises(ValueError, match=f"{next(iter(wrong))}|unknown field `Emoji`"):
+            parse_toggle(Command(kind, b"a", orjson.dumps({"ID": 1, "By": 1, "On": True, "Emoji": "👍"} | wrong)))
 
 
 class Chat:

@@ -17,7 +17,7 @@ from contextlib import suppress
 from raftchat import _log
 from raftchat.backup.copies import Copy, RecoveryCandidate
 from raftchat.chat.files.attachments import sizes_of
-from raftchat.chat.files.commands import KIND_PICTURE, parse
+from raftchat.chat.files.commands import KIND_PICTURE, SetPicture
 from raftchat.chat.message import members_in
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
@@ -59,7 +59,7 @@ def _files_of(entry: _log.Entry) -> Iterable[str]:
     with suppress(ValueError):  # The state ignores the files of a malformed post, too.
         if entry.kind != KIND_PICTURE:
             return sizes_of(members_in(entry.value).get("Files", []))
-        if digest := parse(entry.kind, entry.key, entry.value)[0].get("Hash"):
+        if digest := SetPicture.parse(entry).hash:
             return [digest]
     return []
 

@@ -31,8 +31,7 @@ from raftchat.chat.commands import (
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import MessageDeleted
 from raftchat.chat.message_edits import Changes
-from raftchat.chat.rooms import access_commands
-from raftchat.chat.rooms.access_commands import KIND_ACCESS, RoomAct
+from raftchat.chat.rooms.access_commands import KIND_ACCESS, OpenToAll, RoomAct
 from raftchat.chat.rooms.room import Room
 from raftchat.chat.state import COMMANDS, ChatState
 from raftchat.datadir.segment_files import read_header
@@ -59,9 +58,9 @@ def replay(state: ChatState, source: Source, last_index: int, gaps: Sequence[Gap
 
 
 def _opens_what_may_hold_messages(state: ChatState, entry: Entry, gaps: Sequence[Gap]) -> bool:
-    act, _ = access_commands.parse(entry.key, entry.value)
+    opens = isinstance(RoomAct.parse(entry), OpenToAll)
     room, name = state.room(entry.key), repr(entry.key.decode())
-    if act is not RoomAct.OPEN or state.access.is_vacant(entry.key) or (room is not None and room.count):
+    if not opens or state.access.is_vacant(entry.key) or (room is not None and room.count):
         return False
     since = room.floor if room is not None else 0
     return any(since <= gap.last_index and gap.first_index < entry.index and gap.room in ("", name) for gap in gaps)

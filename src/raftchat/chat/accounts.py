@@ -21,10 +21,19 @@ from raftchat.chat.account_commands import (
     KIND_ACCOUNT,
     LOCAL_ADMIN,
     LOOPBACK,
-    Act,
+    AccountAct,
+    BeginSession,
+    Delete,
+    Disable,
+    Enable,
+    OfAccount,
+    Record,
+    Register,
+    Revoke,
     Role,
     SessionKind,
-    parse,
+    SetPassword,
+    SetRole,
 )
 from raftchat.chat.entries import Entry
 from raftchat.chat.errors import Refused
@@ -49,7 +58,7 @@ SESSIONS_MAX = 100
 """Logins per account, and as many API tokens. A further login ends the one that expires first; a token is refused."""
 AUDIT_MAX = 1_000
 """Length of the audit log."""
-_FOR_ADMINISTRATORS = frozenset((Act.DISABLE, Act.ENABLE, Act.DELETE, Act.ROLE, Act.RECORD))
+_FOR_ADMINISTRATORS = (Disable, Enable, Delete, SetRole, Record)
 
 
 class Account:
@@ -261,82 +270,66 @@ class Accounts(Part):
 
     @command(KIND_ACCOUNT)
     def _apply(self, state: ChatState, entry: Entry) -> str | None:
-        act, given = parse(entry.key, entry.value)
-        if act is Act.REGISTER and given["By"] is None:
+        given = AccountAct.parse(entry)
+        if isinstance(given, Register) and given.by is None:
             state.tell(registering := Registering([]))
             if registering.refusals:
                 return registering.refusals[0]
         admins = self.admins
-        refusal = self._change(entry.index, entry.time_ms, act, given)
+        refusal = self.apply(entry, given)
         if self.admins < admins:
             state.tell(AdminLost())
-        if act is Act.DELETE and refusal is None:
-            state.tell(AccountDeleted(given["Account"], entry.index))
+        if isinstance(given, Delete) and refusal is None:
+            state.tell(AccountDeleted(given.account, entry.index))
         return refusal
 
-    def register(self, entry: Entry, value: bytes) -> str | None:
-        """Apply a registration that another command carries. Returns why it had no effect, or None."""
-        return self._change(entry.index, entry.time_ms, *parse(b"", value))
-
-    def _change(self, index: int, time_ms: int, act: Act, given: dict[str, Any]) -> str | None:
-        self._expire(time_ms)
-        # Look both up first: the command may delete them.
-        requester, account = self._by_id.get(given["By"]), self._by_id.get(given.get("Account", 0))
-        if self.session_ended(given["Session"], time_ms):
-            refusal: str | None = "token_invalid"
-        elif not self._is_authorised(act, given["By"]):
-            refusal = "forbidden"
-        elif "Account" in given and account is None:
-            refusal = "account_not_found"
-        else:
-            refusal = getattr(self, f"_{act}")(index, time_ms, given)
-        if refusal is None and given["By"] is not None:
-            self._note(index, time_ms, act, given, requester, account)
+    def apply(self, entry: Entry, given: AccountAct) -> str | None:
+        """Returns why it had no effect, or None. The team's commands carry registrations, and apply them here."""
+        self._expire(entry.time_ms)
+        if self.session_ended(given.session, entry.time_ms):
+            return "token_invalid"
+        if isinstance(given, _FOR_ADMINISTRATORS) if given.by is None else not self.may_administer(given.by):
+            return "forbidden"
+        if isinstance(given, OfAccount) and given.account not in self._by_id:
+            return "account_not_found"
+        # Made first: the command may delete the accounts that it names.
+        record = None if given.by is None else self._audit_record(entry, given, given.by)
+        refusal: str | None = getattr(self, f"_{given.act}")(entry.index, entry.time_ms, given)
+        if refusal is None and record is not None:
+            self.audit.append(record)
         return refusal
-
-    def _is_authorised(self, act: Act, by: int | None) -> bool:
-        return act not in _FOR_ADMINISTRATORS if by is None else self.may_administer(by)
 
     def may_administer(self, by: int) -> bool:
         """`by`: an account's ID, LOOPBACK or LOCAL_ADMIN."""
         account = self._by_id.get(by)
         return by == LOCAL_ADMIN or (by == LOOPBACK and not self.admins) or (account is not None and account.is_admin)
 
-    def _note(
-        self,
-        index: int,
-        time_ms: int,
-        act: Act,
-        given: dict[str, Any],
-        requester: Account | None,
-        account: Account | None,
-    ) -> None:
-        """Add an audit record. `requester` is None for a client on a node's own machine. `account` is the target."""
-        what, of = str(act), ""
-        if act is Act.RECORD:
-            what, of = given["What"], given["Of"]
-        elif act is Act.REGISTER:
-            of = given["User"]
-        elif account is not None:
-            of = account.name
-        if act in (Act.REGISTER, Act.ROLE):
-            what = f"{what} {given['Role']}"
-        self.audit.append(
-            AuditRecord(index, time_ms, "" if requester is None else requester.name, given["From"], what, of)
-        )
+    def _audit_record(self, entry: Entry, given: AccountAct, by: int) -> AuditRecord:
+        what, of = given.act, ""
+        match given:
+            case Record():
+                what, of = given.what, given.of
+            case Register():
+                of = given.user
+            case OfAccount():
+                of = self._by_id[given.account].name
+        if isinstance(given, Register | SetRole):
+            what = f"{what} {given.role}"
+        name = self._by_id[by].name if by in self._by_id else ""
+        return AuditRecord(entry.index, entry.time_ms, name, given.address, what, of)
 
-    # `_change` calls the handler `_<act>`. Each returns None, or a refusal code without having changed anything.
+    # `apply` calls the handler `_<act>`. Each returns None, or a refusal code without having changed anything.
 
-    def _register(self, index: int, time_ms: int, given: dict[str, Any]) -> str | None:
-        name = given["User"]
-        if given["By"] is None and given["Role"] is not Role.MEMBER:
+    def _register(self, index: int, time_ms: int, given: Register) -> str | None:
+        name = given.user
+        if given.by is None and given.role is not Role.MEMBER:
             return "forbidden"
-        if any(guard in self._by_skeleton for guard in given["Guards"]):
+        if any(guard in self._by_skeleton for guard in given.guards):
             return "name_taken"
         if len(self._by_id) >= ACCOUNTS_MAX:
             return "too_many_accounts"
-        account = Account(index, name, tuple(given["Guards"]), given["Role"], time_ms)
-        account.password_hash, account.password_id = given["Hash"], index
+        account = Account(index, name, given.guards, given.role, time_ms)
+        account.password_hash, account.password_id = given.hash, index
         self._add(account)
         self.revision += 1
         return None
@@ -351,18 +344,18 @@ class Accounts(Part):
         self._alike = None
         self.admins += account.is_admin
 
-    def _password(self, index: int, time_ms: int, given: dict[str, Any]) -> str | None:
-        account = self._by_id[given["Account"]]
-        if given["If"] not in (None, account.password_id):
+    def _password(self, index: int, time_ms: int, given: SetPassword) -> str | None:
+        account = self._by_id[given.account]
+        if given.if_password not in (None, account.password_id):
             return "password_changed"
-        account.password_hash, account.password_id = given["Hash"], index
+        account.password_hash, account.password_id = given.hash, index
         for session in list(account.sessions.values()):
-            if given["By"] is not None or (session.kind is SessionKind.LOGIN and session.id != given["Keep"]):
+            if given.by is not None or (session.kind is SessionKind.LOGIN and session.id != given.keep):
                 self._end(session)
         return None
 
-    def _disable(self, index: int, time_ms: int, given: dict[str, Any]) -> str | None:
-        account = self._by_id[given["Account"]]
+    def _disable(self, index: int, time_ms: int, given: Disable | Delete) -> str | None:
+        account = self._by_id[given.account]
         if account.is_admin and self.admins == 1:
             return "last_admin"
         self.admins -= account.is_admin
@@ -371,19 +364,19 @@ class Accounts(Part):
             self._end(session)
         return None
 
-    def _enable(self, index: int, time_ms: int, given: dict[str, Any]) -> str | None:
-        account = self._by_id[given["Account"]]
+    def _enable(self, index: int, time_ms: int, given: Enable) -> str | None:
+        account = self._by_id[given.account]
         self.admins += account.disabled and account.role is Role.ADMIN
         account.disabled = False
         self.revision += 1
         return None
 
-    def _delete(self, index: int, time_ms: int, given: dict[str, Any]) -> str | None:
+    def _delete(self, index: int, time_ms: int, given: Delete) -> str | None:
         refusal = self._disable(index, time_ms, given)
         if refusal is not None:
             return refusal
         # Code that still holds the object sees it as disabled.
-        account = self._by_id.pop(given["Account"])
+        account = self._by_id.pop(given.account)
         for guard in account.guards:
             del self._by_skeleton[guard]
         for guard in _missing_guards(account):
@@ -395,42 +388,42 @@ class Accounts(Part):
         self.revision += 1
         return None
 
-    def _role(self, index: int, time_ms: int, given: dict[str, Any]) -> str | None:
-        account = self._by_id[given["Account"]]
-        if given["Role"] is not Role.ADMIN and account.is_admin and self.admins == 1:
+    def _role(self, index: int, time_ms: int, given: SetRole) -> str | None:
+        account = self._by_id[given.account]
+        if given.role is not Role.ADMIN and account.is_admin and self.admins == 1:
             return "last_admin"
         self.admins -= account.is_admin
-        account.role = given["Role"]
+        account.role = given.role
         self.admins += account.is_admin
         self.revision += 1
         return None
 
-    def _session(self, index: int, time_ms: int, given: dict[str, Any]) -> str | None:
-        account = self._by_id[given["Account"]]
+    def _session(self, index: int, time_ms: int, given: BeginSession) -> str | None:
+        account = self._by_id[given.account]
         if account.disabled:
             return "account_disabled"
-        if given["If"] not in (None, account.password_id):
+        if given.if_password not in (None, account.password_id):
             return "password_changed"
-        if given["Digest"] in self.sessions:
+        if (digest := bytes.fromhex(given.digest)) in self.sessions:
             return "token_in_use"
-        alike = [session for session in account.sessions.values() if session.kind is given["Kind"]]
+        alike = [session for session in account.sessions.values() if session.kind is given.session_kind]
         if len(alike) >= SESSIONS_MAX:
-            if given["Kind"] is SessionKind.API:
+            if given.session_kind is SessionKind.API:
                 return "too_many_tokens"
             self._end(min(alike, key=lambda session: (session.expires_ms, session.id)))
-        rooms = None if given["Rooms"] is None else frozenset(name.encode() for name in given["Rooms"])
-        expires_ms = time_ms + given["Lifetime"]
-        self._begin(Session(index, account, given["Digest"], given["Kind"], given["Label"], rooms, time_ms, expires_ms))
+        rooms = None if given.rooms is None else frozenset(name.encode() for name in given.rooms)
+        expires_ms = time_ms + given.lifetime_ms
+        self._begin(Session(index, account, digest, given.session_kind, given.label, rooms, time_ms, expires_ms))
         return None
 
-    def _revoke(self, index: int, time_ms: int, given: dict[str, Any]) -> str | None:
-        account = self._by_id[given["Account"]]
-        for id in list(account.sessions) if given["Sessions"] is None else given["Sessions"]:
+    def _revoke(self, index: int, time_ms: int, given: Revoke) -> str | None:
+        account = self._by_id[given.account]
+        for id in list(account.sessions) if given.sessions is None else given.sessions:
             if id in account.sessions:
                 self._end(account.sessions[id])
         return None
 
-    def _record(self, index: int, time_ms: int, given: dict[str, Any]) -> str | None:
+    def _record(self, index: int, time_ms: int, given: Record) -> str | None:
         return None
 
     def _begin(self, session: Session) -> None:

@@ -7,6 +7,7 @@ from dataclasses import replace
 from typing import Any, NamedTuple
 
 import orjson
+from msgspec import convert
 
 from raftchat.chat.errors import Refused
 from raftchat.chat.message import MEMBERS, Members, checked_text, members_of
@@ -83,7 +84,7 @@ def delete_message(key: bytes, message_id: int, by: int) -> Command:
 def parse_change(kind: int, key: bytes, value: bytes) -> MessageChange:
     """Raises ValueError unless it is what `edit_message` or `delete_message` makes."""
     key.decode()
-    given = _decoded(value, dict)
+    given = _object(value)
     members: dict[str, type] = {"ID": int, "By": int}
     if kind != KIND_DELETE:
         members |= {name: MEMBERS[name] for name in members_of(given)} | {"User": str, "Message": str}
@@ -125,17 +126,15 @@ def parse_trims(key: bytes, value: bytes) -> list[RoomTrim]:
     """Raises ValueError unless it is what `trim_rooms` makes."""
     if key:
         raise ValueError("a trim has no key")
-    trims = []
-    for element in _decoded(value, list):
-        if type(element) is not list or len(element) != 6:
-            raise ValueError("a trim has six members")
-        name, *numbers = element
-        if type(name) is not str or any(type(n) is not int or n < 0 for n in numbers):
-            raise ValueError("a trim is a name and five numbers")
-        trim = RoomTrim(name.encode(), *numbers)
-        if not (trim.from_floor < trim.floor and trim.messages and trim.bytes and trim.first_id in (0, trim.floor)):
+    rows = convert(orjson.loads(value), list[tuple[str, int, int, int, int, int]])
+    trims = [RoomTrim(name.encode(), *numbers) for name, *numbers in rows]
+    for trim in trims:
+        if not (
+            0 <= trim.from_floor < trim.floor
+            and min(trim.messages, trim.bytes) > 0
+            and trim.first_id in (0, trim.floor)
+        ):
             raise ValueError("a trim raises the floor to the first message that stays")
-        trims.append(trim)
     return trims
 
 
@@ -144,7 +143,7 @@ def parse_remove(key: bytes, value: bytes) -> int | None:
     key.decode()
     if not value:
         return None
-    given = _decoded(value, dict)
+    given = _object(value)
     if given.keys() != {"IfLastID"} or type(last_id := given["IfLastID"]) is not int or last_id < 1:
         raise ValueError("a conditional removal has the member IfLastID alone, an ID")
     return last_id
@@ -155,7 +154,7 @@ def parse_retention(key: bytes, value: bytes) -> RetentionChange:
     key.decode()
     if value == b"null":
         return RetentionChange(None, False)
-    given = _decoded(value, dict)
+    given = _object(value)
     if_unset, by_owner = given.pop("IfUnset", False), given.pop("ByOwner", False)
     if type(if_unset) is not bool or (key and if_unset):
         raise ValueError("IfUnset is true or false, and for the cluster's policy alone")
@@ -164,15 +163,8 @@ def parse_retention(key: bytes, value: bytes) -> RetentionChange:
     return RetentionChange(replace(Policy.from_json(given, cluster=not key), by_owner=by_owner), if_unset)
 
 
-def _decoded(value: bytes, kind: type) -> Any:
+def _object(value: bytes) -> dict[str, Any]:
     decoded = orjson.loads(value)
-    if type(decoded) is not kind:
-        raise ValueError(f"the value is not a JSON {'array' if kind is list else 'object'}")
+    if type(decoded) is not dict:
+        raise ValueError("the value is not a JSON object")
     return decoded
-
-
-def typed_row(row: Any, *types: type) -> list[Any]:
-    """Returns `row` if it is a list of values of these types. Otherwise raises ValueError."""
-    if type(row) is not list or tuple(map(type, row)) != types:
-        raise ValueError(f"a row must hold {', '.join(each.__name__ for each in types)}")
-    return row

@@ -10,15 +10,12 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Any, NamedTuple
 
-import orjson
-
 from raftchat.chat.commands import Command
 from raftchat.chat.entries import Entry
-from raftchat.chat.events import (
-    OF_EVERY_PART,
-)
+from raftchat.chat.events import OF_EVERY_PART
 from raftchat.chat.journal import Journal
 from raftchat.chat.part import Part, command
+from raftchat.chat.values import Value
 from raftchat.config import FEATURE_LEVEL, FEATURE_LEVEL_FIRST
 
 if TYPE_CHECKING:
@@ -30,23 +27,19 @@ FIRST = FEATURE_LEVEL_FIRST
 KNOWN = FEATURE_LEVEL
 
 
+class RaiseLevel(Value):
+    kind = KIND_LEVEL
+    level: int
+    setup: str = ""
+
+    def __post_init__(self) -> None:
+        if not FIRST < self.level <= KNOWN:
+            raise ValueError(f"feature level {self.level} is not one of {FIRST + 1} to {KNOWN}")
+
+
 def raise_level(level: int, setup_code: str = "") -> Command:
     """Never lowers the level. Every cluster commits this early, so it also carries the code of the setup link."""
-    assert FIRST < level <= KNOWN
-    return Command(KIND_LEVEL, b"", orjson.dumps({"Level": level, **({"Setup": setup_code} if setup_code else {})}))
-
-
-def parse(key: bytes, value: bytes) -> tuple[int, str]:
-    """The level and the setup code. Raises ValueError unless it is a level that this program understands."""
-    given = orjson.loads(value)
-    code = given.pop("Setup", "") if type(given) is dict else ""
-    if type(code) is not str:
-        raise ValueError("a setup code is a string")
-    if key or type(given) is not dict or given.keys() != {"Level"} or type(level := given["Level"]) is not int:
-        raise ValueError("a feature level has the member Level alone, a number")
-    if not FIRST < level <= KNOWN:
-        raise ValueError(f"feature level {level} is not one of {FIRST + 1} to {KNOWN}")
-    return level, code
+    return RaiseLevel(level, setup_code).command()
 
 
 class LevelRaised(NamedTuple):
@@ -69,9 +62,9 @@ class FeatureLevel(Part):
 
     @command(KIND_LEVEL, since_level=FIRST + 1)
     def _raise(self, state: ChatState, entry: Entry) -> None:
-        level, setup_code = parse(entry.key, entry.value)
-        self.value = max(self.value, level)
-        state.tell(LevelRaised(setup_code))
+        given = RaiseLevel.parse(entry)
+        self.value = max(self.value, given.level)
+        state.tell(LevelRaised(given.setup))
 
     def to_json(self) -> int:
         return self.value

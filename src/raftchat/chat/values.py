@@ -17,8 +17,7 @@ older node nor a snapshot can hold.
 
 from __future__ import annotations
 
-from functools import cache, reduce
-from operator import or_
+from functools import cache
 from typing import TYPE_CHECKING, Annotated, Any, ClassVar, Self, TypeAlias, TypeVar
 
 import msgspec
@@ -32,6 +31,8 @@ T = TypeVar("T")
 Natural = Annotated[int, msgspec.Meta(ge=0)]
 Positive = Annotated[int, msgspec.Meta(ge=1)]
 Filled = Annotated[str, msgspec.Meta(min_length=1)]
+Digest = Annotated[str, msgspec.Meta(pattern=r"\A[0-9a-f]{64}\Z")]
+"""A SHA-256."""
 # For a member whose default is None. It may be left out, but a stored null is refused.
 if TYPE_CHECKING:
     Omittable: TypeAlias = T | None
@@ -58,7 +59,12 @@ class Value(msgspec.Struct, forbid_unknown_fields=True, omit_defaults=True, rena
 
     kind: ClassVar[int]
     in_room: ClassVar[bool | None] = False
-    """Whether the entry's key is a room, or is empty. None: it may be either."""
+    """Whether the entry's key is a room, or is empty. None: it is not checked."""
+
+    @property
+    def act(self) -> str:
+        """The stored name of an act."""
+        return str(self.__struct_config__.tag)
 
     def command(self, key: bytes = b"") -> Command:
         return Command(self.kind, key, encode(self))
@@ -66,8 +72,14 @@ class Value(msgspec.Struct, forbid_unknown_fields=True, omit_defaults=True, rena
     @classmethod
     def parse(cls, entry: Entry | Command) -> Self:
         """Raises ValueError if the key or the value is malformed. The base class of acts returns one of them."""
-        given: Self = decode(_acts(cls), entry.value)
-        if given.in_room not in (None, bool(entry.key.decode())):
+        members, shape = orjson.loads(entry.value), cls
+        if acts := _acts(cls):
+            # msgspec would analyse a union anew for each entry, which takes longer than to apply it.
+            if type(members) is not dict or (act := str(members.get("Act"))) not in acts:
+                raise ValueError(f"the value must be an object whose Act is one of {', '.join(acts)}")
+            shape = acts[act]
+        given = msgspec.convert(members, shape)
+        if given.in_room is not None and given.in_room != bool(entry.key.decode()):
             raise ValueError("the key must be a room" if given.in_room else "the key must be empty")
         return given
 
@@ -80,7 +92,9 @@ class Requested(Value, kw_only=True):
 
 
 @cache
-def _acts(shape: type[Value]) -> Any:
-    """The union of the last subclasses of a tagged class. Any other class stands for itself."""
-    subclasses = shape.__subclasses__() if shape.__struct_config__.tag_field else []
-    return reduce(or_, map(_acts, subclasses)) if subclasses else shape
+def _acts(shape: type[Value]) -> dict[str, Any]:
+    """The last subclasses of a tagged class, by their tags. Empty for any other class."""
+    config = shape.__struct_config__
+    if config.tag_field is None:
+        return {}
+    return {tag: act for each in shape.__subclasses__() for tag, act in _acts(each).items()} or {str(config.tag): shape}

@@ -13,7 +13,7 @@ from collections.abc import Sequence
 from raftchat.chat.apply import apply_command, apply_runs
 from raftchat.chat.commands import KIND_DELETE, KIND_EDIT, KIND_MEMBERSHIP, KIND_NOOP, KIND_POST, KIND_REMOVE_ROOM
 from raftchat.chat.message import members_in
-from raftchat.chat.rooms.access_commands import KIND_ACCESS, parse
+from raftchat.chat.rooms.access_commands import KIND_ACCESS, RoomAct
 from raftchat.chat.rooms.my_rooms import KIND_CREATE_ROOM
 from raftchat.chat.rooms.rooms import RichPost
 from raftchat.chat.state import ChatState
@@ -108,7 +108,7 @@ class ChatStates(Checker):
     def _count(self, entry: Entry) -> None:
         """How rare what it does is, is for the coverage to say."""
         if entry.kind == KIND_ACCESS:
-            refusal, act = self._model.refusal(entry.index), parse(entry.key, entry.value)[0]
+            refusal, act = self._model.refusal(entry.index), RoomAct.parse(entry).act
             self._reached[f"access: {refusal or act}"] += 1
         elif entry.kind == KIND_REMOVE_ROOM and self._model.access.is_vacant(entry.key):
             self._reached["access: closed with its room"] += 1

@@ -1,14 +1,13 @@
-"""Encodes and parses the commands for reactions and pins."""
+"""The commands for reactions and pins."""
 
 from __future__ import annotations
 
 import re
-from typing import NamedTuple
+from typing import ClassVar
 
-import orjson
-
-from raftchat.chat.account_commands import take_session
 from raftchat.chat.commands import Command
+from raftchat.chat.entries import Entry
+from raftchat.chat.values import Filled, Natural, Positive, Requested
 
 KIND_REACTION = 27
 KIND_PIN = 28
@@ -26,18 +25,31 @@ _KEYCAP = "[0-9#*]\ufe0f?\u20e3"
 _EMOJI = re.compile(f"{_FLAG}|{_KEYCAP}|{_PICTURE}(?:\u200d{_PICTURE}){{0,3}}")
 
 
-class Toggle(NamedTuple):
-    """Adds or removes a reaction or a pin."""
-
-    id: int
+class React(Requested):
+    kind, in_room = KIND_REACTION, None
+    id: Positive
     """Of the message."""
-    by: int
-    """The account's ID. 0: an imported pin."""
+    by: Positive
     on: bool
-    emoji: str | None
-    """None for a pin."""
-    session: tuple[int, int] | None
-    """The result of `take_session`."""
+    emoji: Filled
+    """Not checked with `is_emoji`: later versions may accept more."""
+
+    def __post_init__(self) -> None:
+        if len(self.emoji.encode()) > EMOJI_SIZE_MAX_BYTES:
+            raise ValueError(f"an emoji has at most {EMOJI_SIZE_MAX_BYTES} bytes")
+
+
+class Pin(Requested):
+    kind, in_room = KIND_PIN, None
+    id: Positive
+    """Of the message."""
+    by: Natural
+    """0: an imported pin."""
+    on: bool
+    emoji: ClassVar[None] = None
+
+
+Toggle = React | Pin
 
 
 def is_emoji(text: str) -> bool:
@@ -47,25 +59,14 @@ def is_emoji(text: str) -> bool:
 
 def react(key: bytes, message_id: int, by: int, emoji: str, on: bool = True) -> Command:
     """The caller checks `is_emoji`, and that the message was posted to the room `key`."""
-    return Command(KIND_REACTION, key, orjson.dumps({"ID": message_id, "By": by, "On": on, "Emoji": emoji}))
+    return React(message_id, by, on, emoji).command(key)
 
 
 def pin(key: bytes, message_id: int, by: int, on: bool = True) -> Command:
     """The caller checks that the message was posted to the room `key`."""
-    return Command(KIND_PIN, key, orjson.dumps({"ID": message_id, "By": by, "On": on}))
+    return Pin(message_id, by, on).command(key)
 
 
-def parse_toggle(kind: int, value: bytes) -> Toggle:
-    """Raises ValueError unless it is what `react` or `pin` makes. Later versions may accept more emoji."""
-    given = orjson.loads(value)
-    if type(given) is not dict:
-        raise ValueError("the value is not a JSON object")
-    session = take_session(given)
-    members: dict[str, type] = {"ID": int, "By": int, "On": bool}
-    if kind == KIND_REACTION:
-        members["Emoji"] = str
-    if {name: type(member) for name, member in given.items()} != members or given["ID"] < 1 or given["By"] < 0:
-        raise ValueError(f"a reaction or pin has the members {', '.join(members)}")
-    if kind == KIND_REACTION and not (given["By"] and 0 < len(given["Emoji"].encode()) <= EMOJI_SIZE_MAX_BYTES):
-        raise ValueError("a reaction has an account and an emoji")
-    return Toggle(given["ID"], given["By"], given["On"], given.get("Emoji"), session)
+def parse_toggle(entry: Entry | Command) -> Toggle:
+    """Raises ValueError unless it is what `react` or `pin` makes."""
+    return React.parse(entry) if entry.kind == KIND_REACTION else Pin.parse(entry)

@@ -146,7 +146,7 @@ class Conversation(Part):
     @_toggles(KIND_REACTION)
     @_toggles(KIND_PIN)
     def _apply_toggle(self, state: ChatState, entry: Entry) -> str | None:
-        toggle = parse_toggle(entry.kind, entry.value)
+        toggle = parse_toggle(entry)
         is_deleted_account = toggle.by and toggle.by not in state.accounts.by_id
         if is_deleted_account or state.accounts.session_ended(toggle.session, entry.time_ms):
             return "token_invalid"

@@ -25,7 +25,7 @@ from raftchat.chat.events import (
     TeamExported,
 )
 from raftchat.chat.files.attachments import sizes_of
-from raftchat.chat.files.commands import KIND_PICTURE, KIND_UPLOAD, LEVEL, LOGO, parse
+from raftchat.chat.files.commands import KIND_PICTURE, KIND_UPLOAD, LEVEL, LOGO, NoteUpload, SetPicture
 from raftchat.chat.files.references import References
 from raftchat.chat.files.uploads import GUESTS, WAITING_MAX, Upload, Uploads
 from raftchat.chat.journal import Journal
@@ -113,21 +113,21 @@ class Files(Part):
 
     @command(KIND_UPLOAD, since_level=LEVEL, may_change_rights=False, dispensable_if=_looks_like_upload)
     def _apply_upload(self, state: ChatState, entry: Entry) -> str | None:
-        given, session = parse(entry.kind, entry.key, entry.value)
+        given = NoteUpload.parse(entry)
         self.uploads.expire(entry.time_ms)
-        if state.accounts.session_ended(session, entry.time_ms):
+        if state.accounts.session_ended(given.session, entry.time_ms):
             return "token_invalid"
         if len(self.uploads.waiting) >= WAITING_MAX:
             return "too_many_uploads"
-        owner, expires_ms = session or (GUESTS, GUESTS), entry.time_ms + given["AgeMs"]
-        self.uploads.add(Upload(given["Hash"], *owner, given["Name"], given["Type"], given["Size"], expires_ms))
+        owner, expires_ms = given.session or (GUESTS, GUESTS), entry.time_ms + given.age_ms
+        self.uploads.add(Upload(given.hash, *owner, given.name, given.type, given.size, expires_ms))
         return None
 
     @command(KIND_PICTURE, since_level=LEVEL)
     def _apply_picture(self, state: ChatState, entry: Entry) -> str | None:
-        given, session = parse(entry.kind, entry.key, entry.value)
-        owner, picture = given["Of"], (given["Hash"], given["Size"]) if "Hash" in given else None
-        if state.accounts.session_ended(session, entry.time_ms):
+        given = SetPicture.parse(entry)
+        owner, picture = given.of, given.file
+        if state.accounts.session_ended(given.session, entry.time_ms):
             return "token_invalid"
         if owner != LOGO and owner not in state.accounts.by_id:
             return "account_not_found"

@@ -12,9 +12,10 @@ from collections.abc import Container, Iterable
 from dataclasses import dataclass, field, fields
 from typing import TYPE_CHECKING, Any
 
+from msgspec import convert
+
 from raftchat.chat.account_commands import LOOPBACK
 from raftchat.chat.addresses import target_of
-from raftchat.chat.commands import typed_row
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
     AccountDeleted,
@@ -30,9 +31,13 @@ from raftchat.chat.hooks.commands import (
     KIND_HOOK,
     LEVEL,
     OFF,
+    AllowTargets,
+    CreateHook,
     Delivery,
-    deliveries_of,
-    parse_hook,
+    HookAct,
+    RemoveHook,
+    RetryHook,
+    SwitchOutgoing,
     parse_progress,
 )
 from raftchat.chat.journal import Journal
@@ -113,20 +118,21 @@ class Hooks(Part):
 
     @command(KIND_HOOK, since_level=LEVEL, may_change_rights=False)
     def _apply(self, state: ChatState, entry: Entry) -> str | None:
-        accounts = state.accounts
-        act, session, given = parse_hook(entry.key, entry.value)
-        if accounts.session_ended(session, entry.time_ms):
+        accounts, given = state.accounts, HookAct.parse(entry)
+        if accounts.session_ended(given.session, entry.time_ms):
             return "token_invalid"
-        if act in ("remove", "retry"):
-            return self._change(entry, act, given["ID"])
-        if (act != "create" or given["By"] not in accounts.by_id) and not accounts.may_administer(given["By"]):
-            return "forbidden"
-        if act == "create":
-            return self._create(entry, given, state.access)
-        if act == "allow":
-            self.allowed = given["Allowed"]
-        elif given["Epoch"] != self.epoch:
-            self._switch(given["Epoch"], entry.index)
+        match given:
+            case RemoveHook() | RetryHook():
+                return self._change(entry, given)
+            case CreateHook() if given.by in accounts.by_id or accounts.may_administer(given.by):
+                return self._create(entry, given, state.access)
+            case AllowTargets() if accounts.may_administer(given.by):
+                self.allowed = given.allowed
+            case SwitchOutgoing() if accounts.may_administer(given.by):
+                if given.epoch != self.epoch:
+                    self._switch(given.epoch, entry.index)
+            case _:
+                return "forbidden"
         return None
 
     def _switch(self, epoch: int, index: int) -> None:
@@ -138,8 +144,8 @@ class Hooks(Part):
             for hook in self._incoming():
                 hook.stopped = False
 
-    def _create(self, entry: Entry, given: dict[str, Any], access: Access) -> str | None:
-        key, index, by, url = entry.key, entry.index, max(given["By"], LOOPBACK), given["URL"]
+    def _create(self, entry: Entry, given: CreateHook, access: Access) -> str | None:
+        key, index, by, url = entry.key, entry.index, max(given.by, LOOPBACK), given.url
         if key in access.rooms and access.role(key, by) is None:
             return "room_private"
         if url and target_of(url).origin not in self.allowed:
@@ -151,15 +157,16 @@ class Hooks(Part):
             or sum(hook.by == by for hook in self.by_id.values()) >= OWN_HOOKS_MAX
         ):
             return "too_many_hooks"
-        label, secret, word = given["Label"], given["Secret"], given["Word"]
-        self._add(Hook(index, key.decode(), by, entry.time_ms, label, secret, url, word, index, index))
+        self._add(
+            Hook(index, key.decode(), by, entry.time_ms, given.label, given.secret, url, given.word, index, index)
+        )
         return None
 
-    def _change(self, entry: Entry, act: str, hook_id: int) -> str | None:
-        hook = self.by_id.get(hook_id)
+    def _change(self, entry: Entry, given: RemoveHook | RetryHook) -> str | None:
+        hook = self.by_id.get(given.id)
         if hook is None or hook.key != entry.key:
             return "hook_not_found"
-        if act == "remove":
+        if isinstance(given, RemoveHook):
             self._drop(hook)
         elif hook.url:
             hook.stopped, hook.started_at = False, entry.index
@@ -227,13 +234,10 @@ class Hooks(Part):
         return {"Allowed": self.allowed, "Epoch": self.epoch, "Hooks": rows}
 
     def load(self, value: Any, state: ChatState) -> None:
-        self.allowed = typed_row(value["Allowed"], *[str] * len(value["Allowed"]))
-        self.epoch = value["Epoch"]
-        if self.epoch is not None and type(self.epoch) is not int:
-            raise ValueError("not a chat state: the epoch of hooks is no number")
+        self.allowed, self.epoch = convert([value["Allowed"], value["Epoch"]], tuple[list[str], int | None])
         for row, deliveries in value["Hooks"]:
-            hook = Hook(*typed_row(row, int, str, int, int, str, str, str, str, int, int, bool))
+            hook = Hook(*convert(row, tuple[int, str, int, int, str, str, str, str, int, int, bool]))
             if hook.id in self.by_id or (hook.by != LOOPBACK and hook.by not in state.accounts.by_id):
                 raise ValueError("not a chat state: a duplicate hook, or one of an unknown account")
-            hook.deliveries = deliveries_of(deliveries)
+            hook.deliveries = convert(deliveries, list[Delivery])
             self._add(hook)

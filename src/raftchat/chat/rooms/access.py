@@ -28,7 +28,16 @@ from raftchat.chat.events import (
 from raftchat.chat.journal import Journal
 from raftchat.chat.long_json import element, in_order
 from raftchat.chat.part import Part, command, on
-from raftchat.chat.rooms.access_commands import KIND_ACCESS, RoomAct, RoomRole, parse
+from raftchat.chat.rooms.access_commands import (
+    KIND_ACCESS,
+    MakePrivate,
+    Note,
+    OpenToAll,
+    RemoveMember,
+    RoomAct,
+    RoomRole,
+    SetMember,
+)
 from raftchat.chat.rooms.room import Room
 
 if TYPE_CHECKING:
@@ -121,41 +130,41 @@ class Access(Part):
 
     def _change(self, entry: Entry, room: Room | None, accounts: Accounts) -> str | None:
         key, time_ms = entry.key, entry.time_ms
-        act, given = parse(key, entry.value)
-        by = given["By"]
+        given = RoomAct.parse(entry)
+        by = given.by
         requester = accounts.by_id.get(by)
         if requester is not None and requester.disabled:
             requester = None
         is_admin = accounts.may_administer(by)
         is_owner = requester is not None and self.role(key, by) is RoomRole.OWNER
-        target = accounts.by_id.get(given.get("Account", 0))
-        if accounts.session_ended(given["Session"], time_ms):
+        target = accounts.by_id.get(given.account) if isinstance(given, SetMember | RemoveMember) else None
+        if accounts.session_ended(given.session, time_ms):
             refusal: str | None = "token_invalid"
         elif key in self.rooms and not self.rooms[key].maker:
             refusal = "room_direct"
-        elif act is RoomAct.MAKE:
+        elif isinstance(given, MakePrivate):
             refusal = self._make(key, time_ms, room, requester, is_admin=is_admin)
         elif key not in self.rooms:
             refusal = "room_not_found"
         elif (
             not is_admin
             and not is_owner
-            and not (act is RoomAct.REMOVE and requester is not None and requester is target)
+            and not (isinstance(given, RemoveMember) and requester is not None and requester is target)
         ):
             refusal = "owner_only" if self.role(key, by) is not None else "room_not_found"
-        elif act is RoomAct.OPEN:
+        elif isinstance(given, OpenToAll):
             refusal = self._open(key, room)
-        elif act is RoomAct.MEMBER:
-            refusal = self._set_member(key, time_ms, target, given["Role"], accounts)
-        elif act is RoomAct.REMOVE:
+        elif isinstance(given, SetMember):
+            refusal = self._set_member(key, time_ms, target, given.role, accounts)
+        elif isinstance(given, RemoveMember):
             refusal = self._remove_member(key, target, accounts)
         else:
             refusal = None
         if refusal is not None:
             return refusal
         name = "" if requester is None else requester.name
-        what, of = _audit_text(act, given, key, target)
-        record = AuditRecord(entry.index, time_ms, name, given["From"], what, of)
+        what, of = _audit_text(given, key, target)
+        record = AuditRecord(entry.index, time_ms, name, given.address, what, of)
         (self.acts if is_owner or not is_admin else accounts.audit).append(record)
         return None
 
@@ -325,15 +334,15 @@ def _room_json(key: bytes, private: PrivateRoom) -> Any:
     return element(key.decode(), private.maker, private.made_ms, members, rows=len(private.members))
 
 
-def _audit_text(act: RoomAct, given: Mapping[str, Any], key: bytes, target: Account | None) -> tuple[str, str]:
+def _audit_text(given: RoomAct, key: bytes, target: Account | None) -> tuple[str, str]:
     """The action and its target, as text for the audit log."""
     room = key.decode()
-    if act is RoomAct.NOTE:
-        return given["What"], given["Of"]
-    if act is RoomAct.MAKE:
+    if isinstance(given, Note):
+        return given.what, given.of
+    if isinstance(given, MakePrivate):
         return "make private", room
-    if act is RoomAct.OPEN:
+    if isinstance(given, OpenToAll):
         return "open to all", room
     assert target is not None
-    what = f"room {given['Role']}" if act is RoomAct.MEMBER else "remove from room"
+    what = f"room {given.role}" if isinstance(given, SetMember) else "remove from room"
     return what, f"{room} {target.name}"

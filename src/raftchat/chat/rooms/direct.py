@@ -12,9 +12,6 @@ from collections import Counter
 from collections.abc import Callable, Iterable
 from typing import TYPE_CHECKING, Any
 
-import orjson
-
-from raftchat.chat.account_commands import take_session
 from raftchat.chat.accounts import Accounts
 from raftchat.chat.commands import Command
 from raftchat.chat.entries import Entry
@@ -31,6 +28,7 @@ from raftchat.chat.journal import Journal
 from raftchat.chat.long_json import in_order
 from raftchat.chat.part import Part, command, on
 from raftchat.chat.rooms.access import Access
+from raftchat.chat.values import Requested
 
 if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
@@ -45,13 +43,21 @@ People = tuple[int, ...]
 """Account IDs, ascending."""
 
 
+class OpenDirect(Requested):
+    kind, in_room = KIND_DIRECT, True
+    accounts: list[int]
+
+    def __post_init__(self) -> None:
+        _people(self.accounts)
+
+
 def new_key(random_bytes: Callable[[int], bytes]) -> bytes:
     return b"dm-" + random_bytes(12).hex().encode()
 
 
 def open_direct(key: bytes, accounts: Iterable[int]) -> Command:
     """`key`: an unused name. It is ignored if these people have a room already."""
-    return Command(KIND_DIRECT, key, orjson.dumps({"Accounts": _people(sorted(set(accounts)))}))
+    return OpenDirect(sorted(set(accounts))).command(key)
 
 
 def _people(given: Any) -> People:
@@ -98,10 +104,8 @@ class Directs(Part):
         return refusal
 
     def _open(self, entry: Entry, accounts: Accounts, access: Access, *, name_in_use: bool) -> str | None:
-        given = orjson.loads(entry.value)
-        if not entry.key.decode() or type(given) is not dict or given.keys() - {"Session"} != {"Accounts"}:
-            raise ValueError("a direct room has its name as the key, and the members Accounts and Session")
-        session, people = take_session(given), _people(given["Accounts"])
+        given = OpenDirect.parse(entry)
+        session, people = given.session, tuple(given.accounts)
         if accounts.session_ended(session, entry.time_ms):
             return "token_invalid"
         if any(id not in accounts.by_id for id in people):

@@ -10,11 +10,10 @@ from __future__ import annotations
 
 from bisect import bisect_left, bisect_right, insort
 from collections.abc import Container, Iterable, Mapping
-from typing import TYPE_CHECKING, Any, NamedTuple
+from typing import TYPE_CHECKING, Any, NamedTuple, Self
 
-import orjson
+from msgspec.structs import replace
 
-from raftchat.chat.account_commands import take_session
 from raftchat.chat.commands import Command
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
@@ -30,6 +29,7 @@ from raftchat.chat.journal import Journal
 from raftchat.chat.long_json import element, in_order
 from raftchat.chat.part import Part, command, on
 from raftchat.chat.rooms.rooms import RoomAppeared
+from raftchat.chat.values import Filled, Natural, Omittable, Requested, Value, decode, encode
 
 if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
@@ -46,17 +46,17 @@ CREATED_MAX = 100_000
 NOTIFY = ("all", "mentions", "nothing")
 
 
-class Mark(NamedTuple):
+class Mark(Value):
     """A change of one record. None leaves a value as it is."""
 
     account: int
     session: int
     """The mark has no effect if this session ends before it is applied."""
-    room: str
-    joined: bool | None = None
-    starred: bool | None = None
-    notify: str | None = None
-    read_id: int | None = None
+    room: Filled
+    joined: Omittable[bool] = None
+    starred: Omittable[bool] = None
+    notify: Omittable[str] = None
+    read_id: Omittable[Natural] = None
     back: bool = False
     """`read_id` may be lower than before."""
     invited_by: int = 0
@@ -69,61 +69,30 @@ class Mark(NamedTuple):
         """Whether it just moves the read mark forward. Nobody waits for that, so it may wait for other marks."""
         return (self.joined, self.starred, self.notify, self.back) == (None, None, None, False)
 
+    def _replace(self, **changes: Any) -> Self:
+        return replace(self, **changes)
 
-_MEMBERS: dict[str, type] = {
-    "Account": int,
-    "Session": int,
-    "Room": str,
-    "Joined": bool,
-    "Starred": bool,
-    "Notify": str,
-    "ReadID": int,
-    "Back": bool,
-    "InvitedBy": int,
-    "Posting": bool,
-}
-_FIELDS = dict(zip(_MEMBERS, Mark._fields, strict=True))
+
+class CreateRoom(Requested):
+    kind, in_room = KIND_CREATE_ROOM, True
 
 
 def set_marks(marks: Iterable[Mark]) -> Command:
     """The marks are applied in this order."""
-    defaults = Mark._field_defaults
-    rows = [
-        {name: value for name, value in zip(_MEMBERS, mark, strict=True) if value != defaults.get(_FIELDS[name])}
-        for mark in marks
-    ]
-    return Command(KIND_MARKS, b"", orjson.dumps(rows))
+    return Command(KIND_MARKS, b"", encode(list(marks)))
 
 
 def parse_marks(key: bytes, value: bytes) -> list[Mark]:
     """Raises ValueError unless it is what `set_marks` makes."""
-    rows = orjson.loads(value)
-    if key or type(rows) is not list:
-        raise ValueError("marks are a JSON array without a key")
-    marks = []
-    for row in rows:
-        if type(row) is not dict or not row.keys() >= {"Account", "Session", "Room"}:
-            raise ValueError("a mark has the members Account, Session and Room")
-        if any(type(member) is not _MEMBERS.get(name) for name, member in row.items()):
-            raise ValueError("a mark has an unknown member, or one of the wrong type")
-        mark = Mark(**{_FIELDS[name]: member for name, member in row.items()})
-        if not mark.room or mark.notify not in (None, *NOTIFY) or (mark.read_id or 0) < 0:
-            raise ValueError("a mark has an invalid Room, Notify or ReadID")
-        marks.append(mark)
+    marks = decode(list[Mark], value)
+    if key or any(mark.notify is not None and mark.notify not in NOTIFY for mark in marks):
+        raise ValueError(f"marks have no key, and Notify is one of {', '.join(NOTIFY)}")
     return marks
 
 
 def create_room(key: bytes) -> Command:
     """Keep a public room listed, with or without messages. With `bind_to_session`, the session's account joins it."""
-    return Command(KIND_CREATE_ROOM, key, b"{}")
-
-
-def parse_creation(key: bytes, value: bytes) -> tuple[int, int] | None:
-    """The result of `take_session`. Raises ValueError unless it is what `create_room` makes."""
-    given = orjson.loads(value)
-    if not key.decode() or type(given) is not dict or given.keys() - {"Session"}:
-        raise ValueError("a creation has the room as its key, and no member but Session")
-    return take_session(given)
+    return CreateRoom().command(key)
 
 
 def _looks_like_marks(key_size: int, body: bytes) -> bool:
@@ -203,7 +172,7 @@ class MyRooms(Part):
 
     @command(KIND_CREATE_ROOM, since_level=LEVEL, needs_space=True)
     def _apply_creation(self, state: ChatState, entry: Entry) -> str | None:
-        session, key = parse_creation(entry.key, entry.value), entry.key
+        session, key = CreateRoom.parse(entry).session, entry.key
         if state.accounts.session_ended(session, entry.time_ms):
             return "token_invalid"
         if key in state.access.rooms:

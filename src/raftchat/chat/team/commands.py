@@ -1,22 +1,19 @@
-"""Encodes and parses the commands about the team (kind 36). `team.py` applies them.
-
-The key is empty. The value is a JSON object with exactly the members of its act; `By`, `From` and `Session` are as in
-`account_commands.py`. An invite's code appears only as its SHA-256.
-"""
+"""The commands about the team (kind 36). `team.py` applies them. An invite's code appears only as its SHA-256."""
 
 from __future__ import annotations
 
 import base64
 from collections.abc import Callable, Iterable
-from enum import StrEnum
 from hashlib import sha256
-from typing import Any
+from typing import Self
 
 import orjson
+from msgspec import field
 
-from raftchat.chat import account_commands
-from raftchat.chat.account_commands import By, Role, take_session
+from raftchat.chat.account_commands import By, Register, Role, registration, requester
 from raftchat.chat.commands import Command
+from raftchat.chat.entries import Entry
+from raftchat.chat.values import Natural, Positive, Requested
 
 KIND_TEAM = 36
 LEVEL = 2
@@ -25,26 +22,58 @@ CLOSED_LEVEL = 3
 _CODE_SIZE_BYTES = 20
 
 
-class TeamAct(StrEnum):
-    NAME = "name"
-    INVITE = "invite"
-    REVOKE = "revoke"
-    ACCEPT = "accept"
-    CLOSE = "close"
-    PROFILE = "profile"
-    SETUP = "setup"
+class TeamAct(Requested, tag_field="Act"):
+    kind = KIND_TEAM
+
+    @classmethod
+    def parse(cls, entry: Entry | Command) -> Self:
+        given = super().parse(entry)
+        # msgspec lets a nested class leave out its tag. Older nodes halt at that.
+        if isinstance(given, SetUp | AcceptInvite) and "Act" not in orjson.loads(entry.value)["Register"]:
+            raise ValueError("a registration has the member Act")
+        return given
 
 
-_BY = {"By": int, "From": str}
-_MEMBERS: dict[TeamAct, dict[str, type]] = {
-    TeamAct.NAME: {"Name": str, **_BY},
-    TeamAct.INVITE: {"Digest": str, "Lifetime": int, "Uses": int, "Rooms": list, **_BY},
-    TeamAct.REVOKE: {"Invite": int, **_BY},
-    TeamAct.ACCEPT: {"Digest": str, "Register": dict, "From": str},
-    TeamAct.CLOSE: {"Closed": bool, **_BY},
-    TeamAct.PROFILE: {"Name": str, "Closed": bool, **_BY},
-    TeamAct.SETUP: {"Register": dict, "Closed": bool, **_BY},
-}
+class ByAdmin(TeamAct, kw_only=True):
+    by: int
+    """As `By.account`."""
+    address: str = field(name="From")
+    """The requester's, for the audit log."""
+
+
+class SetName(ByAdmin, tag="name"):
+    name: str
+
+
+class SetClosed(ByAdmin, tag="close"):
+    closed: bool
+
+
+class SetProfile(ByAdmin, tag="profile"):
+    name: str
+    closed: bool
+
+
+class SetUp(ByAdmin, tag="setup"):
+    register: Register
+    closed: bool
+
+
+class CreateInvite(ByAdmin, tag="invite"):
+    digest: str
+    lifetime_ms: Positive = field(name="Lifetime")
+    uses: Natural
+    rooms: list[str]
+
+
+class RevokeInvite(ByAdmin, tag="revoke"):
+    invite: int
+
+
+class AcceptInvite(TeamAct, tag="accept"):
+    digest: str
+    register: Register
+    address: str = field(name="From")
 
 
 def new_code(random_bytes: Callable[[int], bytes]) -> str:
@@ -56,57 +85,31 @@ def code_digest(code: str) -> str:
     return sha256(code.encode()).hexdigest()
 
 
-def _command(act: TeamAct, **members: Any) -> Command:
-    return Command(KIND_TEAM, b"", orjson.dumps({"Act": act, **members}))
-
-
 def set_name(name: str, by: By) -> Command:
-    return _command(TeamAct.NAME, Name=name, By=by.account, From=by.address)
+    return SetName(name, **requester(by)).command()
 
 
 def set_closed(by: By, *, closed: bool, name: str | None = None) -> Command:
     """Close or open the team, and with `name` also rename it. Needs CLOSED_LEVEL."""
     if name is None:
-        return _command(TeamAct.CLOSE, Closed=closed, By=by.account, From=by.address)
-    return _command(TeamAct.PROFILE, Name=name, Closed=closed, By=by.account, From=by.address)
+        return SetClosed(closed, **requester(by)).command()
+    return SetProfile(name, closed, **requester(by)).command()
 
 
 def set_up(name: str, password_hash: str, by: By, *, closed: bool) -> Command:
     """Create an administrator and close or open the team, or do neither. Needs CLOSED_LEVEL."""
-    register = orjson.loads(account_commands.register(name, password_hash, Role.ADMIN, by).value)
-    return _command(TeamAct.SETUP, Register=register, Closed=closed, By=by.account, From=by.address)
+    return SetUp(registration(name, password_hash, Role.ADMIN, by), closed, **requester(by)).command()
 
 
 def invite(code: str, lifetime_ms: int, uses: int, rooms: Iterable[str], by: By) -> Command:
     """`uses`: how many accounts it may create; 0: any number. The accounts join `rooms`."""
-    members = {"Digest": code_digest(code), "Lifetime": lifetime_ms, "Uses": uses, "Rooms": list(rooms)}
-    return _command(TeamAct.INVITE, **members, By=by.account, From=by.address)
+    return CreateInvite(code_digest(code), lifetime_ms, uses, list(rooms), **requester(by)).command()
 
 
 def revoke(invite_id: int, by: By) -> Command:
-    return _command(TeamAct.REVOKE, Invite=invite_id, By=by.account, From=by.address)
+    return RevokeInvite(invite_id, **requester(by)).command()
 
 
 def accept(code: str, name: str, password_hash: str, address: str) -> Command:
     """Create an account and count one use of the invite, or do neither."""
-    register = orjson.loads(account_commands.register(name, password_hash).value)
-    return _command(TeamAct.ACCEPT, Digest=code_digest(code), Register=register, From=address)
-
-
-def parse(key: bytes, value: bytes) -> tuple[TeamAct, dict[str, Any]]:
-    """The act and the other members, with `Session` from `take_session`. Raises ValueError if malformed."""
-    given = orjson.loads(value)
-    if key or type(given) is not dict:
-        raise ValueError("a command about the team is a JSON object without a key")
-    act, session = TeamAct(given.pop("Act", None)), take_session(given)
-    if {name: type(member) for name, member in given.items()} != _MEMBERS[act]:
-        raise ValueError(f"{act} has the members {', '.join(_MEMBERS[act])}, each of its type")
-    if act is TeamAct.INVITE and (given["Lifetime"] <= 0 or given["Uses"] < 0):
-        raise ValueError("an invite's lifetime or uses are out of range")
-    if any(type(room) is not str for room in given.get("Rooms", ())):
-        raise ValueError("rooms are names")
-    if "Register" in given:
-        given["Register"] = orjson.dumps(given["Register"])
-        if account_commands.parse(b"", given["Register"])[0] is not account_commands.Act.REGISTER:
-            raise ValueError("a link can only register an account")
-    return act, {**given, "Session": session}
+    return AcceptInvite(code_digest(code), registration(name, password_hash, Role.MEMBER, None), address).command()

@@ -6,10 +6,12 @@ different values would diverge.
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from typing import TYPE_CHECKING, Any, NamedTuple
 
+from msgspec import convert
+
 from raftchat.chat.accounts import Account, AdminLost, AuditRecord, Registering
-from raftchat.chat.commands import typed_row
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
     AccountDeleted,
@@ -24,7 +26,19 @@ from raftchat.chat.feature_level import LevelRaised
 from raftchat.chat.journal import Journal
 from raftchat.chat.part import Part, command, on
 from raftchat.chat.rooms.my_rooms import Mark
-from raftchat.chat.team.commands import KIND_TEAM, LEVEL, TeamAct, parse
+from raftchat.chat.team.commands import (
+    KIND_TEAM,
+    LEVEL,
+    AcceptInvite,
+    ByAdmin,
+    CreateInvite,
+    RevokeInvite,
+    SetClosed,
+    SetName,
+    SetProfile,
+    SetUp,
+    TeamAct,
+)
 from raftchat.chat.team.invite import INVITES_MAX, Invite
 
 if TYPE_CHECKING:
@@ -58,12 +72,12 @@ class Team(Part):
 
     @command(KIND_TEAM, since_level=LEVEL)
     def _apply(self, state: ChatState, entry: Entry) -> str | None:
-        act, given = parse(entry.key, entry.value)
-        if state.accounts.session_ended(given["Session"], entry.time_ms):
+        given = TeamAct.parse(entry)
+        if state.accounts.session_ended(given.session, entry.time_ms):
             return "token_invalid"
-        if "By" in given and not state.accounts.may_administer(given["By"]):
+        if isinstance(given, ByAdmin) and not state.accounts.may_administer(given.by):
             return "forbidden"
-        return _HANDLERS[act](state, entry, given)
+        return _HANDLERS[type(given)](state, entry, given)
 
     @on(LevelRaised)
     def _keep_setup_code(self, state: ChatState, raised: LevelRaised) -> None:
@@ -108,42 +122,40 @@ class Team(Part):
         }
 
     def load(self, value: Any, state: ChatState) -> None:
-        self.name, self.setup_code = typed_row([value["Name"], value["Setup"]], str, str)
-        (self.closed,) = typed_row([value.get("Closed", False)], bool)
-        for row in value["Invites"]:
-            digest, *members = typed_row(row, str, *[int] * 6, list)
-            self.invites[digest] = Invite(*members)
+        self.name, self.setup_code = convert(value["Name"], str), convert(value["Setup"], str)
+        self.closed = convert(value.get("Closed", False), bool)
+        self.invites = {convert(digest, str): convert(members, Invite) for digest, *members in value["Invites"]}
 
 
-def _audit(state: ChatState, entry: Entry, given: dict[str, Any], what: str, of: object) -> None:
-    by = state.accounts.by_id.get(given["By"])
-    record = AuditRecord(entry.index, entry.time_ms, "" if by is None else by.name, given["From"], what, str(of))
+def _audit(state: ChatState, entry: Entry, by: int, address: str, what: str, of: object) -> None:
+    account = state.accounts.by_id.get(by)
+    record = AuditRecord(entry.index, entry.time_ms, "" if account is None else account.name, address, what, str(of))
     state.accounts.audit.append(record)
 
 
 # One handler per act. Each returns None, or a refusal code without having changed anything.
 
 
-def _profile(state: ChatState, entry: Entry, given: dict[str, Any]) -> str | None:
-    _audit(state, entry, given, _set_profile(state, given), state.team.name)
+def _profile(state: ChatState, entry: Entry, given: SetName | SetClosed | SetProfile) -> str | None:
+    _audit(state, entry, given.by, given.address, _set_profile(state, given), state.team.name)
     return None
 
 
-def _set_profile(state: ChatState, given: dict[str, Any]) -> str:
+def _set_profile(state: ChatState, given: SetName | SetClosed | SetProfile | SetUp) -> str:
     """Returns what was done, for the audit log."""
     team, done = state.team, []
-    if "Name" in given:
-        team.name = given["Name"]
+    if isinstance(given, SetName | SetProfile):
+        team.name = given.name
         done.append("name")
-    if "Closed" in given:
-        team.closed = given["Closed"]
+    if not isinstance(given, SetName):
+        team.closed = given.closed
         done.append("close" if team.closed else "open")
     state.journal.note(TeamChanged(team.name, team.closed))
     return f"{' and '.join(done)} team"
 
 
-def _setup(state: ChatState, entry: Entry, given: dict[str, Any]) -> str | None:
-    if refusal := state.accounts.register(entry, given["Register"]):
+def _setup(state: ChatState, entry: Entry, given: SetUp) -> str | None:
+    if refusal := state.accounts.apply(entry, given.register):
         return refusal
     # An entry has one audit record.
     record = state.accounts.audit.pop()
@@ -151,43 +163,50 @@ def _setup(state: ChatState, entry: Entry, given: dict[str, Any]) -> str | None:
     return None
 
 
-def _invite(state: ChatState, entry: Entry, given: dict[str, Any]) -> str | None:
+def _invite(state: ChatState, entry: Entry, given: CreateInvite) -> str | None:
     invites, now_ms = state.team.invites, entry.time_ms
-    if given["Digest"] in invites:
+    if given.digest in invites:
         return "token_in_use"
     if len(invites) >= INVITES_MAX:
         ended = next((digest for digest, each in invites.items() if each.refusal(state.accounts, now_ms)), None)
         if ended is None:
             return "too_many_invites"
         del invites[ended]
-    expires_ms = now_ms + given["Lifetime"]
-    invites[given["Digest"]] = Invite(entry.index, given["By"], now_ms, expires_ms, given["Uses"], 0, given["Rooms"])
+    expires_ms = now_ms + given.lifetime_ms
+    invites[given.digest] = Invite(entry.index, given.by, now_ms, expires_ms, given.uses, 0, given.rooms)
     # An administrator must not get into a private room without a trace.
-    private = ", ".join(room for room in given["Rooms"] if room.encode() in state.access.rooms)
-    _audit(state, entry, given, "create invite", f"{entry.index} for {private}" if private else entry.index)
+    private = ", ".join(room for room in given.rooms if room.encode() in state.access.rooms)
+    _audit(
+        state,
+        entry,
+        given.by,
+        given.address,
+        "create invite",
+        f"{entry.index} for {private}" if private else entry.index,
+    )
     return None
 
 
-def _revoke(state: ChatState, entry: Entry, given: dict[str, Any]) -> str | None:
+def _revoke(state: ChatState, entry: Entry, given: RevokeInvite) -> str | None:
     invites = state.team.invites
-    digest = next((digest for digest, each in invites.items() if each.id == given["Invite"]), None)
+    digest = next((digest for digest, each in invites.items() if each.id == given.invite), None)
     if digest is None:
         return "invite_not_found"
     del invites[digest]
-    _audit(state, entry, given, "revoke invite", given["Invite"])
+    _audit(state, entry, given.by, given.address, "revoke invite", given.invite)
     return None
 
 
-def _accept(state: ChatState, entry: Entry, given: dict[str, Any]) -> str | None:
-    accounts, invite = state.accounts, state.team.invites.get(given["Digest"])
+def _accept(state: ChatState, entry: Entry, given: AcceptInvite) -> str | None:
+    accounts, invite = state.accounts, state.team.invites.get(given.digest)
     if invite is None:
         return "invite_invalid"
-    if refusal := invite.refusal(accounts, entry.time_ms) or accounts.register(entry, given["Register"]):
+    if refusal := invite.refusal(accounts, entry.time_ms) or accounts.apply(entry, given.register):
         return refusal
     account = accounts.by_id[entry.index]
-    state.team.invites[given["Digest"]] = invite._replace(used=invite.used + 1)
+    state.team.invites[given.digest] = invite._replace(used=invite.used + 1)
     _join_rooms(state, entry, invite, account)
-    _audit(state, entry, given | {"By": invite.by}, f"register by invite {invite.id}", account.name)
+    _audit(state, entry, invite.by, given.address, f"register by invite {invite.id}", account.name)
     return None
 
 
@@ -202,12 +221,12 @@ def _join_rooms(state: ChatState, entry: Entry, invite: Invite, account: Account
             state.access.admit(key, entry.time_ms, account, state.accounts)
 
 
-_HANDLERS = {
-    TeamAct.NAME: _profile,
-    TeamAct.CLOSE: _profile,
-    TeamAct.PROFILE: _profile,
-    TeamAct.SETUP: _setup,
-    TeamAct.INVITE: _invite,
-    TeamAct.REVOKE: _revoke,
-    TeamAct.ACCEPT: _accept,
+_HANDLERS: dict[type[TeamAct], Callable[[ChatState, Entry, Any], str | None]] = {
+    SetName: _profile,
+    SetClosed: _profile,
+    SetProfile: _profile,
+    SetUp: _setup,
+    CreateInvite: _invite,
+    RevokeInvite: _revoke,
+    AcceptInvite: _accept,
 }

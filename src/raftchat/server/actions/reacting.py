@@ -40,7 +40,7 @@ def _logged_in(writer: Writer) -> Session:
 
 async def _toggle(services: Services, writer: Writer, session: Session, command: Command) -> None:
     """Switching off succeeds even if there is no such message."""
-    room, toggle = command.key, commands.parse_toggle(command.kind, command.value)
+    room, toggle = command.key, commands.parse_toggle(command)
     refusal = None
     if await find_message(services, writer, room, toggle.id, level=commands.LEVEL) is None:
         refusal = "message_not_found"
