@@ -29,6 +29,8 @@ def test_a_part_cannot_both_handle_an_event_and_be_unaffected() -> None:
 
 def test_one_line_of_an_export_counts_as_a_share_of_it() -> None:
     type("Titles", (Part,), {"unaffected_by": others(Exported), "export": on(RoomExported)(lambda *_: None)})
+    with pytest.raises(TypeError, match="subclasses"):
+        on(Exported)
 
 
 def test_a_part_that_keeps_something_about_messages_lists_them() -> None:

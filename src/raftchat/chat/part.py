@@ -24,7 +24,7 @@ from collections.abc import Callable, Iterable, Sequence
 from typing import TYPE_CHECKING, Any, ClassVar, NamedTuple, TypeVar
 
 from raftchat.chat.entries import Entry
-from raftchat.chat.events import OF_EVERY_PART, MessageDeleted
+from raftchat.chat.events import OF_EVERY_PART, Exported, MessageDeleted
 from raftchat.chat.journal import Journal
 from raftchat.config import FEATURE_LEVEL_FIRST
 
@@ -75,6 +75,8 @@ def command(
 
 def on(event: type[E]) -> Callable[[Handle[P, E]], Handle[P, E]]:
     """Declares the method that handles events of this class."""
+    if event is Exported:
+        raise TypeError("no event is of the class Exported itself: handle one of its subclasses")
 
     def declare(handle: Handle[P, E]) -> Handle[P, E]:
         vars(handle)["event"] = event
