@@ -220,12 +220,21 @@ def test_each_post_with_a_file_makes_the_directory_newer(node: Node, tmp_path: P
     if post == "shown before":
         references.add(b"a", 1, node.digest, 5)
     local.round(node.state)
-    node.state.applied_time_ms = ahead_ms = node.store.changed_ms() + HOUR_MS
+    os.utime(node.store.directory, (0, 0))
     local.round(node.state)
-    assert node.store.changed_ms() < ahead_ms
+    assert node.store.changed_ms() == 0
     references.add(b"a", 2, node.digest if post in ("here", "shown before") else 64 * "0", 5)
     if post == "deleted at once":
         references.forget_message(b"a", 2)
+    local.round(node.state)
+    assert node.store.changed_ms() > 0
+
+
+def test_the_directory_stays_newer_than_the_log_although_the_clock_is_behind(node: Node, tmp_path: Path) -> None:
+    local = alone(tmp_path)
+    node.state.applied_time_ms = ahead_ms = node.store.changed_ms() + HOUR_MS
+    local.round(node.state)
+    node.store.add(io.BytesIO(b"another"))
     local.round(node.state)
     assert node.store.changed_ms() > ahead_ms
 

@@ -142,10 +142,12 @@ class LocalFiles:
             self._scan_ms = now_ms + config.file_scan_interval_ms
         shown = len(state.files.references), state.files.pictures_revision
         is_news, self._shown = scans or state.files.changed or shown != self._shown, shown
-        inventory.follow(state, now_ms, time.time_ns() // 1_000_000, scarce=self._is_scarce, everything=scans)
+        wall_ms = time.time_ns() // 1_000_000
+        inventory.follow(state, now_ms, wall_ms, scarce=self._is_scarce, everything=scans)
         self._count, self._size_bytes = state.files.references.files, state.files.references.size_bytes
         self.puller.catch_up()
-        if is_news:
+        # Storing a file sets the time by this node's clock, which may be behind the log's.
+        if is_news or wall_ms < state.applied_time_ms:
             self._store.note_entries(state.applied_time_ms)
         if now_ms >= self._check_ms:
             self._check_ms = now_ms + config.store_retry_ms
