@@ -158,3 +158,10 @@ def test_the_exit_code_is_1_if_a_room_with_messages_cannot_be_made(tmp_path, mon
     path = lines(tmp_path / "a.jsonl", {"Export": 1}, plain("nobody", 1))
     result = CliRunner().invoke(import_, ["jsonl", path, "--data-dir", str(tmp_path / "data")])
     assert (result.exit_code, "1 messages were left out" in result.output) == (1, True)
+
+
+def test_the_report_names_the_people_whose_full_name_or_address_stays_behind(tmp_path):
+    users = [{"id": "U1", "name": "zoe", "profile": {"real_name": "Zoe Z"}}, {"id": "U2", "name": "yan"}]
+    other = lines(tmp_path / "bulk.jsonl", line("user", username="kim", email="kim@example.org"))
+    out = Outcome(tmp_path, slack(tmp_path, said(1, "hi"), more={"users.json": users}), ("mattermost", other))
+    assert [each.split("\t")[1] for each in out.report.splitlines() if each.startswith("full name")] == ["zoe", "kim"]

@@ -13,7 +13,19 @@ from typing import IO, Any
 from raftchat.chat.hooks.emoji_names import emoji_of, with_emoji
 from raftchat.chat.hooks.slack import markdown_of
 from raftchat.import_export.archive import Archive
-from raftchat.import_export.model import SECOND_TOPIC, Item, Loss, Member, Message, Part, Person, Room, Team, text
+from raftchat.import_export.model import (
+    PROFILE,
+    SECOND_TOPIC,
+    Item,
+    Loss,
+    Member,
+    Message,
+    Part,
+    Person,
+    Room,
+    Team,
+    text,
+)
 
 _CODE = re.compile(r"(```.*?(?:```|\Z)|~~~.*?(?:~~~|\Z)|`[^`\n]+`)", re.DOTALL)
 _RANDOM_NAME = re.compile("[a-z0-9]{26}|[a-f0-9]{32}")
@@ -100,6 +112,8 @@ def _user(given: dict[str, Any], *, is_bot: bool) -> Iterator[Item]:
     person = Person(name, admin="system_admin" in roles, disabled=is_bot or is_guest or bool(given.get("delete_at")))
     person.avatar = _file(given["profile_image"]) if given.get("profile_image") else None
     person.teams = [] if is_guest else [text(team["name"]) for team in given.get("teams") or ()]
+    if any(given.get(each) for each in ("first_name", "last_name", "email")):
+        yield Loss(PROFILE, name)
     yield person
     for team in given.get("teams") or ():
         for channel in team.get("channels") or ():

@@ -12,6 +12,7 @@ MALFORMED = (ValueError, KeyError, IndexError, TypeError, AttributeError, Arithm
 """What reading JSON of an unexpected shape raises."""
 UNREADABLE = "unreadable record"
 SECOND_TOPIC = "description of a channel that also has a topic"
+PROFILE = "full name or mail address of a person"
 DELETED = "it was deleted"
 """Why a file is `Missing` that no older export may bring back."""
 NAMELESS_BOT = "bot"

@@ -27,6 +27,7 @@ from raftchat.chat.hooks.slack import markdown_of
 from raftchat.import_export.model import (
     DELETED,
     NAMELESS_BOT,
+    PROFILE,
     SECOND_TOPIC,
     Alias,
     BadExport,
@@ -149,6 +150,8 @@ class SlackReader:
             person.avatar = {"Path": self._avatars[id], "Name": f"the avatar of {name}"}
         elif profile.get("image_original"):
             yield Loss("avatar: the export has only a link", name)
+        if user.get("real_name") or any(profile.get(each) for each in ("real_name", "email")):
+            yield Loss(PROFILE, name)
         yield person
 
     def _is_bot(self, id: str) -> bool:
