@@ -54,6 +54,15 @@ def test_a_text_comes_from_arguments_or_standard_input(operator: Operator) -> No
     ]
 
 
+def test_a_room_may_be_typed_as_it_is_shown(operator: Operator) -> None:
+    operator.worker.client.post("/rooms/%23real", json={"User": "u", "Message": "first"})
+    for room in ("#general", "#real"):
+        operator.done("post", room, room)
+    assert operator.worker.client.get("/rooms").json() == ["#real", "general"]
+    assert [post["Message"] for post in posts(operator, "#general", "#real")] == ["first", "#general", "#real"]
+    assert "no room genral" in operator.run("tail", "--no-follow", "genral").stderr
+
+
 def test_files_are_posted_and_leave_standard_input_alone_unless_asked(operator: Operator, tmp_path: Path) -> None:
     member(operator.worker, "kim")
     operator.login("kim")

@@ -42,6 +42,6 @@ def test_a_copy_that_ends_early_is_not_said_to_be_well(stopped: DataDir, tmp_pat
     result = verify(str(copy))
     assert result.exit_code == 0
     assert "warning: " in result.stdout
-    assert result.stdout.endswith("up to entry 30 of term 3: whole up to there, and not all that there was\n")
+    assert result.stdout.endswith("up to entry 30 of term 3: no fault, but something is missing: see the warnings\n")
     document = json.loads(verify("--json", str(copy)).stdout)
     assert (document["OK"], document["LastIndex"], len(document["Warnings"])) == (True, 30, 1)

@@ -71,3 +71,14 @@ def connected(urls: list[str], timeout_ms: int) -> Iterator[SyncClient]:
             raise api.RequestFailed(str(error)) from None
         except (LookupError, TypeError):
             raise api.RequestFailed(f"the server at {' or '.join(urls)} is not raft-chat") from None
+
+
+def room_meant(chat: SyncClient, typed: str) -> str:
+    """`#general` is how the room `general` is shown, unless a room really has that name."""
+    if typed.startswith("#") and typed != "#" and not exists(chat, typed):
+        return typed[1:]
+    return typed
+
+
+def exists(chat: SyncClient, room: str) -> bool:
+    return any(each.name == room for each in chat.rooms(prefix=room, limit=1).rooms)

@@ -80,6 +80,7 @@ def post(
     key = uuid.uuid4().hex if key is None else key
     with chat_client.connected(urls, timeout_ms) as chat:
         message.encode()  # Raises for an argument that is not UTF-8, before anything is uploaded.
+        room = chat_client.room_meant(chat, room)
         user = _login_name() if user is None and api.token() is None else user
         files = [_upload(chat, path) for path in paths]
         try:

@@ -71,6 +71,10 @@ def tail(
         count = _LINES_DEFAULT if since is None else 0
     try:
         with contextlib.suppress(KeyboardInterrupt), chat_client.connected(urls, timeout_ms) as chat:
+            rooms = tuple(chat_client.room_meant(chat, room) for room in rooms)
+            for room in rooms:
+                if not chat_client.exists(chat, room):
+                    output.echo(f"You see no room {room} so far.", err=True)
             for event in _events(chat, rooms, count, since) if follow else _last(chat, rooms, count, None):
                 _show(event, as_json)
     except OSError as error:

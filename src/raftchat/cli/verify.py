@@ -87,7 +87,9 @@ def _text(report: Report) -> str:
     if faults:
         verdict = output.red(f"{faults} fault{'s' * (faults > 1)}")
     else:
-        verdict = output.red("whole up to there, and not all that there was") if report.warnings else "all is well"
+        verdict = (
+            output.red("no fault, but something is missing: see the warnings") if report.warnings else "all is well"
+        )
     end = f"up to entry {report.last_index} of term {report.last_term}"
     read = f"{report.files} files, {format_size(report.bytes)}, {report.records} records, {end}"
     return "\n".join([*lines, f"{terminal.as_text(report.directory)}: {read}: {verdict}"])
