@@ -29,8 +29,8 @@ from raftchat.units import format_duration
 PAGE = Path(__file__).resolve().parents[1] / "docs" / "reference.md"
 METHODS = ("get", "post", "put", "patch", "delete")
 CODE_GROUPS = {
-    "invalid_body": "several, of a body",
-    "invalid_name": "several, of a name",
+    "invalid_body": "the codes for a body",
+    "invalid_name": "the codes for a name",
     "outcome_unknown_keyed": "`outcome_unknown`, with an `Idempotency-Key`",
 }
 """What is shown instead of codes that are never sent."""
@@ -48,12 +48,19 @@ Json = dict[str, Any]
 
 
 def table(*head: str, rows: Iterable[Iterable[str]]) -> Iterator[str]:
-    """Markdown."""
+    """Markdown. A last cell of several paragraphs keeps the first, and the others follow the table."""
+    named_by = head.index("`code`") if "`code`" in head else 0
+    below = []
     yield ""
     yield _row(head)
     yield "|" + "---|" * len(head)
-    yield from (_row(cells) for cells in rows)
+    for *cells, text in rows:
+        first, _, rest = text.partition("\n\n")
+        if rest:
+            below.append(f"**More on {cells[named_by].partition(', a header')[0]}.** {rest}\n")
+        yield _row([*cells, f"{first} More below the table." if rest else first])
     yield ""
+    yield from below
 
 
 def _row(cells: Iterable[str]) -> str:
@@ -94,14 +101,15 @@ def page() -> str:
 
 def requests(spec: Json) -> Iterator[str]:
     yield "## Every request"
-    facts = re.findall(r"^- \*\*(.*?)\*\*: (.*)$", spec["info"]["description"], re.M)
-    security = spec["components"]["securitySchemes"].values()
-    names = [f"Cookie `{scheme['name']}`" if "name" in scheme else "`Authorization: Bearer`" for scheme in security]
-    facts += [(name, scheme["description"]) for name, scheme in zip(names, security, strict=True)]
+    yield spec["info"]["description"]
+    for scheme in spec["components"]["securitySchemes"].values():
+        yield f"### Cookie `{scheme['name']}`" if "name" in scheme else "### `Authorization: Bearer`"
+        yield scheme["description"]
+    yield "### Headers of answers"
     headers = spec["components"]["headers"]
     spelled = {"RaftIndex": "X-Raft-Index", "RetryAfter": "Retry-After"}
-    facts += [(f"`{spelled.get(name, name)}`", header["description"]) for name, header in headers.items()]
-    yield from table("subject", "facts", rows=facts)
+    rows = [(f"`{spelled.get(name, name)}`", header["description"]) for name, header in headers.items()]
+    yield from table("header", "meaning", rows=rows)
 
 
 def operations(spec: Json) -> Iterator[tuple[str, str, Json, list[Json]]]:
@@ -175,7 +183,12 @@ def _body_and_responses(operation: Json, common: list[str]) -> Iterator[str]:
         headers = {
             name: header["description"] for name, header in answer.get("headers", {}).items() if "$ref" not in header
         }
-        yield " ".join([f"- {status}: {': '.join(parts)}.", *(f"`{name}`: {text}" for name, text in headers.items())])
+        yield " ".join(
+            [
+                f"- {status}: {': '.join(part.removesuffix('.') for part in parts)}.",
+                *(f"`{name}`: {text}" for name, text in headers.items()),
+            ]
+        )
     if problems:
         yield f"- [Errors](#errors): {', '.join(problems)}"
 
@@ -247,8 +260,9 @@ def commands() -> Iterator[str]:
     """Those of a group share the section that says what holds for all of them."""
     every = list(_contexts(click.Context(main, info_name="raft-chat")))
     used = Counter(tuple(option) for context in every for option in _options(context))
-    names = Counter(name for name, *_ in used)
-    common = {option for option, times in used.items() if times > 2 and names[option[0]] == 1}
+    frequent = [option for option, times in used.items() if times > 2]
+    names = Counter(name for name, *_ in frequent)
+    common = {option for option in frequent if names[option[0]] == 1}
     yield "## Commands"
     yield ""
     yield "Options that several commands have:"
@@ -329,7 +343,7 @@ def limits() -> Iterator[str]:
             rows.setdefault(groups[limit.lineno - 1], []).append(row)
     yield "## Limits"
     yield ""
-    yield "These are fixed. Options set others: see `raft-chat serve`."
+    yield "These limits are fixed. Those that you can change are options of `raft-chat serve`."
     for group, found in rows.items():
         yield f"### {group}"
         yield from table("limit", "value", "meaning", rows=found)

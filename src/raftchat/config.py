@@ -468,11 +468,12 @@ FLAGS = (
     Flag(
         "--login-attempts",
         "login_attempts_max",
-        "Wrong passwords per minute for one name from one address, across all nodes. Further logins get 429, also "
-        "with the right password or an unknown name. Ten times the limit applies to one address (except the node's "
-        "own machine), and to one name from all addresses that it has not logged in from. 0: no limit. Use the same "
-        "value on all nodes. The counts are in memory: a restarted node forgets them, and a node without a leader "
-        "decides alone.",
+        "Wrong passwords allowed per minute for one name from one address, across all nodes. 0: no limit. Use the same"
+        " value on all nodes.\n\n"
+        "Further logins get 429, also with the right password or an unknown name. One address may try ten times as"
+        " many over all names, unless it is the node's own machine. One name may get ten times as many from all the"
+        " addresses that it has not logged in from. The counts are kept in memory: a restarted node forgets them, and"
+        " a node without a leader decides alone.",
     ),
     Flag(
         "--registrations",
@@ -483,9 +484,10 @@ FLAGS = (
     Flag(
         "--post-rate",
         "post_rate_per_s",
-        "Posts per second that one worker accepts from each account and each address, with bursts of five seconds' "
-        "worth. More get 429. Editing, deleting, creating accounts, making rooms private and changing their members "
-        "count, too. A logged-in post counts for account and address; from the node's own machine, only for the "
-        "account. Guests on that machine share one address.  [default: no limit]",
+        "Posts per second that one worker accepts from each account and each address, with bursts of five seconds'"
+        " worth. More get 429.\n\n"
+        "Editing, deleting, creating accounts, making rooms private and changing their members count, too. A post with"
+        " a login counts for both its account and its address, but only for the account if it comes from the node's"
+        " own machine. All guests on that machine count as one address.  [default: no limit]",
     ),
 )

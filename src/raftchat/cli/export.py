@@ -28,7 +28,11 @@ Exit codes: 0 done, 2 wrong usage, 3 cannot read or write, 4 corrupt data or mis
 @click.command(epilog=EPILOG, short_help="Write people, rooms, messages and files as JSON Lines.")
 @click.argument("destination", metavar="FILE", type=GivenPath(dir_okay=False))
 @source_id_option
-@option("--data-dir", type=GivenPath(file_okay=False), help="Of a node, or a backup.  [default: ./raft-chat-<id>]")
+@option(
+    "--data-dir",
+    type=GivenPath(file_okay=False),
+    help="The directory of a node, or a backup.  [default: ./raft-chat-<id>]",
+)
 @click.option("--as", "account", metavar="NAME", help="Only the rooms that this account may read.")
 @click.option("--public", is_flag=True, help="Only the public rooms.")
 def export(destination: str, node_id: int, data_dir: str | None, account: str | None, public: bool) -> None:

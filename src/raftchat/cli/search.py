@@ -28,7 +28,12 @@ EPILOG = api.example(
 @api.url_option
 @click.argument("query", nargs=-1, required=True)
 @click.option(
-    "--limit", type=click.IntRange(1, 10**9), metavar="N", default=20, show_default=True, help="Most results."
+    "--limit",
+    type=click.IntRange(1, 10**9),
+    metavar="N",
+    default=20,
+    show_default=True,
+    help="Show at most this many results.",
 )
 @api.json_array_option
 def search(url: str, query: tuple[str, ...], limit: int, as_json: bool) -> None:

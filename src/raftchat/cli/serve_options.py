@@ -35,7 +35,9 @@ def limit_options(function: F) -> F:
 def store_options(function: F) -> F:
     """Add the storage options. The command receives them under the field names of `Config`."""
     limits = Config()
-    first_policy_only = "Only for a new cluster's first policy (first day, first 10000 entries); later: PUT /retention."
+    first_policy_only = (
+        "Only for a new cluster, in its first day and its first 10000 entries. After that, use PUT /retention."
+    )
     for add in reversed(
         [
             option("--max-age", "initial_max_age_ms", type=Age(), help=f"Remove older messages. {first_policy_only}"),
@@ -76,11 +78,14 @@ def store_options(function: F) -> F:
                 "delete_grace_ms",
                 type=Age(),
                 default=format_duration(limits.delete_grace_ms),
-                help="Removed and replaced files stay on disk this long, so that a copy in progress is complete. Make "
-                "it longer than copying takes. Younger segments are not compacted, so a member that was away for "
-                "less time gets entries instead of all files. Plan disk space for the posts of three times this "
-                "period. It does not apply on a nearly full disk. Removed text leaves the disk within 24 times "
-                "this period.",
+                help=(
+                    "Removed and replaced files stay on disk this long, so that a copy of the data directory that is"
+                    " under way stays complete. Make it longer than copying takes.\n\n"
+                    "Segments younger than this are not compacted, so a member that was away for less time catches up"
+                    " from the log, without a snapshot. Plan disk space for the posts of three times this period. On a"
+                    " nearly full disk, files are deleted without waiting. Removed text leaves the disk within 24"
+                    " times this period."
+                ),
             ),
             option(
                 "--segment-size",
@@ -121,8 +126,9 @@ def peer_options(function: F) -> F:
             ),
             "--peer-cert": (
                 "PEM file with this node's certificate for its peers (TLS 1.3). It must name the host of the node's"
-                " https:// URL, and allow server and client use. SIGHUP reloads it, also with another key type. If the"
-                " new one is expired, incomplete or does not match its key, the old one stays and the log says why."
+                " https:// URL, and allow server and client use.\n\n"
+                "SIGHUP reloads the certificate, also one with another key type. If the new one is expired, incomplete"
+                " or does not match its key, the old one stays and the log says why."
             ),
             "--peer-key": "PEM file with the key of --peer-cert. It must have no pass phrase, nor be world-readable.",
             "--peer-ca": (

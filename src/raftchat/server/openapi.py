@@ -64,7 +64,7 @@ def document(config: Config) -> Json:
             "title": "raft-chat",
             "version": raftchat.__version__,
             "summary": "A highly-available chat server that needs no database.",
-            "description": "\n".join(f"- **{subject}**: {text}" for subject, text in facts.items()),
+            "description": "\n\n".join(f"### {subject}\n\n{text}" for subject, text in facts.items()),
             "license": {"name": "MIT", "identifier": "MIT"},
         },
         "servers": [{"url": "."}],
@@ -124,33 +124,38 @@ def _requests(config: Config) -> dict[str, str]:
     """Subject → what holds for every request. The next four have the same form."""
     return {
         "HTTP": (
-            "HTTP/1.1. An offer to upgrade to HTTP/2 is ignored. `Host` must be there once. `HEAD` works wherever"
-            " `GET` does."
+            "A node speaks HTTP/1.1, and ignores an offer to upgrade to HTTP/2. A request must have exactly one"
+            " `Host`. `HEAD` works wherever `GET` does."
         ),
         "JSON": (
-            "Names are PascalCase, except in errors. A body is parsed as JSON in UTF-8 whatever its `Content-Type`"
-            " says; a byte order mark is allowed. Forms and other encodings: 400 `invalid_json`. A compressed body"
-            " (`Content-Encoding: gzip`): 415 `body_encoded`. Unknown members are ignored, except those of an API token"
-            " that look like `Rooms` or `ExpiresIn`: 422 `body_unknown_member`. Only posts and uploads may be"
-            " `multipart/form-data`."
+            "The names in JSON are PascalCase, except in errors. A body is parsed as JSON in UTF-8 whatever its"
+            " `Content-Type` says; a byte order mark is allowed. Forms and other encodings are refused with 400"
+            " `invalid_json`, except that posts and uploads may be `multipart/form-data`. A compressed body"
+            " (`Content-Encoding: gzip`) is refused with 415 `body_encoded`.\n\n"
+            "Unknown members of a body are ignored. The exception is the request for an API token: a member that looks"
+            " like a misspelt `Rooms` or `ExpiresIn` is refused with 422 `body_unknown_member`."
         ),
         "Names of rooms and users": (
-            f"1 to {config.name_size_max_bytes} bytes of UTF-8, not only white space, no control characters, no"
-            " characters that are invisible or reorder text (zero width space, bidirectional controls; joiners are"
-            " allowed where they shape letters or emoji). A room also has no `/` and is not `.` or `..`. Names are"
-            " kept byte for byte, without normalisation. In paths they are percent-encoded."
+            f"A name has 1 to {config.name_size_max_bytes} bytes of UTF-8, and is not only white space. It has no"
+            " control characters, and no characters that are invisible or reorder text, such as the zero width space"
+            " and bidirectional controls. Joiners are allowed where they shape letters or emoji. The name of a room"
+            " also has no `/`, and is not `.` or `..`. Names are kept byte for byte, without normalisation. In paths"
+            " they are percent-encoded."
         ),
         "Paths": (
             "Extra slashes are ignored in paths of rooms, messages and web files, unless a name may be missing there."
             " DELETE allows no trailing slash. Every other route has exactly one path, so that a proxy can block it:"
             " `/metrics/` is 404."
         ),
-        "`Link`, `Location`": "Paths on the same host. They begin with `X-Forwarded-Prefix`, if a proxy sends it.",
+        "`Link`, `Location`": (
+            "The headers `Link` and `Location` hold paths on the same host. They begin with `X-Forwarded-Prefix`, if a"
+            " proxy sends it."
+        ),
         "Unknown query parameters": (
-            "PUT, DELETE and `POST /raft/{id}` refuse them with 400 `invalid_query`, because a misspelt `dry_run` would"
-            " remove for real. Other requests ignore them. In reads, an empty `limit`, `prefix` or flag counts as"
-            " missing. An empty position (`since`, `before`, `min_index`) is refused, as is every empty parameter of a"
-            " change."
+            "PUT, DELETE and `POST /raft/{id}` refuse unknown parameters with 400 `invalid_query`, because a misspelt"
+            " `dry_run` would remove for real. Other requests ignore them. In reads, an empty `limit`, `prefix` or"
+            " flag counts as missing. An empty position (`since`, `before`, `min_index`) is refused, as is every empty"
+            " parameter of a change."
         ),
     }
 
@@ -158,84 +163,96 @@ def _requests(config: Config) -> dict[str, str]:
 def _waiting(config: Config) -> dict[str, str]:
     return {
         "Waiting for a leader": (
-            f"Posts and linearizable reads wait up to {format_duration(config.leader_wait_max_ms)} for a leader, then"
-            f" 503 `no_leader`. The whole answer takes at most {format_duration(config.request_timeout_ms)}: see"
-            " `--request-timeout`. With a long election timeout, these are three and six election timeouts."
+            f"Posts and linearizable reads wait up to {format_duration(config.leader_wait_max_ms)} for a leader, and"
+            f" then get 503 `no_leader`. The whole answer takes at most {format_duration(config.request_timeout_ms)}:"
+            " see `--request-timeout`. With a long `--election-timeout`, the two times grow to three and six election"
+            " timeouts."
         ),
         "A node that starts": (
-            "Requests about rooms and accounts wait until it has read its log, then 503 `not_ready`. `/`, `/web/…`,"
-            " `/livez`, `/readyz`, `/metrics` and `/openapi.json` are answered."
+            "Requests about rooms and accounts wait until the node has read its log. If that takes too long, they get"
+            " 503 `not_ready`. `/`, `/web/…`, `/livez`, `/readyz`, `/metrics` and `/openapi.json` do not wait."
         ),
     }
 
 
 _ADMINISTRATION = {
     "Administrators": (
-        "Accounts with the role `admin` and a token that is not limited to rooms. Others: 403 `admin_only`, guests"
-        " 401 `login_required`."
+        "A route for administrators needs an account with the role `admin`, and a token that is not limited to rooms."
+        " Other accounts get 403 `admin_only`, and guests get 401 `login_required`."
     ),
     "Before the first administrator": (
-        "Root and the node's user administer, at a loopback address of the node. Others get 403 `loopback_only`: also"
-        " the machine's other users, such as a proxy's, and its"
-        " other addresses (forwarded ports of containers come from there), requests with `Forwarded`,"
-        " `X-Forwarded-…`, `X-Real-IP` or `Via`, pages of other origins than `localhost`, and GET over plain HTTP"
-        " with another `Host` than `localhost` or a loopback address. With `--auth required`, rooms still need a"
-        " token."
+        "Until there is an administrator, root and the node's user may administer without a token, at a loopback"
+        " address of the node. With `--auth required`, they still need a token to use rooms. These requests get 403"
+        " `loopback_only`:\n\n"
+        "- those of the machine's other users, such as the user of a proxy;\n"
+        "- those from the machine's other addresses, which is where the forwarded ports of containers come from;\n"
+        "- those with `Forwarded`, `X-Forwarded-…`, `X-Real-IP` or `Via`;\n"
+        "- those from a page whose origin is not `localhost`;\n"
+        "- a GET over plain HTTP whose `Host` is neither `localhost` nor a loopback address."
     ),
     "A closed team": (
-        "With `Closed` of `/team/profile`, all that is said of `--auth required` holds on every node. When the team"
-        " is closed, guests' WebSockets end with 1008 `login_required`."
+        "While `Closed` of `/team/profile` is true, everything that is said of `--auth required` holds on every node."
+        " Closing the team ends the WebSockets of guests with 1008 `login_required`."
     ),
 }
 _ORIGINS = {
     "TLS": (
-        "A request counts as TLS by the node's own TLS; by `X-Forwarded-Proto` or `proto=` of `Forwarded` from a"
-        " proxy on the node's machine or in `--trusted-proxies`; by a `Host` that `--public-urls` has with `https://`."
+        "A request counts as sent over TLS in three cases:\n\n"
+        "- the node itself serves TLS;\n"
+        "- a proxy on the node's machine or in `--trusted-proxies` says so, in `X-Forwarded-Proto` or in `proto=` of"
+        " `Forwarded`;\n"
+        "- `--public-urls` lists the request's `Host` with `https://`."
     ),
     "The client's address": (
         "Limits, `/audit` and the log use the address that connects. If that is in `--trusted-proxies`, they use the"
-        " last address in `X-Forwarded-For` that is not. `Forwarded` and `X-Real-IP` are not read. For limits, all"
-        " IPv6 addresses of one /64 count as one."
+        " last address in `X-Forwarded-For` that is not in that list. `Forwarded` and `X-Real-IP` are not read. For"
+        " limits, all IPv6 addresses of one /64 count as one."
     ),
     "Other origins, without accounts": (
-        "While nobody can log in (`--auth open`, or no account), responses have `Access-Control-Allow-Origin: *`,"
-        " and scripts may read `Link`, `Location`, `Retry-After` and `X-Raft-Index`. A preflight allows posts to"
-        " rooms, as JSON and with a key."
+        "While nobody can log in (`--auth open`, or no account), responses have `Access-Control-Allow-Origin: *`, and"
+        " scripts may read `Link`, `Location`, `Retry-After` and `X-Raft-Index`. A preflight allows posts to rooms, as"
+        " JSON and with an `Idempotency-Key`."
     ),
     "Other origins, with accounts": (
-        "Pages of other origins may neither read answers nor change anything nor open a WebSocket: 403"
-        " `origin_forbidden`. `--public-urls` and `--allow-origins` make exceptions, whose preflights allow a"
-        " token, JSON and an `Idempotency-Key`. A change with the cookie must come from an allowed page (`Origin`,"
-        " or `Sec-Fetch-Site: same-origin`) as JSON (415 `json_required`). Programs with a token in the header are"
-        " not affected. Uploads need not be JSON, but must come from the node's own origin."
+        "Once somebody can log in, pages of other origins may not read answers, change anything or open a WebSocket."
+        " They get 403 `origin_forbidden`. The origins in `--public-urls` and `--allow-origins` are exceptions, and"
+        " their preflights allow a token, JSON and an `Idempotency-Key`.\n\n"
+        "A change that is authorised by the cookie must come from an allowed page, as `Origin` or `Sec-Fetch-Site:"
+        " same-origin` shows. Its body must be declared as JSON, or it gets 415 `json_required`. An upload need not be"
+        " JSON, but must come from the node's own origin. These rules do not affect programs that send a token in the"
+        " header."
     ),
 }
 _ERRORS = {
-    "Errors": (
-        "Problem details of RFC 9457. `code` is stable, `detail` is for people. 401 has `WWW-Authenticate: Bearer`."
-        " `retryable`: the same request may succeed later and is safe. Retryable answers of 429, 503 and 507 have"
-        " `Retry-After`, others do not. But `curl --retry`, many HTTP libraries and some proxies repeat every 503:"
-        " give each post an `Idempotency-Key`."
+    "Problem details": (
+        "An error is answered with the problem details of RFC 9457. Its `code` is stable and meant for programs; its"
+        " `detail` is for people. A 401 has the header `WWW-Authenticate: Bearer`.\n\n"
+        "`retryable` is true if the same request may succeed later and is safe to repeat. Answers of 429, 503 and 507"
+        " have `Retry-After` only if they are retryable. But `curl --retry`, many HTTP libraries and some proxies"
+        " repeat every 503, so give each post an `Idempotency-Key`."
     ),
 }
 
 
-_OWN_COPY = "Login also sets a copy whose name ends in `-CLUSTERID` (`ClusterID` of `GET /raft`)."
+_OWN_COPY = "A login also sets a copy of the cookie, whose name ends in a hyphen and the `ClusterID` of `GET /raft`."
 _SECURITY = {
     "bearer": {
         "type": "http",
         "scheme": "bearer",
         "description": (
-            "`rct_…`: the token of `POST /login`, or an API token. It has priority over the cookie. An unknown, expired"
-            " or revoked token is refused with 401 `token_invalid` on every route. A revoked token is refused on all"
-            " nodes within a second. A node that is cut off learns it later and until then answers local reads only. A"
-            " request is not carried out if its token ends before the body has arrived or before the change is"
-            " committed. API tokens cannot change the password of their account, or create or end its other tokens."
-            " An administrator's API token can manage members' accounts. It cannot create tokens for others, nor"
-            " create, reset or delete administrators: 403 `api_token`. A token that is limited to rooms may post, read"
-            " and watch there, edit and delete its account's messages, see members, create these rooms, and use"
-            " `/me/rooms` and `GET /me`; all else is 403 `room_forbidden`."
-            " A restored backup has the accounts but no tokens."
+            "The token begins with `rct_`. It is that of `POST /login`, or an API token, and it has priority over the"
+            " cookie.\n\n"
+            "An unknown, expired or revoked token is refused with 401 `token_invalid` on every route. All nodes refuse"
+            " a revoked token within a second. A node that is cut off learns of the revocation later, and until then"
+            " answers only reads with `consistency=local`. A request is not carried out if its token ends before the"
+            " body has arrived, or before the change is committed. A restored backup has the accounts, but no"
+            " tokens.\n\n"
+            "An API token cannot change the password of its account, or create or end the account's other tokens. An"
+            " administrator's API token can manage accounts with the role `member`. It cannot create tokens for"
+            " others, nor create, reset or delete administrators. Such requests get 403 `api_token`.\n\n"
+            "A token that is limited to some rooms may create those rooms, post, read and stream in them, see their"
+            " members, and edit and delete its account's messages there. It may also use `/me/rooms` and `GET /me`."
+            " Other requests get 403 `room_forbidden`."
         ),
     },
     "cookie": {
@@ -243,12 +260,14 @@ _SECURITY = {
         "in": "cookie",
         "name": "raftchat",
         "description": (
-            "The cookie of a login over plain HTTP: `HttpOnly`, `SameSite=Strict`, `Path=/`, no older than the login."
-            " Over TLS it is ignored. If `__Host-raftchat` comes as well, that counts. Logout and `token_invalid`"
-            f" delete the cookies of the login that ended. {_OWN_COPY} Browsers send the cookies of a host to all its"
-            " ports; so clusters on one host do not log each other out. The second cookie counts where the first has no"
-            " token of the cluster; `guest` in it says that there is no login. Clusters with the same `--cluster` URLs"
-            " have the same ID and need hosts of different names."
+            "This is the cookie of a login over plain HTTP. It has `HttpOnly`, `SameSite=Strict` and `Path=/`, and it"
+            " expires with the login at the latest. A request over TLS ignores it. If a request also has"
+            " `__Host-raftchat`, that cookie has priority. A logout, and the answer `token_invalid`, delete the"
+            " cookies of the login that ended.\n\n"
+            f"{_OWN_COPY} Browsers send the cookies of a host to all its ports, so without the copy, two clusters on"
+            " one host would log each other out. The copy is used if the cookie `raftchat` holds no token of this"
+            " cluster. The value `guest` in the copy means that there is no login. Clusters with the same `--cluster`"
+            " URLs have the same ID, so they need different host names."
         ),
     },
     "cookieByTls": {
@@ -256,7 +275,8 @@ _SECURITY = {
         "in": "cookie",
         "name": "__Host-raftchat",
         "description": (
-            f"The cookie of a login over TLS (RFC 6265bis, section 4.1.3.2): as `raftchat`, and `Secure`. {_OWN_COPY}"
+            "This is the cookie of a login over TLS (RFC 6265bis, section 4.1.3.2). It works like `raftchat`, and also"
+            f" has `Secure`. {_OWN_COPY}"
         ),
     },
 }
@@ -270,13 +290,16 @@ _HEADERS = {
     },
     "Link": {
         "schema": {"type": "string"},
-        "description": 'RFC 8288: `rel="prev"` has older, `rel="next"` newer messages or the next names.',
+        "description": (
+            'The neighbouring pages, as in RFC 8288. `rel="prev"` leads to older messages, and `rel="next"` to newer'
+            " messages or to the next names."
+        ),
     },
     "RetryAfter": {
         "schema": {"type": "integer"},
         "description": (
-            "Seconds. Only if the problem is retryable: with `outcome_unknown` only if the request had an"
-            " `Idempotency-Key`."
+            "How many seconds to wait. It is sent only if the problem is retryable. `outcome_unknown` is retryable"
+            " only if the request had an `Idempotency-Key`."
         ),
     },
 }

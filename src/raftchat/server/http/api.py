@@ -226,9 +226,9 @@ CONSISTENCY = [
     query(
         "min_index",
         INDEX,
-        "The node answers only when it has applied this index. Give the `ID` of a post, or `X-Raft-Index`, to read"
-        " on another node what was written or read here. After `--request-timeout`: 503 `not_applied`. A node that"
-        " is behind for longer answers so at once.",
+        "The node answers only when it has applied this index. Give the `ID` of a post, or `X-Raft-Index`, to read on"
+        " another node what was written or read here. After `--request-timeout`, the answer is 503 `not_applied`. A"
+        " node that has been behind for longer than that answers so at once.",
     ),
 ]
 """The parameters of reads."""

@@ -16,14 +16,16 @@ def key_parameter(config: Config) -> Json:
         "name": "Idempotency-Key",
         "in": "header",
         "description": (
-            f"1 to {config.key_size_max_bytes} visible ASCII characters, with or without the quotes of a structured"
-            " field; a new key for each message. All requests with one key and message are one post, on any node,"
-            " across leader changes, restarts and restores. Every answer is the first one; later ones have"
-            " `Idempotent-Replayed: true`. The same key with another message or room: 409 `key_reused`. A key is known"
-            f" for {config.key_age_ms // 3_600_000} h after its post, also when the message was deleted or removed by"
-            f" retention. If somebody removed its room, the message is posted again. Beyond {config.keys_max:,} keyed"
-            f" posts in that time, the oldest keys go earlier, but not within {config.key_age_min_ms // 60_000}"
-            " minutes; `raftchat_keys_forgotten_early_total` counts them."
+            "Makes it safe to repeat the request. Use a new key for each message.\n\n"
+            f"A key has 1 to {config.key_size_max_bytes} visible ASCII characters, with or without the quotes of a"
+            " structured field. All requests with the same key and message make one post, on any node, and across"
+            " leader changes, restarts and restores. A repeated request gets the same answer as the first, with the"
+            " header `Idempotent-Replayed: true`. The same key with another message or room gets 409 `key_reused`.\n\n"
+            f"The cluster remembers a key for {config.key_age_ms // 3_600_000} h after its post, also if the message"
+            " was deleted or removed by retention. But if somebody removed its room, a repeated request posts the"
+            f" message again. Beyond {config.keys_max:,} posts with keys in that time, the oldest keys are forgotten"
+            f" earlier, though never within {config.key_age_min_ms // 60_000} minutes. The metric"
+            " `raftchat_keys_forgotten_early_total` counts such keys."
         ),
         "schema": {"type": "string", "minLength": 1, "maxLength": config.key_size_max_bytes, "pattern": "^[!-~]+$"},
     }

@@ -204,17 +204,21 @@ KINDS = {
     "invalid_body": Kind(
         422,
         False,
-        "The body is JSON, and a member of it is missing or wrong. `code` is one of `message_…` or `room_…` with"
-        " `missing`, `wrong_type`, `empty`, `too_long`, `nul`, `invalid_utf8`; `private_…` with `missing`,"
-        " `wrong_type`; `password_…` with `missing`, `wrong_type`, `too_short`, `too_long`; `role_…`;"
-        " `label_…` with `too_long`, `control_character`, `invisible_character`; `rooms_…`; `expires_in_invalid`;"
-        " `topic_…`; `users_invalid`; `notification_invalid`;"
-        " `create_wrong_type`, `joined_wrong_type`, `starred_wrong_type`, `notify_invalid`, `read_id_invalid`;"
-        " `name_…`, `setup_…`, `invite_…`, `uses_invalid`, `address_…`, `closed_wrong_type`;"
-        " `target_…`, `word_…`, `allowed_invalid`, `enabled_wrong_type`;"
-        " `files_invalid`, `files_too_many`, `file_name_invalid`;"
-        " `body_wrong_type`, `body_unknown_member`; `retention_unknown_member`, `retention_wrong_type`,"
-        " `retention_invalid`, `retention_out_of_range`.",
+        "The body is JSON, and a member of it is missing or wrong.\n\n"
+        "`code` names the member and its fault:\n\n"
+        "- a post: `message_…` or `room_…` with `missing`, `wrong_type`, `empty`, `too_long`, `nul` or"
+        " `invalid_utf8`;\n"
+        "- its files: `files_invalid`, `files_too_many`, `file_name_invalid`;\n"
+        "- a room: `private_…` with `missing` or `wrong_type`; `create_wrong_type`, `topic_…`, `users_invalid`;\n"
+        "- your own rooms: `joined_wrong_type`, `starred_wrong_type`, `notify_invalid`, `read_id_invalid`,"
+        " `notification_invalid`;\n"
+        "- an account: `password_…` with `missing`, `wrong_type`, `too_short` or `too_long`; `role_…`;\n"
+        "- a token: `label_…` with `too_long`, `control_character` or `invisible_character`; `rooms_…`,"
+        " `expires_in_invalid`;\n"
+        "- the team and invites: `name_…`, `setup_…`, `invite_…`, `uses_invalid`, `address_…`, `closed_wrong_type`;\n"
+        "- a hook: `target_…`, `word_…`, `allowed_invalid`, `enabled_wrong_type`;\n"
+        "- a retention policy: `retention_…` with `unknown_member`, `wrong_type`, `invalid` or `out_of_range`;\n"
+        "- the body as a whole: `body_wrong_type`, `body_unknown_member`.",
     ),
     "invalid_name": Kind(
         422,

@@ -49,7 +49,10 @@ _FILES: Json = {
         "Bytes": {"type": "integer", "description": "Their size."},
         "Missing": {"type": ["integer", "null"], "description": "Files that this node lacks; null: not known yet."},
         "Gone": {"type": "integer", "description": "Missing files that no member has."},
-        "CompleteIndex": {"type": "integer", "description": "Up to this entry, it lacks only files that are gone."},
+        "CompleteIndex": {
+            "type": "integer",
+            "description": "The node has the files of all entries up to this one, except those that no member has.",
+        },
         "Unused": {"type": "integer", "description": "Files here that wait for their post, or for deletion."},
         "CheckedIndex": {"type": "integer", "description": "The numbers hold as of this entry."},
         "FetchedBytes": {"type": "integer", "description": "Fetched from other members since the start."},
@@ -303,7 +306,7 @@ def _member_shape() -> Json:
             "Recovering": yes_no | {"description": "It is not complete: it lacks its log or its files."},
             "Files": _FILES | {"description": "Its uploaded files. Missing: it did not answer, or is of version 0.2."},
             "DiskFull": yes_no | {"description": "It has no space for posts; known to the leader."},
-            "Waiting": {"type": "string", "description": "Why it cannot vote yet, or is not complete."},
+            "Waiting": {"type": "string", "description": "Why it cannot vote yet, or what it still has to fetch."},
             "Contradicts": {
                 "type": "string",
                 "description": "A claim of the member that contradicts this node's state.",

@@ -41,10 +41,10 @@ _IN_PATH = [
     errors=(400, 401, 403, 408, 409, 413, 415, 422, 429, 503, 507),
     description=lambda config: (
         f"The body is the file, at most {format_size(config.upload_max_bytes)} (`--max-upload`), or a form with one"
-        " file. `Content-Type` is its type; without one, bytes and name decide. The request is safe to repeat, on"
-        f" any node. The file goes after {format_duration(config.upload_age_ms)} unless it is posted. An account"
-        f" has at most {config.unposted_max:,} unposted files, of {format_size(config.unposted_max_bytes)} in all."
-        " All guests count as one account."
+        " file. `Content-Type` is its type; without that header, the node infers the type from the content and the"
+        " name. The request is safe to repeat, on any node. The file goes after"
+        f" {format_duration(config.upload_age_ms)} unless it is posted. An account has at most {config.unposted_max:,}"
+        f" unposted files, of {format_size(config.unposted_max_bytes)} in all. All guests count as one account."
     ),
     parameters=[api.query("name", {"type": "string", "default": UNNAMED}, f"Shortened to {NAME_MAX_BYTES} bytes.")],
     body=RAW_BODY,
@@ -84,9 +84,9 @@ async def _upload_file(services: Services, request: Request) -> Response:
     | {"304": {"description": "`If-None-Match` has its `ETag`"}},
     errors=(400, 401, 404, 410, 416, 503),
     description=(
-        "For all who may read a message that shows the file, and for the account that has not posted it yet."
-        " Raster images, audio, video and plain text are inline. All else is an attachment. A node that lacks the"
-        " file serves it from another member."
+        "For all who may read a message that shows the file, and for the account that uploaded it and has not posted"
+        " it yet. Raster images, audio, video and plain text are served inline, and all other files as attachments. A"
+        " node that lacks the file serves it from another member."
     ),
     parameters=[
         *_IN_PATH,

@@ -30,7 +30,7 @@ class _Health:
         "livez",
         "Whether this process answers",
         answers=api.answer({"type": "object"}, "OK", headers={}),
-        description="It never depends on a quorum: restarting nodes does not create one.",
+        description="The answer never depends on a quorum, because restarting a node would not bring one back.",
         access=api.Access.STATELESS,
     )
     async def livez(self, request: Request) -> Response:

@@ -64,7 +64,7 @@ class DeliveryShape(Shape):
     message_id: api.Id
     tried_at: api.Time
     attempts: Annotated[int, Meta(ge=1)]
-    status: Annotated[int | None, Rule("Of the last answer, if there was one.")]
+    status: Annotated[int | None, Rule("The HTTP status of the last answer, if there was one.")]
     error: Annotated[str | None, Rule("Why the last attempt failed. null: the message was taken.")]
 
 

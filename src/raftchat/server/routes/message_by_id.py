@@ -65,10 +65,11 @@ async def _get_message(services: Services, request: Request) -> Response:
     answers=api.answer(Edited, "The message"),
     errors=(400, 401, 403, 404, 408, 409, 413, 415, 422, 429, 503, 507),
     description=(
-        "The message keeps ID, time and place, and gets `EditedAt`. For the account that posted it: the name must"
-        " be the account's, and the message newer than the account; else 403 `not_author`, for guests 401"
-        f" `login_required`. With `--auth open`: 403 `auth_open`. A message is edited at most {EDITS_MAX} times"
-        f" (409 `too_many_edits`) and can be deleted after that. {_QUOTA_RULES[Right.EDIT]}"
+        "The message keeps ID, time and place, and gets `EditedAt`. Only the account that posted the message may edit"
+        " it: the message must have the account's name, and be newer than the account. Other accounts get 403"
+        " `not_author`, and guests 401 `login_required`. With `--auth open`, everybody gets 403 `auth_open`.\n\n"
+        f"A message is edited at most {EDITS_MAX} times (409 `too_many_edits`) and can be deleted after that."
+        f" {_QUOTA_RULES[Right.EDIT]}"
     ),
     parameters=lambda config: [MESSAGE_ID, key_parameter(config)],
     body=api.json_body("MessageEdit"),
@@ -92,12 +93,12 @@ async def _edit_message(services: Services, request: Request) -> Response:
     answers=api.COMMITTED,
     errors=(400, 401, 403, 409, 422, 429, 503, 507),
     description=(
-        "For its author, for owners of a private room, and for administrators. 204 also if there is no such"
-        " message. The message still counts for `MaxMessages` and `MaxBytes` until retention passes it. The old"
-        " text usually leaves each disk after three times `--delete-grace`, and like all that is removed after 24"
-        f" times at the latest. Backups keep it. {_QUOTA_RULES[Right.DELETE]} For owners:"
-        f" {QUOTAS[Right.OWNER].own:,} and {QUOTAS[Right.OWNER].all:,}. Administrators have"
-        f" {QUOTAS[Right.ADMIN].own:,} together, which nobody else can use up."
+        "For its author, for owners of a private room, and for administrators. 204 also if there is no such message."
+        " The message still counts for `MaxMessages` and `MaxBytes` until retention would have removed it. The old"
+        " text usually leaves each disk after three times `--delete-grace`. Like all removed text, it leaves after 24"
+        f" times that period at the latest. Backups keep it. {_QUOTA_RULES[Right.DELETE]} For deletions by the owners"
+        f" of private rooms, these limits are {QUOTAS[Right.OWNER].own:,} and {QUOTAS[Right.OWNER].all:,}."
+        f" Administrators together have another {QUOTAS[Right.ADMIN].own:,} deletions, which nobody else can use up."
     ),
     parameters=lambda config: [MESSAGE_ID, key_parameter(config)],
     extra_slashes=True,

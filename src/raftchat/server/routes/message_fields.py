@@ -37,5 +37,9 @@ def served_schemas() -> dict[str, Json]:
             "type": "boolean",
             "description": "It was posted without a login, in a team that had an administrator. `User` proves nothing.",
         },
-        "Files": {"type": "array", "items": api.ref("File"), "description": "They stay listed after `MaxFileBytes`."},
+        "Files": {
+            "type": "array",
+            "items": api.ref("File"),
+            "description": "A file stays in this list after `MaxFileBytes` has removed its content.",
+        },
     }

@@ -53,16 +53,18 @@ class MyRoomChange(Shape):
 @api.Route(
     "GET /me/rooms",
     "getMyRooms",
-    "All rooms that the account may see, as it has them",
+    "All rooms that the account may see, with its settings for each",
     answers=api.answer(
         {"type": "array", "items": api.ref("MyRoom")}, "In order of name", headers=api.INDEX_HEADER | api.LINK_HEADER
     ),
     errors=(400, 401, 409, 503),
     description=(
-        "An account has joined the rooms that existed when it first changed a record; before that, all rooms. It"
-        " joins others by choice, by writing, or by being mentioned. `@here` and `@all` join a room only while they"
-        f" are unread. The counts cover a room's newest {EXAMINED_MAX:,} messages. Each record is at least as new"
-        " as `X-Raft-Index`. A token that is limited to rooms gets only those."
+        "The answer has one *record* for each room, which also has the unread counts.\n\n"
+        "Until the account first changes a record, it counts as having joined all rooms. From then on, it has joined"
+        " the rooms that existed at that moment, and joins a newer room by choice, by writing in it, or by being"
+        " mentioned there. A mention by `@here` or `@all` joins the room only while that message is unread.\n\n"
+        f"The counts cover a room's newest {EXAMINED_MAX:,} messages. Each record is at least as new as"
+        " `X-Raft-Index`. A token that is limited to rooms gets only those."
     ),
     parameters=lambda config: [*page_parameters(config), *api.CONSISTENCY],
 )
@@ -108,7 +110,7 @@ async def _get_my_rooms(services: Services, request: Request) -> Response:
         " `--post-rate`. A record ends with its room, its account, or the membership in a private room. An account"
         f" has at most {OWN_RECORDS_MAX:,} records, the cluster {RECORDS_MAX:,} (409 `too_many_records`)."
     ),
-    parameters=[api.flag("back", "`true`: a lower `ReadID` counts (mark as unread).")],
+    parameters=[api.flag("back", "`true`: accept a `ReadID` below the stored one, which marks messages as unread.")],
     body=api.json_body(MyRoomChange),
 )
 async def _put_my_room(services: Services, request: Request) -> Response:

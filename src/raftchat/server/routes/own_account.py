@@ -89,13 +89,13 @@ class Login(AccountShape):
     answers=api.answer(AccountShape, status=201),
     errors=(400, 401, 403, 404, 409, 413, 415, 422, 429, 503, 507),
     description=(
-        "Anybody may register with a valid `Setup` or `Invite`; else 403 `setup_…` or `invite_…`. Without them:"
-        " only administrators may give a `Role`; an API token may not give `admin`. With `--auth required`, only"
-        " administrators create accounts (403 `registration_closed`). Names are kept as written. Names that differ"
-        " only in case, composed forms (NFKC), similar letters, or the quotes and hyphens that phones insert"
-        " (`O'Neil`, `O’Neil`) collide: 409 `name_taken`. Letters of several scripts in one name are refused,"
-        " except Japanese, Chinese and Korean combinations; so are white space at the ends, `.` and `..`. The"
-        " password is hashed with argon2id on the node that gets it."
+        "Anybody may register with a valid `Setup` or `Invite`; an invalid one gets 403 `setup_…` or `invite_…`."
+        " Without such a code, only administrators may give a `Role`, and an API token may not give `admin`. With"
+        " `--auth required`, only administrators create accounts (403 `registration_closed`).\n\n"
+        "Names are kept as written. Names that differ only in case, composed forms (NFKC), similar letters, or the"
+        " quotes and hyphens that phones insert (`O'Neil`, `O’Neil`) collide: 409 `name_taken`. Letters of several"
+        " scripts in one name are refused, except Japanese, Chinese and Korean combinations; so are white space at the"
+        " ends, `.` and `..`. The password is hashed with argon2id on the node that gets it."
     ),
     body=api.json_body(NewAccount, LinkCode, Closing),
     access=api.Access.GUESTS,

@@ -54,7 +54,10 @@ async def _get_presence(services: Services, request: Request) -> Response:
     "Tell the readers of a room that you are typing",
     answers={"204": {"description": "Taken", "headers": api.INDEX_HEADER}},
     errors=(400, 401, 403, 409, 422, 503),
-    description=f"For accounts. Ignored within {INTERVAL_S} s of the last time, and if you see no such room.",
+    description=(
+        f"For accounts. The request is ignored within {INTERVAL_S} s of your last one, and if you cannot see such a"
+        " room."
+    ),
 )
 async def _post_typing(services: Services, request: Request) -> Response:
     session = own_session(request)

@@ -75,13 +75,16 @@ class RoomMember(Shape):
     },
     errors=(400, 401, 403, 408, 409, 413, 415, 422, 429, 503, 507),
     description=(
-        "`Create`, for everybody who may post there: the public room is listed until it is removed, even without"
-        f" messages. A private room stays as it is. A cluster has at most {my_rooms.CREATED_MAX:,} created rooms"
-        " and creates none beyond its `MaxRooms` (409 `too_many_rooms`). `Private` has priority."
-        " `true`: the name must be unused (409 `room_in_use`); administrators can make a public room private. For"
-        " non-members the room does not exist: `[]`, 404, not in lists or streams; but posts get 403"
-        " `room_private`. `false`: for owners and administrators, only while the room has no message (409"
-        " `room_not_empty`). With `--auth open` there are no private rooms (403 `auth_open`); older ones stay"
+        "With `Create`, everybody who may post under this name creates a public room. The room is listed until it is"
+        " removed, even without messages. A private room stays as it is. A cluster has at most"
+        f" {my_rooms.CREATED_MAX:,} created rooms and creates none beyond its `MaxRooms` (409 `too_many_rooms`).\n\n"
+        'If the body also has `Private`, `Create` is ignored. `"Private":true` needs a name that is not in use (409'
+        " `room_in_use`); only administrators can make an existing public room private. Non-members are answered as if"
+        " the room did not exist: reads get `[]` or 404, and lists and streams leave it out. But their posts get 403"
+        " `room_private`.\n\n"
+        '`"Private":false` is for owners and administrators, and works only while the room has no message (409'
+        " `room_not_empty`).\n\n"
+        "With `--auth open`, no room can be made private (403 `auth_open`). Rooms that are private already stay"
         f" closed, and administrators can remove them. A cluster has at most {ROOMS_MAX:,} private rooms and"
         f" {MEMBERS_MAX:,} members in them; one account can make {MADE_MAX:,} (409 `too_many_private_rooms`,"
         " `too_many_members`). Retention changes neither members nor privacy."
@@ -199,8 +202,8 @@ async def _get_room_member(services: Services, request: Request) -> Response:
     answers=api.answer(RoomMember, "Committed"),
     errors=(400, 401, 403, 404, 408, 409, 413, 415, 422, 429, 503, 507),
     description=(
-        f"{_MANAGERS} The last owner stays one (409 `last_owner`). Disabled owners do not count unless there is"
-        " no other; then administrators name one."
+        f"{_MANAGERS} The last owner stays one (409 `last_owner`). A disabled owner does not count as another owner."
+        " If all owners are disabled, an administrator can name a new one."
     ),
     body=api.json_body(NewRoomMember),
 )
@@ -227,8 +230,8 @@ async def _put_room_member(services: Services, request: Request) -> Response:
     answers=api.COMMITTED,
     errors=(400, 401, 403, 404, 409, 422, 429, 503, 507),
     description=(
-        f"{_MANAGERS} Everybody may leave, except the last owner. A former member sees nothing any more on any"
-        " node within a second."
+        f"{_MANAGERS} Everybody may leave, except the last owner. Within a second, all nodes stop showing the room to"
+        " the former member."
     ),
 )
 async def _remove_room_member(services: Services, request: Request) -> Response:

@@ -68,10 +68,10 @@ DRY_RUN: Json = api.flag(
     "`true`: change nothing, and show what would be removed now. Owners see only what their room's policy removes.",
 )
 DRY_RUN_ANSWER = api.answer(api.ref("DryRun"), "With `dry_run`: what would be removed")
-_MANAGERS = f"{api.ADMINISTRATORS} Owners may do it for their private room, too."
+_MANAGERS = f"{api.ADMINISTRATORS} The owners of a private room may do this for their room, too."
 _PUT_RULES = (
     "The request replaces the whole policy. The answer has it in seconds and bytes. The answer of GET can be given to"
-    " PUT. Removal begins at once and goes on."
+    " PUT. Removal begins at once, and is repeated whenever a limit is exceeded."
 )
 
 
@@ -302,7 +302,10 @@ _SIZE: Json = {
         " of `GET /rooms?details=true` shows."
     ),
 }
-_FILES = "A size as `MaxBytes`. Beyond it, the oldest messages lose their files, and stay. Equal files count once."
+_FILES = (
+    "A size as `MaxBytes`. Beyond it, the files of the oldest messages are removed, but the messages stay. Equal files"
+    " count once."
+)
 _FILES_SERVED: Json = {"type": "integer", "description": "Only if it is set."}
 _COUNT: Json = {"type": ["integer", "null"], "minimum": 1, "maximum": POLICY_MAX}
 _LIMITS = {"MaxAge": _AGE, "MaxMessages": _COUNT, "MaxBytes": _SIZE}
@@ -388,9 +391,9 @@ def _new_policy(limits: Json, **more: Json) -> Json:
         "properties": {**limits, "MaxFileBytes": _SIZE | {"description": _FILES}, **more},
         "additionalProperties": False,
         "description": (
-            "null: no limit. A missing member means the same, if it has no default. The `MaxAge` of a room replaces the"
-            " cluster's. One that is longer than the cluster's counts only if an administrator set it, also if the"
-            " cluster's becomes shorter later."
+            "null means no limit, and so does a missing member that has no default. The `MaxAge` of a room replaces"
+            " the cluster's. But a `MaxAge` that is longer than the cluster's counts only if an administrator set it."
+            " This also holds if the cluster's becomes shorter later."
         ),
     }
 

@@ -189,9 +189,9 @@ def redirect_to_room(services: Services, request: Request, segment: bytes) -> Re
     errors=(400, 401, 403, 422, 503, 507),
     description=(
         f"{api.ADMINISTRATORS} Owners may remove their private room, too. The room's policy goes as well. 204 also if"
-        " there is no such room. A later post creates the room again, with higher IDs. WebSockets that watch it"
-        " stay open. The name of a private room stays private: posts are refused until somebody creates the room"
-        " again, or an administrator opens it."
+        " there is no such room. A later post creates the room again, with higher IDs. WebSockets that watch it stay"
+        " open. The name of a private room stays private: posts are refused until somebody creates the room again, or"
+        " an administrator makes it public."
     ),
     parameters=[DRY_RUN],
     extra_slashes=True,

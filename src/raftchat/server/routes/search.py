@@ -129,7 +129,7 @@ async def _results(services: Services, request: Request, given: Query, wanted: l
     "The ID of a room's first message at or after a time",
     answers=api.answer(api.shape({"ID": api.ID | {"type": ["integer", "null"]}}), "For `around`"),
     errors=(400, 401, 403, 422, 503),
-    description="If all messages are older, that of the last one. null: the room has no messages.",
+    description="If all messages are older, the ID is that of the last one. It is null if the room has no messages.",
     parameters=[api.query("time", api.TIME, "With its offset from UTC.") | {"required": True}, *api.CONSISTENCY],
 )
 async def _get_message_at(services: Services, request: Request) -> Response:

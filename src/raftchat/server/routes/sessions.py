@@ -50,7 +50,7 @@ _DAY_MS = 86_400_000
 
 _LISTING = "The tokens themselves are not shown. Not for a token that is limited to rooms."
 _ENDING_OWN = "Not by an API token."
-_ENDING_OTHERS = f"{api.ADMINISTRATORS} Of one's own account not by an API token."
+_ENDING_OTHERS = f"{api.ADMINISTRATORS} An API token cannot do this to its own account."
 _TOKEN_LIMIT = f"An account has at most {SESSIONS_MAX} API tokens (409 `too_many_tokens`)."
 _SESSION_ID = api.path("id", {"type": "integer", "minimum": 1}, "The session's ID.")
 
@@ -249,10 +249,10 @@ async def _make_token(services: Services, request: Request) -> Response:
     answers=api.answer(PageToken),
     errors=(400, 401, 403, 409, 503, 507),
     description=lambda config: (
-        "For the web client of this node, with the cookie, which other nodes do not get; 403 `origin_forbidden`"
-        f" for others. It is valid for {config.page_token_age_ms // 3_600_000} hours at most, and ends with the"
-        " login. Like an API token, it neither creates nor ends tokens nor sets passwords. It is in no list of"
-        " logins."
+        "A browser does not send the cookie to other nodes, so the web client gets this token for them. Only a page of"
+        " this node, with the cookie, may ask; others get 403 `origin_forbidden`. It is valid for"
+        f" {config.page_token_age_ms // 3_600_000} hours at most, and ends with the login. Like an API token, it"
+        " neither creates nor ends tokens nor sets passwords. Lists of logins do not show it."
     ),
 )
 async def _make_page_token(services: Services, request: Request) -> Response:

@@ -139,9 +139,9 @@ async def _delete_user(services: Services, request: Request) -> Response:
     answers=api.answer(api.array(Act)),
     errors=(400, 401, 403, 503),
     description=(
-        f"{api.ADMINISTRATORS} The newest {AUDIT_MAX} acts of administrators, and {ACTS_MAX} of owners of"
-        " private rooms: who, from where, what. An act is committed here before it is done, so it may"
-        " have been refused afterwards. Each node also logs it."
+        f"{api.ADMINISTRATORS} The newest {AUDIT_MAX} acts of administrators, and {ACTS_MAX} of owners of private"
+        " rooms. Each record says who did what, and from which address. An act is recorded before it is carried out,"
+        " so the log can list an act that was then refused. Each node also logs it."
     ),
     parameters=lambda config: [
         api.query(

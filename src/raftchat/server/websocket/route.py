@@ -31,16 +31,19 @@ def _parameters(config: Config) -> list[Json]:
         api.query(
             "since",
             api.INDEX,
-            "Everything after that ID, once, in order, then new messages, on any node. `0` is everything. Edited"
-            " messages come with their new text, deleted ones do not. The last change of each message that was changed"
-            " after the ID comes in its place. If the node lacks the ID and no leader confirms it, the handshake is"
+            "The stream first sends everything after this ID, once and in order, and then new messages. `0` sends the"
+            " whole history.\n\n"
+            "This works on any node. An edited message comes with its new text, and a deleted one does not come. If a"
+            " message was edited or deleted after the ID, the stream also sends the last such change, at that change's"
+            " place in the log. If the node does not have the ID yet, and no leader confirms it, the handshake is"
             " refused with 503.",
         ),
         api.query(
             "epoch",
             api.INDEX,
-            "The cluster's epoch, which changes with a restore; `0`: not known. Give it with `since`; else an ID of the"
-            " old cluster may be taken for one of the new. `epoch=0` alone: new messages, with `Hello` first.",
+            "The cluster's epoch, which changes with a restore, or `0` if you do not know it. Give it with `since`, or"
+            " an ID of the old cluster may be taken for one of the new. With `epoch=0` alone, the stream sends `Hello`"
+            " and then new messages.",
         ),
         api.flag(
             "login",
@@ -110,9 +113,9 @@ def _node_frames(config: Config) -> dict[str, str]:
         '`{"Account":{…}}`': "With `me`: the answer of `GET /me`, because the role changed while the socket was open.",
         **{f'`{{"{each.member}":…}}`': f"With `{flag}`: {each.meaning}" for flag, each in ACCOUNT_FRAMES.items()},
         '`{"Reset":{"Reason":…,"Since":…,"Epoch":…}}`': (
-            "Messages cannot be sent any more. `Reason` `trimmed`: messages after `Since` were removed, the rest"
-            " follows. `epoch`: `since` is of another epoch, new messages follow. `ahead`: the leader knows no such ID,"
-            " new messages follow. It can also come later, when messages are removed before they were sent."
+            "The stream has a gap. With the `Reason` `trimmed`, messages after `Since` were removed, and the rest"
+            " follows; this can also happen later in a stream. With `epoch`, `since` is from another epoch. With"
+            " `ahead`, the leader knows no such ID. In these two cases, only new messages follow."
         ),
         '`{"Heartbeat":…}`': (
             f"The applied index, every {config.socket_heartbeat_ms // 1000} s. A node without its leader sends none."

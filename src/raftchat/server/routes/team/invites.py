@@ -53,7 +53,12 @@ _JOINED = Rule("New accounts join these, even private ones.", schema=lambda conf
 
 class InviteWish(Shape):
     address: Annotated[
-        str | UnsetType, Rule("Of the web client, for the link.", check=_checked_address, schema={"pattern": _ADDRESS})
+        str | UnsetType,
+        Rule(
+            "The URL of the web client, with which the link begins.",
+            check=_checked_address,
+            schema={"pattern": _ADDRESS},
+        ),
     ] = UNSET
     lifetime_ms: Annotated[LifetimeMs, Rule(f"Missing: {_LIFETIME_DAYS}d.")] = field(default=None, name="ExpiresIn")
     uses: Annotated[_Uses, Rule(code="uses_invalid", restricts=True)] = None
@@ -119,9 +124,10 @@ async def _get_invites(services: Services, request: Request) -> Response:
     answers=api.answer(NewInvite, status=201),
     errors=(400, 401, 403, 404, 409, 413, 415, 422, 503, 507),
     description=(
-        f"{api.ADMINISTRATORS} Not by an API token. The link is shown only once. It begins with `Address`, else with"
-        " the request's `Host`, unless `--public-urls` names only others. A restore revokes it. At most"
-        f" {INVITES_MAX:,} are valid at a time (409 `too_many_invites`)."
+        f"{api.ADMINISTRATORS} Not by an API token. The link is shown only once. It begins with `Address`. Without"
+        " that member, it begins with the request's `Host`, or with the first of `--public-urls` if that option lists"
+        f" only other hosts. A restore revokes it. At most {INVITES_MAX:,} are valid at a time (409"
+        " `too_many_invites`)."
     ),
     parameters=[api.flag("qr", "`true`: also the link's QR code.")],
     body=api.json_body(InviteWish),

@@ -41,7 +41,11 @@ class LinkFacts(Shape):
     invited_by: str
     rooms: Sequence[str]
     may_close: Annotated[
-        bool | UnsetType, Rule("Of a setup link: all nodes know `Closed`. Ask first, as a node of 0.2.0 ignores it.")
+        bool | UnsetType,
+        Rule(
+            "Only for a setup link: true if all nodes understand `Closed` in `POST /users`. Check this first, because"
+            " a node of version 0.2.0 ignores `Closed`."
+        ),
     ] = UNSET
 
 
