@@ -14,11 +14,12 @@ import { mountBrand } from "./team/brand.js";
 
 const base = new URL("./", document.baseURI);
 const engine = new Engine(base, window);
-const { store, session, chat } = engine;
+const { store, session, chat, saved } = engine;
 const app = {
   store,
   session,
   chat,
+  saved,
   accounts: new AccountsApi(chat),
   cluster: new ClusterApi(chat),
   privateRooms: new PrivateApi(chat),

@@ -51,6 +51,11 @@ export class Calls {
     return resultPage(await this.#response("GET", "me/saved", undefined, pageQuery({ limit, before })));
   }
 
+  /** @param {string} room @returns {Promise<number[]>} The IDs that the account has saved there, ascending. */
+  savedIn(room) {
+    return this.#call("GET", `me/saved/${part(room)}`);
+  }
+
   // ---- rooms
 
   /** @param {string} room @returns {Promise<string>} Empty if the room has none. */

@@ -16,6 +16,7 @@ const CALLS = [
   ["save", [message], "PUT /me/saved/a%20b/7"],
   ["unsave", [message], "DELETE /me/saved/a%20b/7"],
   ["saved", [{ limit: 5, before: 9 }], "GET /me/saved?limit=5&before=9"],
+  ["savedIn", ["a b"], "GET /me/saved/a%20b"],
   ["deleteRoom", ["r"], "DELETE /rooms/r"],
   ["deleteRoom", ["r", { dryRun: true }], "DELETE /rooms/r?dry_run=true"],
   ["addMember", [{ room: "r", user: "a/b", owner: true }], 'PUT /rooms/r/members/a%2Fb {"Role":"owner"}'],

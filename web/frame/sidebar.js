@@ -65,7 +65,7 @@ export function mountSidebar(app) {
     const view = html`
       <nav class="rooms" id="rooms" aria-label="Rooms" ?hidden=${store.barred} @keydown=${onKey}
         @contextmenu=${openMenu}>
-        ${store.account && mentionsButton(app)}
+        ${store.account && listButtons(app)}
         ${section("starred", "Starred")}
         ${heading("rooms", "Rooms", buttons)}
         ${list("rooms", groups.rooms.filter(isDrawn))}
@@ -123,9 +123,11 @@ const isBold = (room) => hasUnread(room) && !isMuted(room);
 
 const heading = (id, title, buttons) => html`<div class="section"><h2 id="section-${id}">${title}</h2>${buttons}</div>`;
 
-const mentionsButton = (app) =>
-  html`<button id="to-mentions" type="button" aria-haspopup="dialog" @click=${app.showMentions}>
-    ${icon("at")}Mentions</button>`;
+const listButtons = (app) => html`
+  <button id="to-mentions" type="button" aria-haspopup="dialog" @click=${app.showMentions}>
+    ${icon("at")}Mentions</button>
+  <button id="to-saved" type="button" aria-haspopup="dialog" @click=${app.showSaved}>
+    ${icon("bookmark")}Saved</button>`;
 
 const directButton = (app) =>
   iconButton({ id: "to-direct", sign: "plus", label: "New direct message", opens: "dialog", run: app.newDirect });

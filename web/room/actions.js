@@ -6,7 +6,7 @@ import { excerpt } from "../text/excerpt.js";
 import { errorText } from "../text/words.js";
 import { permalink } from "../ui/element.js";
 import { showMenu } from "../ui/menu.js";
-import { reactionText } from "./conversation.js";
+import { reactionText, saveLabel } from "./conversation.js";
 import { pickEmoji } from "./emoji.js";
 
 export class MessageActions {
@@ -83,7 +83,7 @@ export class MessageActions {
     return timeline.changed();
   }
 
-  // Guests can neither react nor pin.
+  // Guests can not react, pin or save.
   get hasAccount() {
     return this.#app.store.account !== null;
   }
@@ -120,10 +120,24 @@ export class MessageActions {
     this.#view.showError(await this.#app.session.conversation.pin(room, ID, !Pinned));
   }
 
+  isSaved({ ID }) {
+    return this.#app.saved.has(ID);
+  }
+
+  bookmark(message) {
+    this.#setSaved(message, !this.isSaved(message));
+  }
+
+  async #setSaved({ ID }, on) {
+    this.#view.showError(await this.#app.saved.set(this.#timeline.room, ID, on));
+  }
+
   more(message, opener) {
     const { room, thread } = this.#timeline;
     const { ID, Pinned, Reactions } = message;
     const link = new URL(permalink(room, ID), location.href).href;
+    const isSaved = this.isSaved(message);
+    const save = () => this.#setSaved(message, !isSaved);
     const remove = () => this.#delete(room, message);
     this.#closeMenu = showMenu(opener, [
       // A phone's sheet may cover the message.
@@ -134,6 +148,7 @@ export class MessageActions {
       !thread && { label: "Open thread", icon: "thread", run: () => this.thread(message) },
       thread && { label: "Show in room", icon: "hash", run: () => this.#app.beside.showInRoom(ID) },
       this.hasAccount && { label: Pinned ? "Unpin" : "Pin", icon: "pin", run: () => this.#togglePin(room, message) },
+      this.hasAccount && { label: saveLabel(isSaved), icon: "bookmark", run: save },
       this.#directItem(message),
       "-",
       this.mayEdit(message) && { label: "Edit message", icon: "edit", run: () => this.edit(message) },

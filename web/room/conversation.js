@@ -1,4 +1,4 @@
-// Templates for what surrounds a message's text: the quote of its parent, its pin, its reactions and its replies.
+// Templates for what surrounds a message's text: the quote of its parent, its marks, its reactions and its replies.
 
 import { excerpt } from "../text/excerpt.js";
 import { guestTag } from "../ui/guest-tag.js";
@@ -24,6 +24,11 @@ export const quoteView = (id, parent, actions, tabIndex) => html`
   </button>`;
 
 export const pinView = () => html`<p class="pin-note">${icon("pin")}Pinned</p>`;
+
+export const savedView = () =>
+  html`<span class="saved-mark is-saved" role="img" aria-label="Saved" title="Saved">${icon("bookmark")}</span>`;
+
+export const saveLabel = (isSaved) => (isSaved ? "Remove from saved" : "Save for later");
 
 // "You, Bob, and 3 others reacted with rocket"
 export function reactionText({ Emoji, Count, Users }, me) {

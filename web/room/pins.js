@@ -5,6 +5,7 @@ import { iconButton } from "../ui/controls.js";
 import { briefText, element, fullText } from "../ui/element.js";
 import { icon } from "../ui/icons.js";
 import { html, keyed, render } from "../ui/render.js";
+import { savedView, saveLabel } from "./conversation.js";
 import { messageContent } from "./rows.js";
 import { keepingFocus } from "./walk.js";
 
@@ -17,21 +18,21 @@ export class PinsView {
   #root = element("div", { className: "scroll pins", id: "pins", tabindex: "-1" });
   #app;
   #pins;
-  #unsubscribe;
+  #cleanups;
   #error = "";
 
   constructor(parent, app) {
     const draw = () => this.#draw();
     this.#app = app;
     this.#pins = new Pins(app.store, (room) => app.session.conversation.pins(room), draw);
-    this.#unsubscribe = app.store.on("account", draw);
+    this.#cleanups = [app.store.on("account", draw), app.store.on("saved", draw)];
     parent.append(this.#root);
     draw();
   }
 
   destroy() {
     this.#pins.close();
-    this.#unsubscribe();
+    for (const cleanup of this.#cleanups) cleanup();
     this.#root.remove();
   }
 
@@ -52,18 +53,30 @@ export class PinsView {
   }
 
   #row(message) {
-    const { store, beside } = this.#app;
+    const { store, beside, saved } = this.#app;
     const { ID, PostedAt } = message;
     const posted = new Date(PostedAt);
-    const time = html`<time class="when" datetime=${PostedAt} title=${fullText(posted)}>${briefText(posted)}</time>`;
+    const isSaved = saved.has(ID);
+    const time = html`
+      <time class="when" datetime=${PostedAt} title=${fullText(posted)}>${briefText(posted)}</time>
+      ${isSaved && savedView()}`;
     return html`
       <li class="message" tabindex="-1">
         ${messageContent(message, time, false, { me: store.name, rooms: store.rooms })}
         <p class="delivery">
           <button type="button" @click=${() => beside.showInRoom(ID)}>Show in room</button>
           <button type="button" ?hidden=${!store.account} @click=${() => this.#unpin(ID)}>Unpin</button>
+          <button type="button" ?hidden=${!store.account} @click=${() => this.#save(ID, !isSaved)}>
+            ${saveLabel(isSaved)}
+          </button>
         </p>
       </li>`;
+  }
+
+  async #save(id, on) {
+    const { saved, store } = this.#app;
+    this.#error = await saved.set(store.room, id, on);
+    this.#draw();
   }
 
   async #unpin(id) {

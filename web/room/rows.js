@@ -8,7 +8,7 @@ import { clockText, fullText, permalink } from "../ui/element.js";
 import { guestTag } from "../ui/guest-tag.js";
 import { icon } from "../ui/icons.js";
 import { html, keyed, memo } from "../ui/render.js";
-import { pinView, quoteView, reactionsView, repliesView } from "./conversation.js";
+import { pinView, quoteView, reactionsView, repliesView, savedView, saveLabel } from "./conversation.js";
 import { dayLabel } from "./layout.js";
 import { richText } from "./rich.js";
 
@@ -44,10 +44,11 @@ function messageRow({ key, message, grouped, quotes }, context) {
   const tabIndex = key === currentKey ? 0 : -1;
   const marked = ID === markedID;
   const editing = actions.isEditing(message);
+  const saved = actions.isSaved(message);
   // Only a row in use has the whole bar. The others keep a bare "More actions" for screen readers and long presses.
   const inUse = key === currentKey || key === hoveredKey;
   const mayEdit = inUse && actions.mayEdit(message);
-  const looks = [grouped, tabIndex, marked, editing, inUse, mayEdit, hasAccount, linkCount(message, rooms)];
+  const looks = [grouped, tabIndex, marked, editing, saved, inUse, mayEdit, hasAccount, linkCount(message, rooms)];
   return memo([message, room, me, parent, ...looks], () => {
     const posted = new Date(PostedAt);
     const quote = quotes > 0 && quoteView(quotes, parent, actions, tabIndex);
@@ -57,7 +58,8 @@ function messageRow({ key, message, grouped, quotes }, context) {
     const time = html`
       <a class="when" href=${permalink(room, ID)} tabindex=${tabIndex}>
         <time datetime=${PostedAt} title=${inUse ? fullText(posted) : null}>${clockText(posted)}</time>
-      </a>`;
+      </a>
+      ${saved && !grouped && savedView()}`;
     const button = (name, label) => html`
       <button class=${inUse ? "icon-button act" : null} type="button" data-act=${name} tabindex=${tabIndex}
         aria-label=${label} title=${inUse ? label : null} aria-haspopup=${OPENS[name]}
@@ -66,11 +68,13 @@ function messageRow({ key, message, grouped, quotes }, context) {
       ${hasAccount && button("react", "Add a reaction")}
       ${actions.canWrite && button("reply", "Reply to this message")}
       ${!thread && button("thread", "Open the thread")}
+      ${hasAccount && button("bookmark", saveLabel(saved))}
       ${mayEdit && button("edit", "Edit this message")}`;
     return html`
-      <li class=${classes({ message, grouped, marked, "in-edit": editing, "in-use": inUse })}
+      <li class=${classes({ message, grouped, marked, saved, "in-edit": editing, "in-use": inUse })}
         data-key=${key} data-id=${ID} data-quotes=${quotes || null} tabindex="-1" @click=${onClick}>
         ${Pinned && pinView()}
+        ${saved && grouped && savedView()}
         ${messageContent(message, time, grouped, context, quote, tabIndex)}
         ${EditedAt && html`<small class="edited" title=${fullText(new Date(EditedAt))}>edited</small>`}
         ${Reactions?.length > 0 && reactionsView(message, me, actions, tabIndex)}

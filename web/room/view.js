@@ -104,6 +104,7 @@ export class RoomView {
       this.#options.composer?.onEdit(this.#drawSoon),
       this.#store.on("account", this.#drawSoon),
       this.#store.on("user", this.#drawSoon),
+      this.#store.on("saved", this.#drawSoon),
       this.#store.on("team", this.#drawSoon),
       this.#store.on("rooms", () => this.#onRooms()),
       this.#store.on("page", () => this.#onVisibility()),

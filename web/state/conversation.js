@@ -1,4 +1,4 @@
-// Sends the user's reactions and pins. The stream reports their results. Does not know the document.
+// Sends the user's reactions, pins and saves. The stream reports their results. Does not know the document.
 
 import { errorText } from "../text/words.js";
 
@@ -27,6 +27,14 @@ export class Conversation {
 
   pin(room, id, on) {
     return this.#enqueue(room, id, () => this.#chat.pin({ room, id, on }));
+  }
+
+  save(room, id, on) {
+    const refused = (problem) => {
+      // Older nodes do not have the route. An upgrade takes longer than the retries last.
+      throw ["not_found", "upgrade_pending"].includes(problem.code) ? { code: "upgrade_pending" } : problem;
+    };
+    return this.#enqueue(room, id, () => this.#chat[on ? "save" : "unsave"]({ room, id }).catch(refused));
   }
 
   // The room's pinned messages, newest first. Throws Problem.

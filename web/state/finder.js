@@ -4,6 +4,7 @@ import { cleanName } from "../text/names.js";
 import { errorText } from "../text/words.js";
 
 export const MENTIONS = "mentions:me";
+export const SAVED = "is:saved"; // only on its own: the server's search does not know it
 export const HERE = "in:."; // the open direct room, whose name is random. No room is called "."
 const PAUSE_MS = 200;
 const PAGE = 20;
@@ -52,7 +53,15 @@ export class Finder {
   more() {
     if (this.busy || this.next === null) return null;
     this.busy = true;
-    return (this.#work = this.#load(this.people, this.results));
+    return (this.#work = this.#load(this.people, this.results, { before: this.next }));
+  }
+
+  // Asks again for as many results as there are. They stay until the answer is there.
+  refresh() {
+    clearTimeout(this.#timer);
+    this.#turn += 1;
+    this.busy = true;
+    return (this.#work = this.#load(this.people, [], { count: this.results.length }));
   }
 
   drop(isGone) {
@@ -60,21 +69,34 @@ export class Finder {
     this.#changed();
   }
 
-  async #load(asked, earlier) {
-    const { store, chat } = this.#app;
+  async #load(asked, earlier, { before = null, count = 0 } = {}) {
     const turn = this.#turn;
-    const options = { limit: PAGE, before: this.next };
-    const query = asQuery(this.#text).split(" ").map((term) => (term === HERE ? `in:${store.room}` : term)).join(" ");
-    const page = query === MENTIONS ? chat.mentions(options) : chat.search(query, options);
+    const page = this.#pages(before, count);
     const failed = (problem) => {
       // Older nodes take /search for the name of a room.
       const text = errorText(problem.status === 404 ? { code: "upgrade_pending" } : problem);
-      return { results: [], next: this.next, problem: text };
+      return { results: count ? this.results : [], next: this.next, problem: text };
     };
     const [people, { results, next, problem = "" }] = await Promise.all([asked, page.catch(failed)]);
     if (turn !== this.#turn) return;
     Object.assign(this, { people, results: [...earlier, ...results], next, problem, busy: false });
     this.#changed();
+  }
+
+  // One page, and further ones until there are `count` results.
+  async #pages(before, count) {
+    const { store, chat } = this.#app;
+    const turn = this.#turn;
+    const query = asQuery(this.#text).split(" ").map((term) => (term === HERE ? `in:${store.room}` : term)).join(" ");
+    const found = { results: [], next: before };
+    do {
+      const options = { limit: PAGE, before: found.next };
+      const list = query === SAVED ? chat.saved(options) : query === MENTIONS && chat.mentions(options);
+      const { results, next } = await (list || chat.search(query, options));
+      found.results.push(...results);
+      found.next = next;
+    } while (found.next && found.results.length < count && turn === this.#turn);
+    return found;
   }
 
   async #findPeople() {

@@ -202,6 +202,7 @@ export class Session {
     const store = this.#store;
     if (store.rooms.get(room)?.role) return this.#lose(room);
     store.rooms.delete(room);
+    store.changed("lost", room);
     return this.#reloadRoom(room);
   }
 
@@ -223,6 +224,7 @@ export class Session {
   #lose(room) {
     const store = this.#store;
     store.rooms.delete(room);
+    store.changed("lost", room);
     store.changed("rooms");
     for (const timeline of this.#showing(room)) {
       timeline.window.clear();

@@ -20,6 +20,7 @@ const PATHS = {
   at: `${circle(12, 12, 3.5)}M15.5 8.5V13a2.75 2.75 0 0 0 5.5 0v-1a9 9 0 1 0-4 7.5`,
   bell: BELL,
   "bell-off": `${BELL}M4 3l16 18`,
+  bookmark: "M6 4h12v16.5l-6-4.5-6 4.5z",
   calendar: "M4 6h16v14H4zM4 10.5h16M8.5 3.5V7M15.5 3.5V7",
   check: "M5 12.5l5 5L19 7",
   close: "M6 6l12 12M18 6L6 18",
