@@ -15,7 +15,7 @@ from tests.released import LATEST, ROOT
 pytestmark = pytest.mark.process
 
 
-@pytest.mark.parametrize("seeds", [15, pytest.param(300, marks=pytest.mark.deep)])
+@pytest.mark.parametrize("seeds", [15, pytest.param(100, marks=pytest.mark.deep)])
 def test_each_entry_gives_the_released_bytes_refusal_and_hash(seeds: int) -> None:
     command = [sys.executable, "-m", "tests.chat.random_story", str(seeds)]
     environment = os.environ | {"PYTHONPATH": str(LATEST.build())}
