@@ -37,7 +37,8 @@ def posts(operator: Operator, *arguments: str) -> list[dict[str, Any]]:
 
 @contextlib.contextmanager
 def tailing(urls: str, *arguments: str) -> Iterator[Any]:
-    command = [*raft_chat(), "tail", "--url", urls, *arguments]
+    # Whoever runs these tests in the background has SIGINT ignored, and children inherit that.
+    command = ["env", "--default-signal=INT", *raft_chat(), "tail", "--url", urls, *arguments]
     with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as tail:
         try:
             yield tail
