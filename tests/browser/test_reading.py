@@ -85,6 +85,9 @@ def test_thousands_of_messages_are_walked_to_the_start_and_some_of_the_way_back(
         assert found["seen"] >= count * 0.99, found  # what is loaded and dropped between two looks is not counted
         assert found["most"] <= NODES_MAX, found
         assert found["jump"] <= JUMP_MAX_PX, found
+        # One collection in four leaves the rows that were dropped last. The next one, a frame later, frees them.
+        devtools.send("HeapProfiler.collectGarbage")
+        page.evaluate("new Promise((done) => requestAnimationFrame(() => setTimeout(done, 50)))")
         devtools.send("HeapProfiler.collectGarbage")
         heap = devtools.send("Runtime.getHeapUsage")
         return heap["usedSize"] / 1e6, heap.get("embedderHeapUsedSize", 0) / 1e6
