@@ -63,7 +63,7 @@ def test_retention_is_tried_before_it_is_set(page: Page, node: Node) -> None:
     expect(page.locator("#retention-goes")).to_contain_text("3 messages")
     expect(page.locator("#retention-goes a")).to_have_text("ops")
     assert node.get("/retention").json()["MaxMessages"] is None
-    page.get_by_role("button", name="Save").click()
+    page.get_by_role("button", name="Save", exact=True).click()
     expect(page.get_by_role("dialog")).to_contain_text("3 messages")
     answer(page, "Save")
     expect(page.locator("#retention-status")).to_have_text("Saved.")

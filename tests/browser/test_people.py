@@ -51,7 +51,7 @@ def test_two_people_talk_by_keyboard_and_by_touch(new_context: NewContext, node:
     grace.get_by_role("menuitem", name="Add a topic").tap()
     grace.fill("#topic-form-text", "Where <b>to</b> eat")
     check(grace)
-    grace.get_by_role("button", name="Save").tap()
+    grace.get_by_role("button", name="Save", exact=True).tap()
     expect(ada.locator("#topic")).to_have_text("Where <b>to</b> eat")
     grace.fill("#message", "yes")
     expect(ada.locator("#typing")).to_have_text(re.compile("Grace. is typing"))

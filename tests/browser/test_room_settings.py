@@ -200,17 +200,17 @@ def test_a_rooms_own_policy_is_tried_set_and_taken_away_and_the_room_removed(pag
     expect(dialog.locator("#room-retention-goes a")).to_have_text(name)
     expect(dialog.get_by_role("button", name="Preview")).to_be_focused()
     assert node.get(f"{path}/retention").json()["MaxMessages"] is None
-    press(dialog.get_by_role("button", name="Save"))
+    press(dialog.get_by_role("button", name="Save", exact=True))
     expect(page.locator("#confirm-question")).to_have_text(f"Save these limits for {name}?")
     expect(page.locator("#confirm-explain")).to_contain_text("3 messages")
     agree(page)
     expect(dialog.locator("#room-retention-status")).to_have_text("Saved.")
-    expect(dialog.get_by_role("button", name="Save")).to_be_focused()
+    expect(dialog.get_by_role("button", name="Save", exact=True)).to_be_focused()
     assert node.get(f"{path}/retention").json()["MaxMessages"] == 2
     wait_for("retention", lambda: node.texts(segment) == ["x 3", "x 4"], 60)
     expect(dialog.locator("#settings-about")).to_contain_text("2 messages")
     dialog.get_by_label("Keep messages for", exact=True).fill("a while")
-    press(dialog.get_by_role("button", name="Save"))
+    press(dialog.get_by_role("button", name="Save", exact=True))
     expect(dialog.locator("#room-retention-MaxAge-note")).to_contain_text("Enter a number")
     assert httpx2.put(f"{node.url}/retention", json={"MaxAge": "30d"}).status_code == 200
     press(dialog.get_by_role("button", name="Use default"))

@@ -74,7 +74,7 @@ def test_the_first_administrator_is_made_here_and_then_it_is_for_administrators(
     page.fill("#retention [name=MaxMessages]", "5")
     press(page.get_by_role("button", name="Preview"))
     expect(page.locator("#retention-goes")).to_contain_text("Nothing would be deleted now.")
-    press(page.get_by_role("button", name="Save"))
+    press(page.get_by_role("button", name="Save", exact=True))
     answer(page, "Save")
     expect(page.locator("#retention-status")).to_have_text("Saved.")
     add_learner(page, 2)
