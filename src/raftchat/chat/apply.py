@@ -56,8 +56,8 @@ def apply_runs(state: ChatState, last_index: int, runs: Sequence[Run]) -> None:
 
 def advance(
     state: ChatState, source: Source, first_index: int, last_index: int, *, stop_before: Container[int] = ()
-) -> None:
-    """Apply the entries `first_index` to `last_index`, which follow those applied so far.
+) -> bool:
+    """Apply the entries `first_index` to `last_index`, which follow those applied so far. False: none is a command.
 
     Stops early, right before a command whose kind is in `stop_before`, unless that command is the first entry.
 
@@ -69,14 +69,15 @@ def advance(
     commands = sorted((index, run.kind) for run in runs if run.kind not in KINDS_IN_RUNS for index in run.indexes)
     if not commands:
         _apply_posts(state, source, last_index, runs)
-        return
+        return False
     for index, kind in commands:
         _advance_posts(state, source, index - 1)
         if kind in stop_before and index > first_index:
-            return
+            return True
         (entry,) = source.entries(index, index)
         apply_command(state, entry)
     _advance_posts(state, source, last_index)
+    return True
 
 
 def _advance_posts(state: ChatState, source: Source, last_index: int) -> None:

@@ -67,6 +67,8 @@ from raftchat.raft import FollowerStatus, Persisted, Raft
 log = logging.getLogger("raftchat.node.raft_process")  # __name__ is "__main__"
 
 SWITCH_INTERVAL_S = 0.0005
+RECOVERY_LOG_INTERVAL_MS = 250
+"""How often a node that votes looks whether its files have arrived. Every turn would be a cost for every post."""
 
 
 class RaftProcess:
@@ -79,6 +81,7 @@ class RaftProcess:
         self._loop = asyncio.get_running_loop()
         self._turns = TurnScheduler(self._loop, now_ms, self._turn, self._deadline_ms)
         self._ready_sent = False
+        self._recovery_log_ms = 0.0
         self._stopped = asyncio.Event()
         self._tasks: set[asyncio.Task[None]] = set()
         opened = open_directory(self._config, child.data_dir)
@@ -289,7 +292,9 @@ class RaftProcess:
         self._driver.turn(now, time.time_ns() // 1_000_000, boot_ms())
         raft = self._raft
         self._event_logger.check(now, raft.role, raft.term, raft.leader, self._followers, raft.contradictions)
-        self._recovery.log_progress(raft.status, self._peers.connected)
+        if raft.recovering or now >= self._recovery_log_ms:
+            self._recovery_log_ms = now + RECOVERY_LOG_INTERVAL_MS
+            self._recovery.log_progress(raft.status, self._peers.connected)
         # On a full disk there may be something to do although nothing is committed.
         if raft.commit_index != self._notified_index or self._driver.disk_state != self._notified_disk:
             self._notified_index, self._notified_disk = raft.commit_index, self._driver.disk_state

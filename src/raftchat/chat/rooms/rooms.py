@@ -103,7 +103,8 @@ class Rooms(Part, dict[bytes, Room]):
                 room = self[run.key] = Room(names[run.key], run.indexes[0])
                 state.tell(RoomAppeared(run.key, run.indexes[0]))
             self._count_posts(room, run)
-        self._add_sorted_keys(names)
+        if names:
+            self._add_sorted_keys(names)
 
     def _count_posts(self, room: Room, run: Run) -> None:
         assert room.last_id < run.indexes[0]

@@ -82,7 +82,9 @@ class _Lane(Generic[R]):
         """By origin, so that a slow server delays no other."""
 
     async def send(self, tasks: asyncio.TaskGroup) -> None:
-        self._services.replica.subscribe(lambda _: self._changed.set() if self._kind.receivers() else None)
+        self._services.replica.subscribe(
+            lambda _: self._changed.set() if self._kind.receivers() else None, posts_too=True
+        )
         while True:
             await self._changed.wait()
             self._changed.clear()

@@ -23,7 +23,7 @@ _DECLARED: list[_Declared] = []
 
 
 def subscriber(function: _Declared) -> _Declared:
-    """Every worker calls `function` with each applied slice, at `Stage.FEATURES`."""
+    """Every worker calls `function` with each applied slice that has a command or an event, at `Stage.FEATURES`."""
     _DECLARED.append(function)
     return function
 

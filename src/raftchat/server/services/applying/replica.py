@@ -119,7 +119,9 @@ class Replica:
         """The clock's value when the state's log time last changed."""
         self._time_floor_ms = 0.0
         """The log time estimated at that moment from earlier entries. It is the larger one if the entry was delayed."""
-        self._subscribers: list[tuple[Stage, Subscriber]] = [(Stage.ANSWERS, lambda _: self._decide())]
+        self._subscribers: list[tuple[Stage, Subscriber]] = []
+        self._post_subscribers: list[tuple[Stage, Subscriber]] = []
+        self.subscribe(lambda _: self._decide(), Stage.ANSWERS, posts_too=True)
         # Names never change, and IDs are not used again.
         self._name_of = lru_cache(maxsize=4096)(lambda account: name_json(self.state, account))
 
@@ -139,9 +141,11 @@ class Replica:
         assert self._reader is not None
         return self._reader
 
-    def subscribe(self, subscriber: Subscriber, stage: Stage = Stage.FEATURES) -> None:
-        """Call `subscriber` with each applied slice. The slices of the replay at start come without events."""
-        insort(self._subscribers, (stage, subscriber), key=itemgetter(0))
+    def subscribe(self, subscriber: Subscriber, stage: Stage = Stage.FEATURES, *, posts_too: bool = False) -> None:
+        """Call `subscriber` with each applied slice that has a command or an event. `posts_too`: also with the others,
+        which slows every batch of posts. The slices of the replay at start come without events."""
+        for subscribers in (self._subscribers, self._post_subscribers)[: 1 + posts_too]:
+            insort(subscribers, (stage, subscriber), key=itemgetter(0))
 
     # From the Raft process
 
@@ -245,16 +249,18 @@ class Replica:
         state = self.state
         time_ms, clock_s = state.applied_time_ms, self._clock_s()
         counted_ms = time_ms + (clock_s - self._time_known_s) * 1000
-        apply.advance(state, self.reader, first, last, stop_before=_SLICE_BREAKS if self._hub.watched else ())
+        breaks = _SLICE_BREAKS if self._hub.watched else ()
+        has_commands = apply.advance(state, self.reader, first, last, stop_before=breaks)
         last = state.applied_index
         if state.applied_time_ms != time_ms:
             self._time_known_s = clock_s
             self._time_floor_ms = max(self._time_floor_ms, counted_ms)
-        applied = Slice(first, last, state.changes.between(first, last), state.journal.take())
-        for _, subscriber in self._subscribers:
+        events = state.journal.take()
+        applied = Slice(first, last, state.changes.between(first, last) if has_commands else (), events)
+        for _, subscriber in self._subscribers if has_commands or events else self._post_subscribers:
             subscriber(applied)
         source = EditedFrames(state.changes, self.reader, self.messages) if applied.edits else self.reader
-        changed = sorted(set(applied.events(Changed)))
+        changed = sorted(set(applied.events(Changed))) if events else []
         conversation = ConversationFrames(source, changed, self._message_if_readable) if changed else None
         self._hub.publish(source, first, last, state.access.rooms, conversation)
 

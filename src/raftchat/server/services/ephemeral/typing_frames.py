@@ -48,7 +48,7 @@ class TypingFrames:
         # The second one is for an account that types on several workers.
         self._sent, self._delivered = _Throttle(), _Throttle()
         self._waiting: dict[int, _Typed] = {}
-        replica.subscribe(lambda _: self._send_waiting())
+        replica.subscribe(lambda _: self._send_waiting() if self._waiting else None, posts_too=True)
         signals.on("typing", self._on_signal, int, str, int)
 
     def types(self, session: Session, key: bytes) -> None:
