@@ -50,6 +50,8 @@ BODIES: dict[tuple[str, str], Any] = {
     ("post", "/rooms/{room}/hooks"): {"Label": "grün"},
     ("put", "/hooks/outgoing"): {"Enabled": True},
     ("post", "/hooks/{id}/{secret}"): {"text": "grün"},
+    ("post", "/team/bots"): {"Name": "grüner", "Commands": ["/grüner"]},
+    ("patch", "/team/bots/{user}"): {"Commands": ["/grün"], "Disabled": False},
     ("post", "/invites"): {"Rooms": ["grün"]},
     ("post", "/users/{user}/reset-link"): {"ExpiresIn": "1d"},
     ("post", "/login/reset"): {"Code": "code", "Password": PASSWORD},
@@ -87,13 +89,15 @@ class House:
         self.headers = bearer(login(worker, "alice"))
         worker.client.put("/rooms/board", json={"Private": True}, headers=self.headers)
         posted = worker.client.post("/rooms/a", json={"Message": "m"}, headers=self.headers)
+        worker.client.post("/team/bots", json={"Name": "robot"}, headers=self.headers)
         self.id = posted.json()["ID"]
         self.hook = worker.client.post("/rooms/a/hooks", json={}, headers=self.headers).json()["URL"]
 
     def ask(self, route: tuple[str, str], body: bytes, **headers: str) -> httpx2.Response:
         method, path = route
         room = "board" if "members" in path else "a"
-        url = self.hook if "{secret}" in path else path.format(room=room, user="zoe", id=self.id)
+        user = "robot" if "bots" in path else "zoe"
+        url = self.hook if "{secret}" in path else path.format(room=room, user=user, id=self.id)
         return self.worker.client.request(method, url, content=body, headers={**self.headers, **headers})
 
 

@@ -14,6 +14,7 @@ from raftchat.chat.attention.push import SetKey
 from raftchat.chat.attention.quiet import SetQuiet
 from raftchat.chat.attention.read_before import ReadAll
 from raftchat.chat.attention.threads import BeginThread
+from raftchat.chat.bots import Tokens, create_bot
 from raftchat.chat.commands import KIND_POST, Command, delete_message, edit_message, remove_room, set_retention
 from raftchat.chat.conversation.commands import react
 from raftchat.chat.feature_level import raise_level
@@ -72,6 +73,7 @@ COMMANDS = (
     ReadAll(9, 2).command(),
     SetQuiet(9, "19:00", "08:00").command(),
     SetKey("key").command(),
+    create_bot("robot", ["/deploy"], Tokens("b" * 64, "c" * 64), By(9, "::1")),
 )
 COMMANDS += (accounts.register("eve", "hash"), begin_purge(len(COMMANDS) + 1, By(9, "::1")))
 
@@ -136,13 +138,26 @@ def test_a_digest_stays_what_it_was_while_the_state_goes_on() -> None:
         ({"Private": None, "Direct": None}, ["access", "directs"]),
         ({"Conversation": None}, ["conversation"]),
         ({"Saved": None}, ["saved"]),
+        ({"Bots": None}, ["accounts", "bots"]),
         ({"Topics": None}, ["topics"]),
         ({"Hooks": None}, ["hooks"]),
         (
             dict.fromkeys(
                 ("Private", "Accounts", "MyRooms", "Direct", "Saved", "Profiles", "ResetLinks", "SignOn", "Threads")
-            ),
-            ["accounts", "access", "my_rooms", "directs", "saved", "profiles", "reset_links", "sign_on", "threads"],
+            )
+            | {"Bots": None},
+            [
+                "accounts",
+                "access",
+                "my_rooms",
+                "directs",
+                "saved",
+                "profiles",
+                "reset_links",
+                "sign_on",
+                "threads",
+                "bots",
+            ],
         ),
         ({"MyRooms": None}, ["my_rooms"]),
         ({"RemovedBelow": [0, 0]}, ["removed"]),
@@ -167,7 +182,7 @@ def test_what_is_left_out_is_seen(left_out: dict[str, Any], differs: list[str]) 
 def test_each_part_of_the_accounts_is_seen(part: str) -> None:
     state = full_state()
     document = document_of(state)
-    del document["Accounts"][part][-1]
+    del document["Accounts"][part][0]
     found = decoded(document, state)
     assert differences(digest(found), digest(state)) == ["accounts"]
 

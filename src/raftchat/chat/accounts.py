@@ -59,10 +59,22 @@ SESSIONS_MAX = 100
 AUDIT_MAX = 1_000
 """Length of the audit log."""
 _FOR_ADMINISTRATORS = (Disable, Enable, Delete, SetRole, Record)
+_FOR_PEOPLE = (SetPassword, SetRole, BeginSession)
 
 
 class Account:
-    __slots__ = ("created_ms", "disabled", "guards", "id", "name", "password_hash", "password_id", "role", "sessions")
+    __slots__ = (
+        "created_ms",
+        "disabled",
+        "guards",
+        "id",
+        "is_bot",
+        "name",
+        "password_hash",
+        "password_id",
+        "role",
+        "sessions",
+    )
 
     def __init__(self, id: int, name: str, guards: tuple[str, ...], role: Role, created_ms: int) -> None:
         self.id = id
@@ -72,6 +84,8 @@ class Account:
         """The name's skeletons, as they were when it was registered."""
         self.role = role
         self.disabled = False
+        self.is_bot = False
+        """Set and stored by `bots.py`."""
         self.password_hash = ""
         self.password_id = 0
         """Index of the entry that set it."""
@@ -147,6 +161,19 @@ class AdminLost(NamedTuple):
 
 class AccountDisabled(NamedTuple):
     """An event."""
+
+    account: int
+
+
+class AccountEnabled(NamedTuple):
+    """An event."""
+
+    account: int
+    entry: Entry
+
+
+class SessionsRevoked(NamedTuple):
+    """An event: somebody ended some or all sessions of the account."""
 
     account: int
 
@@ -291,6 +318,10 @@ class Accounts(Part):
             state.tell(AdminLost())
         if isinstance(given, Disable) and refusal is None:
             state.tell(AccountDisabled(given.account))
+        if isinstance(given, Enable) and refusal is None:
+            state.tell(AccountEnabled(given.account, entry))
+        if isinstance(given, Revoke) and refusal is None:
+            state.tell(SessionsRevoked(given.account))
         if isinstance(given, Delete) and refusal is None:
             state.tell(AccountDeleted(given.account, entry.index))
         return refusal
@@ -304,6 +335,8 @@ class Accounts(Part):
             return "forbidden"
         if isinstance(given, OfAccount) and given.account not in self._by_id:
             return "account_not_found"
+        if isinstance(given, _FOR_PEOPLE) and self._by_id[given.account].is_bot:
+            return "not_for_bots"
         # Made first: the command may delete the accounts that it names.
         record = None if given.by is None else self._audit_record(entry, given, given.by)
         refusal: str | None = getattr(self, f"_{given.act}")(entry.index, entry.time_ms, given)
@@ -374,8 +407,7 @@ class Accounts(Part):
             return "last_admin"
         self.admins -= account.is_admin
         account.disabled = True
-        for session in list(account.sessions.values()):
-            self._end(session)
+        self.end_sessions(account)
         return None
 
     def _enable(self, index: int, time_ms: int, given: Enable) -> str | None:
@@ -427,7 +459,7 @@ class Accounts(Part):
             self._end(min(alike, key=lambda session: (session.expires_ms, session.id)))
         rooms = None if given.rooms is None else frozenset(name.encode() for name in given.rooms)
         expires_ms = time_ms + given.lifetime_ms
-        self._begin(Session(index, account, digest, given.session_kind, given.label, rooms, time_ms, expires_ms))
+        self.begin(Session(index, account, digest, given.session_kind, given.label, rooms, time_ms, expires_ms))
         return None
 
     def _revoke(self, index: int, time_ms: int, given: Revoke) -> str | None:
@@ -440,7 +472,7 @@ class Accounts(Part):
     def _record(self, index: int, time_ms: int, given: Record) -> str | None:
         return None
 
-    def _begin(self, session: Session) -> None:
+    def begin(self, session: Session) -> None:
         self.sessions[session.digest] = session
         session.account.sessions[session.id] = session
         heapq.heappush(self._expiries, (session.expires_ms, session.id, session))
@@ -449,6 +481,10 @@ class Accounts(Part):
         """For a login that its provider has confirmed again."""
         session.expires_ms = expires_ms
         heapq.heappush(self._expiries, (expires_ms, session.id, session))
+
+    def end_sessions(self, account: Account) -> None:
+        for session in list(account.sessions.values()):
+            self._end(session)
 
     def _end(self, session: Session) -> None:
         del self.sessions[session.digest]
@@ -518,5 +554,5 @@ class Accounts(Part):
             )
             if len(session.digest) != DIGEST_SIZE_BYTES or session.digest in self.sessions:
                 raise ValueError("a session has an invalid or duplicate token digest")
-            self._begin(session)
+            self.begin(session)
         self.audit.extend(AuditRecord(*record) for record in value["Audit"])

@@ -166,6 +166,8 @@ class ResetLinks(Part):
         account = state.accounts.by_id.get(given.account)
         if account is None:
             return "account_not_found"
+        if account.is_bot:
+            return "not_for_bots"
         if account.disabled:
             return "account_disabled"
         if given.digest in self.links:

@@ -17,6 +17,7 @@ from raftchat.chat.attention.push import Push
 from raftchat.chat.attention.quiet import QuietTimes
 from raftchat.chat.attention.read_before import ReadBefore
 from raftchat.chat.attention.threads import Threads
+from raftchat.chat.bots import Bots
 from raftchat.chat.conversation.store import Conversation
 from raftchat.chat.errors import NewerState
 from raftchat.chat.feature_level import FeatureLevel
@@ -78,6 +79,7 @@ class ChatState:
     read_before: ReadBefore
     quiet: QuietTimes
     push: Push
+    bots: Bots
 
     def __init__(self) -> None:
         self.applied_index = 0

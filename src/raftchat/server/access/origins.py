@@ -31,8 +31,8 @@ Cors = Callable[[Headers], Headers]
 
 
 def login_is_on(services: Services) -> bool:
-    auth = services.auth
-    return auth == "required" or (auth == "optional" and len(services.replica.state.accounts) > 0)
+    auth, state = services.auth, services.replica.state
+    return auth == "required" or (auth == "optional" and len(state.accounts) > len(state.bots))
 
 
 def header_of(scope: Scope, wanted: bytes) -> bytes | None:

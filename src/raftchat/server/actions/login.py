@@ -97,7 +97,13 @@ def name_taken(services: Services, name: str) -> Problem:
     """Tells the way in: after an import, most people who meet this have found their own account."""
     state = services.replica.state
     account = state.accounts.guards(name)
-    if account is None or account.password_hash or account.disabled or account.id in state.sign_on.identities:
+    if (
+        account is None
+        or account.is_bot
+        or account.password_hash
+        or account.disabled
+        or account.id in state.sign_on.identities
+    ):
         way_in = "If it is yours, log in, or ask an administrator for a reset link."
     else:
         way_in = "If it is yours, your account is waiting: open your personal link, or ask an administrator for one."

@@ -9,6 +9,7 @@ from typing import NamedTuple
 import orjson
 
 from raftchat.chat.accounts import ACCOUNTS_MAX, SESSIONS_MAX
+from raftchat.chat.bots import BOTS_MAX
 from raftchat.chat.conversation._render import EMOJI_PER_MESSAGE_MAX
 from raftchat.chat.conversation.store import (
     EMOJI_MAX,
@@ -72,6 +73,7 @@ KINDS = {
     "loopback_only": Kind(
         403, False, "There is no administrator yet: only root and the node's user may do this, at a loopback address."
     ),
+    "not_for_bots": Kind(403, False, "A bot has no password, role, further token or device."),
     "not_author": Kind(
         403,
         False,
@@ -106,6 +108,7 @@ KINDS = {
     "user_not_yours": Kind(403, False, "`User` must be the name of your account, or be missing."),
     "account_not_found": Kind(404, False, "There is no such account."),
     "session_not_found": Kind(404, False, "There is no such session, or it has ended."),
+    "bot_not_found": Kind(404, False, "There is no bot of that name."),
     "invite_not_found": Kind(404, False, "There is no such invite."),
     "hook_not_found": Kind(404, False, "There is no such hook, or it was removed."),
     "not_found": Kind(404, False, "There is nothing at this path."),
@@ -144,6 +147,8 @@ KINDS = {
     "too_many_edits": Kind(
         409, False, f"This message was edited {EDITS_MAX} times, which is the limit. It can still be deleted."
     ),
+    "command_taken": Kind(409, False, "Another bot has one of these slash commands."),
+    "too_many_bots": Kind(409, False, f"The team has {BOTS_MAX:,} bots."),
     "too_many_invites": Kind(409, False, "The cluster has reached its limit of valid invites: revoke one first."),
     "too_many_hooks": Kind(409, False, "The room, this account or the cluster has reached its limit of hooks."),
     "too_many_members": Kind(409, False, "The cluster has reached its limit of private room members."),

@@ -107,6 +107,8 @@ class Activity(Shape):
 
 def _session(request: Request) -> Session:
     require_all_rooms(session := own_session(request))
+    if session.account.is_bot:
+        raise Problem("not_for_bots")
     return session
 
 

@@ -50,7 +50,7 @@ from raftchat.server.services.web_sessions import login_of, together
 from raftchat.server.views.accounts import AccountShape, Me, Token, UserName, me_of
 
 
-def _check_name(name: str, config: Config) -> None:
+def check_name(name: str, config: Config) -> None:
     try:
         check_account_name(name, config)
     except Refused as refused:
@@ -58,7 +58,7 @@ def _check_name(name: str, config: Config) -> None:
 
 
 class NewAccount(Shape):
-    user: Annotated[UserName, Rule(check=_check_name)]
+    user: Annotated[UserName, Rule(check=check_name)]
     password: ChosenPassword
     role: Role = Role.MEMBER
 

@@ -45,6 +45,7 @@ class AccountWithSessions(AccountShape):
     title: str | UnsetType = UNSET
     status: str | UnsetType = UNSET
     email: str | UnsetType = UNSET
+    bot: Annotated[bool | UnsetType, Rule("Only for a bot.")] = UNSET
     deleting_messages: Annotated[bool | UnsetType, Rule("Only while its messages are being deleted.")] = UNSET
 
 
@@ -174,7 +175,9 @@ def _shown(services: Services, account: Account) -> AccountWithSessions:
         name: text for name, text in state.profiles.of(account.id)._asdict().items() if text and name != "time_zone"
     }
     deleting = state.purges.is_purging(account.id) or UNSET
-    return AccountWithSessions.of(account, sessions=len(listed(account)), deleting_messages=deleting, **texts)
+    return AccountWithSessions.of(
+        account, sessions=len(listed(account)), bot=account.is_bot or UNSET, deleting_messages=deleting, **texts
+    )
 
 
 @api.Route(

@@ -38,6 +38,7 @@ def row_of(account: Account, profile: Profile, *, ambiguous: bool) -> Row:
         "Status": profile.status,
         "TimeZone": profile.time_zone,
         "Disabled": account.disabled,
+        "Bot": account.is_bot,
         "Ambiguous": ambiguous,
     }
     return {"ID": account.id, "User": account.name, "Role": account.role} | {k: v for k, v in optional.items() if v}

@@ -35,6 +35,7 @@ def _schemas(config: Config) -> Json:
         "TimeZone": member("string", "An IANA name."),
         "Email": member("string", "Only for its owner and for administrators."),
         "Disabled": member("boolean", "The person has left."),
+        "Bot": member("boolean", "A program uses the account."),
         "Ambiguous": member("boolean", "The name could pass for another's, or for a program's: show `User` beside it."),
     }
     described = {"type": "object", "description": "What is empty or false is left out."}

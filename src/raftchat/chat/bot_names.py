@@ -1,0 +1,19 @@
+"""The names of slash commands. They are checked before they are proposed, because Unicode differs between nodes."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable
+
+from raftchat.chat.errors import Refused
+
+COMMAND_RULE = "A command is a slash and 1 to 32 lower-case letters, digits, hyphens or underscores, such as /deploy."
+_COMMAND = re.compile(r"/[\w-]{1,32}")
+
+
+def checked_commands(commands: Iterable[str]) -> list[str]:
+    """Sorted, each once. Raises Refused `commands_invalid`."""
+    names = sorted(set(commands))
+    if not all(_COMMAND.fullmatch(name) and name == name.lower() for name in names):
+        raise Refused("commands_invalid", COMMAND_RULE)
+    return names

@@ -1,0 +1,27 @@
+"""Makes a bot, as an administrator would. The cluster must be at feature level 3."""
+
+from __future__ import annotations
+
+from typing import NamedTuple
+
+import httpx2
+
+
+class MadeBot(NamedTuple):
+    id: int
+    name: str
+    token: str
+    app_token: str
+
+    @property
+    def headers(self) -> dict[str, str]:
+        return {"Authorization": f"Bearer {self.token}"}
+
+
+def make_bot(client: httpx2.Client, name: str = "deploybot", *commands: str, token: str = "") -> MadeBot:
+    """`client`: of a worker, or with a node as its `base_url`. `token`: an administrator's login, if there is one."""
+    headers = {"Authorization": f"Bearer {token}"} if token else {}
+    answer = client.post("/team/bots", json={"Name": name, "Commands": commands}, headers=headers)
+    assert answer.status_code == 201, answer.text
+    made = answer.json()
+    return MadeBot(made["ID"], made["Name"], made["Token"], made["AppToken"])
