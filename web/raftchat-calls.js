@@ -1,6 +1,7 @@
 // The calls of raftchat.js that are one request each and need none of the client's state. `RaftChat` inherits them.
 // They are named as in the Python client, resolve to the API's JSON, and throw Problem.
 
+import { Problem } from "./raftchat-request.js";
 import { pageQuery, resultPage } from "./raftchat-search.js";
 
 /** @typedef {{ room: string, id: number }} MessageKey */
@@ -233,10 +234,17 @@ export class Calls {
 
   /**
    * An API token. Only this answer has its secret, `Token`.
-   * @param {{ label?: string, rooms?: string[], expiresIn?: string | number, user?: string }} [token]
+   * @param {{ label?: string, rooms?: string[], expiresIn?: string | number, readOnly?: boolean, user?: string }} [token]
    */
-  createToken({ label, rooms, expiresIn, user } = {}) {
-    return this.#call("POST", `${accountPath(user)}/tokens`, { Label: label, Rooms: rooms, ExpiresIn: expiresIn });
+  async createToken({ label, rooms, expiresIn, readOnly, user } = {}) {
+    const body = { Label: label, Rooms: rooms, ExpiresIn: expiresIn, ReadOnly: readOnly };
+    const made = await this.#call("POST", `${accountPath(user)}/tokens`, body);
+    if (readOnly && !made.ReadOnly) {
+      // An older node ignores the wish, and has made a token that may write.
+      await this.revokeSession({ id: made.ID, user });
+      throw new Problem("This node is too old for read-only tokens.", { status: 409, code: "upgrade_pending" });
+    }
+    return made;
   }
 
   /** Logins and API tokens. @param {{ user?: string }} [whose] */

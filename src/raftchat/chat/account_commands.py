@@ -22,6 +22,8 @@ LOOPBACK = 0
 LOCAL_ADMIN = -1
 """`By` of a client on the machine of a node with `Config.local_admin`, even if there are administrators."""
 DIGEST_SIZE_BYTES = 32
+READ_ONLY_LEVEL = 3
+"""The feature level that a read-only session needs."""
 
 
 class Role(StrEnum):
@@ -96,6 +98,7 @@ class BeginSession(OfAccount, tag="session"):
     label: str
     rooms: list[str] | None
     lifetime_ms: Positive = field(name="Lifetime")
+    read_only: bool = False
 
 
 class Revoke(OfAccount, tag="revoke"):
@@ -152,11 +155,15 @@ def begin_session(
     if_password: int | None = None,
     label: str = "",
     rooms: Iterable[str] | None = None,
+    read_only: bool = False,
     by: By | None = None,
 ) -> Command:
     """`digest`: of the session's token. `if_password`: apply only if that entry set the current password."""
     names = None if rooms is None else sorted(rooms)
-    return BeginSession(account, if_password, digest.hex(), kind, label, names, lifetime_ms, **requester(by)).command()
+    begin = BeginSession(
+        account, if_password, digest.hex(), kind, label, names, lifetime_ms, read_only, **requester(by)
+    )
+    return begin.command()
 
 
 def revoke(account: int, sessions: Iterable[int] | None, by: By | None = None) -> Command:

@@ -101,7 +101,7 @@ class Account:
 class Session:
     """A login or an API token."""
 
-    __slots__ = ("account", "created_ms", "digest", "expires_ms", "id", "kind", "label", "rooms")
+    __slots__ = ("account", "created_ms", "digest", "expires_ms", "id", "kind", "label", "read_only", "rooms")
 
     def __init__(
         self,
@@ -113,6 +113,7 @@ class Session:
         rooms: frozenset[bytes] | None,
         created_ms: int,
         expires_ms: int,
+        read_only: bool = False,
     ) -> None:
         self.id = id
         """Index of the entry that began it."""
@@ -126,6 +127,7 @@ class Session:
         self.created_ms = created_ms
         self.expires_ms = expires_ms
         """Log time."""
+        self.read_only = read_only
 
 
 class AuditRecord(NamedTuple):
@@ -459,7 +461,8 @@ class Accounts(Part):
             self._end(min(alike, key=lambda session: (session.expires_ms, session.id)))
         rooms = None if given.rooms is None else frozenset(name.encode() for name in given.rooms)
         expires_ms = time_ms + given.lifetime_ms
-        self.begin(Session(index, account, digest, given.session_kind, given.label, rooms, time_ms, expires_ms))
+        kind, label = given.session_kind, given.label
+        self.begin(Session(index, account, digest, kind, label, rooms, time_ms, expires_ms, given.read_only))
         return None
 
     def _revoke(self, index: int, time_ms: int, given: Revoke) -> str | None:
@@ -527,6 +530,7 @@ class Accounts(Part):
                     None if s.rooms is None else sorted(room.decode() for room in s.rooms),
                     s.created_ms,
                     s.expires_ms,
+                    *([True] if s.read_only else ()),  # Other sessions keep the bytes that older nodes write.
                 )
                 for s in sorted(self.sessions.values(), key=lambda session: session.id)
             ),
@@ -540,7 +544,9 @@ class Accounts(Part):
             if id in self._by_id or not guards or type(disabled) is not bool:
                 raise ValueError("an account has a duplicate ID, no guards, or an invalid disabled flag")
             self._add(account)
-        for id, owner, digest, kind, label, rooms, created_ms, expires_ms in value["Sessions"]:
+        for id, owner, digest, kind, label, rooms, created_ms, expires_ms, *read_only in value["Sessions"]:
+            if read_only not in ([], [True]):
+                raise ValueError("a session has an invalid read-only flag")
             keys = None if rooms is None else frozenset(room.encode() for room in rooms)
             session = Session(
                 id,
@@ -551,6 +557,7 @@ class Accounts(Part):
                 keys,
                 created_ms,
                 expires_ms,
+                bool(read_only),
             )
             if len(session.digest) != DIGEST_SIZE_BYTES or session.digest in self.sessions:
                 raise ValueError("a session has an invalid or duplicate token digest")

@@ -87,6 +87,7 @@ def logout(url: str) -> None:
 @token.command(
     epilog=example(
         'raft-chat token create --label "deploy bot" --room ops --out bot.token',
+        "raft-chat token create --label assistant --read-only",
         "raft-chat token create --user bob --expires-in 30d",
     )
 )
@@ -94,18 +95,29 @@ def logout(url: str) -> None:
 @user_option
 @click.option("--label", default="", help="A note on the token's purpose.")
 @click.option("--room", "rooms", multiple=True, help="Limit the token to this room. May be repeated.")
+@click.option("--read-only", is_flag=True, help="The token can read, but changes nothing.")
 @click.option("--expires-in", help="Lifetime, such as 30d.  [default: 90d]")
 @out_option
 def create(
-    url: str, user: str | None, label: str, rooms: tuple[str, ...], expires_in: str | None, out: str | None
+    url: str,
+    user: str | None,
+    label: str,
+    rooms: tuple[str, ...],
+    read_only: bool,
+    expires_in: str | None,
+    out: str | None,
 ) -> None:
     """Create a token for a program."""
     check_out(out)
-    body = {"Label": label, "Rooms": list(rooms) or None, "ExpiresIn": expires_in}
+    body = {"Label": label, "Rooms": list(rooms) or None, "ExpiresIn": expires_in, "ReadOnly": read_only}
     with api.exit_on_error(), lookalikes.hints(url, user=user):
         for room in rooms:
             lookalikes.refuse_lookalike(url, room)
         answer = _with_token(url, api.send(url, f"{_account_path(user)}/tokens", "POST", body))
+        if read_only and answer.get("ReadOnly") is not True:
+            # An older node ignores the wish, and has made a token that may write.
+            api.send(url, f"{_account_path(user)}/sessions/{int(answer['ID'])}", "DELETE")
+            raise api.RequestFailed(f"the node at {url} is too old for read-only tokens")
     write_token(answer["Token"], out)
     output.echo(f"Token {answer['ID']} lasts until {answer['ExpiresAt']}.", err=True)
 
@@ -125,7 +137,8 @@ def list_tokens(url: str, user: str | None, as_json: bool) -> None:
     output.echo(f"{'ID':>12}  {'KIND':<5}  {'UNTIL':<24}  {'ROOMS':<16}  LABEL")
     for session in sessions:
         rooms = "all" if session["Rooms"] is None else ",".join(session["Rooms"])
-        label = session["Label"] + (" (this one)" if session["Current"] else "")
+        label = session["Label"] + (" (read-only)" if session.get("ReadOnly") else "")
+        label += " (this one)" if session["Current"] else ""
         output.echo(f"{session['ID']:>12}  {session['Kind']:<5}  {session['ExpiresAt']:<24}  {rooms:<16}  {label}")
 
 

@@ -8,6 +8,7 @@ from datetime import datetime
 from typing import Any
 
 from raftchat.client.connection import Connection, authorization, names, only_given
+from raftchat.client.errors import Problem, Refused
 from raftchat.client.paths import user_path
 
 
@@ -40,6 +41,7 @@ class Session:
     expires_at: datetime | None
     current: bool
     """This client uses it."""
+    read_only: bool = False
 
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> Session:
@@ -51,6 +53,7 @@ class Session:
             datetime.fromisoformat(value["CreatedAt"]),
             datetime.fromisoformat(value["ExpiresAt"]) if value["ExpiresAt"] else None,
             value["Current"],
+            value.get("ReadOnly", False),
         )
 
 
@@ -115,16 +118,28 @@ class AccountCalls(Connection):
         *,
         rooms: Sequence[str] | None = None,
         expires_in: str | int | None = None,
+        read_only: bool = False,
         user: str | None = None,
     ) -> NewToken:
         """An API token for a program. It needs `login`. Administrators may name another `user`.
 
-        `rooms` limits the token to these. `expires_in`: seconds, or a text such as "30d".
+        `rooms` limits the token to these. `expires_in`: seconds, or a text such as "30d". A `read_only` token changes
+        nothing.
         """
-        body = {"Label": label, "Rooms": None if rooms is None else names(rooms), "ExpiresIn": expires_in}
+        body = {
+            "Label": label,
+            "Rooms": None if rooms is None else names(rooms),
+            "ExpiresIn": expires_in,
+            "ReadOnly": read_only or None,
+        }
         response = await self._request("POST", f"{_account_path(user)}/tokens", json=only_given(body), idempotent=False)
         value = response.json()
-        return NewToken(value["Token"], Session.from_json(value))
+        made = NewToken(value["Token"], Session.from_json(value))
+        if read_only and not made.session.read_only:
+            # An older node ignores the wish, and has made a token that may write.
+            await self.revoke_session(made.session.id, user=user)
+            raise Refused(Problem(409, "upgrade_pending", "This node is too old for read-only tokens."))
+        return made
 
     async def sessions(self, *, user: str | None = None) -> tuple[Session, ...]:
         """Your logins and API tokens. Administrators may name another `user`."""

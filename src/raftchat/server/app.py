@@ -30,7 +30,7 @@ from raftchat.server.access.identity import (
 )
 from raftchat.server.access.origins import SAFE_METHODS, preflight_headers, require_origin, with_cors
 from raftchat.server.access.respond import api_headers, respond, text_headers
-from raftchat.server.access.rights import login_required, settle_guest
+from raftchat.server.access.rights import login_required, require_writable, settle_guest
 from raftchat.server.http.api import Access
 from raftchat.server.http.body import ClientGone
 from raftchat.server.http.paths import ROOM_PREFIX, is_room, with_adjusted_links, without_extra_slashes
@@ -113,6 +113,8 @@ class App:
         credential = credential_in(services, scope)
         scope[SESSION] = session = await session_or_guest(services, credential, to_change=to_change)
         if session is not None:
+            if to_change and session.read_only and not self._router.also_reads(scope["method"], scope["raw_path"]):
+                require_writable(session)
             return credential
         if access is not Access.GUESTS:
             if to_change:

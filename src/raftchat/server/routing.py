@@ -108,6 +108,11 @@ class Router:
         declared = resource.body_types if (resource := self.find(path)) is not None else set()
         return b"application/octet-stream" in declared or (media_type == _FORM and _FORM in declared)
 
+    def also_reads(self, method: str, path: bytes) -> bool:
+        """`Route.also_reads` of the route that takes this request."""
+        resource = self.find(path)
+        return resource is not None and method in resource.routes and resource.routes[method].also_reads
+
     def access(self, path: bytes) -> Access:
         """The access rule of a raw path. Every request asks, so this does not try all routes as `find` does."""
         for pattern, access in self._access_by_pattern:

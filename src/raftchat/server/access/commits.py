@@ -11,6 +11,7 @@ from raftchat.chat.accounts import Session
 from raftchat.chat.commands import Command
 from raftchat.chat.state import COMMANDS
 from raftchat.ipc.outcome import Failure, Outcome, Posted
+from raftchat.server.access.rights import require_writable
 from raftchat.server.http.problems import failed_change, refused_command
 from raftchat.server.services.services import Services
 
@@ -49,6 +50,7 @@ async def commit_account_change(services: Services, session: Session | None, com
     The command has no effect if `session` has ended when it is applied. Raises Problem as a post does, or with the
     reason why the state refused it: `token_invalid`, `name_taken`, `last_admin`, `admin_only`, …
     """
+    require_writable(session)
     if session is not None:
         command = bind_to_session(command, session.account.id, session.id)
     refusal: str | None = None

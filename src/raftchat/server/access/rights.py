@@ -25,6 +25,16 @@ def refuse_api_token(session: Session | None) -> None:
         )
 
 
+def require_writable(session: Session | None) -> None:
+    """Raises Problem `token_read_only`.
+
+    `App` asks this for every method but GET, HEAD and OPTIONS. `admit` and `commit_account_change` ask it for the
+    drivers in which the method does not tell.
+    """
+    if session is not None and session.read_only:
+        raise Problem("token_read_only")
+
+
 def require_login(services: Services, session: Session | None) -> None:
     """Raises Problem `login_required` for a guest under `--auth required`, or in a closed team."""
     if session is None and services.auth == "required":

@@ -7,6 +7,7 @@ from raftchat.chat.attention.rule import room_read_id
 from raftchat.chat.rooms.my_rooms import Mark, set_marks
 from raftchat.config import Config
 from raftchat.server.access.commits import commit_change
+from raftchat.server.access.rights import require_writable
 from raftchat.server.http.problems import Problem
 from raftchat.server.services.services import Services
 from raftchat.server.services.unread import TimeSlices
@@ -18,8 +19,10 @@ _MARK_EXTRA_BYTES = 200
 async def prepare_mark(services: Services, session: Session, key: bytes, mark: Mark) -> Mark | None:
     """The mark as it is to be committed. None if the account has read that far already.
 
-    The worker must have caught up with the leader. Raises Problem `room_not_found`, `too_many_records`.
+    The worker must have caught up with the leader. Raises Problem `token_read_only`, `room_not_found`,
+    `too_many_records`.
     """
+    require_writable(session)
     state = services.replica.state
     room, record = state.listed_room(key), state.my_rooms.record(mark.account, key)
     if room is None or not services.visibility.sees(session, key):

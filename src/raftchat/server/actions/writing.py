@@ -12,16 +12,21 @@ from raftchat.chat.keys import digest_of, meta_of, other_form
 from raftchat.chat.message import repeatable
 from raftchat.ipc.outcome import Failure, Outcome
 from raftchat.server.access.caller import Caller
+from raftchat.server.access.rights import require_writable
 from raftchat.server.http.problems import Problem, failed_post
 from raftchat.server.services.services import Services
 
 
 class Writer(Caller, frozen=True):
-    """A caller that `admit` has counted. The actions that write take only this, so no driver can forget the limit."""
+    """A caller that `admit` has passed. The actions that write take only this, so no driver can forget its checks."""
 
 
 def admit(services: Services, caller: Caller) -> Writer:
-    """Count one write, before its request is parsed: a flood must cost little. Raises Problem `too_many_posts`."""
+    """Count one write, before its request is parsed: a flood must cost little.
+
+    Raises Problem `token_read_only`, `too_many_posts`.
+    """
+    require_writable(caller.session)
     services.post_limit.check(caller.address, caller.session)
     return Writer(caller.session, caller.address, caller.place)
 

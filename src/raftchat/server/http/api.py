@@ -78,6 +78,9 @@ class Route:
     """Of path, query and headers, but for `{room}` and `{user}`. PUT and DELETE refuse other query parameters."""
     body: Json | None = None
     access: Access = Access.USUAL
+    also_reads: bool = False
+    """A POST that carries both reads and writes, as the calls of another protocol do. Only such a route is open to a
+    read-only token, and its handler must begin each write with `admit`."""
     exclusive: bool = False
     """Other methods of this path get 405, even if a route such as `GET /{room}` matches."""
     extra_slashes: bool = False

@@ -101,6 +101,7 @@ KINDS = {
     "room_archived": Kind(403, False, "This room is archived. It can be read, but not written in."),
     "announcements_only": Kind(403, False, "Only owners and administrators begin messages here. Everybody may reply."),
     "room_direct": Kind(403, False, "A direct room keeps its people: nobody joins or leaves, and it stays private."),
+    "token_read_only": Kind(403, False, "This token is read-only: it changes nothing."),
     "room_forbidden": Kind(403, False, "The token is for other rooms."),
     "room_private": Kind(
         403, False, "A private room has this name: ask one of its owners to add you, or choose another name."

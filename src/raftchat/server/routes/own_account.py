@@ -31,7 +31,7 @@ from raftchat.server.access.identity import (
 )
 from raftchat.server.access.login_attempts import begin_attempt
 from raftchat.server.access.respond import json_response, no_content
-from raftchat.server.access.rights import login_required
+from raftchat.server.access.rights import login_required, require_writable
 from raftchat.server.actions.login import log_in, name_taken
 from raftchat.server.http import api
 from raftchat.server.http.api import Json
@@ -183,7 +183,7 @@ def logged_in(services: Services, request: Request, login: tuple[str, Session]) 
     "End the login of the token",
     answers=api.COMMITTED,
     errors=(401, 403, 503, 507),
-    description="204 also if the token was invalid.",
+    description="204 also if the token was invalid. A read-only token cannot end itself.",
     access=api.Access.LOGIN,
     exclusive=True,
 )
@@ -199,6 +199,7 @@ async def _logout(services: Services, request: Request) -> Response:
         if problem.code != "token_invalid":
             raise
     else:
+        require_writable(session)
         # The command is not tied to the session: it must succeed even if the session has ended meanwhile.
         ended = together(login_of(session) or session)
         await commit_account_change(services, None, commands.revoke(session.account.id, ended))

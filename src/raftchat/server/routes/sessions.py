@@ -80,6 +80,11 @@ LifetimeMs = Annotated[
     int | None, Rule(sent_as=str | int | None, check=_checked_lifetime_ms, code="expires_in_invalid", restricts=True)
 ]
 ROOMS = Rule(check=_checked_rooms, code="rooms_wrong_type", restricts=True)
+_READ_ONLY = Rule(
+    "The token changes nothing: every write is refused with 403 `token_read_only`. A node of version 0.2.0 ignores"
+    " this member, so look for `ReadOnly` in the answer.",
+    restricts=True,
+)
 
 
 def _lifetimes(config: Config) -> str:
@@ -95,6 +100,7 @@ class TokenWish(Shape):
     rooms: Annotated[Annotated[list[str], Meta(min_length=1)] | None, ROOMS, Rule("Only these rooms. null: all.")] = (
         None
     )
+    read_only: Annotated[bool, _READ_ONLY] = False
 
 
 class NewToken(SessionShape):
@@ -225,6 +231,8 @@ async def _end_session(services: Services, request: Request) -> Response:
 async def _make_token(services: Services, request: Request) -> Response:
     account, by = await _account(services, request, login=True, always=True)
     wish = await read_shape(request, services.config, TokenWish)
+    if wish.read_only:
+        await services.require_level(commands.READ_ONLY_LEVEL)
     token = new_token(services.random_bytes(TOKEN_SIZE_BYTES))
     command = commands.begin_session(
         account.id,
@@ -233,6 +241,7 @@ async def _make_token(services: Services, request: Request) -> Response:
         lifetime_ms=wish.lifetime_ms or services.config.token_age_ms,
         label=wish.label,
         rooms=wish.rooms,
+        read_only=wish.read_only,
         by=by,
     )
     index = await commit_account_change(services, session_of(request.scope), command)

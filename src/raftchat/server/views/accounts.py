@@ -40,13 +40,24 @@ class SessionShape(Shape):
     created_at: api.Time
     expires_at: api.Time
     current: Annotated[bool, Rule("The session of this request.")]
+    read_only: Annotated[bool, Rule("The token changes nothing.")]
 
     @classmethod
     def of(cls, session: Session, own: Session | None = None, **more: Any) -> Self:
         """`more`: the members that a subclass adds."""
         rooms = None if session.rooms is None else sorted(room.decode() for room in session.rooms)
         created_at, expires_at = rfc3339(session.created_ms).decode(), rfc3339(session.expires_ms).decode()
-        return cls(session.id, session.kind, session.label, rooms, created_at, expires_at, session is own, **more)
+        return cls(
+            session.id,
+            session.kind,
+            session.label,
+            rooms,
+            created_at,
+            expires_at,
+            session is own,
+            session.read_only,
+            **more,
+        )
 
 
 class Me(AccountShape):

@@ -61,7 +61,7 @@ def _parameters(config: Config) -> list[Json]:
         api.flag("conversation", "`true`: also `Changed`."),
         api.flag(
             "presence",
-            "`true`: also `Typing` and `Presence`. The account counts as online.",
+            "`true`: also `Typing` and `Presence`. The account counts as online, unless the token is read-only.",
         ),
         api.flag(
             "compact",

@@ -96,7 +96,8 @@ class Presence:
         now_s = self._clock_s()
         if now_s >= self._send_at_s:
             self._send_at_s = now_s + REPEAT_S if self._sockets else inf
-            self._signals.send("online", self._worker, list({each.account.id for each in self._sockets.values()}))
+            accounts = {each.account.id for each in self._sockets.values() if not each.read_only}
+            self._signals.send("online", self._worker, list(accounts))
         self._lists = {worker: heard for worker, heard in self._lists.items() if heard[0] > now_s - EXPIRY_S}
         self._left_s = {id: left_s for id, left_s in self._left_s.items() if left_s > now_s - INTERVAL_S}
         listed = set[int]().union(*(accounts for _, accounts in self._lists.values()))

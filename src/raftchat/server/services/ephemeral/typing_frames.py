@@ -52,7 +52,9 @@ class TypingFrames:
         signals.on("typing", self._on_signal, int, str, int)
 
     def types(self, session: Session, key: bytes) -> None:
-        """Does nothing if the session sees no such room, or its account has typed just before."""
+        """Does nothing if the session is read-only or sees no such room, or its account has typed just before."""
+        if session.read_only:
+            return
         if self._visibility.sees(session, key) and self._sent.passes(session.account.id, self._clock_s()):
             self._signals.send("typing", session.account.id, key.decode(), self._replica.applied_index)
 
