@@ -21,7 +21,7 @@ from tests.sim.mutants.planted import MUTANTS
 
 PACKAGE = ROOT / "src" / "raftchat"
 
-DRIVERS = {"server.routes", "server.websocket", "server.fast_path", "server.hooks"}
+DRIVERS = {"server.routes", "server.websocket", "server.fast_path", "server.hooks", "server.slack"}
 BELOW_DRIVERS = {"chat", "ipc", "server.http", "server.services", "server.access", "server.actions", "server.views"}
 # What each package may import of ours, besides itself and `FOR_ALL`. None of it makes a circle.
 MAY_IMPORT = {
@@ -59,6 +59,7 @@ MAY_IMPORT = {
     "server.routes": {
         *("server.actions", "server.views", "server.hooks", "server.outgoing", "server.oidc", "server.push"),
         "server.files",
+        "server.slack",
         "search",
         "chat",
         "ipc",
@@ -81,6 +82,7 @@ MAY_IMPORT = {
         "server.outgoing",
     },
     "server.hooks": BELOW_DRIVERS | {"server.outgoing"},
+    "server.slack": BELOW_DRIVERS | {"server.files"},
     "server.websocket": BELOW_DRIVERS,
     "server.fast_path": BELOW_DRIVERS,
     "server": {

@@ -18,10 +18,11 @@ _DEPTH_MAX = 6
 _FENCE = re.compile(r"([^`]*)(`{3,8})([^`]*)")
 _TILDE_FENCE = re.compile(r"( *)(~~~)([A-Za-z0-9_]*)")
 _ONE_LINE_FENCE = re.compile(r" *```(?!`)((?:(?!```).)+)``` *")
+_LANGUAGE = re.compile(r" ?[A-Za-z0-9_+#.-]*")
 _COMMON_LANGUAGE = re.compile(r"|c|cpp|css|diff|go|html|java|js|json|py|python|rust|sh|bash|sql|text|ts|xml|yaml")
-_HEADING = re.compile(r" {0,3}#{1,6}[ \t]+(\S.*)")
+HEADING = re.compile(r" {0,3}#{1,6}[ \t]+(\S.*)")
 _RULE = re.compile(r" {0,3}([-*_])(?: *\1){2,} *")
-_QUOTE = re.compile(r" {0,3}>(?![=:0-9]|[_.]?<) ?")
+QUOTE = re.compile(r" {0,3}>(?![=:0-9]|[_.]?<) ?")
 _ITEM = re.compile(r"[ \t]*(?:([-*+•])|[0-9]{1,3}[.)])[ \t]+(?=\S)")
 _EMPTY_ITEM = re.compile(r" *(?:([-*•])|[0-9]{1,3}[.)]) *$")
 _TASK = re.compile(r"^\[[ xX]\] +(?=\S)")
@@ -49,6 +50,31 @@ def texts_with_at(message: str, *, quotes_too: bool) -> Iterator[str]:
     for paragraph in _Blocks(lines, 0, quotes_too).paragraphs():
         if "@" in paragraph:
             yield from (piece for piece in pieces_of(paragraph) if "@" in piece)
+
+
+def code_and_lines(lines: list[str]) -> Iterator[tuple[str, bool]]:
+    """Each line, but for a fenced block its whole code, and whether it is code. Does not look into quotes."""
+    blocks, n = _Blocks(lines, 0, False), 0
+    while n < len(lines):
+        if (read := blocks.code(n)) is None:
+            yield lines[n], False
+            n += 1
+            continue
+        yield from ((line, False) for line in read[1] if line)
+        yield _code_in(lines[n : read[0]]), True
+        n = read[0]
+
+
+def _code_in(block: list[str]) -> str:
+    """Without the fences and the name of the language."""
+    if single := _ONE_LINE_FENCE.fullmatch(block[0]):
+        return single[1]
+    opening = _FENCE.fullmatch(block[0].rstrip()) or _TILDE_FENCE.fullmatch(block[0].rstrip())
+    assert opening is not None
+    first, last = opening[3], block[-1].rstrip().rstrip(opening[2][0]).strip()
+    code = [*block[1:-1], *([block[-1].rstrip().rstrip(opening[2][0])] if last else ())]
+    is_language = (_COMMON_LANGUAGE if last or not code else _LANGUAGE).fullmatch(first)
+    return "\n".join(code if is_language else (first, *code))
 
 
 def _indent_of(line: str) -> int:
@@ -93,7 +119,7 @@ class _Blocks:
             read = None
             if lines[n] and tries > 0:
                 tries -= 1
-                read = self._code(n) or self._line_block(n) or self._quote(n) or self._list(n) or self._table(n)
+                read = self.code(n) or self._line_block(n) or self._quote(n) or self._list(n) or self._table(n)
             n, before, block = read or (n + 1, [lines[n]], None)
             text += before
             if block is not None:
@@ -112,7 +138,7 @@ class _Blocks:
             n += 1
         return n
 
-    def _code(self, start: int) -> _Read | None:
+    def code(self, start: int) -> _Read | None:
         line = self._lines[start]
         if "```" not in line and "~~~" not in line:
             return None
@@ -123,7 +149,7 @@ class _Blocks:
         if opening is None or opening[2] in self._unclosed:
             return None
         before, fence, first = opening.groups()
-        if before.strip() and (_ITEM.match(line) or _QUOTE.match(line) or not _COMMON_LANGUAGE.fullmatch(first)):
+        if before.strip() and (_ITEM.match(line) or QUOTE.match(line) or not _COMMON_LANGUAGE.fullmatch(first)):
             return None
         for n in range(start + 1, len(self._lines)):
             if _closes(self._lines[n], fence):
@@ -133,14 +159,14 @@ class _Blocks:
 
     def _line_block(self, start: int) -> _Read | None:
         """A heading or a rule."""
-        if heading := _HEADING.fullmatch(self._lines[start].rstrip()):
+        if heading := HEADING.fullmatch(self._lines[start].rstrip()):
             return start + 1, [], [re.sub(" #+$", "", heading[1]).rstrip()]
         return (start + 1, [], ()) if len(self._lines) > 1 and _RULE.fullmatch(self._lines[start]) else None
 
     def _quote(self, start: int) -> _Read | None:
         lines, end = self._lines, start
         inner: list[str] = []
-        while self._depth < _DEPTH_MAX and end < len(lines) and (marker := _QUOTE.match(lines[end])):
+        while self._depth < _DEPTH_MAX and end < len(lines) and (marker := QUOTE.match(lines[end])):
             inner.append(lines[end][marker.end() :])
             end += 1
         if not inner:

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import re
 import unicodedata
+from collections.abc import Callable
 from functools import lru_cache
 from typing import NamedTuple
 
@@ -59,6 +60,15 @@ class _Run(NamedTuple):
 
 def pieces_of(text: str) -> list[str]:
     """The runs of ordinary text, without marks and escapes. Takes linear time."""
+    return rewritten(text, lambda mark: _BREAK, lambda token, typed: _BREAK).split(_BREAK)
+
+
+def rewritten(text: str, edge: Callable[[str], str], verbatim: Callable[[re.Match[str], str], str]) -> str:
+    """The text without escapes, and with other things in place of its markup. Takes linear time.
+
+    `edge` gets the marks that begin or end a span, such as `**`. `verbatim` gets the match and the text of code, a link
+    or an escaped `@`.
+    """
     block_escapes = {found.end() for found in _BEFORE_BLOCK_ESCAPE.finditer(text)} if "\\" in text else set()
     parts: list[str] = []
     openers: list[tuple[_Run, int]] = []
@@ -69,9 +79,8 @@ def pieces_of(text: str) -> list[str]:
         parts.append(text[end:start])
         end = start + len(typed)
         if kind == "mark":
-            _add_mark(
-                _run(typed[:4], text[start - 1 : start] or " ", text[end : end + 1] or " "), typed, parts, openers
-            )
+            run = _run(typed[:4], text[start - 1 : start] or " ", text[end : end + 1] or " ")
+            _add_mark(run, typed, parts, openers, edge)
         elif kind == "newline":
             openers = [(run, at) for run, at in openers if len(run.mark) > 1 and "\n" not in typed[1:]]
             parts.append(typed)
@@ -80,8 +89,8 @@ def pieces_of(text: str) -> list[str]:
         elif kind == "maybe_escape":
             parts.append("" if start in block_escapes else typed)
         else:
-            parts.append(_BREAK if kind else typed)
-    return "".join((*parts, text[end:])).split(_BREAK)
+            parts.append(verbatim(token, typed) if kind else typed)
+    return "".join((*parts, text[end:]))
 
 
 def _trimmed_url(url: str) -> str:
@@ -129,7 +138,9 @@ def _is_pair(opener: _Run, closer: _Run) -> bool:
     )
 
 
-def _add_mark(run: _Run, rest: str, parts: list[str], openers: list[tuple[_Run, int]]) -> None:
+def _add_mark(
+    run: _Run, rest: str, parts: list[str], openers: list[tuple[_Run, int]], edge: Callable[[str], str]
+) -> None:
     """`openers` has the runs that are still open, each with the index of its unused marks in `parts`."""
     n = len(openers) - 1
     while rest and run.closes and n >= 0:
@@ -139,11 +150,11 @@ def _add_mark(run: _Run, rest: str, parts: list[str], openers: list[tuple[_Run, 
             continue
         used = min(2, len(rest), len(parts[at]))
         parts[at], rest = parts[at][used:], rest[used:]
-        parts[at + 1] = _BREAK
-        parts.append(_BREAK)
+        parts.append(edge(run.mark[0] * used))
+        parts[at + 1] = parts[-1] + parts[at + 1]
         del openers[n + 1 if parts[at] else n :]
         n = len(openers) - 1
     if rest and run.opens:
         openers.append((run, len(parts)))
         del openers[:-_OPEN_MARKS_MAX]
-    parts += rest, ""  # The second becomes a break if the marks open a span.
+    parts += rest, ""  # The second becomes an edge if the marks open a span.

@@ -85,9 +85,9 @@ def mentions_in(
     """
     if not may_mention(message):
         return []
-    finder = _Finder(name_of, begins_name)
+    finder = Finder(name_of, begins_name)
     texts = texts_with_at(message, quotes_too=quotes_too)
-    return list(dict.fromkeys(name for text in texts for name in finder.names_in(text)))
+    return list(dict.fromkeys(name for text in texts for _, _, name in finder.spans_in(text)))
 
 
 def _starts(text: str) -> Iterator[int]:
@@ -114,14 +114,15 @@ def _typed_names(rest: str) -> Iterator[str]:
         yield rest[: end.start()]
 
 
-class _Finder:
+class Finder:
     """Bounds the work for one message."""
 
     def __init__(self, name_of: Callable[[str], str | None], begins_name: Callable[[str], bool]) -> None:
         self._name_of, self._begins_name = name_of, begins_name
         self._starts_left, self._characters_left = MENTIONS_MAX, _TRIED_MAX_CHARACTERS
 
-    def names_in(self, text: str) -> Iterator[str]:
+    def spans_in(self, text: str) -> Iterator[tuple[int, int, str]]:
+        """Start, end and name of each mention in a run of ordinary text."""
         if not self._starts_left:
             return
         # The start after the last one still ends a name.
@@ -140,9 +141,9 @@ class _Finder:
             # Who writes "@all" speaks of the word.
             is_cited = {text[at - 1 : at], text[end : end + 1]} <= _QUOTATION_MARKS
             if typed.lower() in _GROUPS and not is_cited:
-                yield _GROUPS[typed.lower()]
+                yield at, end, _GROUPS[typed.lower()]
             if name is not None:
-                yield name
+                yield at, end, name
 
     def _longest(self, rest: str) -> tuple[str, str | None]:
         """The longest name or group at the beginning of `rest`, as typed, and the name. Empty and None without one.

@@ -1,0 +1,26 @@
+"""The routes of Slack's Web API. They import `server/slack/` at the first request, so other teams never load it.
+
+They are not in the OpenAPI document, since Slack's documentation describes them.
+"""
+
+from __future__ import annotations
+
+from starlette.requests import Request
+from starlette.responses import Response
+
+from raftchat.server.http import api
+from raftchat.server.services.services import Services
+
+
+class Slack:
+    def __init__(self, services: Services) -> None:
+        self._services = services
+        self._unknown_methods: set[str] = set()
+
+    # The driver waits for the state and checks the token itself, because its errors have Slack's form.
+    @api.Route("GET /slack/api/{method}", access=api.Access.STATELESS)
+    @api.Route("POST /slack/api/{method}", access=api.Access.STATELESS)
+    async def call(self, request: Request) -> Response:
+        from raftchat.server.slack.dispatch import answer
+
+        return await answer(self._services, request, request.path_params["method"], self._unknown_methods)

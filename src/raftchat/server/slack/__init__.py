@@ -1,0 +1,12 @@
+"""Slack's interfaces for bots, as a driver of `server/actions/`. A worker imports it at the first request.
+
+| module | does |
+|---|---|
+| `dispatch` | reads a request below `/slack/api/`, finds its method, and writes the answer |
+| `calls`, `errors` | what a method is given; Slack's names for our problems |
+| `methods/` | the methods, a module for each family |
+| `ids`, `timestamps` | Slack's IDs and `ts`, which are computed and never stored |
+| `shapes`, `mrkdwn`, `emoji_names` | messages, files, texts and emoji as Slack sends them |
+
+The other direction, from mrkdwn and blocks to Markdown, is that of incoming hooks (`chat/hooks/`).
+"""

@@ -1,0 +1,127 @@
+"""Answers `/slack/api/{method}`: reads the arguments and the token, calls the method, and names its errors.
+
+Errors are 200 with `"ok":false`. Only those for which a later try may succeed keep their status and `Retry-After`,
+which is how Slack's clients know when to try again.
+"""
+
+from __future__ import annotations
+
+import logging
+import re
+from urllib.parse import parse_qsl
+
+from starlette.requests import Request
+from starlette.responses import Response
+
+from raftchat.server.access.identity import SESSION, Credential, caller_of, digest_of, identify, require_current
+from raftchat.server.access.origins import header_of
+from raftchat.server.access.respond import json_response
+from raftchat.server.actions.writing import admit
+from raftchat.server.http.body import read_body
+from raftchat.server.http.json_body import json_of
+from raftchat.server.http.problems import Problem
+from raftchat.server.services.services import Services
+from raftchat.server.slack import methods  # noqa: F401  It declares them.
+from raftchat.server.slack.calls import METHODS, Call
+from raftchat.server.slack.errors import SlackError, name_of
+from raftchat.server.slack.shapes import Json
+
+log = logging.getLogger(__name__)
+
+_FIELDS_MAX = 100
+_FORM_GROWTH = 3
+"""Percent-encoding makes a text up to three times as long."""
+_NAME = re.compile(r"[A-Za-z0-9_.]{1,80}")
+_UNKNOWN_MAX = 200
+"""Names that one worker logs. Slack has about as many methods outside its administration."""
+
+
+async def answer(services: Services, request: Request, name: str, unknown: set[str]) -> Response:
+    """`unknown`: the names that this worker has logged as unknown."""
+    method = METHODS.get(name)
+    try:
+        return json_response(services, {"ok": True, **await _call(services, request, name, unknown)})
+    except SlackError as error:
+        return json_response(services, _failure(error.name, error.detail))
+    except Problem as problem:
+        if problem.status < 500:
+            services.counters.requests_refused += 1
+        status = 429 if problem.status == 429 else 503 if problem.retryable and problem.status > 500 else 200
+        headers = [header for header in problem.headers() if header[0] in (b"retry-after", b"connection")]
+        error_name = (method and method.errors.get(problem.code)) or name_of(problem)
+        return json_response(services, _failure(error_name, problem.detail), status, headers)
+
+
+async def _call(services: Services, request: Request, name: str, unknown: set[str]) -> Json:
+    scope, method = request.scope, METHODS.get(name)
+    arguments = await _arguments(services, request)
+    token = _token(request, arguments)
+    arguments = _fields(scope["query_string"]) | arguments  # Not the token: proxies log a query.
+    if method is None:
+        await _log_unknown(services, name, token, unknown)
+        raise SlackError("unknown_method", "docs/programs.md of raft-chat lists the methods that it has.")
+    if not token:
+        raise SlackError("not_authed")
+    await services.wait_started(to_change=method.writes)
+    if not method.writes:
+        await services.wait_current()
+    if method.own_token:
+        return await method.handler(Call(services, scope, token, caller_of(scope), arguments))
+    if token.startswith("xapp-"):
+        raise SlackError("not_allowed_token_type")
+    scope[SESSION] = session = await identify(services, _credential(token), to_change=method.writes)
+    caller = admit(services, caller_of(scope)) if method.writes else caller_of(scope)
+    members = await method.handler(Call(services, scope, token, caller, arguments))
+    if not method.writes:
+        require_current(services, session)
+    return members
+
+
+async def _arguments(services: Services, request: Request) -> Json:
+    size_max_bytes = _FORM_GROWTH * services.config.body_size_max_bytes
+    body = await read_body(request.scope, request.receive, size_max_bytes)
+    media_type = (header_of(request.scope, b"content-type") or b"").partition(b";")[0].strip().lower()
+    if not body:
+        return {}
+    if media_type in (b"application/x-www-form-urlencoded", b"text/plain", b""):
+        return _fields(body)
+    if media_type != b"application/json":
+        raise SlackError("invalid_post_type", "Send application/json or application/x-www-form-urlencoded.")
+    if type(arguments := json_of(body)) is not dict:
+        raise SlackError("json_not_object")
+    return arguments
+
+
+async def _log_unknown(services: Services, name: str, token: str, unknown: set[str]) -> None:
+    """Only for an account, so that no stranger uses up the names."""
+    if name in unknown or len(unknown) >= _UNKNOWN_MAX or not token or not _NAME.fullmatch(name):
+        return
+    await services.wait_started(to_change=False)
+    session = await identify(services, _credential(token))
+    if name not in unknown:
+        unknown.add(name)
+        extra = {"method": name, "account": session.account.name}
+        log.warning("A program called a method of Slack's API that this server does not have", extra=extra)
+
+
+def _token(request: Request, arguments: Json) -> str:
+    """Never a cookie, so another site's page can do nothing here."""
+    scheme, _, token = (header_of(request.scope, b"authorization") or b"").decode("latin-1").partition(" ")
+    if scheme.lower() == "bearer":
+        return token.strip()
+    return given if isinstance(given := arguments.get("token"), str) else ""
+
+
+def _credential(token: str) -> Credential:
+    return Credential(digest_of(token.encode()))
+
+
+def _fields(form: bytes) -> Json:
+    try:
+        return dict(parse_qsl(form.decode(), keep_blank_values=True, errors="strict", max_num_fields=_FIELDS_MAX))
+    except ValueError:
+        raise SlackError("invalid_form_data") from None
+
+
+def _failure(name: str, detail: str) -> Json:
+    return {"ok": False, "error": name} | ({"response_metadata": {"messages": [f"[ERROR] {detail}"]}} if detail else {})

@@ -1,0 +1,150 @@
+"""Messages and files as Slack's objects, for answers and events alike."""
+
+from __future__ import annotations
+
+from datetime import UTC, datetime, timedelta
+from pathlib import PurePosixPath
+from typing import Any
+from urllib.parse import quote
+
+from raftchat.chat.accounts import Account, Session
+from raftchat.chat.files.attachments import Attachment
+from raftchat.server.services.services import Services
+from raftchat.server.slack import ids
+from raftchat.server.slack.emoji_names import emoji_name
+from raftchat.server.slack.mrkdwn import Names, escaped, to_mrkdwn
+from raftchat.server.slack.timestamps import message_ts, ts_of
+
+Json = dict[str, Any]
+
+_EPOCH = datetime.fromtimestamp(0, UTC)
+
+
+def time_ms_of(served: str) -> int:
+    """Of a `PostedAt` or an `EditedAt`."""
+    return (datetime.fromisoformat(served) - _EPOCH) // timedelta(milliseconds=1)
+
+
+class Shapes:
+    """For one reader. The caller has checked that it may see the room. Methods raise the log's read errors."""
+
+    def __init__(self, services: Services, session: Session, base_url: str) -> None:
+        """`base_url`: the chat's address as the reader knows it, without a slash at its end."""
+        self._services = services
+        self._session = session
+        self.base_url = base_url
+        self.team = ids.team_id(services.replica.cluster_id)
+
+    def message(self, room: bytes, served: Json) -> Json:
+        """`served`: a decoded element of `Replica.messages`."""
+        replica, ts = self._services.replica, ts_of(served["ID"], time_ms_of(served["PostedAt"]))
+        author = self.author(served)
+        shown: Json = {"type": "message", **author, "text": self.text(served["Message"]), "ts": ts, "team": self.team}
+        if "Thread" in served:
+            # Also for a reply that the room shows: bots ignore the subtype `thread_broadcast`, and would miss it.
+            shown["thread_ts"] = message_ts(replica, room, served["Thread"])
+        elif "Replies" in served:
+            latest = message_ts(replica, room, served["LastReplyID"])
+            shown |= {"thread_ts": ts, "reply_count": served["Replies"], "latest_reply": latest}
+        if "EditedAt" in served:
+            edited_ms = time_ms_of(served["EditedAt"])
+            shown["edited"] = {"user": author.get("user", ""), "ts": f"{edited_ms // 1000}.{edited_ms % 1000:03}000"}
+        if "Reactions" in served:
+            shown["reactions"] = [self._reaction(each) for each in served["Reactions"]]
+        if "Pinned" in served:
+            shown["pinned_to"] = [ids.channel_id(replica.state, room)]
+        if "Files" in served:
+            shown["files"] = [self.posted_file(room, served, at) for at in range(len(served["Files"]))]
+        return shown
+
+    def author(self, served: Json) -> Json:
+        """`user`, and the members that tell a program's message from a person's."""
+        if "Hook" in served:
+            return {"subtype": "bot_message", "bot_id": ids.bot_id(served["Hook"]["ID"]), "username": served["User"]}
+        account = self.account(served)
+        if account is None:
+            return {"user": ids.stranger_id(served["User"])}
+        if not account.is_bot:
+            return {"user": ids.user_id(account.id)}
+        bot = self.bot(account)
+        return {"user": bot["user_id"], "bot_id": bot["id"], "app_id": bot["app_id"], "bot_profile": bot}
+
+    def account(self, served: Json) -> Account | None:
+        """The account that posted the message, if its name proves that."""
+        account = self._services.replica.state.accounts.named(served["User"])
+        if account is None or account.name != served["User"] or account.id > served["ID"]:
+            return None
+        if "Hook" in served or "Guest" in served:
+            return None
+        # With `--auth open` names prove nothing. A bot must still know its own messages, or it would answer them.
+        return account if self._services.auth != "open" or account.is_bot else None
+
+    def bot(self, account: Account) -> Json:
+        return {
+            "id": ids.bot_id(account.id),
+            "app_id": ids.app_id(account.id),
+            "user_id": ids.user_id(account.id),
+            "team_id": self.team,
+            "name": account.name,
+            "deleted": account.disabled,
+            "updated": account.created_ms // 1000,
+            "icons": {},
+        }
+
+    def text(self, markdown: str) -> str:
+        """As mrkdwn, with the IDs of people, and of the rooms that the reader sees."""
+        accounts = self._services.replica.state.accounts
+        return to_mrkdwn(markdown, Names(self._user, self._channel, accounts.begins_name))
+
+    def posted_file(self, room: bytes, served: Json, position: int) -> Json:
+        state = self._services.replica.state
+        user, time_ms = self.author(served).get("user", ""), time_ms_of(served["PostedAt"])
+        shown = self.file(ids.file_id(served["ID"], position), served["Files"][position], user, time_ms)
+        channel, kind = ids.channel_id(state, room), ids.channel_type(state, room)
+        share = {"ts": ts_of(served["ID"], time_ms), "channel_name": room.decode(), "team_id": self.team}
+        return shown | {
+            {"channel": "channels", "im": "ims"}.get(kind, "groups"): [channel],
+            "is_public": kind == "channel",
+            "shares": {"public" if kind == "channel" else "private": {channel: [share]}},
+        }
+
+    def file(self, file_id: str, file: Attachment, user: str, time_ms: int) -> Json:
+        """Without the places where it was shared."""
+        url = f"{self.base_url}/files/{file['Hash']}/{quote(file['Name'], safe='')}"
+        ending = PurePosixPath(file["Name"]).suffix.removeprefix(".").lower() or "binary"
+        others = {"alt_txt": "Alt", "original_w": "Width", "original_h": "Height"}
+        return {
+            "id": file_id,
+            "created": time_ms // 1000,
+            "timestamp": time_ms // 1000,
+            "name": file["Name"],
+            "title": escaped(file["Name"]),
+            "mimetype": file["Type"],
+            "filetype": ending,
+            "pretty_type": ending.upper(),
+            "user": user,
+            "user_team": self.team,
+            "size": file["Size"],
+            "mode": "hosted",
+            **dict.fromkeys(("editable", "is_external", "is_public", "public_url_shared", "display_as_bot"), False),
+            "url_private": url,
+            "url_private_download": f"{url}?download=true",
+            "permalink": url,
+            "channels": [],
+            "groups": [],
+            "ims": [],
+            "shares": {},
+            **{theirs: file[ours] for theirs, ours in others.items() if ours in file},
+        }
+
+    def _reaction(self, served: Json) -> Json:
+        users = list(filter(None, map(self._user, served["Users"])))
+        return {"name": emoji_name(served["Emoji"]), "users": users, "count": served["Count"]}
+
+    def _user(self, name: str) -> str | None:
+        account = self._services.replica.state.accounts.resolve(name)
+        return None if account is None else ids.user_id(account.id)
+
+    def _channel(self, name: str) -> str | None:
+        sees = self._services.visibility.sees(self._session, room := name.encode())
+        return ids.channel_id(self._services.replica.state, room) if sees else None

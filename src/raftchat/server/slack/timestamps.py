@@ -1,0 +1,82 @@
+"""A message's `ts`, which for Slack is both its time and its ID, such as `1798326181.400042`.
+
+Up to the tenths of a second it is the time of the post. The other five digits are the last ones of the message's ID.
+So it needs no table, never changes, and old and imported messages have one too. Within one tenth of a second, the order
+of two can be wrong where the ID passes a multiple of 100,000.
+
+The log forgets the time of a message that retention has removed, but replies still name it. Its `ts` is then its ID in
+microseconds, a time in 1970.
+"""
+
+from __future__ import annotations
+
+import re
+from bisect import bisect_left
+
+from raftchat.chat.commands import KIND_POST
+from raftchat.server.services.applying.replica import Replica
+
+_TS = re.compile(r"([0-9]{1,12})(?:\.([0-9]{0,20}))?")
+_STEP_MS = 100
+_STEP_US = 100_000
+_TIMES_FROM_US = 10**14
+"""In 1973. A lower `ts` is an ID."""
+
+
+def ts_of(message_id: int, time_ms: int) -> str:
+    """Also for entries that are no posts, such as an edit."""
+    us = time_ms // _STEP_MS * _STEP_US + message_id % _STEP_US
+    seconds, fraction = divmod(us if us >= _TIMES_FROM_US else message_id, 1_000_000)
+    return f"{seconds:010}.{fraction:06}"
+
+
+def message_ts(replica: Replica, room: bytes, message_id: int) -> str:
+    """Of a message that may have been deleted or removed. Raises the log's read errors."""
+    return ts_of(message_id, _posted_ms(replica, room, message_id) or 0)
+
+
+def microseconds(ts: str) -> int | None:
+    """None if the text is no time."""
+    found = _TS.fullmatch(ts)
+    return None if found is None else int(found[1] + (found[2] or "").ljust(6, "0")[:6])
+
+
+def message_of(replica: Replica, room: bytes, ts: str) -> int | None:
+    """The ID that `ts` stands for in this room. The message may be gone. Raises the log's read errors."""
+    if not (us := microseconds(ts)):
+        return None
+    if us < _TIMES_FROM_US:
+        return us
+    step, digits = divmod(us, _STEP_US)
+    first = first_since(replica, room, step * _STEP_MS)
+    message_id = first + (digits - first) % _STEP_US
+    return message_id if (_posted_ms(replica, room, message_id) or 0) // _STEP_MS == step else None
+
+
+def first_since(replica: Replica, room: bytes, time_ms: int) -> int:
+    """The ID of the room's first message from this time on; without one, an ID above all. Log time never goes back."""
+    found = replica.state.room(room)
+    if found is None:
+        return replica.applied_index + 1
+    last_id = found.last_id
+
+    def next_id(index: int) -> int:
+        return next(iter(replica.reader.above(room, index - 1, 1, last_id)), last_id + 1)
+
+    def is_late(index: int) -> bool:
+        return (message_id := next_id(index)) > last_id or (_posted_ms(replica, room, message_id) or 0) >= time_ms
+
+    indexes = range(max(1, found.floor), last_id + 1)
+    return next_id(indexes.start + bisect_left(indexes, True, key=is_late))
+
+
+def _posted_ms(replica: Replica, room: bytes, message_id: int) -> int | None:
+    # Below the floor the answer would depend on whether this node has compacted its log.
+    found = replica.state.room(room)
+    if found is None or not max(1, found.floor) <= message_id <= found.last_id:
+        return None
+    try:
+        entries = replica.reader.entries(message_id, message_id)
+    except IndexError:
+        return None
+    return entries[0].time_ms if entries and entries[0].kind == KIND_POST and entries[0].key == room else None
