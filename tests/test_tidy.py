@@ -55,7 +55,7 @@ MAY_IMPORT = {
     "server.files": {"chat", "datadir", "ipc", "server.http", "server.services", "server.access"},
     "server.web_bundle": set(),
     "server.actions": {"chat", "ipc", "server.http", "server.services", "server.access", "server.files"},
-    "server.views": {"chat", "ipc", "server.http", "server.services"},
+    "server.views": {"chat", "ipc", "search", "server.http", "server.services"},
     "server.routes": {
         *("server.actions", "server.views", "server.hooks", "server.outgoing", "server.oidc", "server.push"),
         "server.files",

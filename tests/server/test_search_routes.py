@@ -19,7 +19,7 @@ from raftchat.chat.commands import RoomTrim, delete_message, trim_json, trim_roo
 from raftchat.chat.feature_level import raise_level
 from raftchat.cli import main
 from raftchat.client import Client
-from raftchat.server.routes import search as route
+from raftchat.server.views import search as view
 from tests.server.support import TIME_MS, Worker, record, running
 from tests.server.test_login import FAST, member
 from tests.server.test_own_rooms import Team
@@ -81,7 +81,7 @@ def test_a_search_that_meets_a_damaged_record_answers_like_a_page(team: Team, tm
 
 def test_a_row_that_is_deleted_while_the_page_is_made_is_left_out(team: Team, monkeypatch: pytest.MonkeyPatch) -> None:
     older, newer = team.say("hall", "needle"), team.say("hall", "needle")
-    render, replica = route._Page._row, team.worker.server._replica
+    render, replica = view._Page._row, team.worker.server._replica
 
     def render_and_delete(page: Any, found: Any) -> bytes:
         if found.id == older:
@@ -90,7 +90,7 @@ def test_a_row_that_is_deleted_while_the_page_is_made_is_left_out(team: Team, mo
             replica.advance()
         return render(page, found)
 
-    monkeypatch.setattr(route._Page, "_row", render_and_delete)
+    monkeypatch.setattr(view._Page, "_row", render_and_delete)
     assert pages(team, q="needle") == [[older]]
 
 

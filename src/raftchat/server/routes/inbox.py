@@ -2,22 +2,16 @@
 
 from __future__ import annotations
 
-import contextlib
-from collections.abc import Callable
 from functools import partial
 from typing import Annotated
 from urllib.parse import urlencode
 
-import orjson
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.chat.accounts import Session
 from raftchat.chat.attention.read_before import LEVEL, AllRead, ReadAll
 from raftchat.chat.attention.rule import Reason
 from raftchat.config import Config
-from raftchat.search.find import Search
-from raftchat.search.query import mentions_of
 from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.identity import caller_of, require_current
 from raftchat.server.access.respond import json_response, no_content
@@ -30,12 +24,11 @@ from raftchat.server.http.query import INDEX_MAX
 from raftchat.server.http.shape import Rule, Shape
 from raftchat.server.routes.request import client_of, own_session, query_of, settle_read
 from raftchat.server.services.applying.applied import Slice
-from raftchat.server.services.search import reading
 from raftchat.server.services.services import Services
 from raftchat.server.services.sockets.account_frames import AccountFrame
 from raftchat.server.services.subscribers import subscriber
-from raftchat.server.services.unread import UNREAD_MAX, TimeSlices
-from raftchat.server.views.inbox import COUNT_MAX, Candidates, Inbox, unread_count
+from raftchat.server.services.unread import UNREAD_MAX
+from raftchat.server.views.inbox import COUNT_MAX, inbox_page, unread_count
 
 _FRAME = AccountFrame("inbox", "AllRead", "the account marked everything as read, up to the ID `UpTo`.")
 
@@ -64,58 +57,22 @@ class InboxCount(Shape):
     ],
 )
 async def _get_inbox(services: Services, request: Request) -> Response:
-    session, query, replica = own_session(request), query_of(services, request), services.replica
+    session, query = own_session(request), query_of(services, request)
     limit = query.limit(services.config.search_limit_default, services.config.search_limit_max)
     before, only_unread = query.position("before"), query.flag("unread", strict=True)
     await services.wait_readable(query.local(), query.min_index())
-    index = replica.applied_index
-
-    queue = services.lists if only_unread else services.searches
-
-    async def offer_mentions(candidates: Candidates) -> None:
-        await _search_mentions(services, session, inbox.hears, candidates, queue)
-
-    inbox, below = Inbox(services, session, queue, None if only_unread else offer_mentions), index + 1
-    below = below if before is None else min(below, before)
-    items, following = await queue.run(client_of(request), lambda _: inbox.page(below, limit))
+    rows, following, index = await inbox_page(
+        services, session, client_of(request), before, limit, only_unread=only_unread
+    )
     require_current(services, session)
-    with reading():
-        rows = [
-            {
-                "RoomName": item.key.decode(),
-                "Post": orjson.Fragment(replica.messages(item.key, [item.id])[1:-1]),
-                "Reason": item.reason,
-                "Read": item.is_read,
-            }
-            for item in (inbox.item(each.key, each.id) for each in items)
-            if item is not None
-        ]
     headers = []
     if following is not None:
         kept = {name: value for name in ("unread", "consistency") if (value := query.text(name))}
         link = urlencode({**kept, "before": following, "limit": limit})
         headers.append((b"link", f'</me/inbox?{link}>; rel="next"'.encode()))
-    response = json_response(services, orjson.dumps(rows), headers=headers)
+    response = json_response(services, rows, headers=headers)
     response.headers["x-raft-index"] = str(index)
     return response
-
-
-async def _search_mentions(
-    services: Services, session: Session, hears: Callable[[bytes], bool], candidates: Candidates, slices: TimeSlices
-) -> None:
-    """In the search index, and no further back than the other candidates reach."""
-    replica, wanted = services.replica, mentions_of(session.account)
-    wanted.first_id = max(wanted.first_id, candidates.floor + 1)
-    search = Search(replica.reader, replica.state, wanted, hears, before=candidates.before, limit=candidates.size + 1)
-    until_s = services.clock_s() + services.config.search_time_max_ms / 1000
-    with contextlib.closing(search.steps()) as steps:
-        for _ in steps:
-            if search.has_advanced and services.clock_s() >= until_s:
-                candidates.end_at((search.resume_before or 1) - 1)
-                break
-            await slices.pause_if_due()
-    for found in search.found():
-        candidates.offer(found.key, (found.id,))
 
 
 @api.Route(

@@ -8,7 +8,6 @@ from __future__ import annotations
 from typing import Annotated, Literal
 from urllib.parse import quote, urlencode
 
-import orjson
 from msgspec import UNSET, Meta, UnsetType
 from starlette.requests import Request
 from starlette.responses import Response
@@ -27,13 +26,10 @@ from raftchat.server.http.query import INDEX_MAX
 from raftchat.server.http.security import Headers
 from raftchat.server.http.shape import Rule, Shape, given, schema_of
 from raftchat.server.routes.request import client_of, own_session, query_of, room_of
-from raftchat.server.routes.rooms import details_shape, page_of_rooms, page_parameters
+from raftchat.server.routes.rooms import details_shape, page_parameters
 from raftchat.server.services.services import Services
 from raftchat.server.services.unread import EXAMINED_MAX, UNREAD_MAX, TimeSlices
-from raftchat.server.views.rooms import my_room_json
-
-_LIST_LEVEL_WAIT_MS = 300
-"""Short, because the web client shows nothing until it has the list or the refusal."""
+from raftchat.server.views.rooms import my_room_json, my_rooms_page
 
 
 class MyRoomChange(Shape):
@@ -77,29 +73,14 @@ async def _get_my_rooms(services: Services, request: Request) -> Response:
     limit = query.limit(services.config.rooms_limit_default, services.config.rooms_limit_max)
     after, prefix = query.text("after", strict=True), query.text("prefix") or ""
     await services.wait_readable(query.local(), query.min_index())
-    await services.require_level(LEVEL, _LIST_LEVEL_WAIT_MS)
-    state, records = services.replica.state, dict[bytes, bytes]()
-
-    async def read(slices: TimeSlices) -> tuple[int, int, str | None]:
-        index, commands = state.applied_index, state.commands
-        rooms, more = page_of_rooms(services, session, limit, after, prefix)
-        for room in rooms:
-            await slices.pause_if_due()
-            key = room.name.encode()
-            if (record := await my_room_json(services, session, key, slices)) is not None:
-                records[key] = orjson.dumps(record)
-        return index, commands, rooms[-1].name if more else None
-
-    index, commands, last = await services.lists.run(client_of(request), read)
+    records, last, index = await my_rooms_page(services, session, client_of(request), limit, after, prefix)
     headers: Headers = []
     if last is not None:
         following = {"after": last, "limit": str(limit)} | ({"prefix": prefix} if prefix else {})
         if query.local():
             following["consistency"] = "local"
         headers.append((b"link", f'</me/rooms?{urlencode(following, quote_via=quote)}>; rel="next"'.encode()))
-    if state.commands != commands:  # Rights may have changed during a pause.
-        records = {key: row for key, row in records.items() if services.visibility.sees(session, key)}
-    response = json_response(services, b"[%b]" % b",".join(records.values()), headers=headers)
+    response = json_response(services, records, headers=headers)
     # A stream that starts at this index misses no change of any record.
     response.headers["x-raft-index"] = str(index)
     return response

@@ -13,7 +13,6 @@ from starlette.responses import Response
 from starlette.types import Receive, Scope, Send
 
 from raftchat.chat import commands
-from raftchat.chat.accounts import Session
 from raftchat.chat.retention import Plan, RoomLoss
 from raftchat.chat.rooms.room import Room
 from raftchat.config import Config
@@ -31,7 +30,7 @@ from raftchat.server.routes.request import client_of, query_of
 from raftchat.server.routes.retention import DRY_RUN, DRY_RUN_ANSWER, plan_json
 from raftchat.server.services.services import Services
 from raftchat.server.services.unread import TimeSlices
-from raftchat.server.views.rooms import NEW_DAYS, room_json
+from raftchat.server.views.rooms import NEW_DAYS, page_of_rooms, room_json
 
 _REDIRECT = {
     "description": "The room exists; the query is kept",
@@ -73,30 +72,6 @@ def page_parameters(config: Config) -> list[Json]:
         api.query("after", {"type": "string"}, "Only names greater than this."),
         api.query("prefix", {"type": "string"}, "Only names that begin with this."),
     ]
-
-
-def page_of_rooms(
-    services: Services, session: Session | None, limit: int, after: str | None, prefix: str, *, everything: bool = False
-) -> tuple[Sequence[Room], bool]:
-    """Like `ChatState.rooms_after`, with rooms that have no posts. Only those the session sees, unless `everything`."""
-    state, visibility = services.replica.state, services.visibility
-    found: list[Room] = []
-    more = False
-    if session is not None and session.rooms is not None:
-        others = [key for key in session.rooms if visibility.sees(session, key)]
-    else:
-        found, more = state.rooms.after(limit, after, prefix, None if everything else visibility.public_keys())
-        private = state.access.rooms if everything else visibility.private_rooms(session)
-        created = state.my_rooms.created_after(limit + 1, after, prefix)
-        others = [key for key in created if state.room(key) is None]
-        others += [key for key in private if not everything or state.room(key) is None]
-    added = [
-        room
-        for room in map(state.listed_room, others)
-        if room is not None and room.name.startswith(prefix) and (after is None or room.name > after)
-    ]
-    rooms = sorted([*found, *added], key=lambda room: room.name) if added else found
-    return rooms[:limit], more or len(rooms) > limit
 
 
 @api.Route(
@@ -195,7 +170,10 @@ async def _detailed_page(
     extra_slashes=True,
 )
 async def _find_room(services: Services, request: Request) -> Response:
-    segment = request.path_params["room"].encode("latin-1")
+    return await find_by_short_url(services, request, request.path_params["room"].encode("latin-1"))
+
+
+async def find_by_short_url(services: Services, request: Request, segment: bytes) -> Response:
     key = services.room_of_segment(segment)
     session = session_of(request.scope)
     require_room(session, key)

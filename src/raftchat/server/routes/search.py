@@ -7,34 +7,30 @@ from __future__ import annotations
 
 import contextlib
 from datetime import datetime, timedelta, timezone, tzinfo
-from functools import partial
 from urllib.parse import quote, urlencode
 
-import orjson
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.chat.message_edits import Change
 from raftchat.chat.pagination import Undeleted
 from raftchat.chat.profile_texts import fitted_time_zone
 from raftchat.config import Config
 from raftchat.search import query as language
-from raftchat.search.find import Found, Search, index_at
+from raftchat.search.find import index_at
 from raftchat.server.access.identity import session_of
 from raftchat.server.access.respond import json_response
 from raftchat.server.access.rights import require_room
 from raftchat.server.http import api
 from raftchat.server.http.api import Json
 from raftchat.server.http.problems import Problem
-from raftchat.server.http.query import INDEX_MAX, Query, whole_number
+from raftchat.server.http.query import Query, whole_number
 from raftchat.server.http.security import Headers
 from raftchat.server.routes.request import client_of, own_session, query_of, room_of
 from raftchat.server.routes.rooms import redirect_to_room
 from raftchat.server.services.search import reading
 from raftchat.server.services.services import Services
-from raftchat.server.services.unread import TimeSlices
+from raftchat.server.views.search import parse_search, search_page
 
-_SHARES_MAX = 40
 _UTC_OFFSET_MAX_MINUTES = 24 * 60
 _OFFSET_MAX = timedelta(days=1, microseconds=-1)
 """Python's offsets are below a whole day."""
@@ -87,10 +83,7 @@ async def _search(services: Services, request: Request) -> Response:
     await services.wait_readable(given.local(), given.min_index())
     if text is None and services.visibility.sees(session, b"search"):
         return redirect_to_room(services, request, b"search")
-    try:
-        wanted = language.parse(text or "", services.replica.state, session.account if session else None, zone)
-    except language.BadQuery as error:
-        raise Problem("invalid_search", str(error)) from None
+    wanted = parse_search(services, session, text or "", zone)
     return await _results(services, request, given, wanted, "/search")
 
 
@@ -111,20 +104,13 @@ async def _get_my_mentions(services: Services, request: Request) -> Response:
 
 
 async def _results(services: Services, request: Request, given: Query, wanted: language.Query, path: str) -> Response:
-    config, replica = services.config, services.replica
+    config, session = services.config, session_of(request.scope)
     most, before = given.limit(config.search_limit_default, config.search_limit_max), given.position("before")
-    sees, index = partial(services.visibility.sees, session_of(request.scope)), replica.applied_index
-    with reading():
-        # One more tells whether there is another page.
-        below = INDEX_MAX if before is None else before
-        search = Search(replica.reader, replica.state, wanted, sees, before=below, limit=most + 1)
-        page = _Page(services, search, wanted, most)
-        await services.searches.run(client_of(request), page.find)
-        body = page.body()
+    body, next_before, index = await search_page(services, session, client_of(request), wanted, before, most)
     headers: Headers = []
-    if page.next_before is not None:
+    if next_before is not None:
         kept = {name: value for name in ("q", "time_zone", "utc_offset", "consistency") if (value := given.text(name))}
-        following = urlencode({**kept, "before": page.next_before, "limit": most}, quote_via=quote)
+        following = urlencode({**kept, "before": next_before, "limit": most}, quote_via=quote)
         headers.append((b"link", f'<{path}?{following}>; rel="next"'.encode()))
     response = json_response(services, body, headers=headers)
     response.headers["x-raft-index"] = str(index)
@@ -156,49 +142,6 @@ async def _get_message_at(services: Services, request: Request) -> Response:
         live = Undeleted(reader, state.changes)
         ids = live.above(key, index - 1, 1, state.applied_index) or live.below(key, index, 1, room.floor)
     return json_response(services, {"ID": ids[0] if ids else None})
-
-
-class _Page:
-    """One page of results."""
-
-    def __init__(self, services: Services, search: Search, wanted: language.Query, most: int) -> None:
-        self._services = services
-        self._search = search
-        self._wanted = wanted
-        self._most = most
-        self._rows: list[tuple[Found, Change | None, bytes]] = []
-        self.next_before: int | None = None
-
-    async def find(self, slices: TimeSlices) -> None:
-        services, search = self._services, self._search
-        began_s, most_s = services.clock_s(), services.config.search_time_max_ms / 1000
-        with contextlib.closing(search.steps()) as steps:
-            for _ in steps:
-                # The searches that wait share the time, so a slow one holds none of them up for long.
-                share_s = most_s / min(services.searches.length**2, _SHARES_MAX)
-                if search.has_advanced and services.clock_s() - began_s >= share_s:
-                    break
-                await slices.pause_if_due()
-        found = search.found()
-        self.next_before = found[self._most - 1].id if len(found) > self._most else search.resume_before
-        for one in found[: self._most]:
-            if search.is_current(one):
-                self._rows.append((one, services.replica.state.changes.of.get(one.id), self._row(one)))
-                await slices.pause_if_due()
-
-    def body(self) -> bytes:
-        """Messages and rights may have changed since they were found."""
-        changes = self._services.replica.state.changes.of
-        return b"[%b]" % b",".join(
-            row if changes.get(one.id) is change else self._row(one)
-            for one, change, row in self._rows
-            if self._search.is_current(one)
-        )
-
-    def _row(self, found: Found) -> bytes:
-        (post,) = orjson.loads(self._services.replica.messages(found.key, [found.id]))
-        marks = language.marks(post["Message"], self._wanted.clauses)
-        return orjson.dumps({"RoomName": found.key.decode(), "Post": post, "Marks": marks})
 
 
 def _zone(given: Query) -> tzinfo:

@@ -6,15 +6,21 @@ follows the page, and a message that is deleted, or in a room that the account h
 
 from __future__ import annotations
 
+import contextlib
 import heapq
 from bisect import bisect_left, bisect_right
 from collections.abc import Awaitable, Callable, Iterable, Iterator
 from typing import NamedTuple
 
+import orjson
+
 from raftchat.chat.accounts import Session
 from raftchat.chat.attention import rule
 from raftchat.chat.attention.rule import Reason
 from raftchat.chat.attention.threads import Thread
+from raftchat.search.find import Search
+from raftchat.search.query import mentions_of
+from raftchat.server.http.body import ClientState
 from raftchat.server.services.search import reading
 from raftchat.server.services.services import Services
 from raftchat.server.services.unread import EXAMINED_MAX, TimeSlices
@@ -172,3 +178,59 @@ async def unread_count(services: Services, session: Session, slices: TimeSlices)
     """Of the inbox, up to COUNT_MAX. Raises Problem `unreadable`."""
     items, _ = await Inbox(services, session, slices).page(services.replica.applied_index + 1, COUNT_MAX)
     return len(items)
+
+
+async def inbox_page(
+    services: Services,
+    session: Session,
+    client: Callable[[], ClientState],
+    before: int | None,
+    limit: int,
+    *,
+    only_unread: bool,
+) -> tuple[bytes, int | None, int]:
+    """The items as JSON, the `before` of the next page if there may be one, and the index that they cover.
+
+    Raises Problem `unreadable`, and as `ReadQueue.run`.
+    """
+    replica = services.replica
+    index = replica.applied_index
+
+    queue = services.lists if only_unread else services.searches
+
+    async def offer_mentions(candidates: Candidates) -> None:
+        await _search_mentions(services, session, inbox.hears, candidates, queue)
+
+    inbox, below = Inbox(services, session, queue, None if only_unread else offer_mentions), index + 1
+    below = below if before is None else min(below, before)
+    items, following = await queue.run(client, lambda _: inbox.page(below, limit))
+    with reading():
+        rows = [
+            {
+                "RoomName": item.key.decode(),
+                "Post": orjson.Fragment(replica.messages(item.key, [item.id])[1:-1]),
+                "Reason": item.reason,
+                "Read": item.is_read,
+            }
+            for item in (inbox.item(each.key, each.id) for each in items)
+            if item is not None
+        ]
+    return orjson.dumps(rows), following, index
+
+
+async def _search_mentions(
+    services: Services, session: Session, hears: Callable[[bytes], bool], candidates: Candidates, slices: TimeSlices
+) -> None:
+    """In the search index, and no further back than the other candidates reach."""
+    replica, wanted = services.replica, mentions_of(session.account)
+    wanted.first_id = max(wanted.first_id, candidates.floor + 1)
+    search = Search(replica.reader, replica.state, wanted, hears, before=candidates.before, limit=candidates.size + 1)
+    until_s = services.clock_s() + services.config.search_time_max_ms / 1000
+    with contextlib.closing(search.steps()) as steps:
+        for _ in steps:
+            if search.has_advanced and services.clock_s() >= until_s:
+                candidates.end_at((search.resume_before or 1) - 1)
+                break
+            await slices.pause_if_due()
+    for found in search.found():
+        candidates.offer(found.key, (found.id,))

@@ -96,6 +96,15 @@ class Pages:
         services.page_cache.store(request, room, body, link, page.ids)
         return body, link
 
+    def select(self, request: PageRequest, session: Session | None) -> Page:
+        """The IDs of the page, for a driver that renders them itself, before its next `await`. Raises as `render`."""
+        services = self._services
+        services.counters.pages += 1
+        room = services.replica.state.room(request.key)
+        if room is None or services.visibility.is_hidden(session, request.key):
+            return Page((), None, None)
+        return self._select(request, room)
+
     def _select(self, request: PageRequest, room: Room) -> Page:
         replica = self._services.replica
         if request.thread is not None:

@@ -2,11 +2,16 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable, Sequence
 from functools import lru_cache
 from typing import Any
 
+import orjson
+
 from raftchat.chat.accounts import Session
+from raftchat.chat.rooms.my_rooms import LEVEL
 from raftchat.chat.rooms.room import Room
+from raftchat.server.http.body import ClientState
 from raftchat.server.services.link.pending import rfc3339
 from raftchat.server.services.services import Services
 from raftchat.server.services.unread import TimeSlices
@@ -19,6 +24,8 @@ def _time_text(time_ms: int) -> str:
 
 
 NEW_DAYS = 14
+_LIST_LEVEL_WAIT_MS = 300
+"""Short, because the web client shows nothing until it has the list or the refusal."""
 
 
 def room_json(services: Services, session: Session | None, room: Room) -> dict[str, Any]:
@@ -92,3 +99,53 @@ async def my_room_json(services: Services, session: Session, key: bytes, slices:
         "Mentions": unread.mentions,
         "Direct": shown.get("Direct"),
     }
+
+
+def page_of_rooms(
+    services: Services, session: Session | None, limit: int, after: str | None, prefix: str, *, everything: bool = False
+) -> tuple[Sequence[Room], bool]:
+    """Like `ChatState.rooms_after`, with rooms that have no posts. Only those the session sees, unless `everything`."""
+    state, visibility = services.replica.state, services.visibility
+    found: list[Room] = []
+    more = False
+    if session is not None and session.rooms is not None:
+        others = [key for key in session.rooms if visibility.sees(session, key)]
+    else:
+        found, more = state.rooms.after(limit, after, prefix, None if everything else visibility.public_keys())
+        private = state.access.rooms if everything else visibility.private_rooms(session)
+        created = state.my_rooms.created_after(limit + 1, after, prefix)
+        others = [key for key in created if state.room(key) is None]
+        others += [key for key in private if not everything or state.room(key) is None]
+    added = [
+        room
+        for room in map(state.listed_room, others)
+        if room is not None and room.name.startswith(prefix) and (after is None or room.name > after)
+    ]
+    rooms = sorted([*found, *added], key=lambda room: room.name) if added else found
+    return rooms[:limit], more or len(rooms) > limit
+
+
+async def my_rooms_page(
+    services: Services, session: Session, client: Callable[[], ClientState], limit: int, after: str | None, prefix: str
+) -> tuple[bytes, str | None, int]:
+    """The account's records as JSON, the `after` of the next page if there is one, and the index that they cover.
+
+    Raises Problem `upgrade_pending`, and as `ReadQueue.run`.
+    """
+    await services.require_level(LEVEL, _LIST_LEVEL_WAIT_MS)
+    state, records = services.replica.state, dict[bytes, bytes]()
+
+    async def read(slices: TimeSlices) -> tuple[int, int, str | None]:
+        index, commands = state.applied_index, state.commands
+        rooms, more = page_of_rooms(services, session, limit, after, prefix)
+        for room in rooms:
+            await slices.pause_if_due()
+            key = room.name.encode()
+            if (record := await my_room_json(services, session, key, slices)) is not None:
+                records[key] = orjson.dumps(record)
+        return index, commands, rooms[-1].name if more else None
+
+    index, commands, last = await services.lists.run(client, read)
+    if state.commands != commands:  # Rights may have changed during a pause.
+        records = {key: row for key, row in records.items() if services.visibility.sees(session, key)}
+    return b"[%b]" % b",".join(records.values()), last, index

@@ -1,0 +1,97 @@
+"""A page of search results. Knows rights and time limits. Does not know the query language or the index (`search/`)."""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Callable
+from datetime import tzinfo
+from functools import partial
+
+import orjson
+
+from raftchat.chat.accounts import Session
+from raftchat.chat.message_edits import Change
+from raftchat.search import query as language
+from raftchat.search.find import Found, Search
+from raftchat.server.http.body import ClientState
+from raftchat.server.http.problems import Problem
+from raftchat.server.http.query import INDEX_MAX
+from raftchat.server.services.search import reading
+from raftchat.server.services.services import Services
+from raftchat.server.services.unread import TimeSlices
+
+_SHARES_MAX = 40
+
+
+def parse_search(services: Services, session: Session | None, text: str, zone: tzinfo) -> language.Query:
+    """`zone`: of its dates. Raises Problem `invalid_search`."""
+    try:
+        return language.parse(text, services.replica.state, session.account if session else None, zone)
+    except language.BadQuery as error:
+        raise Problem("invalid_search", str(error)) from None
+
+
+async def search_page(
+    services: Services,
+    session: Session | None,
+    client: Callable[[], ClientState],
+    wanted: language.Query,
+    before: int | None,
+    most: int,
+) -> tuple[bytes, int | None, int]:
+    """The results as JSON, the `before` of the next page if there may be one, and the index that they cover.
+
+    Raises Problem `unreadable`, and as `ReadQueue.run`.
+    """
+    replica = services.replica
+    sees, index = partial(services.visibility.sees, session), replica.applied_index
+    with reading():
+        # One more tells whether there is another page.
+        below = INDEX_MAX if before is None else before
+        search = Search(replica.reader, replica.state, wanted, sees, before=below, limit=most + 1)
+        page = _Page(services, search, wanted, most)
+        await services.searches.run(client, page.find)
+        return page.body(), page.next_before, index
+
+
+class _Page:
+    """One page of results."""
+
+    def __init__(self, services: Services, search: Search, wanted: language.Query, most: int) -> None:
+        self._services = services
+        self._search = search
+        self._wanted = wanted
+        self._most = most
+        self._rows: list[tuple[Found, Change | None, bytes]] = []
+        self.next_before: int | None = None
+
+    async def find(self, slices: TimeSlices) -> None:
+        services, search = self._services, self._search
+        began_s, most_s = services.clock_s(), services.config.search_time_max_ms / 1000
+        with contextlib.closing(search.steps()) as steps:
+            for _ in steps:
+                # The searches that wait share the time, so a slow one holds none of them up for long.
+                share_s = most_s / min(services.searches.length**2, _SHARES_MAX)
+                if search.has_advanced and services.clock_s() - began_s >= share_s:
+                    break
+                await slices.pause_if_due()
+        found = search.found()
+        self.next_before = found[self._most - 1].id if len(found) > self._most else search.resume_before
+        for one in found[: self._most]:
+            if search.is_current(one):
+                self._rows.append((one, services.replica.state.changes.of.get(one.id), self._row(one)))
+                await slices.pause_if_due()
+
+    def body(self) -> bytes:
+        """Messages and rights may have changed since they were found."""
+        changes = self._services.replica.state.changes.of
+        return b"[%b]" % b",".join(
+            row if changes.get(one.id) is change else self._row(one)
+            for one, change, row in self._rows
+            if self._search.is_current(one)
+        )
+
+    def _row(self, found: Found) -> bytes:
+        (post,) = orjson.loads(self._services.replica.messages(found.key, [found.id]))
+        marks = language.marks(post["Message"], self._wanted.clauses)
+        return orjson.dumps({"RoomName": found.key.decode(), "Post": post, "Marks": marks})
