@@ -37,6 +37,21 @@ export class Calls {
     return /** @type {any} */ (this).request(path, given, options);
   }
 
+  // ---- slash commands
+
+  /** @param {string} room @returns {Promise<{ Command: string, Bot: string }[]>} */
+  commands(room) {
+    return this.#call("GET", `${roomPath(room)}/commands`);
+  }
+
+  /**
+   * An answer for this account alone comes as the event "ephemeral".
+   * @param {{ room: string, command: string, text?: string, thread?: number }} use
+   */
+  runCommand({ room, command, text = "", thread }) {
+    return this.#call("POST", `${roomPath(room)}/commands`, { Command: command, Text: text, Thread: thread });
+  }
+
   // ---- saved messages
 
   /** @param {MessageKey} message */

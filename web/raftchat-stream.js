@@ -297,6 +297,8 @@ export class Stream {
       this.#tell("allread", frame.AllRead.UpTo);
     } else if (frame.Saved) {
       this.#tell("saved", frame.Saved.RoomName, frame.Saved.ID, frame.Saved.On);
+    } else if (frame.Ephemeral) {
+      this.#tell("ephemeral", frame.Ephemeral);
     } else if (frame.Team) {
       this.#tell("team", { Closed: false, ...frame.Team });
     } else if (frame.Account) {

@@ -70,6 +70,7 @@ export class RaftChat extends Calls {
   // people: also stream the changes of `allPeople`.
   // saved: also stream what the account saves and unsaves. A reconnect does not repeat it.
   // threads, inbox: also stream the events mythread and allread. A reconnect does not repeat them.
+  // ephemeral: also stream what bots show to this account alone. A reconnect does not repeat it.
   // compact: for large teams. Most reactions come as "reacted"; with `me`, read marks go over the socket.
   // heartbeat: seconds between heartbeats; the connection counts as dead when two are missed.
   // io: replaces fetch, WebSocket, setTimeout, clearTimeout, now, random, newKey.
@@ -89,6 +90,7 @@ export class RaftChat extends Calls {
     saved = false,
     threads = false,
     inbox = false,
+    ephemeral = false,
     settings = false,
     people = false,
     compact = false,
@@ -110,7 +112,10 @@ export class RaftChat extends Calls {
     };
     this.#stream = new Stream(this.#io, this.#nodes, {
       rooms,
-      query: { me, team, conversation, presence, pictures, people, saved, threads, inbox, settings, compact, heartbeat },
+      query: {
+        ...{ me, team, conversation, presence, pictures, people, saved, threads, inbox, ephemeral, settings },
+        ...{ compact, heartbeat },
+      },
       since,
       epoch,
       token: () => this.#tokenAt(this.node),
@@ -140,6 +145,7 @@ export class RaftChat extends Calls {
   // - people ({ Version, AsOf, Changed, Removed }); without the last two, call `allPeople` unless you have that version
   // - mysettings ({ TimeZone, QuietFrom, QuietTo, PausedUntil }): a reconnect does not repeat it
   // - mythread ({ RoomName, ID, Following, ReadID }): also before each reply in such a thread; allread (up to this ID)
+  // - ephemeral ({ RoomName, User, Text, Thread })
   // - state ({ name, node, retryAt }), hello ({ Epoch, Since }), reset (details), heartbeat (index)
   // - account (account or null, the problem that ended a login), login (problem: a login is required)
   on(event, listener) {

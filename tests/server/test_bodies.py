@@ -40,6 +40,7 @@ BODIES: dict[tuple[str, str], Any] = {
     ("put", "/me/settings"): {"TimeZone": "Europe/Berlin"},
     ("put", "/users/{user}/profile"): {"Title": "grün"},
     ("put", "/me/threads/{room}/{id}"): {"Following": True},
+    ("post", "/rooms/{room}/commands"): {"Command": "/grün"},
     ("put", "/me/activity"): {"Active": True},
     ("post", "/me/devices"): {"endpoint": "https://push.example.org/a", "keys": {"p256dh": POINT, "auth": "A" * 22}},
     ("put", "/team/push"): {"On": True},

@@ -381,6 +381,8 @@ def test_what_routes_answer_is_documented(shared: Worker) -> None:
         ("/me/activity", "put"): [("/me/activity", b"{", 401)],
         ("/team/push", "get"): [("/team/push?consistency=x", b"", 400)],
         ("/team/push", "put"): [("/team/push", b"{", 400)],
+        ("/rooms/{room}/commands", "get"): [("/rooms/a/commands", b"", 401)],
+        ("/rooms/{room}/commands", "post"): [("/rooms/a/commands", b"", 401)],
         ("/me/saved", "get"): [("/me/saved", b"", 401)],
         ("/me/saved/{room}", "get"): [("/me/saved/a", b"", 401)],
         ("/me/saved/{room}/{id}", "put"): [("/me/saved/a/1", b"", 401)],

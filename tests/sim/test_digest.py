@@ -14,7 +14,9 @@ from raftchat.chat.attention.push import SetKey
 from raftchat.chat.attention.quiet import SetQuiet
 from raftchat.chat.attention.read_before import ReadAll
 from raftchat.chat.attention.threads import BeginThread
-from raftchat.chat.bots import Tokens, create_bot
+from raftchat.chat.bot_passes import IssuePass
+from raftchat.chat.bot_places import Connect
+from raftchat.chat.bots import KIND_BOT, Tokens, create_bot
 from raftchat.chat.commands import KIND_POST, Command, delete_message, edit_message, remove_room, set_retention
 from raftchat.chat.conversation.commands import react
 from raftchat.chat.feature_level import raise_level
@@ -75,7 +77,15 @@ COMMANDS = (
     SetKey("key").command(),
     create_bot("robot", ["/deploy"], Tokens("b" * 64, "c" * 64), By(9, "::1")),
 )
+BOT = 1 + next(at for at, command in enumerate(COMMANDS) if command.kind == KIND_BOT)
+COMMANDS += (
+    IssuePass("e" * 64, BOT).command(),
+    IssuePass("f" * 64, BOT, 9).command(b"kept"),
+    Connect(BOT, "e" * 64).command(),
+    react(b"kept", 1, 9, "👍"),
+)
 COMMANDS += (accounts.register("eve", "hash"), begin_purge(len(COMMANDS) + 1, By(9, "::1")))
+NO_BOTS = dict.fromkeys(("Bots", "BotPasses", "BotPlaces"))
 
 
 def document_of(state: ChatState) -> Any:
@@ -128,7 +138,15 @@ def test_a_digest_stays_what_it_was_while_the_state_goes_on() -> None:
     ):
         apply_command(state, Entry(index, 1, 2000, command.kind, command.key, b"", command.value))
     assert before == again
-    assert differences(digest(state), before) == ["applied", "accounts", "changes", "access", "conversation", "saved"]
+    assert differences(digest(state), before) == [
+        "applied",
+        "accounts",
+        "changes",
+        "access",
+        "conversation",
+        "saved",
+        "bot_places",
+    ]
 
 
 @pytest.mark.parametrize(
@@ -138,14 +156,16 @@ def test_a_digest_stays_what_it_was_while_the_state_goes_on() -> None:
         ({"Private": None, "Direct": None}, ["access", "directs"]),
         ({"Conversation": None}, ["conversation"]),
         ({"Saved": None}, ["saved"]),
-        ({"Bots": None}, ["accounts", "bots"]),
+        (NO_BOTS, ["accounts", "bots", "bot_passes", "bot_places"]),
+        ({"BotPasses": None}, ["bot_passes"]),
+        ({"BotPlaces": None}, ["bot_places"]),
         ({"Topics": None}, ["topics"]),
         ({"Hooks": None}, ["hooks"]),
         (
             dict.fromkeys(
                 ("Private", "Accounts", "MyRooms", "Direct", "Saved", "Profiles", "ResetLinks", "SignOn", "Threads")
             )
-            | {"Bots": None},
+            | NO_BOTS,
             [
                 "accounts",
                 "access",
@@ -157,6 +177,8 @@ def test_a_digest_stays_what_it_was_while_the_state_goes_on() -> None:
                 "sign_on",
                 "threads",
                 "bots",
+                "bot_passes",
+                "bot_places",
             ],
         ),
         ({"MyRooms": None}, ["my_rooms"]),

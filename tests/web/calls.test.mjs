@@ -39,6 +39,8 @@ const CALLS = [
   ["userHooks", ["a b"], "GET /users/a%20b/hooks"],
   ["takeOverHook", [{ user: "a", id: 7 }], "POST /users/a/hooks/7/take-over"],
   ["deleteUserMessages", ["a"], "DELETE /users/a/messages"],
+  ["commands", ["a b"], "GET /rooms/a%20b/commands"],
+  ["runCommand", [{ room: "r", command: "/go" }], 'POST /rooms/r/commands {"Command":"/go","Text":""}'],
   ["savedIn", ["a b"], "GET /me/saved/a%20b"],
   ["roomFiles", ["a b", { before: 9 }], "GET /rooms/a%20b/files?before=9"],
   ["deleteRoom", ["r"], "DELETE /rooms/r"],

@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 
 from raftchat.chat.commands import Command
+from raftchat.chat.entries import Entry
 
 
 class AccountDeleted(NamedTuple):
@@ -40,6 +41,24 @@ class MessagesRemoved(NamedTuple):
     """The room's new floor. None: all."""
     last_id: int
     """No removed message has a higher ID."""
+
+
+class Joined(NamedTuple):
+    """An account became a member of a private room, or joined a public one. No part has to handle it."""
+
+    key: bytes
+    account: int
+    entry: Entry
+
+
+class ReactionChanged(NamedTuple):
+    """An account added a reaction to a message in the entry's room, or took it back. No part has to handle it."""
+
+    id: int
+    account: int
+    emoji: str
+    on: bool
+    entry: Entry
 
 
 class RoomRemoved(NamedTuple):

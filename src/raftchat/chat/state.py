@@ -17,6 +17,8 @@ from raftchat.chat.attention.push import Push
 from raftchat.chat.attention.quiet import QuietTimes
 from raftchat.chat.attention.read_before import ReadBefore
 from raftchat.chat.attention.threads import Threads
+from raftchat.chat.bot_passes import BotPasses
+from raftchat.chat.bot_places import BotPlaces
 from raftchat.chat.bots import Bots
 from raftchat.chat.conversation.store import Conversation
 from raftchat.chat.errors import NewerState
@@ -80,6 +82,8 @@ class ChatState:
     quiet: QuietTimes
     push: Push
     bots: Bots
+    bot_passes: BotPasses
+    bot_places: BotPlaces
 
     def __init__(self) -> None:
         self.applied_index = 0

@@ -62,6 +62,7 @@ class Client(
         people: bool = False,
         threads: bool = False,
         inbox: bool = False,
+        ephemeral: bool = False,
     ) -> Stream:
         """Live events of `rooms`, or of all rooms. They start after ID `since` of `epoch`, or on entering.
 
@@ -70,6 +71,7 @@ class Client(
         `presence` adds `Typing` and `Presence`, and shows you as online. `saved` adds `Saved`.
         `compact` is for large teams: most reactions come as `Reacted`, and `Stream.mark_read` works.
         `people` adds `PeopleChanged`. `threads` adds `ThreadChanged`. `inbox` adds `AllRead`.
+        `ephemeral` adds `Ephemeral`.
         """
         backoff = Backoff(self._random)
         return Stream(
@@ -90,6 +92,7 @@ class Client(
             people=people,
             threads=threads,
             inbox=inbox,
+            ephemeral=ephemeral,
             heartbeat_s=heartbeat_s,
         )
 

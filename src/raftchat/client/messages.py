@@ -166,6 +166,15 @@ class MessageCalls(Connection):
         """Tell the room's readers that you are typing. Repeat it every few seconds."""
         await self._request("POST", f"{room_path(room)}/typing")
 
+    async def commands(self, room: str) -> dict[str, str]:
+        """The slash commands of a room, each with the name of its bot."""
+        return {each["Command"]: each["Bot"] for each in await self._get(f"{room_path(room)}/commands")}
+
+    async def run_command(self, room: str, command: str, text: str = "", *, thread: int | None = None) -> None:
+        """Hand a slash command to its bot. An answer for you alone is an `Ephemeral` event of a stream."""
+        body = only_given({"Command": command, "Text": text, "Thread": thread})
+        await self._request("POST", f"{room_path(room)}/commands", json=body, idempotent=False)
+
     async def claim_notification(self, room: str, message_id: int, *, if_meant: bool = False) -> bool:
         """Whether this device should notify of the message: it is unread, and your account has not asked before.
 

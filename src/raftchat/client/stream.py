@@ -26,6 +26,7 @@ from raftchat.client.types import (
     Changed,
     Deleted,
     Edited,
+    Ephemeral,
     Event,
     MarkRefused,
     Message,
@@ -91,6 +92,7 @@ class Stream:
         people: bool = False,
         threads: bool = False,
         inbox: bool = False,
+        ephemeral: bool = False,
     ) -> None:
         """`nodes` gives the first node to try; each stream then fails over by itself. `ssl` is for `https://`."""
         self.position = since
@@ -116,6 +118,7 @@ class Stream:
             "people": people,
             "threads": threads,
             "inbox": inbox,
+            "ephemeral": ephemeral,
         }
         self._heartbeat_s = heartbeat_s
         self._frames = _Frames(_AHEAD_MAX)
@@ -320,6 +323,9 @@ class Stream:
             return PeopleChanged.from_json(frame["People"])
         if "Saved" in frame:
             return Saved(frame["Saved"]["RoomName"], frame["Saved"]["ID"], frame["Saved"]["On"])
+        if "Ephemeral" in frame:
+            said = frame["Ephemeral"]
+            return Ephemeral(said["RoomName"], said["User"], said["Text"], said.get("Thread"))
         if "MyRoom" in frame:
             return MyRoom.from_json(frame["MyRoom"])
         if "Account" in frame:

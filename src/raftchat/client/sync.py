@@ -208,6 +208,8 @@ class SyncClient:
     unpin = _call(Client.unpin)
     pins = _call(Client.pins)
     typing = _call(Client.typing)
+    commands = _call(Client.commands)
+    run_command = _call(Client.run_command)
     claim_notification = _call(Client.claim_notification)
 
     search = _each(Client.search)

@@ -334,6 +334,16 @@ class Typing:
 
 
 @dataclass(frozen=True, slots=True)
+class Ephemeral:
+    """A bot shows this to your account alone. It is not stored, and not repeated after a reconnect."""
+
+    room: str
+    user: str
+    text: str
+    thread: int | None
+
+
+@dataclass(frozen=True, slots=True)
 class Saved:
     """Your account saved a message, or took it off its list. It is not repeated after a reconnect."""
 
@@ -460,6 +470,7 @@ Event = (
     | Typing
     | Presence
     | Saved
+    | Ephemeral
     | ThreadChanged
     | AllRead
     | Settings

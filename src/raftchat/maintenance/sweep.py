@@ -16,6 +16,8 @@ from math import inf
 from raftchat import _log
 from raftchat.chat.attention.read_before import KIND_READ_ALL
 from raftchat.chat.attention.threads import KIND_THREAD
+from raftchat.chat.bot_passes import KIND_BOT_PASS
+from raftchat.chat.bot_places import KIND_BOT_PLACE
 from raftchat.chat.commands import KIND_DELETE, KIND_MEMBERSHIP, KIND_POST, KIND_RETENTION, KIND_TRIM
 from raftchat.chat.conversation.commands import KIND_PIN
 from raftchat.chat.feature_level import KIND_LEVEL
@@ -51,6 +53,8 @@ _NEITHER_HOLD_NOR_REMOVE = frozenset(
         KIND_DELIVERIES,
         KIND_THREAD,
         KIND_READ_ALL,
+        KIND_BOT_PLACE,
+        KIND_BOT_PASS,
     )
 )
 _WITHOUT_TEXT = _NEITHER_HOLD_NOR_REMOVE | {_log.KIND_REMOVE_ROOM, KIND_DELETE, KIND_ACCESS, KIND_FORGET}

@@ -39,6 +39,8 @@ from raftchat.server.services.applying.replica import Reader, Replica
 from raftchat.server.services.audit_log import log_actions
 from raftchat.server.services.directory import Directory
 from raftchat.server.services.ephemeral.activity import Activity
+from raftchat.server.services.ephemeral.bot_calls import BotCalls
+from raftchat.server.services.ephemeral.messages import EphemeralMessages
 from raftchat.server.services.ephemeral.notifications import Notifications
 from raftchat.server.services.ephemeral.presence import Presence
 from raftchat.server.services.ephemeral.signals import Signals
@@ -121,6 +123,7 @@ class WorkerServer:
         visibility = RoomVisibility(replica, config.auth)
         audience = Audience(self._hub, replica, visibility)
         counters = Counters()
+        account_sockets = AccountSockets(visibility)
         self._services = services = Services(
             config=config,
             link=self._link,
@@ -129,7 +132,7 @@ class WorkerServer:
             audience=audience,
             reactions=ReactionFrames(replica, visibility, audience.sockets_of),
             visibility=visibility,
-            account_sockets=AccountSockets(visibility),
+            account_sockets=account_sockets,
             own_rooms=OwnRooms(replica, self._link, pack),
             unread=UnreadCounts(replica),
             directory=Directory(replica),
@@ -139,6 +142,8 @@ class WorkerServer:
             typing=TypingFrames(replica, visibility, self._signals, clock_s),
             presence=Presence(replica, self._signals, clock_s, worker_name),
             notifications=Notifications(self._signals, worker_name, config.request_timeout_ms / 1000),
+            bot_calls=BotCalls(self._signals, worker_name),
+            ephemeral_messages=EphemeralMessages(replica, self._signals, account_sockets),
             searches=ReadQueue(config, counters, clock_s, config.searches_max, "search_busy"),
             lists=ReadQueue(config, counters, clock_s, config.lists_max, "lists_busy"),
             resumes=asyncio.Semaphore(_RESUMES_PER_TURN),

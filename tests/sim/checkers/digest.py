@@ -13,7 +13,7 @@ from raftchat.chat.accounts import Account, Session
 from raftchat.chat.commands import KIND_DELETE, KIND_EDIT, KIND_POST, KIND_REMOVE_ROOM, KIND_RETENTION, KIND_TRIM
 from raftchat.chat.conversation._rows import Rows
 from raftchat.chat.conversation.commands import KIND_PIN, KIND_REACTION
-from raftchat.chat.events import MessageDeleted, MessagesRemoved, RoomRemoved
+from raftchat.chat.events import Joined, MessageDeleted, MessagesRemoved, ReactionChanged, RoomRemoved
 from raftchat.chat.feature_level import KIND_LEVEL, LevelRaised
 from raftchat.chat.long_json import dumps
 from raftchat.chat.policies import PolicyChanged
@@ -58,8 +58,9 @@ _CHANGED_BY = {
     KIND_DELETE: {"changes", *_handling(MessageDeleted)},
     KIND_LEVEL: {"feature_level", *_handling(LevelRaised)},
     KIND_POST: _handling(RoomAppeared, RichPost),
-    **{kind: {OWNERS[kind]} for kind in (KIND_EDIT, KIND_REACTION, KIND_PIN, KIND_CREATE_ROOM)},
-    KIND_MARKS: {OWNERS[KIND_MARKS], *_handling(MarkedBack)},
+    **{kind: {OWNERS[kind]} for kind in (KIND_EDIT, KIND_PIN, KIND_CREATE_ROOM)},
+    KIND_REACTION: {OWNERS[KIND_REACTION], *_handling(ReactionChanged)},
+    KIND_MARKS: {OWNERS[KIND_MARKS], *_handling(MarkedBack, Joined)},
 }
 """For the frequent kinds, so that the other parts need not be read again. Any other kind may change every part."""
 

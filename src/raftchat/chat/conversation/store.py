@@ -23,6 +23,7 @@ from raftchat.chat.events import (
     Exported,
     MessageDeleted,
     MessagesRemoved,
+    ReactionChanged,
     ReadersChanged,
     Restored,
     RoomRemoved,
@@ -170,6 +171,7 @@ class Conversation(Part):
         if refusal is None and toggle.emoji is not None and toggle.by:
             changed, user = Changed(2 * entry.index, toggle.id, entry.key), state.accounts.by_id[toggle.by].name
             self._journal.note(Reacted(changed, toggle.emoji, toggle.by, user, toggle.on))
+            state.tell(ReactionChanged(toggle.id, toggle.by, toggle.emoji, toggle.on, entry))
         return refusal
 
     def toggle(self, key: bytes, toggle: Toggle, index: int) -> str | None:

@@ -18,6 +18,7 @@ from raftchat.chat.accounts import Account, Accounts, AuditRecord
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
     AccountDeleted,
+    Joined,
     MessageDeleted,
     MessagesRemoved,
     ReadersChanged,
@@ -118,6 +119,7 @@ class Access(Part):
     def _apply(self, state: ChatState, entry: Entry) -> str | None:
         key = entry.key
         was_private, was_vacant = key in self.rooms, self.is_vacant(key)
+        members_before = len(self.rooms[key].members) if was_private else 0
         refusal = self._change(entry, state.listed_room(key), state.accounts)
         if self.is_vacant(key) and not was_vacant:
             state.rooms.remove(state, key)
@@ -126,6 +128,8 @@ class Access(Part):
             state.rooms.discard_messages(state, key)
         members = self.rooms[key].members if key in self.rooms else None
         state.tell(ReadersChanged(key, members, was_private, entry.index))
+        if len(members or ()) > members_before and isinstance(given := RoomAct.parse(entry), SetMember):
+            state.tell(Joined(key, given.account, entry))
         return refusal
 
     def _change(self, entry: Entry, room: Room | None, accounts: Accounts) -> str | None:

@@ -18,6 +18,7 @@ from raftchat.chat.commands import Command
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
     AccountDeleted,
+    Joined,
     MessageDeleted,
     MessagesRemoved,
     ReadersChanged,
@@ -181,7 +182,10 @@ class MyRooms(Part):
             sees = state.may_read(mark.account, key) and (mark.posting or state.is_listed(key))
             if sees and not state.accounts.session_ended((mark.account, mark.session), entry.time_ms):
                 room = state.room(key)
+                joins = key not in state.access.rooms and not self.record(mark.account, key).joined
                 self.apply(entry.index, mark, 0 if room is None else room.last_id)
+                if joins and self.record(mark.account, key).joined:
+                    state.tell(Joined(key, mark.account, entry))
                 if mark.back and mark.read_id is not None and room is not None:
                     state.tell(MarkedBack(key, mark.account, mark.read_id))
 

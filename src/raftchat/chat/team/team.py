@@ -15,6 +15,7 @@ from raftchat.chat.accounts import Account, AdminLost, AuditRecord, Registering
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
     AccountDeleted,
+    Joined,
     MessageDeleted,
     MessagesRemoved,
     ReadersChanged,
@@ -219,6 +220,8 @@ def _join_rooms(state: ChatState, entry: Entry, invite: Invite, account: Account
         # A room that became private after the invite is not the one that the administrator chose.
         elif private is not None and private.made_ms <= invite.created_ms:
             state.access.admit(key, entry.time_ms, account, state.accounts)
+        if state.is_listed(key) and state.may_read(account.id, key):
+            state.tell(Joined(key, account.id, entry))
 
 
 _HANDLERS: dict[type[TeamAct], Callable[[ChatState, Entry, Any], str | None]] = {

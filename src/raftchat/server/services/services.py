@@ -17,6 +17,8 @@ from raftchat.server.monitoring.counters import Counters, Sums
 from raftchat.server.services.applying.replica import NotApplied, Replica
 from raftchat.server.services.directory import Directory
 from raftchat.server.services.ephemeral.activity import Activity
+from raftchat.server.services.ephemeral.bot_calls import BotCalls
+from raftchat.server.services.ephemeral.messages import EphemeralMessages
 from raftchat.server.services.ephemeral.notifications import Notifications
 from raftchat.server.services.ephemeral.presence import Presence
 from raftchat.server.services.ephemeral.typing_frames import TypingFrames
@@ -62,6 +64,8 @@ class Services:
     typing: TypingFrames
     presence: Presence
     notifications: Notifications
+    bot_calls: BotCalls
+    ephemeral_messages: EphemeralMessages
     searches: ReadQueue
     lists: ReadQueue
     """Of rooms and accounts. A page needs them to start, so they do not wait behind searches."""

@@ -1,0 +1,52 @@
+"""Ephemeral messages: what a bot shows to one person, on the sockets that this person has open on any node."""
+
+from __future__ import annotations
+
+from collections import deque
+from typing import NamedTuple
+
+from raftchat.server.services.applying.replica import Replica
+from raftchat.server.services.ephemeral.signals import Signals
+from raftchat.server.services.sockets.account_frames import AccountFrame, AccountSockets
+
+_FRAME = AccountFrame(
+    "ephemeral",
+    "Ephemeral",
+    "a bot shows a message to this account alone. It has `RoomName`, `User` and `Text`, and `Thread` if it belongs into"
+    " one. It is not stored, so only open sockets get it.",
+)
+_WAITING_MAX = 100
+
+
+class _Message(NamedTuple):
+    applied_index: int
+    """Of the sender. Before that entry, this worker may not know that the account has lost the room."""
+    account: int
+    room: str
+    user: str
+    text: str
+    thread: int
+
+
+class EphemeralMessages:
+    def __init__(self, replica: Replica, signals: Signals, sockets: AccountSockets) -> None:
+        self._replica = replica
+        self._signals = signals
+        self._sockets = sockets
+        self._waiting: deque[_Message] = deque(maxlen=_WAITING_MAX)
+        replica.subscribe(lambda _: self._send_waiting() if self._waiting else None, posts_too=True)
+        signals.on("ephemeral", self._on_signal, int, int, str, str, str, int)
+
+    def send(self, account: int, key: bytes, user: str, text: str, thread: int = 0) -> None:
+        """The caller checks the text, and the right of its author `user` to the room."""
+        self._signals.send("ephemeral", self._replica.applied_index, account, key.decode(), user, text, thread)
+
+    def _on_signal(self, applied_index: int, account: int, room: str, user: str, text: str, thread: int) -> None:
+        self._waiting.append(_Message(applied_index, account, room, user, text, thread))
+        self._send_waiting()
+
+    def _send_waiting(self) -> None:
+        while self._waiting and self._waiting[0].applied_index <= self._replica.applied_index:
+            _, account, room, user, text, thread = self._waiting.popleft()
+            value = {"RoomName": room, "User": user, "Text": text} | ({"Thread": thread} if thread else {})
+            self._sockets.send(_FRAME, account, value, room=room.encode())
