@@ -27,6 +27,7 @@ const app = {
   threads: engine.threads,
   inbox: engine.inbox,
   linked: engine.linked,
+  commands: engine.commands,
   peopleFeed: engine.peopleFeed,
   accounts: new AccountsApi(chat),
   cluster: new ClusterApi(chat),

@@ -9,12 +9,15 @@ import { pageQuery, resultPage } from "./raftchat-search.js";
  * @typedef {{ RoomName: string, ID: number, Following: boolean, ReadID: number, Unread: number, Replies: number,
  *   LastReplyAt: string | null, People: string[] }} MyThread
  */
+/** @typedef {{ ID: number, Name: string, Commands: string[], Disabled: boolean, HasTokens: boolean }} Bot */
+/** @typedef {{ Token: string, AppToken: string }} BotTokens */
 /** @typedef {Record<string, string | number | boolean | undefined>} Query */
 
 const part = encodeURIComponent;
 const indexOf = (/** @type {Response} */ response) => Number(response.headers.get("X-Raft-Index"));
 const roomPath = (/** @type {string} */ room) => `rooms/${part(room)}`;
 const userPath = (/** @type {string} */ user) => `users/${part(user)}`;
+const botPath = (/** @type {string} */ name) => `team/bots/${part(name)}`;
 const accountPath = (/** @type {string | undefined} */ user) => (user === undefined ? "me" : userPath(user));
 const retentionPath = (/** @type {string | undefined} */ room) =>
   room === undefined ? "retention" : `${roomPath(room)}/retention`;
@@ -401,6 +404,33 @@ export class Calls {
   /** @param {string} user */
   removeAvatar(user) {
     return this.#call("DELETE", `${userPath(user)}/avatar`);
+  }
+
+  // ---- bots
+
+  /** @returns {Promise<Bot[]>} In order of name. */
+  bots() {
+    return this.#call("GET", "team/bots");
+  }
+
+  /** @param {{ name: string, commands?: string[] }} bot @returns {Promise<Bot & BotTokens>} */
+  createBot({ name, commands }) {
+    return this.#call("POST", "team/bots", { Name: name, Commands: commands });
+  }
+
+  /** Changes what is given. @param {{ name: string, commands?: string[], disabled?: boolean }} bot */
+  setBot({ name, commands, disabled }) {
+    return this.#call("PATCH", botPath(name), { Commands: commands, Disabled: disabled });
+  }
+
+  /** The old tokens end at once. @param {string} name @returns {Promise<Bot & BotTokens>} */
+  renewBotTokens(name) {
+    return this.#call("POST", `${botPath(name)}/tokens`);
+  }
+
+  /** @param {string} name */
+  deleteBot(name) {
+    return this.#call("DELETE", botPath(name));
   }
 
   // ---- the cluster

@@ -44,7 +44,7 @@ class Recording(BaseHTTPRequestHandler):
         self.end_headers()
         self.wfile.write(data)
 
-    do_GET = do_POST = do_PUT = do_DELETE = _keep
+    do_GET = do_POST = do_PUT = do_PATCH = do_DELETE = _keep
 
     def log_message(self, format: str, *arguments: Any) -> None:
         pass

@@ -22,7 +22,10 @@ ANYTHING: dict[str, Any] = {
     **dict.fromkeys(("ExpiresAt", "LastPostedAt"), HOSTILE),
     **dict.fromkeys(("ID", "Leader", "Term", "CommitIndex", "Messages", "Bytes", "Sessions"), 7),
     "Rooms": [HOSTILE],
+    "Commands": [HOSTILE],
     "Token": "rct_secret",
+    "AppToken": HOSTILE,
+    "HasTokens": True,
     "Disabled": False,
     "Current": True,
     "Connected": True,
@@ -37,6 +40,7 @@ ONE = [
     "user list",
     "token list",
     "room members",
+    "bot list",
 ]
 """Commands that are answered with a list."""
 ARGUMENTS = {
@@ -48,6 +52,8 @@ ARGUMENTS = {
     "member demote": ["4"],
     "token revoke": ["4"],
     "invite revoke": ["4"],
+    **{f"bot {name}": [HOSTILE] for name in ("create", "new-tokens", "disable", "enable", "delete")},
+    "bot commands": [HOSTILE, HOSTILE],
     **{f"hook {name}": [HOSTILE] for name in ("create", "list")},
     **{f"hook {name}": [HOSTILE, "4"] for name in ("log", "retry", "remove")},
     "room add-member": [HOSTILE, HOSTILE],

@@ -1,7 +1,7 @@
 // Creates an API token for one's own account, and shows it once.
 
 import { cleanName, resolveName } from "../text/names.js";
-import { copyField } from "../ui/controls.js";
+import { checkbox, copyField } from "../ui/controls.js";
 import { momentText } from "../ui/element.js";
 import { html } from "../ui/render.js";
 import { Dialog } from "./dialog.js";
@@ -12,7 +12,7 @@ const ROOMS = { name: "rooms", label: "Rooms", hint: "One per line. Leave empty 
 export class NewToken {
   token = null;
 
-  constructor({ store, accounts }, { created, failed }, Host = Dialog) {
+  constructor({ store, accounts, chat }, { created, failed }, Host = Dialog) {
     this.result = new Host({
       name: "token",
       id: "token-made",
@@ -25,10 +25,11 @@ export class NewToken {
       title: "Create an API token",
       yes: "Create token",
       fields: (form) => fieldsView(form, store.account?.Role === "admin"),
-      send: ({ label, rooms, expires }) => {
+      send: ({ label, rooms, expires, readonly }) => {
         const lines = rooms.split(/\r?\n/).filter(cleanName);
         const names = lines.map((line) => resolveName(store.rooms.keys(), line) ?? cleanName(line));
-        return accounts.makeToken({ label: label.trim(), rooms: names.length ? names : null, expiresIn: expires });
+        const wish = { label: label.trim(), rooms: names.length ? names : null, expiresIn: expires };
+        return readonly ? chat.createToken({ ...wish, readOnly: true }) : accounts.makeToken(wish);
       },
       done: (_, token) => {
         this.token = token;
@@ -48,12 +49,12 @@ export class NewToken {
   }
 
   #resultView() {
-    const { Token, ExpiresAt } = this.token;
+    const { Token, ExpiresAt, ReadOnly } = this.token;
     return html`
       ${this.result.heading("Your new token")}
       <div class="form">
         <p class="help" id="token-made-about">
-          Copy it now: it is shown only once. Anyone who has it can act as you until
+          Copy it now: it is shown only once. Anyone who has it can ${ReadOnly ? "read" : "act"} as you until
           ${momentText(new Date(ExpiresAt))}, or until you revoke it.
         </p>
         ${copyField("token", "Token", Token)}
@@ -81,4 +82,5 @@ const fieldsView = (form, isAdmin) => html`
       <option value="3650d">10 years</option>
     </select>
   `)}
+  ${checkbox("readonly", "Read only: it cannot post or change anything")}
 `;

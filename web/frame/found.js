@@ -1,5 +1,6 @@
 // The options of the search dialog: rooms, people and messages. Each is { key, view, run }, perhaps with a label.
 
+import { isByProgram } from "../bots/tag.js";
 import { fileLabel, fileSign } from "../files/cards.js";
 import { shownName } from "../state/people.js";
 import { cleanName, lookalikeKey } from "../text/names.js";
@@ -64,7 +65,7 @@ export function messageOption({ store }, result) {
     key: `message ${Post.ID}`,
     kind: "result",
     view: html`${authorAvatar(Post)}<div>
-      <small>${guestTag(Post)}<strong>${authorView(Post)}</strong>${Post.Hook && " (bot)"} ·
+      <small>${guestTag(Post)}<strong>${authorView(Post)}</strong>${isByProgram(Post) && " (bot)"} ·
         ${isToMe ? "to you" : html`${place}<bdi>${titleOf(store, RoomName)}</bdi>`} ·
         <time datetime=${Post.PostedAt} title=${fullText(posted)}>${briefText(posted)}</time></small>
       <p dir="auto">${result.parts.map(({ text, marked }) => (marked ? html`<mark>${text}</mark>` : text))}</p>

@@ -18,6 +18,7 @@ const ResetPage = lazyPage(async () => (await import("../sign-on/reset-page.js")
 const OutcomePage = lazyPage(async () => (await import("../sign-on/outcome-page.js")).OutcomePage);
 const NotificationsPage = lazyPage(async () => (await import("../push/settings-page.js")).NotificationsPage);
 const PushesPage = lazyPage(async () => (await import("../push/admin-page.js")).PushesPage);
+const BotsPage = lazyPage(async () => (await import("../bots/page.js")).BotsPage);
 
 // icon: of the menu entry, a gear by default. admin: the entry is for administrators. unlisted: there is no entry.
 // own: the entry is for accounts.
@@ -32,6 +33,7 @@ export const PAGES = new Map([
   ["people", { title: "People", Page: PeoplePage, unlisted: true }],
   ["team", { title: "Team", Page: TeamPage, admin: true }],
   ["users", { title: "Users", icon: "users", Page: UsersPage, admin: true }],
+  ["bots", { title: "Bots", icon: "bot", Page: BotsPage, admin: true, own: true }],
   ["pushes", { title: "Pushes", icon: "bell", Page: PushesPage, admin: true, own: true }],
   ["cluster", { title: "Cluster", icon: "server", Page: ClusterPage, admin: true }],
 ]);

@@ -17,6 +17,7 @@ import { SessionList } from "../ui/session-list.js";
 
 const PAGE_SIZE = 100;
 const POLL_MS = 2000; // while messages are being deleted
+const PAUSED = "Its tokens do not work until you enable it again.";
 const NO_ADMIN = "There is no administrator yet. Until you add one, anyone on the server's own machine can act as one.";
 
 const actions = (api, user) => ({
@@ -153,9 +154,10 @@ export class UsersPage {
     if (answer) await this.#form.run(() => call(answer).then(() => this.#load()), done);
   }
 
-  #menu({ User, Role, Disabled }) {
+  #menu({ User, Role, Disabled, Bot }) {
     const { promote, demote, unlink, password, disable, enable, remove } = actions(this.#app.accounts, User);
     const item = (action) => ({ label: action.yes, danger: action === remove, run: () => this.#change(action) });
+    if (Bot) return [{ label: "Manage bots", href: "#//bots" }, item(Disabled ? enable : { ...disable, explain: PAUSED })];
     const showSessions = () => {
       this.#sessions.reset(User);
       this.#sessionsDialog.show();
@@ -175,7 +177,7 @@ export class UsersPage {
     return html`<tr>
       <td class="picture">${avatar(User)}</td>
       <th scope="row"><bdi>${User}</bdi>${known && html`<small><bdi>${known}</bdi></small>`}</th>
-      <td>${roleText(Role)} ${Disabled && html`<span class="tag bad">Disabled</span>`}
+      <td>${user.Bot ? "Bot" : roleText(Role)} ${Disabled && html`<span class="tag bad">Disabled</span>`}
         ${DeletingMessages && html`<small>Deleting messages…</small>`}</td>
       <td data-label="Logins">${numberText(Sessions)}</td>
       <td data-label="Joined"><time datetime=${CreatedAt} title=${fullText(created)}>${dateText(created)}</time></td>

@@ -49,6 +49,11 @@ export function mountAnnouncer(store, find, openThread = () => null) {
     arrived.push(message);
     announce();
   });
+  store.on("ephemeral", (added) => {
+    if (!added || added.to || added.room !== store.room) return;
+    arrived.push({ User: added.user, Message: `Only you see this. ${added.text}` });
+    announce();
+  });
   store.on("outbox", () => {
     const entries = [...store.outbox.values()].filter(({ state }) => state === "failed");
     for (const { key, room, problem } of entries) {

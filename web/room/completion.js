@@ -1,12 +1,13 @@
-// The list above a composer that completes mentions, rooms and emoji. The focus stays in the field.
+// The list above a composer that completes mentions, rooms, emoji and commands. The focus stays in the field.
 
 import { coalesced } from "../state/coalesce.js";
-import { people } from "../state/people.js";
+import { people, shownName } from "../state/people.js";
 import { avatar } from "../ui/avatar.js";
 import { icon } from "../ui/icons.js";
 import { html } from "../ui/render.js";
 import { suggestEmoji, suggestPeople, suggestRooms, unfinished } from "./suggestions.js";
 
+const COMMAND = /^\/([\p{L}\p{N}_-]*)$/u;
 const KNOWN_MAX = 20; // of the directory's best matches
 
 const signOf = ({ emoji, sign, note, name, user }) =>
@@ -43,12 +44,14 @@ export class Completion {
   }
 
   // The user has typed. `before` is the text in front of the caret.
-  update(before) {
-    const typed = unfinished(before);
+  update(before, mayBeCommand = false) {
+    const command = mayBeCommand && COMMAND.exec(before);
+    const typed = command ? { start: 0, sign: "/", query: command[1] } : unfinished(before);
     if (before.length <= this.#dismissedAt + 1) this.#dismissedAt = -1;
     if (!typed || typed.start === this.#dismissedAt) return this.close();
     this.#typed = typed;
     this.#chosen = null;
+    if (command) return this.#offerCommands();
     this.#offer();
     if (typed.sign === "@" && this.#app.store.account) this.#lookUp();
   }
@@ -120,6 +123,14 @@ export class Completion {
     this.#draw();
   }
 
+  async #offerCommands() {
+    const typed = this.#typed;
+    const found = await this.#app.commands.beginning(this.#timeline.room, `/${typed.query}`);
+    if (typed !== this.#typed) return;
+    this.#options = found.map(({ Command, Bot }) => ({ text: Command, name: Command, user: Bot, note: shownName(Bot) }));
+    this.#draw();
+  }
+
   // If this fails, the authors are still offered, and a name that is typed in full still counts.
   async #fetchAccounts() {
     const { accounts, privateRooms } = this.#app;
@@ -127,7 +138,7 @@ export class Completion {
     if (!this.#typed || (this.#isPrivate && this.#accounts)) return;
     const asked = this.#isPrivate ? privateRooms.members(room) : accounts.people(this.#typed.query);
     const found = await asked.catch(() => null);
-    if (!found || !this.#typed || room !== this.#timeline.room) return;
+    if (!found || !this.#typed || this.#typed.sign === "/" || room !== this.#timeline.room) return;
     this.#accounts = found.map(({ User }) => User);
     this.#offer();
   }

@@ -34,6 +34,7 @@ export class Composer {
   #store;
   #session;
   #ask;
+  #commands;
   #completion;
   #writing;
   #timeline;
@@ -48,6 +49,7 @@ export class Composer {
   #isShared = false; // a thread's reply also goes to the room
   #edit = null; // { id, text, original, hasFiles }; the field shows it instead of the draft
   #saving = null; // the edit that is on its way to the server
+  #isCalling = false; // the draft may be a slash command, and is on its way
   #error = "";
   #persistTimer = 0;
 
@@ -56,6 +58,7 @@ export class Composer {
     this.#store = app.store;
     this.#session = app.session;
     this.#ask = app.ask;
+    this.#commands = app.commands;
     this.tray = new Tray(app.files, this, () => this.#place);
     this.#completion = new Completion(app, timeline, {
       id: `${prefix}suggestions`,
@@ -370,7 +373,7 @@ export class Composer {
     else this.#draft = this.#field.value;
     this.#persistTimer ||= setTimeout(() => this.#persist(), PERSIST_AFTER_MS);
     if (!this.#edit && this.#draft) this.#store.changed("typed", this.#room);
-    this.#completion.update(this.#text.slice(0, this.#field.selectionEnd));
+    this.#completion.update(this.#text.slice(0, this.#field.selectionEnd), !this.#edit);
     this.showError("");
     this.#resize();
     this.#writing.input(event);
@@ -431,7 +434,34 @@ export class Composer {
     const text = withClosedFence(this.#text);
     if (!this.#room || this.#refusal || byteLength(text) > TEXT_MAX_BYTES) return;
     if (this.#edit) this.#save();
+    else if (this.#commands.mayBeCall(text)) this.#call(text);
     else if ((text.trim() || !this.tray.isEmpty) && (this.#store.account || this.#acceptGuestName())) this.#send(text);
+  }
+
+  // A text that turns out to be no command is posted. The draft stays until then, so a failure loses nothing.
+  async #call(text) {
+    if (this.#isCalling) return;
+    this.#isCalling = true;
+    const [owner, place, draft] = [this.#owner, this.#place, this.#draft];
+    const isHere = () => owner === this.#owner && place === this.#place && !this.#lifetime.signal.aborted;
+    try {
+      const isCommand = await this.#commands.run(this.#timeline, text);
+      if (!isHere()) {
+        if (isCommand && readDraft(owner, place) === draft) writeDraft(owner, place, "");
+        return this.#store.changed("drafts");
+      }
+      // Meanwhile the user may have typed on.
+      const rest = this.#draft.startsWith(draft) ? this.#draft.slice(draft.length) : this.#draft;
+      if (isCommand) this.#timeline.toEnd();
+      else this.#send(text);
+      this.#draft = rest;
+      this.#showText();
+    } catch (problem) {
+      const outcome = problem.status < 500 && problem.status ? "was not sent" : "may not have reached its bot";
+      if (isHere()) this.showError(`Your command ${outcome}. ${errorText(problem)}`);
+    } finally {
+      this.#isCalling = false;
+    }
   }
 
   // `rest` replaces the draft, unless the tray refuses the file.

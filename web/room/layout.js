@@ -19,7 +19,9 @@ export function dayLabel(date, now) {
 // Returns [{ key, date, rows }]. A row has a `key` and is one of { message, grouped }, { entry, grouped, held } for an
 // unsent message, or { line, text }. `outbox` holds the entries of all rooms. held: it failed, or has to wait.
 // A reply's row has `quotes`, the ID of its parent. In a thread, the first message is not quoted.
-export function layOut({ room, thread = 0, window: { messages }, divider, marks }, outbox, now) {
+// `ephemerals`, of all rooms too, give rows { ephemeral }.
+export function layOut({ room, thread = 0, window, divider, marks, refused }, outbox, now, ephemerals = []) {
+  const { messages, hasOlder, hasNewer } = window;
   const quoted = (id = 0) => (id === thread ? 0 : id);
   const days = [];
   let above = null;
@@ -37,11 +39,18 @@ export function layOut({ room, thread = 0, window: { messages }, divider, marks 
   };
   const addMark = (date, { after, text }) => add(date, { key: `mark:${after}:${text}`, line: "mark", text });
 
+  const isInView = (each) =>
+    each.room === room && each.thread === thread && !refused && !(hasOlder && each.after < messages[0]?.ID);
+  const asides = ephemerals.filter(isInView);
+  // Its own time is the browser's, which may differ from the cluster's.
+  const addAside = (date, ephemeral) => add(date, { key: ephemeral.key, ephemeral });
+
   const breaks = [...marks];
   const firstUnread = divider !== null && messages.find(({ ID }) => ID > divider);
   for (const message of messages) {
     const date = new Date(message.PostedAt);
     while (breaks[0]?.after < message.ID) addMark(date, breaks.shift());
+    while (asides[0]?.after < message.ID) addAside(new Date(Math.min(asides[0].date, date)), asides.shift());
     if (message === firstUnread) add(date, { key: "divider", line: "divider", text: "New" });
     const { ID, User, Hook, Guest, ReplyTo, Replies } = message;
     // A hook's or a guest's post must not pass under the byline of somebody else with the same name.
@@ -51,6 +60,7 @@ export function layOut({ room, thread = 0, window: { messages }, divider, marks 
     if (text) add(date, { key: "replies", line: "thread-start", text });
   }
   for (const mark of breaks) addMark(above?.date ?? now, mark);
+  for (const aside of hasNewer ? [] : asides) addAside(new Date(Math.max(aside.date, above?.date ?? 0)), aside);
 
   const isStuck = outbox.some(({ state, problem }) => state === "sending" && problem);
   // A reply that failed also shows in the room, because its thread may be closed.

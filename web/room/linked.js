@@ -1,5 +1,6 @@
 // The quotes below a message that links to other messages.
 
+import { botTag } from "../bots/tag.js";
 import { roomOf, titleOf } from "../frame/rooms.js";
 import { people } from "../state/people.js";
 import { excerpt } from "../text/excerpt.js";
@@ -57,7 +58,7 @@ export function linkedView({ room, id, message, where }, tabIndex) {
     <a class="linked" href=${permalink(room, id)} tabindex=${tabIndex} data-act="linked" @click=${followAgain}>
       <span class="linked-by">
         ${!Hook && authorAvatar(message)}
-        <b>${authorView(message)}</b>${Hook && html`<span class="bot">bot</span>`}${guestTag(message)}
+        <b>${authorView(message)}</b>${botTag(message)}${guestTag(message)}
         <small>in <bdi>${where}</bdi> · ${briefText(new Date(PostedAt))}</small>
       </span>
       <span class="linked-text" dir="auto">${memo([message], () => excerpt(message, TEXT_MAX))}</span>

@@ -1,5 +1,6 @@
 // Templates for the days and rows that layout.js produces. A row keeps its elements when its message changes.
 
+import { botTag } from "../bots/tag.js";
 import { filesView } from "../files/list.js";
 import { people, shownName } from "../state/people.js";
 import { linkCount } from "../text/room-names.js";
@@ -39,7 +40,7 @@ export function messageContent(message, time, grouped, { me, rooms }, quote = nu
     <p class=${grouped ? "gutter" : "byline"}>
       <strong class=${grouped ? "hidden" : null} dir="auto">${authorView(message)}</strong>
       ${!grouped && statusView(people.authorOf(message))}
-      ${Hook && html`<span class=${grouped ? "hidden" : "bot"} title="Posted by a program">bot</span>`}
+      ${botTag(message, grouped ? "hidden" : undefined)}
       ${guestTag(message, grouped ? "hidden" : undefined)}${time}
     </p>
     ${quote}
@@ -125,7 +126,21 @@ function unsentRow({ entry, grouped, held, quotes }, context) {
     </li>`;
 }
 
+function ephemeralRow({ key, ephemeral }, context) {
+  const { user, text, to, date } = ephemeral;
+  const time = html`<time class="when" datetime=${date.toISOString()}>${clockText(date)}</time>`;
+  return html`
+    <li class="message ephemeral" data-key=${key} tabindex="-1">
+      ${messageContent({ User: user, Message: text }, time, false, context)}
+      <p class="delivery">
+        <span>${to ? html`Sent to <bdi>${shownName(to)}</bdi>, not to the room` : "Only you see this"}</span>
+        <button type="button" data-act="dismiss" @click=${() => context.app.commands.dismiss(ephemeral)}>Dismiss</button>
+      </p>
+    </li>`;
+}
+
 function rowView(row, context) {
+  if (row.ephemeral) return ephemeralRow(row, context);
   if (row.message) return messageRow(row, context);
   return row.entry ? unsentRow(row, context) : html`<li class=${row.line}><span>${row.text}</span></li>`;
 }

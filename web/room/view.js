@@ -113,6 +113,7 @@ export class RoomView {
       this.#store.on("saved", this.#drawSoon),
       this.#store.on("threads", this.#drawSoon),
       this.#store.on("team", this.#drawSoon),
+      this.#store.on("ephemeral", this.#drawSoon),
       this.#store.on("linked", this.#drawSoon),
       this.#store.on("people", this.#drawSoon),
       this.#store.on("rooms", () => this.#onRooms()),
@@ -134,7 +135,7 @@ export class RoomView {
     const { problem, loading, following, below, window } = timeline;
     const { prefix, label, empty } = this.#options;
     const now = new Date();
-    const days = layOut(timeline, [...this.#store.outbox.values()], now);
+    const days = layOut(timeline, [...this.#store.outbox.values()], now, this.#app.commands.ephemerals);
     const singledOut = { currentKey: this.#currentKey, hoveredKey: this.#hoveredKey, markedID: this.#markedID };
     const { name: me, rooms } = this.#store;
     const context = { app: this.#app, timeline, now, me, rooms, actions: this.#actions, ...singledOut };

@@ -2,6 +2,7 @@
 
 import { AccountsApi } from "../api/accounts.js";
 import { RaftChat } from "../raftchat.js";
+import { Commands } from "./commands.js";
 import { Inbox } from "./inbox.js";
 import { LinkedMessages } from "./linked.js";
 import { orphanAdopter, StoredOutbox } from "./outbox.js";
@@ -40,11 +41,12 @@ export class Engine {
     const outbox = new StoredOutbox(tab, storedOwner());
     const streamed = { me: true, team: true, pictures: true, presence: true, conversation: true, saved: true };
     const options = { nodes: [base], outbox, home: base, heartbeat: HEARTBEAT_S, compact: true, settings: true };
-    this.chat = new RaftChat({ ...options, ...streamed, people: true, threads: true, inbox: true });
+    this.chat = new RaftChat({ ...options, ...streamed, people: true, threads: true, inbox: true, ephemeral: true });
     this.store = new Store({ user: read("user", ""), owner: storedOwner() });
     this.session = new Session(this.store, this.chat, new ReadMarks(), () => this.#readiness.checkReady());
     this.saved = new Saved(this.store, this.chat, this.session.conversation);
     this.linked = new LinkedMessages(this.store, this.chat);
+    this.commands = new Commands(this.store, this.chat);
     this.peopleFeed = new PeopleFeed(this.store, this.chat, people);
     this.#base = base;
     this.#page = page;

@@ -15,6 +15,7 @@ import { byName, initials, lookalikeKey } from "../text/names.js";
  * @property {string} [TimeZone]
  * @property {string} [Role]
  * @property {boolean} [Disabled]
+ * @property {boolean} [Bot]
  * @property {boolean} [Ambiguous] The name could be mistaken for somebody else's.
  */
 /** @typedef {{ User: string, ID?: number, Hook?: object, Guest?: boolean }} Signed A message, perhaps an unsent one. */
@@ -65,6 +66,10 @@ export class People {
 
   get size() {
     return this.#rows.size;
+  }
+
+  get hasBots() {
+    return [...this.#rows.values()].some(({ person }) => person.Bot);
   }
 
   /** @param {string} user */

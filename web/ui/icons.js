@@ -22,6 +22,7 @@ const PATHS = {
   bell: BELL,
   "bell-off": `${BELL}M4 3l16 18`,
   bookmark: "M6 4h12v16.5l-6-4.5-6 4.5z",
+  bot: "M5 8h14v11H5zM12 8V4.5M9.5 12.5v2M14.5 12.5v2M2.5 12v3M21.5 12v3",
   calendar: "M4 6h16v14H4zM4 10.5h16M8.5 3.5V7M15.5 3.5V7",
   check: "M5 12.5l5 5L19 7",
   close: "M6 6l12 12M18 6L6 18",

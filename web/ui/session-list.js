@@ -53,17 +53,18 @@ export class SessionList {
     this.#revoked();
   }
 
-  #row({ ID, Kind, Label, Rooms, CreatedAt, ExpiresAt, Current }) {
+  #row({ ID, Kind, Label, Rooms, ReadOnly, CreatedAt, ExpiresAt, Current }) {
     const { user } = this;
     const isLogin = Kind === "login";
     const name = (isLogin ? deviceText(Label ?? "") : Label) || "Unnamed";
     const what = isLogin ? "this login" : "this token";
+    const kind = isLogin ? "Logged in" : `${ReadOnly ? "Read-only " : ""}API token`;
     const revoke = () => this.#revoke(what, () => this.#app.accounts.endSession(ID, user));
     const times = `since ${momentText(new Date(CreatedAt))} · expires ${momentText(new Date(ExpiresAt))}`;
     return html`<li>
       <div>
         <bdi class="label" title=${Label}>${name}</bdi>
-        <small>${isLogin ? "Logged in" : "API token"}${Rooms && ` for ${sortedNames(Rooms).join(", ")}`} ${times}</small>
+        <small>${kind}${Rooms && ` for ${sortedNames(Rooms).join(", ")}`} ${times}</small>
       </div>
       ${Current
         ? html`<span class="tag">This browser</span>`

@@ -11,9 +11,13 @@ COMMAND_RULE = "A command is a slash and 1 to 32 lower-case letters, digits, hyp
 _COMMAND = re.compile(r"/[\w-]{1,32}")
 
 
+def is_command(name: str) -> bool:
+    return _COMMAND.fullmatch(name) is not None and name == name.lower()
+
+
 def checked_commands(commands: Iterable[str]) -> list[str]:
     """Sorted, each once. Raises Refused `commands_invalid`."""
     names = sorted(set(commands))
-    if not all(_COMMAND.fullmatch(name) and name == name.lower() for name in names):
+    if not all(map(is_command, names)):
         raise Refused("commands_invalid", COMMAND_RULE)
     return names

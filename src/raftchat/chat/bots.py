@@ -64,7 +64,6 @@ class CreateBot(BotAct, tag="create"):
     guards: Annotated[tuple[str, ...], Meta(min_length=1)]
     commands: Commands
     tokens: Omittable[Tokens] = None
-    """None for an imported bot."""
 
 
 class ChangeBot(BotAct, tag="change"):

@@ -17,6 +17,7 @@ from raftchat.console.terminal import as_text
 
 COMMANDS = {
     "backup": "raftchat.cli.backup",
+    "bot": "raftchat.cli.bot",
     "import": "raftchat.cli.import_",
     "invite": "raftchat.cli.invite",
     "export": "raftchat.cli.export",
@@ -40,7 +41,7 @@ COMMANDS = {
 """Subcommand → its module, which defines the command under its own name."""
 COMMAND_GROUPS = {
     "Chat": ("post", "tail", "search", "room"),
-    "People and programs": ("invite", "user", "token", "hook"),
+    "People and programs": ("invite", "user", "token", "hook", "bot"),
     "Nodes": ("serve", "status", "member", "service", "key", "version"),
     "Data": ("backup", "restore", "verify", "trust", "import", "export"),
 }

@@ -75,7 +75,7 @@ def list_users(url: str, as_json: bool) -> None:
         return
     output.echo(f"{'ROLE':<8} {'STATE':<9} {'SESSIONS':>8}  {'SINCE':<24}  NAME")
     for found in users:
-        state = "disabled" if found["Disabled"] else "active"
+        state = "disabled" if found["Disabled"] else "bot" if found.get("Bot") else "active"
         name = f"{found['User']} ({found['DisplayName']})" if "DisplayName" in found else found["User"]
         output.echo(f"{found['Role']:<8} {state:<9} {found['Sessions']:>8}  {found['CreatedAt']:<24}  {name}")
 

@@ -19,6 +19,7 @@ last delivered ID, on any node. Retries back off with full jitter.
 from __future__ import annotations
 
 from raftchat.client.accounts import Account, NewToken, ResetLink, Session
+from raftchat.client.bots import Bot
 from raftchat.client.client import Client
 from raftchat.client.errors import ClientError, Problem, Refused, Unknown, Unreachable
 from raftchat.client.hooks import Delivery, Hook, HookPolicy
@@ -70,6 +71,7 @@ __all__ = [
     "AllRead",
     "Arrival",
     "Backoff",
+    "Bot",
     "Changed",
     "Client",
     "ClientError",

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from functools import cached_property
 
 from raftchat.client.accounts import AccountCalls
+from raftchat.client.bots import BotCalls
 from raftchat.client.cluster import ClusterCalls
 from raftchat.client.conversation import Conversation
 from raftchat.client.files import FileCalls, Files
@@ -33,6 +34,7 @@ class Client(
     PeopleCalls,
     TeamCalls,
     HookCalls,
+    BotCalls,
     ClusterCalls,
 ):
     """A client for one cluster, and an async context manager. Many tasks may share it.

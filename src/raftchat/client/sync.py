@@ -302,6 +302,12 @@ class SyncClient:
     invites = _call(Client.invites)
     revoke_invite = _call(Client.revoke_invite)
 
+    bots = _call(Client.bots)
+    create_bot = _call(Client.create_bot)
+    set_bot = _call(Client.set_bot)
+    renew_bot_tokens = _call(Client.renew_bot_tokens)
+    delete_bot = _call(Client.delete_bot)
+
     create_hook = _call(Client.create_hook)
     list_hooks = _call(Client.list_hooks)
     delete_hook = _call(Client.delete_hook)

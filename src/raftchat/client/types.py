@@ -403,6 +403,7 @@ class Profile:
     disabled: bool
     ambiguous: bool
     """The name could pass for another's, or for a program's."""
+    bot: bool = False
 
     @property
     def shown_name(self) -> str:
@@ -416,7 +417,7 @@ class Profile:
             return str(value.get(member, ""))
 
         texts = text("Role"), text("DisplayName"), text("Title"), text("Status"), text("TimeZone"), text("Email")
-        return cls(value.get("ID", 0), value["User"], *texts, "Disabled" in value, "Ambiguous" in value)
+        return cls(value.get("ID", 0), value["User"], *texts, "Disabled" in value, "Ambiguous" in value, "Bot" in value)
 
 
 @dataclass(frozen=True, slots=True)

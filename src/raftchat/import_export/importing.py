@@ -148,7 +148,7 @@ def _import(plan: Plan, step: Step, on_found: Callable[[Counts], None], stack: E
         if digest not in pictures and digest not in state.files.references:
             store.remove(digest)
     listed = len(state.my_rooms.created) + len(state.access.rooms)
-    locked_out = sum(not (account.password_hash or account.disabled) for account in state.accounts.by_id.values())
+    locked_out = sum(not (each.password_hash or each.disabled or each.is_bot) for each in state.accounts.by_id.values())
     counts = Counts(len(state.accounts), listed, state.rooms.message_count, len(store.hashes()))
     return Imported(counts, losses, new, locked_out, state.accounts.admins)
 

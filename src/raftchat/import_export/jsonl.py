@@ -67,6 +67,8 @@ class JsonlReader:
                 person.sign_on = [text(line["SignOn"][member]) for member in ("Issuer", "Subject")]
             if line.get("QuietFrom") or line.get("QuietTo"):
                 person.quiet_hours = [str(line.get(member)) for member in ("QuietFrom", "QuietTo")]
+            if "Bot" in line:
+                person.bot_commands = [text(name) for name in line["Bot"].get("Commands") or ()]
             yield person
         elif "Room" in line and "Message" not in line and "Post" not in line:
             try:

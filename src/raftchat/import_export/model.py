@@ -52,6 +52,8 @@ class Person:
     """Issuer and subject at a provider of single sign-on, or nothing."""
     quiet_hours: list[str] = field(default_factory=list)
     """Their beginning and end, or nothing."""
+    bot_commands: list[str] | None = None
+    """The slash commands of a bot. None for a person."""
 
 
 @dataclass(slots=True)

@@ -15,11 +15,12 @@ from typing import Any
 
 import xxhash
 
-from raftchat.chat import account_commands, commands, invisible, profiles, reset_links, sign_on
+from raftchat.chat import account_commands, bots, commands, invisible, profiles, reset_links, sign_on
 from raftchat.chat.account_commands import DIGEST_SIZE_BYTES, LOCAL_ADMIN, By, Role, SessionKind
 from raftchat.chat.accounts import Account
 from raftchat.chat.addresses import URL_SIZE_MAX
 from raftchat.chat.attention import quiet
+from raftchat.chat.bot_names import is_command
 from raftchat.chat.errors import Refused
 from raftchat.chat.files.attachments import SIGNATURE_BYTES, picture_type
 from raftchat.chat.files.commands import LOGO, set_picture
@@ -66,6 +67,8 @@ class Roster:
         """`hash_of(new name, name in the export)`: the hash of an account's first password; empty: none."""
         # Those with a password first, so that a merged account keeps it.
         people = sorted(self._staging.items(Person), key=lambda found: not found[1].password_hash)
+        programs = [found for found in people if found[1].bot_commands is not None]
+        people = [found for found in people if found[1].bot_commands is None]
         enabled = {person.name for _, person in people if not person.disabled}
         by_name: dict[str, Account] = {}
         for source, person in people:
@@ -79,6 +82,12 @@ class Roster:
                     self._add_sign_on(account, *person.sign_on)
                 if person.quiet_hours:
                     self._add_quiet_hours(account, *person.quiet_hours)
+
+        # Bots of several exports are never merged, and a person keeps a name that a bot has too.
+        for source, person in programs:
+            if (source, person.name) not in self.accounts and (account := self._register(person, hash_of)) is not None:
+                self.accounts[source, person.name] = account
+                self._add_profile(account, profiles.Profile(**person.profile))
 
     def _add_quiet_hours(self, account: Account, begin: str, end: str) -> None:
         known = self._state.quiet.of(account.id)
@@ -111,7 +120,7 @@ class Roster:
 
     def add_links(self, people: PeopleList) -> None:
         """List everybody who may log in."""
-        for id in sorted(self._enabled):
+        for id in sorted(self._enabled - self._state.bots.by_id.keys()):
             code = people.add(self._state.accounts.by_id[id], self._state.profiles.of(id))
             if code and self._log.commit(reset_links.import_link(id, code)) is not None:
                 raise BadExport("two people in the list of people have the same link; delete the list")
@@ -123,22 +132,35 @@ class Roster:
         except Refused:
             wanted = wanted.encode("ascii", "ignore").decode().replace(" ", "").strip(".") or "person"
         name = next(name for name in _variants(wanted) if accounts.guards(name) is None)
-        password_hash = person.password_hash or ("" if person.disabled else hash_of(name, person.name))
-        # An administrator who cannot log in would close the setup link, and lock everybody out.
-        can_log_in = password_hash or self._admins_get_links
-        role = Role.ADMIN if person.admin and can_log_in and not person.disabled else Role.MEMBER
-        if refusal := self._log.commit(account_commands.register(name, password_hash, role, _IMPORT)):
+        if person.bot_commands is None:
+            password_hash = person.password_hash or ("" if person.disabled else hash_of(name, person.name))
+            # An administrator who cannot log in would close the setup link, and lock everybody out.
+            can_log_in = password_hash or self._admins_get_links
+            role = Role.ADMIN if person.admin and can_log_in and not person.disabled else Role.MEMBER
+            registration = account_commands.register(name, password_hash, role, _IMPORT)
+        else:
+            registration = self._bot(name, person.bot_commands)
+        if refusal := self._log.commit(registration):
             self._lose(f"account: {refusal}", person.name)
             return None
         account = accounts.by_id[self._log.last_index]
         if name != person.name:
             self._lose("name of a person: invalid, or like another one", f"{person.name} is now {name}")
-        if person.admin and role is not Role.ADMIN:
+        if person.admin and account.role is not Role.ADMIN:
             self._lose("role of an administrator who cannot log in", name)
         if not person.disabled:
             self._enabled.add(account.id)
         self._set_picture(account.id, person.avatar)
         return account
+
+    def _bot(self, name: str, wanted: list[str]) -> commands.Command:
+        free = [each for each in wanted if is_command(each) and self._state.bots.by_command(each) is None]
+        for each in sorted(set(wanted) - set(free[: bots.COMMANDS_MAX])):
+            self._lose("slash command: invalid, too many, or another bot's", f"{each} of {name}")
+        self._lose("tokens of a bot: create new ones", name)
+        # Its marks need a session. No token has this digest, and the new directory begins without tokens.
+        digest = (self._log.last_index + 1).to_bytes(DIGEST_SIZE_BYTES).hex()
+        return bots.create_bot(name, free[: bots.COMMANDS_MAX], bots.Tokens(digest, digest), _IMPORT)
 
     def _set_picture(self, owner: int, file: dict[str, Any] | None) -> None:
         if file is None:
@@ -236,7 +258,7 @@ class Roster:
             # Marks need a session. No token has this digest, and the new directory begins without sessions.
             digest = id.to_bytes(DIGEST_SIZE_BYTES)
             session = account_commands.begin_session(id, digest, SessionKind.API, lifetime_ms=_FOR_EVER_MS)
-            self._sessions[id] = self._log.append(session)
+            self._sessions[id] = id if id in self._state.bots.by_id else self._log.append(session)
             self._log.append(my_rooms.set_marks([my_rooms.Mark(id, self._sessions[id], _NO_ROOM, posting=True)]))
         self._log.commit(commands.remove_room(_NO_ROOM.encode()))
 

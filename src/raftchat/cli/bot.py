@@ -1,0 +1,159 @@
+"""`raft-chat bot …`: bots and their slash commands, over REST."""
+
+from __future__ import annotations
+
+import re
+import shlex
+from typing import Any
+from urllib.parse import quote
+
+import click
+
+from raftchat.cli import api, output
+from raftchat.cli.api import example
+from raftchat.cli.param_types import GivenPath
+from raftchat.cli.secrets import check_out, write_token
+from raftchat.console import terminal
+
+EPILOG = """
+\b
+Examples:
+  raft-chat bot create deploybot --command /deploy --out deploybot.env
+  set -a; . ./deploybot.env; set +a; python app.py
+  raft-chat bot list
+  raft-chat bot disable deploybot
+
+All commands need an administrator's token from `raft-chat token login`: RAFTCHAT_TOKEN_FILE names its file. A bot reads
+public rooms. Add it to a private one with `raft-chat room add-member`.
+
+Exit codes: 0 done, 1 refused, or no node answered, 2 wrong usage.
+"""
+
+
+@click.group(epilog=EPILOG)
+def bot() -> None:
+    """Create and manage bots, such as Slack's Bolt programs."""
+
+
+name_argument = click.argument("name")
+address_option = click.option(
+    "--address",
+    metavar="URL",
+    callback=lambda ctx, param, url: url and api.checked_url(ctx, param, url),
+    help="Where the bot reaches the chat.  [default: --url]",
+)
+out_option = click.option(
+    "--out", type=GivenPath(dir_okay=False), help="Write the variables to this file instead of stdout."
+)
+
+
+def _path(name: str) -> str:
+    return f"/team/bots/{quote(name, safe='')}"
+
+
+def _with_slashes(commands: tuple[str, ...]) -> list[str]:
+    return [command if command.startswith("/") else f"/{command}" for command in commands]
+
+
+def _variables(url: str, answer: Any, address: str | None) -> str:
+    """Lines that a shell, systemd's EnvironmentFile and Docker's --env-file read. Raises RequestFailed."""
+    made = api.require_object(url, answer, "Token", "AppToken")
+    if not all(re.fullmatch(r"[\w-]+", str(made[member]), re.ASCII) for member in ("Token", "AppToken")):
+        raise api.RequestFailed(f"the server at {url} is not raft-chat")
+    api_url = shlex.quote(f"{address or url}/slack/api/")
+    return f"SLACK_BOT_TOKEN={made['Token']}\nSLACK_APP_TOKEN={made['AppToken']}\nSLACK_API_URL={api_url}"
+
+
+@bot.command(epilog=example("raft-chat bot create deploybot --command /deploy --out deploybot.env"))
+@api.url_option
+@name_argument
+@click.option("--command", "commands", multiple=True, help="A slash command that it serves. May be repeated.")
+@address_option
+@out_option
+def create(url: str, name: str, commands: tuple[str, ...], address: str | None, out: str | None) -> None:
+    """Create the bot NAME, and print its three variables.
+
+    A program that is written with Slack's Bolt needs all three. SLACK_BOT_TOKEN also works as RAFTCHAT_TOKEN.
+    """
+    check_out(out)
+    with api.exit_on_error():
+        answer = api.send(url, "/team/bots", "POST", {"Name": name, "Commands": _with_slashes(commands)})
+        write_token(_variables(url, answer, address), out)
+    output.echo(f"{name} was created. Its tokens are shown only once, and do not expire.", err=True)
+
+
+@bot.command("list", epilog=example("raft-chat bot list"))
+@api.url_option
+@api.json_array_option
+def list_bots(url: str, as_json: bool) -> None:
+    """List the bots."""
+    with api.exit_on_error():
+        bots = api.require_objects(url, api.ask(url, "/team/bots"), "Name", "Disabled", "HasTokens", "Commands")
+    if as_json:
+        click.echo(terminal.as_json(bots))
+        return
+    row = "{:<24}  {:<9}  {}".format
+    output.echo(row("NAME", "STATE", "COMMANDS"))
+    for each in bots:
+        state = "disabled" if each["Disabled"] else "active" if each["HasTokens"] else "no tokens"
+        output.echo(row(each["Name"], state, " ".join(each["Commands"])).rstrip())
+
+
+@bot.command(
+    "commands",
+    epilog=example("raft-chat bot commands deploybot /deploy /rollback", "raft-chat bot commands deploybot --none"),
+)
+@api.url_option
+@name_argument
+@click.argument("commands", metavar="[COMMAND]...", nargs=-1)
+@click.option("--none", is_flag=True, help="Remove all its commands.")
+def set_commands(url: str, name: str, commands: tuple[str, ...], none: bool) -> None:
+    """Replace the slash commands of the bot NAME."""
+    if none == bool(commands):
+        raise click.UsageError("give either commands or --none; `raft-chat bot list` shows the present ones")
+    with api.exit_on_error():
+        api.send(url, _path(name), "PATCH", {"Commands": _with_slashes(commands)})
+    output.echo(f"{name} serves {' '.join(_with_slashes(commands)) or 'no commands'}.")
+
+
+@bot.command("new-tokens", epilog=example("raft-chat bot new-tokens deploybot --out deploybot.env"))
+@api.url_option
+@name_argument
+@address_option
+@out_option
+def new_tokens(url: str, name: str, address: str | None, out: str | None) -> None:
+    """Replace the tokens of the bot NAME, and print its variables."""
+    check_out(out)
+    with api.exit_on_error():
+        write_token(_variables(url, api.send(url, f"{_path(name)}/tokens", "POST"), address), out)
+    output.echo(f"The old tokens of {name} have ended. The new ones are shown only once.", err=True)
+
+
+@bot.command(epilog=example("raft-chat bot disable deploybot"))
+@api.url_option
+@name_argument
+def disable(url: str, name: str) -> None:
+    """Stop the bot NAME until it is enabled again."""
+    with api.exit_on_error():
+        api.send(url, _path(name), "PATCH", {"Disabled": True})
+    output.echo(f"{name} is disabled.")
+
+
+@bot.command(epilog=example("raft-chat bot enable deploybot"))
+@api.url_option
+@name_argument
+def enable(url: str, name: str) -> None:
+    """Let the bot NAME work again, with the same tokens."""
+    with api.exit_on_error():
+        api.send(url, _path(name), "PATCH", {"Disabled": False})
+    output.echo(f"{name} is enabled.")
+
+
+@bot.command(epilog=example("raft-chat bot delete deploybot"))
+@api.url_option
+@name_argument
+def delete(url: str, name: str) -> None:
+    """Delete the bot NAME. Its messages stay."""
+    with api.exit_on_error():
+        api.send(url, _path(name), "DELETE")
+    output.echo(f"{name} is deleted.")

@@ -1,0 +1,98 @@
+"""Bots on the page: their administration, their tag, slash commands, and read-only tokens."""
+
+from __future__ import annotations
+
+import httpx2
+import pytest
+from playwright.sync_api import Page, expect
+
+from raftchat.client import Refused, SyncClient
+from tests.browser.conftest import NewContext, log_in, open_page, open_room, register, visit
+from tests.browser.test_conversation import assert_accessible, row
+from tests.faults.cluster import Node
+
+pytestmark = [pytest.mark.browser, pytest.mark.process, pytest.mark.deep]
+
+
+@pytest.fixture
+def page(new_context: NewContext, node: Node) -> Page:
+    register(node, "Ada", Role="admin")
+    page = visit(new_context().pages[0], node)
+    log_in(page, node, "Ada")
+    return page
+
+
+def shown_variables(page: Page) -> dict[str, str]:
+    expect(page.locator("#bot-tokens-copy")).to_be_focused()
+    variables = dict(line.split("=") for line in page.input_value("#bot-tokens-value").splitlines())
+    assert_accessible(page)
+    page.keyboard.press("Escape")
+    expect(page.locator("#bot-tokens-dialog")).to_be_empty()
+    return variables
+
+
+def create_bot(page: Page, name: str, commands: str) -> None:
+    open_page(page, "bots")
+    page.press("#to-create-bot", "Enter")
+    page.keyboard.type(f"{name}")
+    page.keyboard.press("Tab")
+    page.keyboard.type(commands)
+    page.keyboard.press("Enter")
+
+
+def act(page: Page, label: str) -> None:
+    expect(page.get_by_label("Actions for robot")).to_have_attribute("aria-disabled", "false")
+    page.get_by_label("Actions for robot").press("Enter")
+    page.get_by_role("menuitem", name=label, exact=True).press("Enter")
+
+
+def test_a_bot_is_created_tagged_changed_and_ended(page: Page, node: Node) -> None:
+    def works(variables: dict[str, str]) -> bool:
+        return httpx2.get(
+            f"{node.url}/me", headers={"Authorization": f"Bearer {variables['SLACK_BOT_TOKEN']}"}
+        ).is_success
+
+    create_bot(page, "robot", "deploy /a/b")
+    expect(page.locator("#create-bot-commands-note")).to_contain_text("A command is a slash")
+    page.fill("#create-bot-commands", "deploy")
+    page.keyboard.press("Enter")
+    first = shown_variables(page)
+    assert first["SLACK_API_URL"] == f"{node.url}/slack/api/"
+    with SyncClient(node.url, token=first["SLACK_BOT_TOKEN"]) as bot:
+        id = bot.post("general", "Deployed.").id
+    open_room(page, "general")
+    expect(row(page, id).locator(".bot")).to_have_text("bot")
+    row(page, id).locator("strong").click()
+    expect(page.locator(".person-card .bot")).to_be_visible()
+    page.keyboard.press("Escape")
+    open_page(page, "people")
+    expect(page.locator("#people li", has=page.locator(".bot"))).to_contain_text("robot")
+
+    open_page(page, "bots")
+    act(page, "Change slash commands")
+    expect(page.locator("#bot-commands-commands")).to_have_value("/deploy")
+    page.fill("#bot-commands-commands", "/deploy, /undo")
+    page.keyboard.press("Enter")
+    expect(page.locator("#bot-list")).to_contain_text("/deploy /undo")
+    act(page, "Create new tokens")
+    page.press("#confirm-yes", "Enter")
+    second = shown_variables(page)
+    assert (works(first), works(second)) == (False, True)
+    act(page, "Disable")
+    expect(page.locator("#bot-list .tag")).to_have_text("Disabled")
+    assert not works(second)
+    assert_accessible(page)
+    act(page, "Delete bot")
+    page.press("#confirm-yes", "Enter")
+    expect(page.locator("#bots-page")).to_contain_text("There are no bots yet.")
+
+
+def test_a_read_only_token_is_created_and_listed_as_such(page: Page, node: Node) -> None:
+    open_page(page, "account")
+    page.click("#to-make-token")
+    page.get_by_label("Read only").check()
+    page.press("#make-token-label", "Enter")
+    with SyncClient(node.url, token=page.input_value("#token-value")) as reader, pytest.raises(Refused) as refusal:
+        reader.post("general", "hello")
+    assert refusal.value.problem.status == 403
+    expect(page.locator("#account-page")).to_contain_text("Read-only API token")

@@ -1,0 +1,36 @@
+"""A bot survives an export with its commands, rooms and messages, but without its tokens."""
+
+import json
+
+from tests.import_export.support import exported, imported, lines
+
+BOARD = {"Room": "board", "Kind": "private", "Members": [{"User": "ann", "Role": "owner"}, {"User": "robot"}]}
+POST = {"RoomName": "board", "PostedAt": "2024-01-02T03:04:05.000Z", "User": "robot", "Message": "deployed"}
+
+
+def test_a_bot_is_imported_as_a_bot_without_tokens_password_or_role(tmp_path):
+    robot = {"Account": "robot", "Role": "admin", "PasswordHash": "x", "Bot": {"Commands": ["/deploy", "no slash"]}}
+    other = {"Account": "other", "Disabled": True, "Bot": {"Commands": ["/deploy", "/roll"]}}
+    source = lines(tmp_path / "team.jsonl", {"Export": 1}, {"Account": "ann"}, robot, other, BOARD, POST)
+    done = imported(tmp_path / "team", ("jsonl", source))
+    assert done.losses["slash command: invalid, too many, or another bot's"] == 2
+    assert done.losses["tokens of a bot: create new ones"] == 2
+    assert done.without_password == 1, "only ann lacks a password"
+
+    first = exported(tmp_path / "team")
+    _, ann, other, robot, board, post = map(json.loads, first.read_text().splitlines())
+    assert "Bot" not in ann
+    assert robot == {"Account": "robot", "Role": "member", "Bot": {"Commands": ["/deploy"]}}
+    assert (other["Disabled"], other["Bot"]) == (True, {"Commands": ["/roll"]})
+    assert ([each["User"] for each in board["Members"]], post["User"]) == (["ann", "robot"], "robot")
+    text = first.read_text()
+    imported(tmp_path / "again", ("jsonl", str(first)))
+    assert exported(tmp_path / "again").read_text().splitlines()[:-1] == text.splitlines()[:-1]
+
+
+def test_a_bot_and_a_person_of_one_name_stay_two_accounts(tmp_path):
+    bot = lines(tmp_path / "a.jsonl", {"Export": 1}, {"Account": "kim", "Bot": {}})
+    person = lines(tmp_path / "b.jsonl", {"Export": 1}, {"Account": "kim"})
+    imported(tmp_path / "team", ("jsonl", bot), ("jsonl", person))
+    accounts = map(json.loads, exported(tmp_path / "team").read_text().splitlines()[1:])
+    assert [(line["Account"] == "kim", "Bot" in line) for line in accounts] == [(True, False), (False, True)]

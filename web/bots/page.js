@@ -1,0 +1,203 @@
+// The administrators' page of bots: create them, change their commands, replace their tokens, and end them.
+
+import { Dialog } from "../dialogs/dialog.js";
+import { FormDialog } from "../dialogs/form-dialog.js";
+import { isRefusal } from "../state/rights.js";
+import { cleanName } from "../text/names.js";
+import { avatar } from "../ui/avatar.js";
+import { refusalView, rowMenu } from "../ui/controls.js";
+import { copy } from "../ui/copy.js";
+import { Form } from "../ui/form.js";
+import { icon } from "../ui/icons.js";
+import { html, keyed } from "../ui/render.js";
+
+/** @typedef {import("../raftchat-calls.js").Bot} Bot */
+/** @typedef {Bot & import("../raftchat-calls.js").BotTokens} BotWithTokens */
+/** @typedef {Record<string, string>} Values */
+/**
+ * @typedef {object} App
+ * @property {import("../raftchat-calls.js").Calls} chat
+ * @property {(question: string, options: object) => Promise<unknown>} ask
+ */
+
+const NAME = { name: "name", label: "Name", maxlength: 255, codes: /^(user_|name_|account_)/ };
+const COMMANDS = {
+  name: "commands",
+  label: "Slash commands",
+  hint: "Optional, such as /deploy /rollback. The program must serve them.",
+  codes: /^command/,
+};
+
+const commandsIn = (/** @type {string} */ text) =>
+  text.toLowerCase().split(/[\s,]+/).filter(Boolean).map((name) => (name.startsWith("/") ? name : `/${name}`));
+
+/** @param {Form} form @param {string[]} commands */
+const commandsField = (form, commands) => form.labelled(COMMANDS, (/** @type {any} */ { id, invalid, noteID }) => html`
+  <input id=${id} name="commands" autocomplete="off" autocapitalize="none" spellcheck="false" .value=${commands.join(" ")}
+    aria-invalid=${invalid} aria-describedby=${noteID} />`);
+
+/** @param {BotWithTokens} bot */
+const variablesOf = ({ Token, AppToken }) =>
+  `SLACK_BOT_TOKEN=${Token}\nSLACK_APP_TOKEN=${AppToken}\nSLACK_API_URL=${new URL("slack/api/", document.baseURI)}\n`;
+
+export class BotsPage {
+  #app;
+  #draw;
+  #form;
+  #creating;
+  #changing;
+  #tokens;
+  /** @type {Bot[] | null} */
+  #bots = null;
+  /** @type {Bot | null} Whose commands are being changed. */
+  #chosen = null;
+  /** @type {BotWithTokens | null} */
+  #made = null;
+  /** @type {unknown} */
+  #refusal = null;
+  #loads = 0;
+
+  /** @param {App} app @param {() => void} draw */
+  constructor(app, draw) {
+    this.#app = app;
+    this.#draw = draw;
+    this.#form = new Form("bots", draw);
+    const failed = (/** @type {unknown} */ problem) => this.#form.fail(problem);
+    const closed = () => void (this.#made = null);
+    this.#tokens = new Dialog({ name: "bot-tokens", aboutID: "bot-tokens-about", view: () => this.#tokensView(), closed });
+    this.#creating = new FormDialog({
+      name: "create-bot",
+      title: "Create a bot",
+      yes: "Create bot",
+      fields: (/** @type {Form} */ form) => [form.field(NAME), commandsField(form, [])],
+      send: (/** @type {Values} */ { name, commands }) =>
+        app.chat.createBot({ name: cleanName(name), commands: commandsIn(commands) }),
+      done: (/** @type {Values} */ _, /** @type {BotWithTokens} */ made) => this.#showTokens(made),
+      failed,
+    });
+    this.#changing = new FormDialog({
+      name: "bot-commands",
+      title: "Change slash commands",
+      yes: "Save",
+      fields: (/** @type {Form} */ form) => commandsField(form, this.#chosen?.Commands ?? []),
+      send: (/** @type {Values} */ { commands }) =>
+        app.chat.setBot({ name: this.#chosen?.Name ?? "", commands: commandsIn(commands) }),
+      done: () => this.enter(),
+      failed,
+    });
+  }
+
+  async enter() {
+    const load = ++this.#loads;
+    try {
+      const bots = await this.#app.chat.bots();
+      if (load === this.#loads) this.#bots = bots;
+    } catch (problem) {
+      if (load !== this.#loads) return;
+      if (isRefusal(Object(problem))) this.#refusal = problem;
+      else this.#form.fail(problem);
+    }
+    this.#draw();
+  }
+
+  // Also called when the account changes: the next person at this browser must not see a token.
+  leave() {
+    this.#loads += 1;
+    this.#bots = this.#refusal = null;
+    this.#creating.discard();
+    this.#changing.discard();
+    this.#tokens.close();
+    this.#form.reset();
+  }
+
+  /** @param {BotWithTokens} made */
+  #showTokens(made) {
+    this.#made = made;
+    this.#tokens.show("#bot-tokens-copy");
+    this.enter();
+  }
+
+  /** @param {Bot} bot */
+  #menu(bot) {
+    const { chat, ask } = this.#app;
+    const { Name: name, Disabled, HasTokens } = bot;
+    const run = async (/** @type {() => Promise<unknown>} */ call, /** @type {string} */ done) => {
+      if (await this.#form.run(call, done)) this.enter();
+    };
+    const change = () => {
+      this.#chosen = bot;
+      this.#changing.show();
+    };
+    const renew = async () => {
+      const options = { explain: "The program stops until it has the new ones.", yes: "Replace tokens", danger: true };
+      if (HasTokens && !(await ask(`Replace the tokens of ${name}?`, options))) return;
+      await this.#form.run(async (/** @type {() => boolean} */ isCurrent) => {
+        const made = await chat.renewBotTokens(name);
+        if (isCurrent()) this.#showTokens(made);
+      });
+    };
+    const toggle = () =>
+      run(() => chat.setBot({ name, disabled: !Disabled }), `${name} is ${Disabled ? "enabled" : "disabled"}.`);
+    const remove = async () => {
+      const explain = "This cannot be undone. Its messages stay, but private rooms with no other member are deleted.";
+      if (!(await ask(`Delete ${name}?`, { explain, yes: "Delete bot", danger: true }))) return;
+      await run(() => chat.deleteBot(name), `${name} was deleted.`);
+    };
+    return [
+      { label: "Change slash commands", run: change },
+      { label: "Create new tokens", run: renew },
+      { label: Disabled ? "Enable" : "Disable", run: toggle },
+      { label: "Delete bot", danger: true, run: remove },
+    ];
+  }
+
+  /** @param {Bot} bot */
+  #row(bot) {
+    const { Name, Commands, Disabled, HasTokens } = bot;
+    const obstacle = Disabled ? "Disabled" : !HasTokens && "Needs new tokens";
+    return html`<li>
+      ${avatar(Name)}
+      <div><bdi>${Name}</bdi><small>${Commands.join(" ") || "No slash commands"}</small></div>
+      ${obstacle && html`<span class="tag bad">${obstacle}</span>`}
+      ${rowMenu(Name, this.#form.busy, () => this.#menu(bot))}
+    </li>`;
+  }
+
+  #tokensView() {
+    if (!this.#made) return null;
+    const variables = variablesOf(this.#made);
+    return html`
+      ${this.#tokens.heading(html`Tokens of <bdi>${this.#made.Name}</bdi>`)}
+      <div class="form">
+        <p class="help" id="bot-tokens-about">
+          Copy them now: they are shown only once, and do not expire. A program that is written with Slack's Bolt needs
+          these three variables. The first token also works with this chat's own API.
+        </p>
+        <textarea id="bot-tokens-value" aria-label="Variables" rows="7" readonly spellcheck="false" dir="ltr"
+          .value=${variables}></textarea>
+        <div class="buttons trailing">
+          <button class="yes" id="bot-tokens-copy" type="button"
+            @click=${(/** @type {Event} */ event) => copy(variables, event.currentTarget)}>Copy</button>
+        </div>
+      </div>`;
+  }
+
+  view() {
+    if (this.#refusal) return refusalView("bots", this.#refusal);
+    if (!this.#bots) return this.#form.status();
+    return html`
+      <div class="section-head">
+        <div>
+          <h2>The team's bots</h2>
+          <p class="help">A bot reads and posts in public rooms, and in private rooms to which it was added.</p>
+        </div>
+        <button class="yes" id="to-create-bot" type="button" aria-haspopup="dialog"
+          @click=${() => this.#creating.show()}>${icon("plus")}Create bot</button>
+      </div>
+      ${this.#form.status()}
+      <ul class="entries sessions" id="bot-list">
+        ${keyed(this.#bots, (/** @type {Bot} */ { ID }) => ID, (/** @type {Bot} */ bot) => this.#row(bot))}
+      </ul>
+      ${!this.#bots.length && html`<p class="help">There are no bots yet.</p>`}`;
+  }
+}

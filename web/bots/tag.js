@@ -1,0 +1,11 @@
+// Marks what a program posted, through a hook or with a bot's account.
+
+import { people } from "../state/people.js";
+import { html } from "../ui/render.js";
+
+/** @param {import("../state/people.js").Signed} message Or just { User }. */
+export const isByProgram = (message) => Boolean(message.Hook || people.authorOf(message)?.Bot);
+
+/** @param {import("../state/people.js").Signed} message */
+export const botTag = (message, className = "bot") =>
+  isByProgram(message) && html`<span class=${className} title="A program">bot</span>`;
