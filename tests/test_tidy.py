@@ -21,7 +21,7 @@ from tests.sim.mutants.planted import MUTANTS
 
 PACKAGE = ROOT / "src" / "raftchat"
 
-DRIVERS = {"server.routes", "server.websocket", "server.fast_path", "server.hooks", "server.slack"}
+DRIVERS = {"server.routes", "server.websocket", "server.fast_path", "server.hooks", "server.mcp", "server.slack"}
 BELOW_DRIVERS = {"chat", "ipc", "server.http", "server.services", "server.access", "server.actions", "server.views"}
 # What each package may import of ours, besides itself and `FOR_ALL`. None of it makes a circle.
 MAY_IMPORT = {
@@ -57,6 +57,7 @@ MAY_IMPORT = {
     "server.actions": {"chat", "ipc", "server.http", "server.services", "server.access", "server.files"},
     "server.views": {"chat", "ipc", "search", "server.http", "server.services"},
     "server.routes": {
+        "server.mcp",
         *("server.actions", "server.views", "server.hooks", "server.outgoing", "server.oidc", "server.push"),
         "server.files",
         "server.slack",
@@ -84,6 +85,7 @@ MAY_IMPORT = {
     "server.hooks": BELOW_DRIVERS | {"server.outgoing"},
     "server.slack": BELOW_DRIVERS | {"server.files"},
     "server.websocket": BELOW_DRIVERS,
+    "server.mcp": BELOW_DRIVERS,
     "server.fast_path": BELOW_DRIVERS,
     "server": {
         *("chat", "datadir", "ipc", "certificates", "_log", "console", "server.http", "server.services"),

@@ -35,6 +35,7 @@ WITHOUT_A_CALL = {
     **dict.fromkeys(
         ("GET /login/oidc", "POST /login/oidc", "GET /login/oidc/callback", "GET /me/sign-on"), "only browsers sign on"
     ),
+    "POST /mcp": "for assistants, which have clients of their own",
     "GET /openapi.json": "for generators of other clients",
     **dict.fromkeys(("GET /livez", "GET /readyz", "GET /metrics"), "about one node, but a client changes nodes"),
     "GET /ws": "`stream`, which does not use the HTTP transport",

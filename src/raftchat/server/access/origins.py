@@ -116,6 +116,8 @@ def preflight_headers(services: Services, scope: Scope) -> Headers:
     config = services.config
     if origin.decode("latin-1") in (*config.public_urls, *config.allow_origins):
         methods, headers = b"GET, POST, PUT, PATCH, DELETE", b"Authorization, Content-Type, Idempotency-Key"
+        if scope["raw_path"] == b"/mcp":
+            headers += b", MCP-Protocol-Version, Mcp-Method, Mcp-Name"
     elif _is_post_or_upload(scope) and not login_is_on(services):
         origin, methods, headers = b"*", b"POST", b"Content-Type, Idempotency-Key"
     else:
