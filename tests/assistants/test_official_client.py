@@ -54,11 +54,11 @@ async def call(client: Any, tool: str, **arguments: Any) -> Any:
     return result.structured_content
 
 
-def tokens_of_zoe(node: Node) -> tuple[str, str]:
+def tokens_of(node: Node, user: str = "zoe") -> tuple[str, str]:
     """One that may write, and a read-only one."""
     with SyncClient(node.url) as chat:
-        chat.create_user("zoe", PASSWORD)
-        chat.login("zoe", PASSWORD)
+        chat.create_user(user, PASSWORD)
+        chat.login(user, PASSWORD)
         return chat.create_token().token, chat.create_token(read_only=True).token
 
 
@@ -85,16 +85,24 @@ async def use_every_tool(nodes: Sequence[Node], token: str, mode: str, room: str
 
 def test_the_official_client_lists_and_calls_every_tool_by_both_handshakes(new_cluster: Callable[..., Cluster]) -> None:
     node = new_cluster(1).start()[1]
-    token, _ = tokens_of_zoe(node)
+    token, _ = tokens_of(node)
     for mode in HANDSHAKES:
         asyncio.run(use_every_tool([node, node], token, mode, mode))
+
+    async def post(token: str, text: str) -> Any:
+        async with assistant([node], token, "auto") as client:
+            return await client.call_tool("post", {"RoomName": "auto", "Message": text, "Key": "auto"})
+
+    # Zoe has used this key. It is hers alone.
+    assert asyncio.run(post(token, "other")).content[0].text.startswith("key_reused")
+    assert not asyncio.run(post(tokens_of(node, "yan")[0], "other")).structured_content["Repeated"]
 
 
 @pytest.mark.deep
 def test_any_node_answers_any_request_and_a_key_outlives_the_leader(new_cluster: Callable[..., Cluster]) -> None:
     cluster = new_cluster(3).start()
     nodes, leader = list(cluster), cluster.leader()
-    token, read_only = tokens_of_zoe(leader)
+    token, read_only = tokens_of(leader)
     for mode, start in itertools.product(HANDSHAKES, range(3)):
         asyncio.run(use_every_tool(nodes[start:] + nodes[:start], token, mode, f"{mode}{start}"))
 
@@ -117,7 +125,7 @@ def test_any_node_answers_any_request_and_a_key_outlives_the_leader(new_cluster:
 @pytest.mark.deep
 def test_the_example_prints_the_inbox_and_reacts(new_cluster: Callable[..., Cluster]) -> None:
     node = new_cluster(1).start()[1]
-    token, read_only = tokens_of_zoe(node)
+    token, read_only = tokens_of(node)
     node.must_post("ops", "@zoe, look")
     told = finish("assistant.py", "--url", node.url, RAFTCHAT_TOKEN=read_only).stdout
     assert told == "Tools: list_rooms read_room read_thread search inbox\n[ops] tester: @zoe, look\n"

@@ -58,14 +58,6 @@ def test_dates_of_a_search_are_in_the_accounts_time_zone(office: Office) -> None
     assert (found[0], min(found)) == (1, 0)
 
 
-def test_a_key_posts_once_and_belongs_to_its_account(office: Office) -> None:
-    wish = {"RoomName": "hall", "Message": "done", "Key": "step 1"}
-    first, again, other = (office.call(token, "post", **wish) for token in (office.yan, office.yan, office.bob))
-    assert (again, first["Repeated"], other["Repeated"]) == (first | {"Repeated": True}, False, False)
-    assert office.refusal(office.yan, "post", **wish | {"Message": "else"}).startswith("key_reused")
-    assert office.texts(room="hall") == ["welcome", "done", "done"]
-
-
 def test_mistakes_are_results_that_a_model_can_act_on(office: Office) -> None:
     before = office.worker.raft.log.last_index
     for tool, arguments, told in [
@@ -185,10 +177,10 @@ def test_a_read_only_token_is_offered_no_tool_that_writes_and_cannot_call_one(of
 
 
 def test_a_rooms_settings_and_the_rate_of_posts_hold(tmp_path: Path) -> None:
-    with office_in(tmp_path, replace(FAST, post_rate_per_s=0.001, post_burst=3)) as office:
+    with office_in(tmp_path, replace(FAST, post_rate_per_s=0.01, post_burst_ms=400_000)) as office:
         office.ask("PUT", f"/rooms/{NAME}/settings", office.zoe, {"Announcements": True}).raise_for_status()
-        codes = [office.refusal(office.yan, "post", RoomName=NAME, Message="hi").partition(":")[0] for _ in range(4)]
-        assert codes == ["announcements_only"] * 3 + ["too_many_posts"]
+        codes = [office.refusal(office.yan, "post", RoomName=NAME, Message="hi").partition(":")[0] for _ in range(5)]
+        assert codes == ["announcements_only"] * 4 + ["too_many_posts"]
 
 
 def test_a_bot_works_in_a_closed_team_until_it_is_disabled(office: Office) -> None:

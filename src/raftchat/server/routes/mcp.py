@@ -28,8 +28,8 @@ _RPC = {"type": "object", "required": ["jsonrpc", "id"]}
     description=(
         "The body is a JSON-RPC message of MCP's transport Streamable HTTP, in the revisions 2025-03-26 to 2026-07-28."
         " It needs a token, whatever `--auth` says. There are no sessions, so any node answers any request. The tools"
-        " are `list_rooms`, `read_room`, `read_thread`, `search`, `inbox`, `post` and `react`; `tools/list` describes"
-        " them. A read-only token is offered the first five."
+        " are `list_rooms`, `read_room`, `read_thread`, `search`, `inbox`, `post` and `react`. The server lists them"
+        " with their schemas. A read-only token is offered the first five."
     ),
     also_reads=True,
 )
