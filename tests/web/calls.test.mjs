@@ -64,3 +64,14 @@ for (const [name, given, expected] of CALLS) {
     await called;
   });
 }
+
+test("createToken revokes the token of a node that ignores readOnly", async () => {
+  const world = new World();
+  const called = new RaftChat({ nodes: "http://a:1", io: world.io }).createToken({ readOnly: true });
+  assert.equal(world.request.body, '{"ReadOnly":true}');
+  world.request.answer(201, { ID: 3, Token: "rct_writes" });
+  await new Promise(setImmediate);
+  assert.equal(`${world.request.method} ${world.request.url.pathname}`, "DELETE /me/sessions/3");
+  world.request.answer(200, []);
+  await assert.rejects(called, { code: "upgrade_pending" });
+});

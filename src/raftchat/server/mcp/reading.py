@@ -16,7 +16,7 @@ from raftchat.server.http.api import Json
 from raftchat.server.http.problems import Problem
 from raftchat.server.http.shape import Rule, Shape, given
 from raftchat.server.mcp.bounds import FLAG, MESSAGE, NUMBER, TEXT, TEXT_MAX, array, brief, described, fitting
-from raftchat.server.mcp.tool import Context, Id, RoomKey, Tool
+from raftchat.server.mcp.tool import ID_MAX, Context, Id, RoomKey, Tool
 from raftchat.server.views.inbox import inbox_page
 from raftchat.server.views.pages import PageRequest, Pages
 from raftchat.server.views.rooms import my_rooms_page
@@ -25,7 +25,9 @@ from raftchat.server.views.search import parse_search, search_page
 LIMIT_MAX = 100
 _Limit = Annotated[int, Meta(ge=1), Rule(f"How many at most. More than {LIMIT_MAX} means {LIMIT_MAX}.")]
 _Before = Annotated[Id | UnsetType, Rule("Only messages with a lower ID.")]
-_After = Annotated[Id | UnsetType, Rule("Only messages with a higher ID.")]
+_After = Annotated[
+    Annotated[int, Meta(ge=0, le=ID_MAX)] | UnsetType, Rule("Only messages with a higher ID. 0: from the start.")
+]
 _OLDER = described(NUMBER, "There may be older messages: call again with this Before.")
 _NEWER = described(NUMBER, "There are newer messages: call again with this After.")
 

@@ -21,8 +21,9 @@ from raftchat.server.http.shape import Rule, Shape, parse, schema_of
 from raftchat.server.mcp.protocol import quoted
 from raftchat.server.services.services import Services
 
-Id = Annotated[int, msgspec.Meta(ge=0, le=2**53 - 1)]
-"""Clients in JavaScript could not hold the bound of `INDEX_MAX`."""
+ID_MAX = 2**53 - 1
+"""Clients in JavaScript could not hold `INDEX_MAX`."""
+Id = Annotated[int, msgspec.Meta(ge=1, le=ID_MAX)]
 RoomKey = Annotated[
     bytes, Rule("A room's exact Name from list_rooms, or a RoomName of a result. No #.", sent_as=str, check=room_key)
 ]
