@@ -29,7 +29,7 @@ from tests.web.nodejs import NODEJS
 WITHOUT_A_CALL = {
     "GET /": "the web client's page",
     "GET /team/manifest": "for browsers that install the web client",
-    "GET /{room}": "a redirect for people who type a URL",
+    **dict.fromkeys(("GET /{room}", "GET /mcp"), "a redirect for people who type a URL"),
     "POST /me/page-token": "only a browser's cookie gets one",
     "POST /hooks/{id}/{secret}": "for programs that speak Slack's format; a client posts",
     **dict.fromkeys(

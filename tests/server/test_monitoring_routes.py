@@ -203,7 +203,7 @@ def test_every_documented_method_is_routed_and_others_are_not(shared: Worker) ->
         url = path.replace("{room}", "openapi").replace("{user}", "openapi").replace("{id}", "1")
         url += "?name=.." * (path == "/files")  # Refused at once: nothing here stores files.
         for method in ("GET", "POST", "PUT", "PATCH", "DELETE"):
-            if (method, path) in (("GET", "/direct"), ("GET", "/files"), ("GET", "/mcp")):
+            if (method, path) in (("GET", "/direct"), ("GET", "/files")):
                 continue  # They lead to the rooms of these names.
             status = shared.client.request(method, url).status_code
             assert (status == 405) == (method.lower() not in item), (method, path, status)
@@ -413,6 +413,7 @@ def test_what_routes_answer_is_documented(shared: Worker) -> None:
         ("/readyz", "get"): [("/readyz", b"", 200)],
         ("/metrics", "get"): [("/metrics", b"", 200)],
         ("/openapi.json", "get"): [("/openapi.json", b"", 200)],
+        ("/mcp", "get"): [("/mcp", b"", 404)],
         ("/mcp", "post"): [("/mcp", b"{}", 401)],
         ("/ws", "get"): [("/ws", b"", 426)],
         ("/", "get"): [("/", b"", 200)],

@@ -39,9 +39,16 @@ async def _post_mcp(services: Services, request: Request) -> Response:
     return await serve(services, request)
 
 
-@api.Route("GET /mcp")
+@api.Route(
+    "GET /mcp",
+    "findRoomMcp",
+    "Redirect from the short URL of the room `mcp`",
+    answers={"307": {"description": "The room exists"}},
+    errors=(400, 401, 403, 404, 503),
+    description="An older MCP client asks for a stream here, with `Accept: text/event-stream`. It gets 405.",
+    parameters=api.CONSISTENCY,
+)
 async def _get_mcp(services: Services, request: Request) -> Response:
-    """Older clients ask for a stream of events here. For everybody else, this is the short URL of the room `mcp`."""
     if "text/event-stream" in request.headers.get("accept", ""):
         raise Problem("method_not_allowed", "This server opens no streams.", headers=[(b"allow", b"POST")])
     return await find_by_short_url(services, request, b"mcp")
