@@ -28,25 +28,26 @@ MAY_IMPORT = {
     "log": set(),
     "_log": {"log"},
     "raft": set(),
-    "chat": set(),
+    "table": {"log"},
+    "chat": {"table"},
     "console": set(),
     "config": set(),
     "units": set(),
     "retry_after": set(),
     "client": set(),
     "ipc": {"console"},
-    "datadir": {"_log", "log", "console", "text_files"},
+    "datadir": {"table", "_log", "log", "console", "text_files"},
     "text_files": set(),
     "certificates": {"datadir", "text_files"},
     "search": {"chat", "datadir", "_log", "log"},
-    "maintenance": {"chat", "datadir", "_log", "console"},
+    "maintenance": {"table", "chat", "datadir", "_log", "console"},
     "peers": {
         *("raft", "chat", "datadir", "ipc", "maintenance", "certificates", "_log", "console"),
         "text_files",
     },
     "node": {"search", "raft", "chat", "datadir", "peers", "maintenance", "ipc", "_log", "console"},
     "supervisor": {"datadir", "peers", "ipc", "certificates", "console"},
-    "backup": {"search", "raft", "chat", "datadir", "maintenance", "_log", "log"},
+    "backup": {"table", "search", "raft", "chat", "datadir", "maintenance", "_log", "log"},
     "import_export": {"backup", "chat", "datadir", "_log", "console", "text_files"},
     "server.http": {"chat", "ipc"},
     "server.monitoring": {"chat", "ipc", "certificates"},
@@ -100,7 +101,7 @@ MAY_IMPORT = {
     "__init__": set(),
 }
 FOR_ALL = {"config", "units", "retry_after"}
-NEVER_ASYNCIO = {"raft", "chat", "log", "_log", "config", "units"}
+NEVER_ASYNCIO = {"raft", "chat", "table", "log", "_log", "config", "units"}
 ENTRY_POINTS = {"raftchat", "raftchat.__main__", "raftchat.cli", "raftchat.client"}
 
 STATE_AS_TYPE = "if TYPE_CHECKING:\n    from raftchat.chat.state import ChatState\n"

@@ -180,6 +180,12 @@ class Config:
     roll_interval_ms: int = 60_000
     """After removals, a segment is sealed early at most this often; nor more often than each `delete_grace_ms`, unless
     much was removed."""
+    table_memory_max_bytes: int = 256 * KIB
+    """Recent changes of edits, reactions, threads and the like that a snapshot holds itself. More become a file."""
+    table_changes_max: int = 65_536
+    """After this many changed rows, a segment is sealed early for a snapshot. That bounds memory and the start."""
+    table_merge_step_bytes: int = 8 * MIB
+    """A merge of these files writes this much in each `store_interval_ms`."""
 
     # Files
     upload_max_bytes: int = 100 * MIB

@@ -11,7 +11,7 @@ import pytest
 
 from raftchat.chat import long_json
 from raftchat.chat.apply import apply_runs
-from raftchat.chat.message_edits import Right
+from raftchat.chat.edit_quotas import Right
 from raftchat.chat.policy import Policy
 from raftchat.chat.rooms.access import Member, PrivateRoom
 from raftchat.chat.rooms.access_commands import RoomRole

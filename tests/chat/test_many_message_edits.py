@@ -10,9 +10,10 @@ from typing import Any
 import orjson
 import pytest
 
+from raftchat.chat.edit_quotas import Right
 from raftchat.chat.journal import Journal
 from raftchat.chat.long_json import dumps
-from raftchat.chat.message_edits import Changes, Right
+from raftchat.chat.message_edits import Changes
 from raftchat.chat.rooms.room import Room
 
 ROOMS = [b"a", b"b", b"c"]

@@ -24,8 +24,8 @@ from raftchat.chat.commands import (
     trim_json,
     trim_rooms,
 )
+from raftchat.chat.edit_quotas import EDITS_MAX, Quota, Right
 from raftchat.chat.errors import BadCommand, NewerState, Refused
-from raftchat.chat.message_edits import EDITS_MAX, Quota, Right
 from raftchat.chat.rooms import access_commands as access
 from raftchat.chat.rooms.access_commands import RoomRole
 from raftchat.chat.state import VERSION, ChatState

@@ -14,7 +14,7 @@ from websockets.sync.client import connect
 from raftchat import _log
 from raftchat.chat import message_edits
 from raftchat.chat.commands import edit_message
-from raftchat.chat.message_edits import Quota, Right
+from raftchat.chat.edit_quotas import Quota, Right
 from raftchat.config import Config
 from raftchat.ipc.frames import Accepted
 from tests.server.manual_maintenance import ManualMaintenance

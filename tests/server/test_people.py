@@ -12,8 +12,8 @@ import pytest
 
 from raftchat.chat import account_commands, message_edits
 from raftchat.chat.account_commands import LOCAL_ADMIN, By, Role
+from raftchat.chat.edit_quotas import Quota, Right
 from raftchat.chat.feature_level import raise_level
-from raftchat.chat.message_edits import Quota, Right
 from raftchat.chat.state import ChatState
 from raftchat.server import purging
 from tests.server.support import running, wait_for

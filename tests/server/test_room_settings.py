@@ -15,8 +15,8 @@ from click.testing import CliRunner
 from raftchat.chat import commands
 from raftchat.chat.account_commands import Role, disable, set_role
 from raftchat.chat.conversation.commands import react
+from raftchat.chat.edit_quotas import QUOTAS, Quota, Right
 from raftchat.chat.feature_level import raise_level
-from raftchat.chat.message_edits import QUOTAS, Quota, Right
 from raftchat.chat.rooms.settings import ChangeSettings
 from raftchat.chat.rooms.topics import set_topic
 from raftchat.chat.state import ChatState

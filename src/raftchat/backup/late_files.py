@@ -52,7 +52,7 @@ def last_whole_index(copy: Copy, last_state: ChatState) -> int | None:
 
 
 def _is_whole(snapshot_path: str, store: FileStore) -> bool:
-    return all(map(store.has, ChatState.decode(snapshot.load(snapshot_path).state).files.shown()))
+    return all(map(store.has, ChatState.decode(*snapshot.load_state(snapshot_path)).files.shown()))
 
 
 def _files_of(entry: _log.Entry) -> Iterable[str]:

@@ -8,13 +8,10 @@ leader saw it. So if posts after the snapshot are missing, the room is first adj
 from __future__ import annotations
 
 import mmap
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from itertools import groupby, takewhile
 from operator import attrgetter
-from typing import Any
-
-import orjson
 
 from raftchat._log import Segment
 from raftchat.backup.segment_repair import Gap, records
@@ -30,7 +27,6 @@ from raftchat.chat.commands import (
 )
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import MessageDeleted
-from raftchat.chat.message_edits import Changes
 from raftchat.chat.rooms.access_commands import KIND_ACCESS, OpenToAll, RoomAct
 from raftchat.chat.rooms.room import Room
 from raftchat.chat.state import COMMANDS, ChatState
@@ -109,11 +105,12 @@ def recounted(state: ChatState, segments: Sequence[Segment]) -> ChatState:
     found: dict[bytes, _RoomTotals] = {}
     changed, texts = set(), set()
     rooms, changes = state.rooms, state.changes
+    were_changed = dict(changes.all())
     lost = {number: key for part in state.parts() for number, key in part.messages()}
     for segment in segments:
         for index, kind, key, size in _records(segment):
             if kind == KIND_EDIT:
-                if index in changes.entries:
+                if changes.message_changed_by(index) is not None:
                     texts.add(index)
             elif kind == KIND_POST and (room := rooms.get(key)) is not None and index >= room.floor:
                 totals = found.get(key)
@@ -122,9 +119,8 @@ def recounted(state: ChatState, segments: Sequence[Segment]) -> ChatState:
                 lost.pop(index, None)
                 totals.count += 1
                 totals.bytes += size
-                if index in changes.of:
+                if index in were_changed:
                     changed.add(index)
-    document = orjson.loads(state.encode().partition(b"\n")[0])
     for key, room in rooms.items():
         totals = found.get(key)
         if totals is not None:
@@ -133,22 +129,15 @@ def recounted(state: ChatState, segments: Sequence[Segment]) -> ChatState:
             room.first_id = room.count = room.bytes = 0
             room.floor = room.last_id + 1
             room.trimmed_time_ms = state.applied_time_ms
-    if "Changes" in document:
-        left = list(_changes(document["Changes"], changed, texts))
-        state.changes = Changes(state.journal)
-        state.changes.load(left, state)
-    lost |= {number: change.key for number, change in state.changes.of.items() if change.deleted}
+    for number, change in were_changed.items():
+        if number not in changed:
+            changes.forget(number, change)
+        elif change.deleted or change.entry not in texts:
+            changes.set(number, change._replace(deleted=True))
+            lost[number] = change.key
     for number in sorted(lost, reverse=True):
         state.tell(MessageDeleted(lost[number], number, state.applied_index))
-    return ChatState.decode(state.encode())
-
-
-def _changes(rooms: list[Any], changed: Collection[int], texts: Collection[int]) -> Iterator[Any]:
-    """The changes of the surviving messages, in the format of `Changes.to_json`."""
-    for name, messages, entries in rooms:
-        left = [(number, entry, gone or entry not in texts) for number, entry, gone in messages if number in changed]
-        if left:
-            yield name, left, [made for made in entries if made[1] in changed]
+    return state.copy()
 
 
 def _records(segment: Segment) -> Iterator[tuple[int, int, bytes, int]]:

@@ -26,6 +26,7 @@ def apply_command(state: ChatState, entry: Entry) -> None:
     row = COMMANDS.get(entry.kind)
     if row is None:
         raise UnknownKind(entry.kind, entry.index)
+    state.table.index = entry.index
     state.commands += row.may_change_rights
     try:
         refusal = row.apply(getattr(state, OWNERS[entry.kind]), state, entry)
@@ -50,6 +51,7 @@ def apply_runs(state: ChatState, last_index: int, runs: Sequence[Run]) -> None:
         time_ms = max(time_ms, run.last_time_ms)
         if run.kind == KIND_POST:
             posts.append(run)
+    state.table.index = last_index
     state.rooms.post(state, posts)
     state.applied_index, state.applied_time_ms = last_index, time_ms
 

@@ -64,6 +64,7 @@ class FeatureLevel(Part):
     def _raise(self, state: ChatState, entry: Entry) -> None:
         given = RaiseLevel.parse(entry)
         self.value = max(self.value, given.level)
+        state.follow_level()
         state.tell(LevelRaised(given.setup))
 
     def to_json(self) -> int:

@@ -31,14 +31,19 @@ class Undeleted:
 
     def __init__(self, source: Source, changes: Changes) -> None:
         self._source = source
+        self._changes = changes
         self.is_deleted = changes.is_deleted
+
+    def _live(self, key: bytes, ids: Sequence[int]) -> list[int]:
+        deleted = {number for number, change in self._changes.among(key, ids).items() if change.deleted}
+        return [number for number in ids if number not in deleted]
 
     def below(self, key: bytes, index: int, limit: int, floor: int) -> Sequence[int]:
         found: list[int] = []
         step = max(limit, _STEP)
         while len(found) < limit:
             ids = self._source.below(key, index, step, floor)
-            found[:0] = [number for number in ids if not self.is_deleted(number)]
+            found[:0] = self._live(key, ids)
             if len(ids) < step:
                 break
             index = ids[0]
@@ -49,7 +54,7 @@ class Undeleted:
         step = max(limit, _STEP)
         while len(found) < limit:
             ids = self._source.above(key, index, step, last_index)
-            found += [number for number in ids if not self.is_deleted(number)]
+            found += self._live(key, ids)
             if len(ids) < step:
                 break
             index = ids[-1]

@@ -20,13 +20,14 @@ large state would outlive its use.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable
 from typing import TYPE_CHECKING, Any, ClassVar, NamedTuple, TypeVar
 
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import OF_EVERY_PART, Exported, MessageDeleted
 from raftchat.chat.journal import Journal
 from raftchat.config import FEATURE_LEVEL_FIRST
+from raftchat.table.table import Table
 
 if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
@@ -96,6 +97,8 @@ class Part:
     handlers: ClassVar[dict[type, Handle[Any, Any]]]
 
     def __init_subclass__(cls) -> None:
+        if cls.__module__ == __name__:
+            return
         methods = vars(cls).values()
         cls.kinds = {kind: row for each in methods for kind, row in getattr(each, "kinds", {}).items()}
         cls.handlers = {each.event: each for each in methods if hasattr(each, "event")}
@@ -129,11 +132,33 @@ class Part:
         """Its share of a snapshot's JSON."""
         return {self.member: self.to_json()} if self.member and self else {}
 
-    def packed_rows(self) -> Sequence[bytes | memoryview]:
-        """Bytes that follow the JSON. Only one part can have any."""
+    def packed_rows(self) -> Iterable[bytes]:
+        """Bytes that follow the JSON below feature level 3. Only one part can have any."""
         return ()
 
     def load_members(self, document: dict[str, Any], rows: memoryview, state: ChatState) -> None:
         """The inverse of `members` and `packed_rows`. Raises like `load`."""
         if self.member in document:
             self.load(document[self.member], state)
+
+
+class TablePart(Part):
+    """A part whose data grows with a team's age. It keeps that as rows of the state's table (`keyspaces.py`).
+
+    The rows must depend on the applied entries alone, and not on the snapshot that a process started from: processes
+    share the table's files. Below feature level 3, `to_json` and `load` still cover the rows, as older versions expect.
+    """
+
+    def __init__(self, journal: Journal, table: Table) -> None:
+        super().__init__(journal)
+
+    def end_limits(self) -> None:
+        """The cluster has reached feature level 3, so the number of rows is no longer limited."""
+
+    def summary(self) -> Any:
+        """The value of `member` from feature level 3 on: all but the rows. None leaves the member out."""
+        return None
+
+    def load_summary(self, value: Any, state: ChatState) -> None:
+        """The inverse of `summary`. The table is loaded. Raises like `load`."""
+        raise NotImplementedError

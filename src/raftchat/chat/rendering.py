@@ -2,15 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from functools import partial
 from typing import Protocol
 
 import orjson
 
+from raftchat.chat.change_rows import Change
 from raftchat.chat.entries import Entry
 from raftchat.chat.message import fields_of
-from raftchat.chat.message_edits import Change, Changes
 from raftchat.chat.state import ChatState
 from raftchat.units import rfc3339
 
@@ -29,7 +29,8 @@ def render_messages(
 
     `name_of`: a cached `name_json`. Raises the log's read errors.
     """
-    stored = render_with_edits(state.changes, reader, ids) if state.changes.in_room(key) else reader.page(ids)
+    changes = state.changes.among(key, sorted(ids)) if state.changes.in_room(key) else None
+    stored = render_with_edits(changes, reader, ids) if changes else reader.page(ids)
     return state.conversation.decorated(key, stored, name_of or partial(name_json, state))
 
 
@@ -52,14 +53,12 @@ def render_edited(reader: Reader, message_id: int, change: Change) -> bytes:
     )
 
 
-def render_with_edits(changes: Changes, reader: Reader, ids: Sequence[int]) -> bytes:
+def render_with_edits(changes: Mapping[int, Change], reader: Reader, ids: Sequence[int]) -> bytes:
     """A JSON array of these messages, of which none is deleted. Raises what reading the log may raise."""
-    if changes.of.keys().isdisjoint(ids):
-        return reader.page(ids)
     parts: list[bytes] = []
     start = 0
     for at, number in enumerate(ids):
-        change = changes.of.get(number)
+        change = changes.get(number)
         if change is not None:
             if at > start:
                 parts.append(reader.page(ids[start:at])[1:-1])

@@ -2,18 +2,18 @@
 
 from __future__ import annotations
 
-from array import array
 from typing import NamedTuple
 
+from raftchat.chat.change_rows import ChangeRows
 from raftchat.chat.state import ChatState
 
 
 class SnapshotReferences(NamedTuple):
     floors: dict[bytes, int]
     """For each room the lowest index that a message of it can have."""
-    edits: array[int]
-    """The entries that hold the text of a message, ascending ('Q')."""
+    changes: ChangeRows
+    """As they were at the snapshot. They name the entries that hold the text of a message."""
 
 
 def references_of(state: ChatState) -> SnapshotReferences:
-    return SnapshotReferences(state.rooms.floors(), array("Q", state.changes.edits_between(0, state.applied_index)))
+    return SnapshotReferences(state.rooms.floors(), ChangeRows(state.table.copy()))

@@ -7,11 +7,13 @@ module lists the parts, and runs them in that order: for events, and for snapsho
 from __future__ import annotations
 
 import inspect
+from collections.abc import Iterator, Sequence
 from typing import Any
 
 import orjson
 import xxhash
 
+from raftchat.chat import keyspaces
 from raftchat.chat.accounts import Accounts
 from raftchat.chat.attention.push import Push
 from raftchat.chat.attention.quiet import QuietTimes
@@ -29,7 +31,7 @@ from raftchat.chat.journal import Journal
 from raftchat.chat.leftovers import Leftovers
 from raftchat.chat.long_json import dumps
 from raftchat.chat.message_edits import Changes
-from raftchat.chat.part import Handle, Part
+from raftchat.chat.part import Handle, Part, TablePart
 from raftchat.chat.policies import Policies
 from raftchat.chat.profiles import Profiles
 from raftchat.chat.purges import Purges
@@ -46,9 +48,12 @@ from raftchat.chat.rooms.topics import Topics
 from raftchat.chat.saved import Saved
 from raftchat.chat.sign_on import SignOn
 from raftchat.chat.team.team import Team
+from raftchat.table.layers import Run
+from raftchat.table.table import Table
 
-VERSION = 5
+VERSION = 6
 """The newest format of the encoded state. The lowest that the parts allow is written, for older programs."""
+_VERSION_WITH_TABLE = 6
 _REFUSALS_MAX = 100_000
 """More commands than a worker applies between two checks of their results."""
 
@@ -94,8 +99,10 @@ class ChatState:
         """Counts the applied commands that may change rights. A cached permission is valid while this is unchanged."""
         self.journal = Journal()
         self._refusals: dict[int, str] = {}
+        self.table = Table()
+        """The rows of all `TablePart`s."""
         for name, part in PARTS.items():
-            setattr(self, name, part(self.journal))
+            setattr(self, name, part(self.journal, self.table) if issubclass(part, TablePart) else part(self.journal))
 
     def parts(self) -> list[Part]:
         return [getattr(self, name) for name in PARTS]
@@ -104,6 +111,11 @@ class ChatState:
         """Have the parts handle an event (`events.py`)."""
         for name, handle in _HANDLERS.get(type(event), ()):
             handle(getattr(self, name), self, event)
+
+    def follow_level(self) -> None:
+        for part in self.parts():
+            if isinstance(part, TablePart) and self.level >= keyspaces.LEVEL:
+                part.end_limits()
 
     def refusal(self, index: int) -> str | None:
         """Why a recently applied command had no effect; None if it succeeded."""
@@ -149,22 +161,35 @@ class ChatState:
 
     # Snapshots
 
-    def encode(self) -> bytes:
-        """One line of JSON, then packed rows, if any. Equal states give equal bytes."""
-        parts = self.parts()
+    def encode(self, *, whole: bool = True) -> bytes:
+        """One line of JSON, then packed rows, if any. Equal states give equal bytes.
+
+        Without `whole`, the rows in the table's files are left out, and `decode` needs those files.
+        """
+        return b"".join(self._pieces(whole))
+
+    def _pieces(self, whole: bool) -> Iterator[bytes]:
+        parts, has_table = self.parts(), self.level >= keyspaces.LEVEL
         document: dict[str, Any] = {
-            "Version": max(part.version if part else 1 for part in parts),
+            "Version": _VERSION_WITH_TABLE if has_table else max(part.version if part else 1 for part in parts),
             "AppliedIndex": self.applied_index,
             "AppliedTime": self.applied_time_ms,
         }
+        if self.table.runs and not whole:
+            document["TableFiles"] = len(self.table.runs)
         for part in parts:
-            document |= part.members()
-        rows = [piece for part in parts for piece in part.packed_rows()]
-        return b"".join((dumps(document), b"\n", *rows)) if rows else dumps(document)
+            if not (has_table and isinstance(part, TablePart)):
+                document |= part.members()
+            elif part and (summary := part.summary()) is not None:
+                document[part.member] = summary
+        yield dumps(document)
+        rows = self.table.packed(whole=whole) if has_table else (one for part in parts for one in part.packed_rows())
+        for number, piece in enumerate(rows):
+            yield piece if number else b"\n" + piece
 
     @classmethod
-    def decode(cls, data: bytes) -> ChatState:
-        """The inverse of `encode`. Raises NewerState, or ValueError on malformed input."""
+    def decode(cls, data: bytes, runs: Sequence[Run] = ()) -> ChatState:
+        """The inverse of `encode`. `runs`: the table's files. Raises NewerState, or ValueError on malformed input."""
         end = data.find(b"}\n") + 1 or len(data)
         document, state = orjson.loads(data[:end]), cls()
         if type(document) is not dict or type(version := document.get("Version")) is not int:
@@ -172,18 +197,43 @@ class ChatState:
         if version > VERSION:
             raise NewerState(version)
         try:
-            state.applied_index, state.applied_time_ms = numbers = document["AppliedIndex"], document["AppliedTime"]
-            if any(type(number) is not int or number < 0 for number in numbers):
-                raise ValueError("not a chat state: an index or a time is no number")
-            for part in state.parts():
-                part.load_members(document, memoryview(data)[end + 1 :], state)
-        except (KeyError, TypeError, AttributeError) as error:
+            state._load(document, memoryview(data)[end + 1 :], runs)
+        except (KeyError, TypeError, AttributeError, OverflowError) as error:
             raise ValueError(f"not a chat state: {error!r}") from error
         return state
 
+    def _load(self, document: dict[str, Any], rows: memoryview, runs: Sequence[Run]) -> None:
+        self.applied_index, self.applied_time_ms = numbers = document["AppliedIndex"], document["AppliedTime"]
+        if any(type(number) is not int or number < 0 for number in numbers):
+            raise ValueError("not a chat state: an index or a time is no number")
+        if document.get("TableFiles", 0) != len(runs):
+            raise ValueError("not a chat state: the files of its table are missing")
+        self.table.index = self.applied_index
+        if has_table := document["Version"] >= _VERSION_WITH_TABLE:
+            self.table.use(runs)
+            self.table.load(rows)
+        for part in self.parts():
+            if not (has_table and isinstance(part, TablePart)):
+                part.load_members(document, rows, self)
+            elif part.member in document:
+                part.load_summary(document[part.member], self)
+        if has_table and self.level < keyspaces.LEVEL:
+            raise ValueError("not a chat state: it has a table, but not its feature level")
+        self.follow_level()
+
+    def copy(self) -> ChatState:
+        """It shares the table's files."""
+        return self.decode(self.encode(whole=False), self.table.runs)
+
     def state_hash(self) -> str:
-        """A digest that is equal on every node that applied the same entries. Costs a walk over all rooms."""
-        return xxhash.xxh3_128_hexdigest(self.encode())
+        """A digest that is equal on every node that applied the same entries, however its files were merged.
+
+        Costs a walk over all rooms and rows.
+        """
+        digest = xxhash.xxh3_128()
+        for piece in self._pieces(whole=True):
+            digest.update(piece)
+        return digest.hexdigest()
 
 
 PARTS: dict[str, type[Part]] = inspect.get_annotations(ChatState, eval_str=True)

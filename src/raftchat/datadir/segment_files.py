@@ -48,6 +48,8 @@ class SegmentFile:
     last_time_ms: int
     records: int
     """The number of records in a compacted segment. Else 0."""
+    edits: int = 0
+    """How many of these are edits."""
 
     @property
     def name(self) -> str:
@@ -119,7 +121,7 @@ def read_header(path: str) -> SegmentFile:
         raise CorruptLog(path, None, f"the file has {size} bytes, its header says {size_bytes}")
     return SegmentFile(
         path, sequence, prev_sequence, base_index, prev_term, prev_time_ms, segment_id, size_bytes, revision,
-        last_index, last_term, last_time_ms, records,
+        last_index, last_term, last_time_ms, records, edits,
     )  # fmt: skip
 
 

@@ -73,7 +73,7 @@ def _state(candidate: RecoveryCandidate, reader: _log.LogReader) -> ChatState:
     for segment in (*candidate.base, *candidate.tail):
         reader.add_segment(segment.sequence, segment.base_index, segment.revision)
     try:
-        state = ChatState.decode(snapshot.load(candidate.snapshot_path).state) if candidate.snapshot else ChatState()
+        state = ChatState.decode(*snapshot.load_state(candidate.snapshot_path)) if candidate.snapshot else ChatState()
         if candidate.last_index > state.applied_index:
             advance(state, reader, state.applied_index + 1, candidate.last_index)
     except (NewerState, UnknownKind) as error:

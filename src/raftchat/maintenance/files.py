@@ -8,17 +8,20 @@ import threading
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 
 from raftchat import _log
+from raftchat.chat.commands import KIND_EDIT
 from raftchat.chat.snapshot_references import SnapshotReferences, references_of
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
-from raftchat.datadir import ballast, incoming
+from raftchat.datadir import ballast, incoming, table_files
 from raftchat.datadir import snapshot as snapshots
 from raftchat.datadir.files import free_bytes, make_directory_durably
-from raftchat.datadir.segment_files import new_segment_id
+from raftchat.datadir.segment_files import new_segment_id, read_header
 from raftchat.datadir.snapshot import Snapshot
 from raftchat.maintenance import old_text
 from raftchat.maintenance.interfaces import Segment, Stopping, Unreadable
 from raftchat.maintenance.io_throttle import FlushTimes, IoThrottle
+
+_SLICE_ENTRIES = 4096
 
 
 def used_bytes(segment: Segment) -> int:
@@ -88,6 +91,14 @@ class StoreFiles:
         with _readable():
             return old_text.has_text(self._reader, index)
 
+    def edit_count(self, segment: _log.Segment) -> int:
+        with _readable():
+            if segment.revision:
+                return read_header(segment.path).edits
+            firsts = range(segment.base_index, segment.last_index + 1, _SLICE_ENTRIES)
+            slices = (self._reader.scan(first, min(segment.last_index, first + _SLICE_ENTRIES - 1)) for first in firsts)
+            return sum(len(run.indexes) for runs in slices for run in runs if run.kind == KIND_EDIT)
+
     def compact(
         self,
         segments: Sequence[_log.Segment],
@@ -129,12 +140,16 @@ class StoreFiles:
             with contextlib.suppress(OSError):
                 os.unlink(path)
 
+    def begin_table(self, last_index: int, purpose: str) -> table_files.Writer:
+        make_directory_durably(self._snapshots_directory)
+        return table_files.Writer(self._snapshots_directory, last_index, purpose)
+
     def write_snapshot(self, snapshot: Snapshot) -> str:
         make_directory_durably(self._snapshots_directory)
         return snapshots.write(self._snapshots_directory, snapshot)
 
     def kept(self, path: str) -> SnapshotReferences:
-        return references_of(ChatState.decode(snapshots.load(path).state))
+        return references_of(ChatState.decode(*snapshots.load_state(path)))
 
     def drop_incoming(self, commit_index: int) -> bool:
         return incoming.drop_stale(self._data_dir, commit_index)

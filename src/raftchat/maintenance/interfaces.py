@@ -13,6 +13,7 @@ from raftchat.chat.entries import Entry as ChatEntry
 from raftchat.chat.feature_level import FIRST
 from raftchat.chat.snapshot_references import SnapshotReferences
 from raftchat.datadir.snapshot import Snapshot
+from raftchat.table.layers import Run
 
 
 class Segment(Protocol):
@@ -89,6 +90,9 @@ class Counters:
     compactions: int = 0
     reclaimed_bytes: int = 0
     """Net bytes saved by rewriting and dropping segments. They become free after the grace period."""
+    table_merges: int = 0
+    table_bytes: int = 0
+    """Gauge: size of the files that the state's table uses."""
     retention_plans: int = 0
     """Plans proposed."""
     retired_bytes: int = 0
@@ -150,6 +154,16 @@ class Unreadable(Exception):
         self.path = path
 
 
+class TableWriter(Protocol):
+    """`datadir.table_files.Writer`."""
+
+    path: str
+
+    def write(self, data: bytes) -> None: ...
+    def finish(self) -> Run: ...
+    def discard(self) -> None: ...
+
+
 class Files(Protocol):
     """The slow file operations. After OSError or `Unreadable`, nothing new was created."""
 
@@ -168,7 +182,10 @@ class Files(Protocol):
         """Size of an indexed segment's posts at or above their rooms' floors, plus these edits."""
 
     def has_text(self, index: int) -> bool:
-        """Whether a superseded post, edit or deletion still has its content on disk."""
+        """Whether a post that was changed still has its text on disk."""
+
+    def edit_count(self, segment: Any) -> int:
+        """How many edits a sealed segment holds, in effect or not."""
 
     def compact(
         self, segments: Sequence[Any], floors: Mapping[bytes, int], blanked: Sequence[int], edits: Sequence[int]
@@ -178,6 +195,7 @@ class Files(Protocol):
     def discard(self, compacted: Any) -> None:
         """Delete a compacted segment that was not installed."""
 
+    def begin_table(self, last_index: int, purpose: str) -> TableWriter: ...
     def write_snapshot(self, snapshot: Snapshot) -> str: ...
     def kept(self, path: str) -> SnapshotReferences:
         """Load a snapshot's references. Raises like `datadir.snapshot.load`."""
@@ -198,7 +216,7 @@ class Files(Protocol):
         """`datadir.ballast.spend`."""
 
     def prune_snapshots(self, spare: Collection[str]) -> None:
-        """Delete all snapshots except `spare` and the two newest."""
+        """Delete all snapshots but the two newest, and the table's files that none names. The paths in `spare` stay."""
 
 
 class Entry(ChatEntry, Protocol):

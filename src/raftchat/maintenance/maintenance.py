@@ -18,6 +18,7 @@ from raftchat.chat.snapshot_references import SnapshotReferences, references_of
 from raftchat.config import Config
 from raftchat.datadir.segment_files import INDEX_MAX
 from raftchat.datadir.snapshot import SegmentName, Snapshot
+from raftchat.datadir.table_files import names_of
 from raftchat.maintenance.ballast import Ballast
 from raftchat.maintenance.feature_level import FeatureLevel
 from raftchat.maintenance.interfaces import (
@@ -36,6 +37,7 @@ from raftchat.maintenance.reclaim import Reclaim
 from raftchat.maintenance.retention import Retention
 from raftchat.maintenance.retry_tracker import RetryTracker
 from raftchat.maintenance.sweep import Sweep, may_erase
+from raftchat.maintenance.tables import Tables
 
 log = logging.getLogger(__name__)
 
@@ -76,12 +78,15 @@ class Maintenance:
         self._retries = RetryTracker(config.store_retry_ms, clock.monotonic_ms, self.counters)
         sweep = Sweep(config, start, reader, files.faults, clock)
         self._reclaim = Reclaim(config, files, owner, clock, self._retries, self.counters, sweep)
+        self._tables = Tables(config, files, clock, self._retries, self.counters)
         self._leftovers = Leftovers(config, owner, clock)
         self._ballast = Ballast(config, files, owner, clock, self._retries)
         self._feature_level = FeatureLevel(config, owner, clock, setup_code)
         self._retention = Retention(config, start.log_time_ms, reader, files, owner, clock, self.counters)
         self._pending: tuple[Snapshot, SnapshotReferences] | None = None
         """Taken, and not written yet."""
+        self._pending_tables: list[str] = []
+        """The paths of its table's files."""
         self._snapshot_bytes = 0
         """Size of state and keys in the last snapshot taken."""
         self._first_index = 0
@@ -142,6 +147,8 @@ class Maintenance:
         self.counters.level = self.state.level
         self._retention.round(view, self.state)
         self._leftovers.round(view, self.state)
+        self._tables.round(self.state.table, scarce=scarce)
+        self._reclaim.applied(0, 0, self._tables.take_request())
         scarce |= self._ballast.lacks_space
         self._reclaim.round(
             view,
@@ -151,6 +158,7 @@ class Maintenance:
             self._indexed,
             full=full,
             scarce=scarce or view.lacking,
+            overdue=self._tables.is_overdue(self.state),
         )
         self._retries.forget(began_ms)
 
@@ -162,6 +170,7 @@ class Maintenance:
             self._retention.due_ms,
             self._leftovers.due_ms,
             self._reclaim.due_ms,
+            self._tables.due_ms,
             self._retries.due_ms,
             self._ballast.due_ms,
             self._again_ms,
@@ -234,7 +243,7 @@ class Maintenance:
             if self._source.memberships:
                 (entry,) = self._reader.entries(self._source.memberships[-1], self._source.memberships[-1])
                 self._membership = entry.value
-            changed = len(state.changes.between(first_index, stop))
+            changed = state.changes.count_between(first_index, stop)
             removed_bytes = before + self._source.post_bytes - state.rooms.size_bytes + changed
             self._reclaim.applied(self._source.post_bytes, removed_bytes, self._source.erasing)
             self.counters.applied_index, self.counters.live_bytes = state.applied_index, state.rooms.size_bytes
@@ -251,6 +260,7 @@ class Maintenance:
             SegmentName(s.sequence, s.base_index, s.revision, s.last_index, s.segment_id, s.size_bytes) for s in seals
         )
         cluster_id, epoch = self._identity
+        self._tables.flush(state)
         snapshot = Snapshot(
             index,
             entry.term,
@@ -259,9 +269,11 @@ class Maintenance:
             epoch,
             self._membership,
             segments,
-            state.encode(),
+            state.encode(whole=False),
             self._keys(index),
+            names_of(state.table.runs),
         )
+        self._pending_tables = [run.path for run in state.table.runs]
         self._pending = snapshot, references_of(state)
         self._snapshot_bytes = len(snapshot.state) + sum(map(len, snapshot.keys))
         self._reclaim.taken(self._snapshot_bytes)
@@ -272,7 +284,7 @@ class Maintenance:
         snapshot, references = self._pending
         with self._retries.attempt("snapshot"):
             path = self._files.write_snapshot(snapshot)
-            self._pending = None
+            self._pending, self._pending_tables = None, []
             self._reclaim.written()
             taken = StoredSnapshot(
                 snapshot.index, snapshot.term, snapshot.time_ms, snapshot.membership, path, references
@@ -383,7 +395,8 @@ class Maintenance:
         if any(due_ms <= now_ms for due_ms in self._surplus.values()) and self._retries.may_try("unlink"):
             surplus = {path: due_ms for path, due_ms in self._surplus.items() if due_ms > now_ms}
             with self._retries.attempt("unlink"):
-                self._files.prune_snapshots({*surplus, *(taken.path for taken in self._snapshots)})
+                tables = *(run.path for run in self.state.table.runs), *self._pending_tables, *self._tables.temporary
+                self._files.prune_snapshots({*surplus, *(taken.path for taken in self._snapshots), *tables})
                 self._surplus = surplus
 
     def _drop_incoming(self, up_to_index: int) -> None:

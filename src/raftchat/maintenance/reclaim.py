@@ -11,14 +11,12 @@ would wait for ever, so segments are also sealed early.
 from __future__ import annotations
 
 import logging
-from array import array
 from bisect import bisect_left, bisect_right
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from math import inf
 
 from raftchat.chat.commands import KIND_TRIM, Command
-from raftchat.chat.message_edits import Changes
 from raftchat.chat.snapshot_references import SnapshotReferences
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
@@ -75,7 +73,7 @@ class Reclaim:
         self._clock = clock
         self._retries = retries
         self._counters = counters
-        self._counted = SnapshotReferences({}, array("Q"))
+        self._counted: SnapshotReferences | None = None
         """The references from which `_live` was computed."""
         self._live: dict[Name, tuple[int, int]] = {}
         """Segment → (live bytes, bytes on disk)."""
@@ -93,13 +91,14 @@ class Reclaim:
         """Space is short here or on a member, so recent segments are not kept for catch-up."""
         self._lacking = False
         """A member waits for a snapshot that fits on its disk."""
+        self._overdue = False
         self._sealed = False
         """A segment was sealed for a snapshot that is not written yet."""
         self._single = False
         """There is only one snapshot. If it became corrupt, the state before the log's first entry would be lost."""
         self._snapshot_bytes = 0
         """Size of the last snapshot taken."""
-        self._old_text = OldTextFinder(files)
+        self._old_text = OldTextFinder(files, clock.pause)
         self._recent = RecentSegments(config.delete_grace_ms, files, clock, retries)
         self._sweep = sweep
         self._recent_ms = inf
@@ -155,9 +154,11 @@ class Reclaim:
         *,
         full: bool = False,
         scarce: bool = False,
+        overdue: bool = False,
     ) -> None:
         """`snapshots`: the two newest durable ones, ascending, with their references. `full`: the disk is full.
-        `scarce`: this disk or a member's is full or nearly full."""
+        `scarce`: this disk or a member's is full or nearly full. `overdue`: see `Tables.is_overdue`."""
+        self._overdue = overdue
         self._full, self._scarce, self._lacking = full, scarce, view.lacking
         if view.segments[-1].sequence != self._active_sequence:
             self._active_sequence, self._rolled_ms = view.segments[-1].sequence, self._clock.monotonic_ms()
@@ -172,14 +173,14 @@ class Reclaim:
             if not self._compared:
                 self._compared = True
                 if any(newest.kept.floors.get(key) != floor for key, floor in older.kept.floors.items()) or (
-                    state.changes.between(older.index + 1, newest.index)
+                    newest.kept.changes.any_between(older.index + 1, newest.index)
                 ):
                     # The amount is unknown. An extra snapshot is better than a gigabyte that is never reclaimed.
                     self._older.removed_bytes += self._worth_bytes
                 else:
                     between = [one for one in view.segments[:-1] if older.index < one.last_index <= newest.index]
                     self._older.erasing += self._sweep.may_erase_in([one for one in between if not one.revision])
-            self._compact(view, state.changes, older.index, older.kept, unreadable, indexed)
+            self._compact(view, older.index, older.kept, unreadable, indexed)
         self._seal(view)
 
     def _age_ms(self, snapshots: Sequence[StoredSnapshot]) -> int:
@@ -193,7 +194,6 @@ class Reclaim:
     def _compact(
         self,
         view: LogView,
-        changes: Changes,
         index: int,
         kept: SnapshotReferences,
         unreadable: set[Name],
@@ -213,7 +213,7 @@ class Reclaim:
         self._count(segments, kept, indexed, unreadable)
         readable = [segment for segment in segments if (segment.sequence, segment.revision) in self._live]
         with self._retries.attempt("compaction", unreadable, readable):
-            self._old_text.check(readable, changes, index)
+            self._old_text.check(readable, kept.changes, index)
         unknown = None, 0
         sealed = [Sealed(one, *self._live.get((one.sequence, one.revision), unknown)) for one in segments]
         config = self._config
@@ -241,7 +241,7 @@ class Reclaim:
                 if wait_ms and not (self._full or self._lacking):
                     self._compact_ms = self._clock.monotonic_ms() + wait_ms
                     return
-                self._rewrite(segments[start:stop], changes, index, kept, unreadable)
+                self._rewrite(segments[start:stop], kept, unreadable)
         self._compact_ms = self._clock.monotonic_ms()
 
     @property
@@ -252,16 +252,16 @@ class Reclaim:
     def _count(
         self, segments: Sequence[Segment], kept: SnapshotReferences, indexed: set[Name], unreadable: set[Name]
     ) -> None:
-        if kept is not self._counted:
+        if self._counted is not None and kept is not self._counted:
             self._forget(segments, self._counted, kept)
-            self._counted = kept
+        self._counted = kept
         known = {(segment.sequence, segment.revision) for segment in segments} & indexed - unreadable
         self._live = {name: live for name, live in self._live.items() if name in known}
         for segment in segments:
             name = (segment.sequence, segment.revision)
             if name in known and name not in self._live:
                 with self._retries.attempt("compaction", unreadable, [segment]):
-                    edits = _between(kept.edits, segment.base_index, segment.last_index)
+                    edits = kept.changes.edits_between(segment.base_index, segment.last_index)
                     live_bytes = self._files.live_bytes(segment, kept.floors, edits)
                     self._live[name] = live_bytes, self._files.used_bytes(segment)
                 self._clock.pause()
@@ -280,7 +280,7 @@ class Reclaim:
         for at, segment in enumerate(segments):
             open_ranges += begin[at] - end[at]
             bounds = segment.base_index, segment.last_index
-            if open_ranges or len(_between(kept.edits, *bounds)) != len(_between(before.edits, *bounds)):
+            if open_ranges or kept.changes.count_between(*bounds) != before.changes.count_between(*bounds):
                 self._live.pop((segment.sequence, segment.revision), None)
 
     def _drop(self, segments: Sequence[Segment]) -> None:
@@ -293,12 +293,10 @@ class Reclaim:
                 extra={"segments": len(segments), "last_index": segments[-1].last_index, "size_bytes": size_bytes},
             )
 
-    def _rewrite(
-        self, segments: Sequence[Segment], changes: Changes, index: int, kept: SnapshotReferences, unreadable: set[Name]
-    ) -> None:
+    def _rewrite(self, segments: Sequence[Segment], kept: SnapshotReferences, unreadable: set[Name]) -> None:
         first_index, last_index = segments[0].base_index, segments[-1].last_index
-        blanked = [n for n in changes.ids_between(first_index, last_index) if changes.of[n].entry <= index]
-        edits = _between(kept.edits, first_index, last_index)
+        blanked = kept.changes.ids_between(first_index, last_index)
+        edits = kept.changes.edits_between(first_index, last_index)
         began_ms = self._clock.monotonic_ms()
         with self._retries.attempt("compaction", unreadable, segments):
             compacted = self._files.compact(segments, kept.floors, blanked, edits)
@@ -349,7 +347,7 @@ class Reclaim:
         removed = self._newest.removed_bytes + self._older.removed_bytes
         posted = self._newest.posted_bytes + self._older.posted_bytes
         urgent = self._full or (self._lacking and removed >= self._worth_bytes)
-        if self._single and not urgent:
+        if (self._single or self._overdue) and not urgent:
             return self._rolled_ms + self._config.roll_interval_ms
         if not removed:
             # That frees no space, so it must not use up what a full disk has left.
@@ -379,7 +377,3 @@ class Reclaim:
     def due_ms(self) -> float:
         """When the next round is due even without a commit; inf: never. `RetryTracker` schedules retries."""
         return min(self._compact_ms, self._recent_ms, self._seal_due_ms() if self._retries.may_try("roll") else inf)
-
-
-def _between(ascending: array[int], first_index: int, last_index: int) -> Sequence[int]:
-    return ascending[bisect_left(ascending, first_index) : bisect_right(ascending, last_index)]

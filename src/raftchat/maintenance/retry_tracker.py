@@ -56,8 +56,8 @@ class RetryTracker:
 
     def _failed(self, what: str, error: OSError) -> None:
         self._counters.failures += 1
-        # If only the ballast fails (little space, or a quota), everything else may still fit.
-        lacks_space = error.errno in DISK_FULL and what != "ballast"
+        # If only the ballast or a merge fails (little space, or a quota), everything else may still fit.
+        lacks_space = error.errno in DISK_FULL and what not in ("ballast", "merge")
         (self._out_of_space.add if lacks_space else self._out_of_space.discard)(what)
         first = what not in self._not_before_ms
         self._not_before_ms[what] = self._now_ms() + self._retry_ms
@@ -107,8 +107,10 @@ class Attempt:
 _NAMES = {
     "ballast": "allocation of the ballast",
     "index": "indexing of a segment",
+    "merge": "merge of the table's files",
     "prepare": "creation of the next segment",
     "roll": "creation of the next segment",
     "spend": "release of the ballast",
+    "table": "writing of a file of the table",
     "unlink": "deletion of obsolete files",
 }

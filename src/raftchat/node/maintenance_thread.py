@@ -22,7 +22,6 @@ from raftchat.config import Config
 from raftchat.datadir.deallocation import STEP_BYTES, free_unused_tail, freed_in_steps
 from raftchat.datadir.identity import Identity
 from raftchat.datadir.mapping_limit import MappingMonitor
-from raftchat.datadir.snapshot import NewestRows
 from raftchat.ipc.event_loop import call_on_loop
 from raftchat.ipc.frames import Accepted, Refusal
 from raftchat.maintenance.deleted_files import DeletedFileWatch
@@ -287,7 +286,6 @@ class MaintenanceThread:
         self._wake = threading.Event()
         self._loop = asyncio.get_running_loop()
         reader = _log.LogReader(log_directory)
-        self._newest_rows = NewestRows(snapshots_directory)
         files = StoreFiles(config, log_directory, snapshots_directory, reader, self._stopping, flushes)
         clock = _Clock(config.store_pause_ms, self._stopping)
         self._maintenance = Maintenance(
@@ -354,7 +352,6 @@ class MaintenanceThread:
                 self._wake.clear()
                 self._maintenance.round()
                 files_due_ms = self.keep_files(self._maintenance.state)
-                self._share_rows()
                 self._indexer.wake()  # The round may have sealed or compacted a segment.
                 if self._stopping.wait(self._config.store_interval_ms / 1000):
                     return
@@ -364,13 +361,6 @@ class MaintenanceThread:
             return
         except Exception as error:
             self._loop.call_soon_threadsafe(self._failed, error)
-
-    def _share_rows(self) -> None:
-        """Free the memory of the reactions, pins and replies that a new snapshot has."""
-        state = self._maintenance.state
-        if state.conversation.rows and (mapped := self._newest_rows.next(state.applied_index)) is not None:
-            for _ in state.conversation.rows.share(mapped):
-                self._stopping.wait(0.001)  # Lets the event loop have the interpreter lock.
 
     def _failed(self, error: Exception) -> None:
         self._on_failed(self.explained(error))

@@ -33,7 +33,7 @@ def _was_removed_since(log_directory: str, opened: _log.Log, state: ChatState, b
 
     That happens if segments were dropped because of a newer snapshot, which is unreadable or missing from a copy.
     """
-    later = ChatState.decode(state.encode())
+    later = state.copy()
     reader = _log.LogReader(log_directory)
     try:
         for segment in opened.segments():

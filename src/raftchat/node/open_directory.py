@@ -20,7 +20,7 @@ from raftchat.chat.snapshot_references import references_of
 from raftchat.chat.state import ChatState
 from raftchat.config import MIB, Config
 from raftchat.console.exits import CANNOT_START, CORRUPT, NodeFailed
-from raftchat.datadir import ballast, identity, incarnation, incoming, segment_files
+from raftchat.datadir import ballast, identity, incarnation, incoming, segment_files, table_files
 from raftchat.datadir import snapshot as snapshots
 from raftchat.datadir.errors import DISK_FULL, CorruptFile, ForeignFile, StorageError
 from raftchat.datadir.hard_state import HardStateFile, OsFile
@@ -191,12 +191,14 @@ def _load_snapshot(config: Config, data_dir: str, own_identity: Identity) -> tup
     for number, path in enumerate(paths):
         try:
             snapshot = snapshots.load(path)
-            state = ChatState.decode(snapshot.state)
+            runs = table_files.open_all(os.path.dirname(path), snapshot.tables)
+            table_files.check_newest(runs)
+            state = ChatState.decode(snapshot.state, runs)
             Membership.decode(snapshot.membership)
             keys = Keys.decode(snapshot.keys, config)
         except NewerState as error:
             raise StorageError(f"{path}: {error}") from error
-        except (CorruptFile, ForeignFile, ValueError) as error:
+        except (CorruptFile, ForeignFile, _log.CorruptLog, ValueError) as error:
             log.warning("A snapshot cannot be used, trying an older one: %s", error, extra={"path": path})
             bad.append(path)
             continue

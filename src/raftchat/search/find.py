@@ -20,6 +20,7 @@ from typing import NamedTuple, Protocol
 import orjson
 
 from raftchat._log import CorruptLog, Mapped, pack
+from raftchat.chat.commands import parse_change
 from raftchat.chat.entries import Entry
 from raftchat.chat.state import ChatState
 from raftchat.search._match import Matcher, Records
@@ -123,7 +124,7 @@ class Search:
 
     def is_current(self, found: Found) -> bool:
         """Whether the message exists now, may be read, and still satisfies the query."""
-        room, change = self._state.room(found.key), self._state.changes.of.get(found.id)
+        room, change = self._state.room(found.key), self._state.changes.of(found.id)
         if room is None or found.id < room.floor or not self._sees(found.key):
             return False
         if change is None or (change.entry == found.entry and not change.deleted):
@@ -138,8 +139,19 @@ class Search:
         """Whether entries up to this index can add nothing."""
         return index < self._first_id or (len(self._best) == self._limit and index < self._best[0].id)
 
+    def _edited_by(self, entry: int) -> int:
+        """The message of an edit that is its last, or may have been when this search began. Otherwise 0."""
+        changes = self._state.changes
+        number = changes.message_changed_by(entry)
+        if number is None and changes.any_between(self._last_index + 1, self._state.applied_index):
+            for edit in self._reader.entries(entry, entry):
+                edited = parse_change(edit.kind, edit.key, edit.value).id
+                if (change := changes.of(edited)) is not None and change.entry > self._last_index:
+                    return edited
+        return number or 0
+
     def _take(self, entry: int, key: bytes, is_edit: bool) -> None:
-        number = self._state.changes.entries.get(entry, 0) if is_edit else entry
+        number = self._edited_by(entry) if is_edit else entry
         found = Found(number, key, entry)
         if self._first_id <= number < self._before and number not in self._taken and self.is_current(found):
             if self._not_by and any(self._not_by in each.value for each in self._reader.entries(entry, entry)):
@@ -196,7 +208,7 @@ class Search:
         for start, stop, first, last in reversed(pieces):
             if self._is_done(last):
                 return
-            if first < self._before or self._state.changes.between(first, last):
+            if first < self._before or self._state.changes.any_between(first, last):
                 piece = Records(segment)
                 hits = self._matcher.scan(piece, start, stop)
                 if piece.has_damage:

@@ -29,8 +29,8 @@ from raftchat.server.server import WorkerServer
 
 
 def load_state(path: str) -> ChatState:
-    """Raises OSError, StorageError, NewerState, or ValueError if the snapshot holds no valid state."""
-    return ChatState.decode(snapshot.load(path).state)
+    """Raises OSError, StorageError, CorruptLog, NewerState, or ValueError if the snapshot holds no valid state."""
+    return ChatState.decode(*snapshot.load_state(path))
 
 
 async def _run(child: ChildConfig) -> int:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import logging
 import os
 import socket
@@ -15,11 +16,13 @@ from uuid import uuid4
 
 import orjson
 
+from raftchat._log import CorruptLog
 from raftchat.certificates import BadCertificate, Renewable, renewed_server_context, server_context
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
+from raftchat.datadir.errors import CorruptFile
 from raftchat.datadir.ownership import snapshots_directory
-from raftchat.datadir.snapshot import NewestRows
+from raftchat.datadir.snapshot import newest_tables
 from raftchat.ipc.event_loop import serve_socket
 from raftchat.ipc.frames import Hello
 from raftchat.server.app import App
@@ -172,7 +175,8 @@ class WorkerServer:
         self._server = HttpServer(services, App(services, web), self._announce, self._tls_context)
         subscribe_declared(services)
         self._stopping = False
-        self._newest_rows: NewestRows | None = None
+        self._snapshots = ""
+        self._adopted_index = 0
 
     async def serve(self, http: list[socket.socket], ipc: socket.socket, url: str = "") -> None:
         """Serve until SIGTERM, or until the Raft process ends or the log is unreadable. The last two set `error`.
@@ -219,7 +223,7 @@ class WorkerServer:
     def _on_hello(self, hello: Hello) -> None:
         self._replica.open(hello.log_directory, hello.epoch, hello.cluster_id, hello.snapshot)
         self._services.files.open(hello.log_directory)
-        self._newest_rows = NewestRows(snapshots_directory(os.path.dirname(hello.log_directory)))
+        self._snapshots = snapshots_directory(os.path.dirname(hello.log_directory))
 
     def _announce(self) -> None:
         """Report that the worker serves, once its sockets are open and the log is replayed."""
@@ -259,18 +263,23 @@ class WorkerServer:
             self._services.presence.tick()
             self._send_counters()
             self._send_bad_indexes()
-            await self._share_rows()
+            await self._adopt_table_files()
 
-    async def _share_rows(self) -> None:
-        """Free the memory of the reactions, pins and replies that a new snapshot has."""
-        rows, newest = self._replica.state.conversation.rows, self._newest_rows
-        if rows and newest is not None:
-            mapped = await asyncio.to_thread(newest.next, self._replica.applied_index)
-            try:
-                for _ in () if mapped is None else rows.share(mapped):
-                    await asyncio.sleep(0)
-            except RuntimeError as error:
-                self._fail(error)
+    async def _adopt_table_files(self) -> None:
+        """Free the memory of the changes that a new snapshot's files have."""
+        state = self._replica.state
+        state.table.check_again()
+        if not self._snapshots or not (state.table.memory_bytes or state.table.runs):
+            return
+        after = max(self._adopted_index, self._replica.snapshot_index)
+        # The snapshot may have been replaced meanwhile. Its damage is for the Raft process to report.
+        with contextlib.suppress(CorruptFile, CorruptLog, OSError):
+            found = await asyncio.to_thread(
+                newest_tables, self._snapshots, after, state.applied_index, state.table.runs
+            )
+            if found is not None:
+                state.table.adopt(*found)
+                self._adopted_index = found[1]
 
     async def _send_heartbeats(self) -> None:
         """Send heartbeats, which assure listening clients that they miss nothing. A node that is cut off from its

@@ -5,7 +5,7 @@ from libc.stdint cimport uint64_t
 from libc.stdlib cimport free, realloc
 from libc.string cimport memchr, memcmp, memcpy
 
-from raftchat.chat.conversation._rows cimport FIRST_EMOJI, PINNED, REPLY, Cursor, Rows, is_of, number
+from raftchat.chat.conversation._rows cimport FIRST_EMOJI, PINNED, REPLY, Reader, Rows
 
 cdef enum:
     EMOJI_MAX = 50
@@ -14,7 +14,8 @@ EMOJI_PER_MESSAGE_MAX = EMOJI_MAX
 
 # The reactions of one message with one emoji.
 cdef struct Group:
-    Cursor first
+    uint64_t tag
+    Py_ssize_t first                    # in the list of the message's accounts
     uint64_t count
     uint64_t oldest_stamp
 
@@ -57,14 +58,18 @@ cdef const char *_end_of_message(const char *at, const char *end) noexcept:
         at += 1
 
 
-cdef int _add_pin_and_replies(Output *output, Rows rows, Cursor *cursor, uint64_t room, uint64_t message) except -1:
+cdef inline bint _is_of(Reader reader, uint64_t message) noexcept:
+    return reader.has_row and reader.row.message == message
+
+
+cdef int _add_pin_and_replies(Output *output, Reader reader, uint64_t message) except -1:
     cdef uint64_t replies = 0, last = 0
-    while is_of(cursor.row, room, message) and number(cursor.row.tag, 2) < FIRST_EMOJI:
-        if number(cursor.row.tag, 2) == PINNED:
+    while _is_of(reader, message) and reader.row.tag < FIRST_EMOJI:
+        if reader.row.tag == PINNED:
             _add(output, b',"Pinned":true')
-        elif number(cursor.row.tag, 2) == REPLY:
-            replies, last = replies + 1, number(cursor.row.other, 6)
-        rows.step(cursor)
+        elif reader.row.tag == REPLY:
+            replies, last = replies + 1, reader.row.other
+        reader.step()
     if replies:
         _add(output, b',"Replies":')
         _add_number(output, replies)
@@ -73,16 +78,17 @@ cdef int _add_pin_and_replies(Output *output, Rows rows, Cursor *cursor, uint64_
     return 0
 
 
-cdef int _group(Group *groups, Rows rows, Cursor *cursor, uint64_t room, uint64_t message) noexcept:
+cdef int _group(Group *groups, list accounts, Reader reader, uint64_t message) except -1:
     """Fill `groups`, the one with the oldest reaction first, and return their number."""
     cdef int count = 0, at
     cdef Group group
-    while is_of(cursor.row, room, message) and count < EMOJI_MAX:
-        group = Group(cursor[0], 0, <uint64_t>-1)
-        while is_of(cursor.row, room, message) and number(cursor.row.tag, 2) == number(group.first.row.tag, 2):
+    while _is_of(reader, message) and count < EMOJI_MAX:
+        group = Group(reader.row.tag, len(accounts), 0, <uint64_t>-1)
+        while _is_of(reader, message) and reader.row.tag == group.tag:
             group.count += 1
-            group.oldest_stamp = min(group.oldest_stamp, number(cursor.row.stamp, 6))
-            rows.step(cursor)
+            group.oldest_stamp = min(group.oldest_stamp, reader.row.stamp)
+            accounts.append(reader.row.other)
+            reader.step()
         at = count
         while at and groups[at - 1].oldest_stamp > group.oldest_stamp:
             groups[at] = groups[at - 1]
@@ -92,20 +98,19 @@ cdef int _group(Group *groups, Rows rows, Cursor *cursor, uint64_t room, uint64_
     return count
 
 
-cdef int _add_reactions(Output *output, Rows rows, Group *groups, int count, dict emoji, name_of) except -1:
-    cdef Cursor cursor
-    cdef uint64_t user
-    cdef int at
+cdef int _add_reactions(Output *output, Reader reader, uint64_t message, dict emoji, name_of) except -1:
+    cdef Group groups[EMOJI_MAX]
+    cdef list accounts = []
+    cdef int at, count = _group(groups, accounts, reader, message)
+    cdef Py_ssize_t user
     for at in range(count):
-        cursor = groups[at].first
         _add(output, b']},{"Emoji":' if at else b',"Reactions":[{"Emoji":')
-        _add(output, emoji[number(cursor.row.tag, 2)])
+        _add(output, emoji[groups[at].tag])
         _add(output, b',"Count":')
         _add_number(output, groups[at].count)
-        for user in range(groups[at].count):
+        for user in range(<Py_ssize_t>groups[at].count):
             _add(output, b"," if user else b',"Users":[')
-            _add(output, name_of(number(cursor.row.other, 6)))
-            rows.step(&cursor)
+            _add(output, name_of(accounts[groups[at].first + user]))
     if count:
         _add(output, b"]}]")
     return 0
@@ -116,8 +121,7 @@ def decorated(bytes page not None, Rows rows not None, uint64_t room, dict emoji
     cdef const char *end = copied + len(page)
     cdef const char *at = copied        # before a message's opening brace
     cdef uint64_t message, previous = <uint64_t>-1
-    cdef Cursor cursor = Cursor(NULL, NULL, 0)
-    cdef Group groups[EMOJI_MAX]
+    cdef Reader reader = rows.reader()
     cdef Output output = Output(NULL, 0, 0)
     try:
         while end - at > 8:
@@ -129,16 +133,14 @@ def decorated(bytes page not None, Rows rows not None, uint64_t room, dict emoji
             at = _end_of_message(at, end)
             if at == NULL:
                 raise ValueError("not a page of messages")
-            # On a usual page, the cursor already stands at the next message that has rows.
-            if message <= previous or (
-                cursor.row != NULL and number(cursor.row.message, 6) < message and number(cursor.row.room, 4) == room
-            ):
-                cursor = rows.seek(room, message, 0)
-            if is_of(cursor.row, room, message):
+            # On a usual page, the reader already stands at the next message that has rows.
+            if message <= previous or (reader.has_row and reader.row.message < message):
+                reader.seek(room, message, 0, <uint64_t>-1)
+            if _is_of(reader, message):
                 _put(&output, copied, at - copied)
                 copied = at
-                _add_pin_and_replies(&output, rows, &cursor, room, message)
-                _add_reactions(&output, rows, groups, _group(groups, rows, &cursor, room, message), emoji, name_of)
+                _add_pin_and_replies(&output, reader, message)
+                _add_reactions(&output, reader, message, emoji, name_of)
             previous = message
             at += 1
         if not output.size:

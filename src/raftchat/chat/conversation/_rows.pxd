@@ -1,15 +1,18 @@
-"""The layout of a row, and a cursor over rows."""
+"""The rows of reactions, pins and replies, and a reader of them."""
 
 cimport cython
 from libc.stdint cimport uint64_t
 
-# Big-endian, so that `memcmp` sorts rows. All but `stamp` is the key.
-cdef packed struct Row:
-    unsigned char room[4]
-    unsigned char message[6]
-    unsigned char tag[2]
-    unsigned char other[6]
-    unsigned char stamp[6]
+from raftchat.table.keyspace cimport Keyspace
+from raftchat.table.table cimport Cursor
+
+# All but `stamp` is the key.
+cdef struct Row:
+    uint64_t room
+    uint64_t message
+    uint64_t tag
+    uint64_t other
+    uint64_t stamp
 
 # What a row says about its message.
 cpdef enum:
@@ -19,30 +22,22 @@ cpdef enum:
     REPLY = 3                           # its thread has the reply `other`
     FIRST_EMOJI = 16                    # and above: the account `other` reacted with the emoji of this number
 
-cdef struct Cursor:
-    const Row *row                      # NULL after the last one
-    const Row *leaf_end
-    Py_ssize_t leaf
 
+@cython.final
+cdef class Reader:
+    cdef Cursor cursor
+    cdef Keyspace keyspace
+    cdef bint has_row
+    cdef Row row
 
-cdef inline uint64_t number(const unsigned char *field, int size) noexcept nogil:
-    cdef uint64_t value = 0
-    cdef int at
-    for at in range(size):
-        value = value << 8 | field[at]
-    return value
-
-
-cdef inline bint is_of(const Row *row, uint64_t room, uint64_t message) noexcept nogil:
-    return row != NULL and number(row.message, 6) == message and number(row.room, 4) == room
+    cdef int seek(self, uint64_t room, uint64_t message, uint64_t tag, uint64_t last_message) except -1
+    cdef int step(self) except -1
+    cdef int take(self, bint has_row) except -1
 
 
 @cython.final
 cdef class Rows:
-    cdef list leaves
-    cdef Py_ssize_t count
+    cdef Keyspace rows, by_stamp
+    cdef public Py_ssize_t count
 
-    cdef Py_ssize_t _leaf_of(self, const Row *key) noexcept
-    cdef Cursor _start_of(self, Py_ssize_t leaf) noexcept
-    cdef Cursor seek(self, uint64_t room, uint64_t message, uint64_t tag) noexcept
-    cdef void step(self, Cursor *cursor) noexcept
+    cdef Reader reader(self)

@@ -1,11 +1,13 @@
-"""A sorted table of rows: the key (room, message, tag, other) and a stamp. `_rows.pxd` explains the tags.
+"""The rows of reactions, pins and replies: the key (room, message, tag, other) and a stamp. `_rows.pxd` has the tags.
 
-Rooms are from 1 to 2^32 - 2, tags are below 2^16, all else is below 2^48.
+A later reply has a higher stamp.
 """
 
 from array import array
 from collections.abc import Callable, Iterator
 from typing import Final, final
+
+from raftchat.table.table import Table
 
 REMOVAL: Final[int]
 PINNED: Final[int]
@@ -14,20 +16,20 @@ REPLY: Final[int]
 FIRST_EMOJI: Final[int]
 
 @final
+class Reader:
+    """For Cython only."""
+
+@final
 class Rows:
-    def __init__(self, data: bytes | memoryview = b"") -> None:
-        """`data`: the joined `pieces`; it is not copied. Raises ValueError."""
+    count: int
 
+    def __init__(self, table: Table) -> None: ...
     def __len__(self) -> int: ...
-    def pieces(self) -> list[bytes | memoryview]:
-        """All rows in order. Raises RuntimeError if shared rows were damaged."""
+    def pieces(self) -> Iterator[bytes]:
+        """All rows in order, as snapshots below feature level 3 have them."""
 
-    @property
-    def own_bytes(self) -> int:
-        """The size of the rows that are not shared."""
-
-    def share(self, view: memoryview) -> Iterator[None]:
-        """Use a snapshot's rows wherever they equal these. The table may change between the steps, of 1 ms each."""
+    def load(self, data: bytes | memoryview) -> None:
+        """The inverse of `pieces`. Raises ValueError."""
 
     def has(self, room: int, message: int, tag: int, other: int) -> bool: ...
     def others(self, room: int, message: int, tag: int) -> array[int]:
@@ -39,14 +41,17 @@ class Rows:
     def stamp(self, room: int, message: int) -> int:
         """The highest of the message's rows; 0 without any."""
 
-    def messages(self, room: int) -> set[int]:
-        """Those that have rows."""
+    def messages(self, room: int) -> Iterator[int]:
+        """Those that have rows. The table must not change meanwhile."""
 
     def tags(self) -> set[int]:
-        """Of the emoji in use."""
+        """Of the emoji in use. Reads all rows."""
 
     def reactions_by(self, account: int) -> list[tuple[int, int, int]]:
-        """Room, message and tag of each."""
+        """Room, message and tag of each. Reads all rows."""
+
+    def replies_to(self, room: int, root: int) -> list[int]:
+        """The messages that name this thread, ascending. Reads all later rows of the room."""
 
     def changed(
         self, after_stamp: int, after_message: int, limit: int, wanted: Callable[[int], bool]
@@ -56,5 +61,8 @@ class Rows:
     def put(self, room: int, message: int, tag: int, other: int, stamp: int) -> None:
         """Add a row, or change its stamp."""
 
-    def cut(self, start: tuple[int, int, int, int], stop: tuple[int, int, int, int]) -> None:
-        """Remove the rows with start ≤ key < stop."""
+    def cut(self, room: int, message: int, start: tuple[int, ...], stop: tuple[int, ...]) -> None:
+        """Remove the message's rows with start ≤ (tag, other) < stop. An empty bound is none."""
+
+    def cut_messages(self, room: int, start: int, stop: int | None) -> None:
+        """Remove all rows of the messages with start ≤ ID < stop."""

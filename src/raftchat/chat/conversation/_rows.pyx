@@ -1,294 +1,298 @@
-"""A sorted table of 24-byte rows, in leaves that are copied when they change. `_rows.pyi` describes the methods.
+"""The rows (room, message, tag, other) → stamp in the state's table. `_rows.pyi` describes the methods.
 
-A leaf that a snapshot has, byte for byte, can point into that file's mapping instead (`share`). So a process holds only
-the leaves that changed since. Sharing compares content, so it cannot change what the table says.
+A second keyspace lists each message under the highest stamp of its rows.
 """
 
 cimport cython
-from cpython.bytes cimport PyBytes_FromStringAndSize
-from cpython.memoryview cimport PyMemoryView_GET_BUFFER
+from libc.stdint cimport uint8_t
 from libc.string cimport memcmp
 
-import array
-from heapq import heappush, heapreplace
+from raftchat.table.keyspace cimport Packed, add_end, add_number, take_number
+from raftchat.table.table cimport Table
 
-from xxhash import xxh3_64_intdigest
+import array
+
+from raftchat.chat.keyspaces import Space
 
 cdef enum:
-    ROW_BYTES = 24
-    KEY_BYTES = 18
-    LEAF_ROWS_MAX = 256
-    LEAVES_PER_STEP = 256
+    ROW_BYTES = 24                      # in a snapshot below feature level 3
+    STEP_ROWS = 32768                   # about a millisecond
+    REPLIES_READ_MAX = 64
 
-
-cdef inline void _store(unsigned char *field, int size, uint64_t value) noexcept:
-    while size:
-        size -= 1
-        field[size] = value & 0xFF
-        value >>= 8
-
-
-cdef Row _row(uint64_t room, uint64_t message, uint64_t tag, uint64_t other, uint64_t stamp=0) noexcept:
-    cdef Row row
-    _store(row.room, 4, room)
-    _store(row.message, 6, message)
-    _store(row.tag, 2, tag)
-    _store(row.other, 6, other)
-    _store(row.stamp, 6, stamp)
-    return row
-
-
-cdef Py_ssize_t _lower_bound(const Row *rows, Py_ssize_t count, const Row *key) noexcept:
-    cdef Py_ssize_t low = 0, middle
-    while low < count:
-        middle = (low + count) // 2
-        if memcmp(rows + middle, key, KEY_BYTES) < 0:
-            low = middle + 1
-        else:
-            count = middle
-    return low
-
-
-cdef const Row *_rows_in(data) except? NULL:
-    if type(data) is bytes:
-        return <const Row *><const char *><bytes>data
-    if type(data) is not memoryview or not data.contiguous:
-        raise TypeError("rows are bytes or a contiguous memoryview")
-    return <const Row *>PyMemoryView_GET_BUFFER(data).buf
+cdef uint64_t ANY = <uint64_t>-1
+cdef int[5] _WIDTHS = [4, 6, 2, 6, 6]
 
 
 @cython.final
-@cython.no_gc
-cdef class _Leaf:
-    """Adjacent rows, at least one."""
-    cdef object data                    # bytes, or a memoryview of a snapshot
-    cdef const Row *rows
-    cdef Py_ssize_t count
-    cdef uint64_t newest                # no row has a higher stamp
-    cdef uint64_t checksum              # of a memoryview
+cdef class Reader:
+    """Valid until the table changes."""
 
-    def __init__(self, data):
-        cdef Py_ssize_t at
-        self.hold(data)
-        for at in range(self.count):
-            self.newest = max(self.newest, number(self.rows[at].stamp, 6))
+    cdef int seek(self, uint64_t room, uint64_t message, uint64_t tag, uint64_t last_message) except -1:
+        """Go to the first row from this key on. The rows end after `last_message` of the room."""
+        cdef Packed start, stop
+        start.data[0], start.size = self.keyspace.number, 1
+        add_number(&start, room)
+        stop = start
+        add_number(&start, message)
+        add_number(&start, tag)
+        add_number(&stop, last_message)
+        add_end(&stop)
+        self.cursor.seek(start.data, start.size, stop.data, stop.size)
+        return self.step()
 
-    cdef hold(self, data):
-        self.rows = _rows_in(data)
-        self.data = data
-        self.count = len(data) // ROW_BYTES
-        if type(data) is not bytes:
-            self.checksum = xxh3_64_intdigest(data)
+    cdef int step(self) except -1:
+        return self.take(self.cursor.next())
 
-    cdef checked(self):
-        # The kernel may have read the pages again. Damage must not get a valid checksum in the next snapshot.
-        if type(self.data) is not bytes and xxh3_64_intdigest(self.data) != self.checksum:
-            raise RuntimeError("the snapshot file was damaged while it was in use")
-        return self.data
+    cdef int take(self, bint has_row) except -1:
+        cdef const uint8_t *at = self.cursor.entry.key + 1
+        cdef const uint8_t *end = self.cursor.entry.value + self.cursor.entry.value_size
+        self.has_row = has_row
+        if has_row:
+            self.row.room = take_number(&at, end)
+            self.row.message = take_number(&at, end)
+            self.row.tag = take_number(&at, end)
+            self.row.other = take_number(&at, end)
+            self.row.stamp = take_number(&at, end)
+        return 0
 
-    cdef splice(self, Py_ssize_t start, Py_ssize_t stop, bytes new):
-        old = memoryview(self.checked())
-        self.hold(b"".join((old[:start * ROW_BYTES], new, old[stop * ROW_BYTES:])))
 
-    cdef bint has_at(self, Py_ssize_t at, const Row *key) noexcept:
-        return at < self.count and memcmp(self.rows + at, key, KEY_BYTES) == 0
+def _steps(Rows rows, tuple prefix, tuple start, tuple stop):
+    """Yields a reader that stands at the next row of a range. The caller reads at most `STEP_ROWS`, and leaves it at the
+    row after. So other threads get their turn in a long walk."""
+    cdef Reader reader = rows.reader()
+    cdef Packed low, high
+    rows.rows.pack(&low, prefix, start, False)
+    rows.rows.pack(&high, prefix, stop, not stop)
+    reader.cursor.seek(low.data, low.size, high.data, high.size)
+    reader.step()
+    while reader.has_row:
+        yield reader
+        _let_threads_run()
+
+
+cdef void _let_threads_run() noexcept:
+    with nogil:
+        pass
 
 
 @cython.final
 cdef class Rows:
-    def __init__(self, data=b""):
-        view = memoryview(data)
-        cdef const Row *rows = _rows_in(view)
-        cdef Py_ssize_t at, size = LEAF_ROWS_MAX * ROW_BYTES
-        if len(view) % ROW_BYTES:
-            raise ValueError("the last row is cut off")
-        self.count = len(view) // ROW_BYTES
-        for at in range(1, self.count):
-            if memcmp(rows + at - 1, rows + at, KEY_BYTES) >= 0:
-                raise ValueError("the rows are not in order")
-        self.leaves = [_Leaf(view[at:at + size]) for at in range(0, len(view), size)]
+    def __init__(self, Table table not None):
+        self.rows, self.by_stamp = Keyspace(table, Space.CONVERSATION), Keyspace(table, Space.CONVERSATION_BY_STAMP)
 
     def __len__(self):
         return self.count
 
     def __reduce__(self):
-        return Rows, (b"".join(self.pieces()),)
+        return Rows, (self.rows.table,), self.count
 
-    def pieces(self):
-        return [(<_Leaf>leaf).checked() for leaf in self.leaves]
+    def __setstate__(self, count):
+        self.count = count
 
-    @property
-    def own_bytes(self):
-        return sum([len((<_Leaf>leaf).data) for leaf in self.leaves if type((<_Leaf>leaf).data) is bytes])
-
-    def share(self, view):
-        cdef const Row *rows = _rows_in(view)
-        cdef Py_ssize_t count = len(view) // ROW_BYTES, at
-        cdef _Leaf leaf
-        for done, leaf in enumerate(list(self.leaves), 1):
-            if not leaf.count:
-                continue                # It was removed between two steps.
-            at = _lower_bound(rows, count, leaf.rows)
-            if at + leaf.count <= count and memcmp(rows + at, leaf.rows, leaf.count * ROW_BYTES) == 0:
-                leaf.hold(view[at * ROW_BYTES:(at + leaf.count) * ROW_BYTES])
-            else:
-                leaf.hold(bytes(leaf.checked()))    # This releases an older snapshot.
-            if done % LEAVES_PER_STEP == 0:
-                yield
+    cdef Reader reader(self):
+        cdef Reader reader = Reader.__new__(Reader)
+        reader.keyspace, reader.cursor = self.rows, self.rows.table.cursor()
+        return reader
 
     # Finding
 
-    cdef Py_ssize_t _leaf_of(self, const Row *key) noexcept:
-        """The last leaf that does not begin after the key, else 0."""
-        cdef Py_ssize_t low = 1, high = len(self.leaves), middle
-        while low < high:
-            middle = (low + high) // 2
-            if memcmp((<_Leaf>self.leaves[middle]).rows, key, KEY_BYTES) <= 0:
-                low = middle + 1
-            else:
-                high = middle
-        return low - 1
-
-    cdef Cursor _start_of(self, Py_ssize_t leaf) noexcept:
-        if leaf >= len(self.leaves):
-            return Cursor(NULL, NULL, leaf)
-        cdef _Leaf found = <_Leaf>self.leaves[leaf]
-        return Cursor(found.rows, found.rows + found.count, leaf)
-
-    cdef Cursor seek(self, uint64_t room, uint64_t message, uint64_t tag) noexcept:
-        """The first row at or after this key. A cursor is valid until the table changes."""
-        cdef Row key = _row(room, message, tag, 0)
-        cdef Cursor cursor = self._start_of(self._leaf_of(&key))
-        if cursor.row != NULL:
-            cursor.row += _lower_bound(cursor.row, cursor.leaf_end - cursor.row, &key)
-            if cursor.row == cursor.leaf_end:
-                cursor = self._start_of(cursor.leaf + 1)
-        return cursor
-
-    cdef void step(self, Cursor *cursor) noexcept:
-        cursor.row += 1
-        if cursor.row == cursor.leaf_end:
-            cursor[0] = self._start_of(cursor.leaf + 1)
-
     def has(self, room, message, tag, other):
-        cdef Row key = _row(room, message, tag, other)
-        if not self.leaves:
-            return False
-        cdef _Leaf leaf = self.leaves[self._leaf_of(&key)]
-        return leaf.has_at(_lower_bound(leaf.rows, leaf.count, &key), &key)
+        return self.rows.get(room, message, tag, other) is not None
 
     def others(self, uint64_t room, uint64_t message, uint64_t tag):
-        cdef Cursor cursor = self.seek(room, message, tag)
+        cdef Reader reader = self.reader()
         found = array.array("Q")
-        while is_of(cursor.row, room, message) and number(cursor.row.tag, 2) == tag:
-            found.append(number(cursor.row.other, 6))
-            self.step(&cursor)
+        reader.seek(room, message, tag, message)
+        while reader.has_row and reader.row.tag == tag:
+            found.append(reader.row.other)
+            reader.step()
         return found
 
     def reactions(self, uint64_t room, uint64_t message):
-        cdef Cursor cursor = self.seek(room, message, FIRST_EMOJI)
+        cdef Reader reader = self.reader()
         cdef uint64_t count = 0, tag = 0
         tags = []
-        while is_of(cursor.row, room, message):
+        reader.seek(room, message, FIRST_EMOJI, message)
+        while reader.has_row:
             count += 1
-            if number(cursor.row.tag, 2) != tag:
-                tag = number(cursor.row.tag, 2)
+            if reader.row.tag != tag:
+                tag = reader.row.tag
                 tags.append(tag)
-            self.step(&cursor)
+            reader.step()
         return count, tags
 
     def stamp(self, uint64_t room, uint64_t message):
-        cdef Cursor cursor = self.seek(room, message, 0)
-        cdef uint64_t newest = 0
-        while is_of(cursor.row, room, message):
-            newest = max(newest, number(cursor.row.stamp, 6))
-            self.step(&cursor)
+        cdef Reader reader = self.reader()
+        cdef uint64_t newest = 0, replies = 0
+        reader.seek(room, message, 0, message)
+        while reader.has_row:
+            newest = max(newest, reader.row.stamp)
+            replies += reader.row.tag == REPLY
+            if replies == REPLIES_READ_MAX and reader.row.tag == REPLY:
+                # The last reply is the newest, so a reply to a long thread need not read it all.
+                newest = max(newest, next(self.rows.scan(room, message, REPLY, reverse=True))[1])
+                reader.seek(room, message, REPLY + 1, message)
+            else:
+                reader.step()
         return newest
 
-    def messages(self, uint64_t room):
-        cdef Cursor cursor = self.seek(room, 1, 0)
-        found = set()
-        while cursor.row != NULL and number(cursor.row.room, 4) == room:
-            found.add(number(cursor.row.message, 6))
-            self.step(&cursor)
+    def changed(self, after_stamp, after_message, Py_ssize_t limit, wanted):
+        cdef Cursor cursor = self.rows.table.cursor()
+        cdef Packed low, high
+        cdef const uint8_t *at
+        cdef const uint8_t *end
+        cdef uint64_t stamp, message, room
+        cdef dict is_wanted = {}
+        cdef list found = []
+        self.by_stamp.pack(&low, (), (after_stamp, after_message), True)
+        self.by_stamp.pack(&high, (), (), True)
+        cursor.seek(low.data, low.size, high.data, high.size)
+        while len(found) < limit and cursor.next():
+            at, end = cursor.entry.key + 1, cursor.entry.value + cursor.entry.value_size
+            stamp = take_number(&at, end)
+            message = take_number(&at, end)
+            room = take_number(&at, end)
+            if room not in is_wanted:
+                is_wanted[room] = wanted(room)
+            if is_wanted[room]:
+                found.append((stamp, message, room))
         return found
 
-    # Walks over the whole table
+    # Long walks
+
+    def messages(self, room):
+        cdef Reader reader
+        cdef uint64_t last = 0
+        cdef int _
+        for reader in _steps(self, (room,), (1,), ()):
+            found = []
+            for _ in range(STEP_ROWS):
+                if not reader.has_row:
+                    break
+                if reader.row.message != last:
+                    last = reader.row.message
+                    found.append(last)
+                reader.step()
+            yield from found
 
     def tags(self):
-        cdef Cursor cursor = self._start_of(0)
+        cdef Reader reader
         cdef bytearray used = bytearray(1 << 16)
-        cdef Py_ssize_t tag
-        while cursor.row != NULL:
-            used[number(cursor.row.tag, 2)] = 1
-            self.step(&cursor)
+        cdef int tag
+        for reader in _steps(self, (), (), ()):
+            for tag in range(STEP_ROWS):
+                if not reader.has_row:
+                    break
+                used[reader.row.tag & 0xFFFF] = 1
+                reader.step()
         return {tag for tag in range(FIRST_EMOJI, 1 << 16) if used[tag]}
 
     def reactions_by(self, uint64_t account):
-        cdef Cursor cursor = self._start_of(0)
-        found = []
-        while cursor.row != NULL:
-            if number(cursor.row.other, 6) == account and number(cursor.row.tag, 2) >= FIRST_EMOJI:
-                found.append((number(cursor.row.room, 4), number(cursor.row.message, 6), number(cursor.row.tag, 2)))
-            self.step(&cursor)
-        return found
+        return self._naming(account, FIRST_EMOJI, ANY, (), ())
 
-    def changed(self, uint64_t after_stamp, uint64_t after_message, Py_ssize_t limit, wanted):
-        cdef Cursor cursor = self._start_of(0)
-        cdef uint64_t room, message, stamp, asked_room = 0, highest = <uint64_t>-1
-        cdef bint is_wanted = False
-        cdef list heap = []             # negated, so that the highest comes first
-        while cursor.row != NULL:
-            if (<_Leaf>self.leaves[cursor.leaf]).newest < after_stamp:
-                cursor = self._start_of(cursor.leaf + 1)
-                continue
-            room, message, stamp = number(cursor.row.room, 4), number(cursor.row.message, 6), 0
-            while is_of(cursor.row, room, message):
-                stamp = max(stamp, number(cursor.row.stamp, 6))
-                self.step(&cursor)
-            if not after_stamp <= stamp <= highest or (stamp == after_stamp and message <= after_message):
-                continue
-            if room != asked_room:
-                asked_room, is_wanted = room, wanted(room)
-            if is_wanted:
-                item = (-<long long>stamp, -<long long>message, room)
-                if len(heap) < limit:
-                    heappush(heap, item)
-                elif item > heap[0]:
-                    heapreplace(heap, item)
-                if len(heap) == limit:
-                    highest = -heap[0][0]
-        return sorted([(-item[0], -item[1], item[2]) for item in heap])
+    def replies_to(self, room, uint64_t root):
+        return [message for _, message, _ in self._naming(root, THREAD, THREAD, (room,), (root,))]
+
+    def _naming(self, uint64_t other, uint64_t first_tag, uint64_t last_tag, tuple prefix, tuple start):
+        cdef Reader reader
+        cdef int _
+        found = []
+        for reader in _steps(self, prefix, start, ()):
+            for _ in range(STEP_ROWS):
+                if not reader.has_row:
+                    break
+                if reader.row.other == other and first_tag <= reader.row.tag <= last_tag:
+                    found.append((reader.row.room, reader.row.message, reader.row.tag))
+                reader.step()
+        return found
 
     # Changing
 
-    def put(self, room, message, tag, other, uint64_t stamp):
-        cdef Row row = _row(room, message, tag, other, stamp)
-        cdef bytes new = PyBytes_FromStringAndSize(<const char *>&row, ROW_BYTES)
-        if not self.leaves:
-            self.leaves, self.count = [_Leaf(new)], 1
-            return
-        cdef Py_ssize_t place = self._leaf_of(&row)
-        cdef _Leaf leaf = self.leaves[place]
-        cdef Py_ssize_t at = _lower_bound(leaf.rows, leaf.count, &row)
-        cdef Py_ssize_t replaced = leaf.has_at(at, &row)
-        leaf.splice(at, at + replaced, new)
-        leaf.newest = max(leaf.newest, stamp)
-        self.count += 1 - replaced
-        if leaf.count > LEAF_ROWS_MAX:
-            at = leaf.count // 2 * ROW_BYTES
-            self.leaves[place:place + 1] = _Leaf(leaf.data[:at]), _Leaf(leaf.data[at:])
+    def put(self, room, message, tag, other, stamp):
+        before = self.stamp(room, message) if stamp else 0
+        self.count += not self.has(room, message, tag, other)
+        self.rows.put((room, message, tag, other), (stamp,))
+        if stamp > before:
+            self._restamp(room, message, before, stamp)
 
-    def cut(self, tuple start, tuple stop):
-        cdef Row low = _row(start[0], start[1], start[2], start[3]), high = _row(stop[0], stop[1], stop[2], stop[3])
-        cdef Py_ssize_t first = self._leaf_of(&low), last = self._leaf_of(&high), begin, end
-        cdef _Leaf leaf
-        left = []
-        for leaf in self.leaves[first:last + 1]:
-            begin, end = _lower_bound(leaf.rows, leaf.count, &low), _lower_bound(leaf.rows, leaf.count, &high)
-            if begin < end:
-                self.count -= end - begin
-                leaf.splice(begin, end, b"")
-            if leaf.count:
-                left.append(leaf)
-        self.leaves[first:last + 1] = left
+    def cut(self, room, message, tuple start not None, tuple stop not None):
+        cdef Py_ssize_t count = self.rows.count(room, message, start=start, stop=stop)
+        if count:
+            before = self.stamp(room, message)
+            self.count -= count
+            self.rows.cut(room, message, start=start, stop=stop)
+            self._restamp(room, message, before, self.stamp(room, message))
+
+    def cut_messages(self, room, start, stop):
+        cdef Reader reader
+        cdef uint64_t message, newest
+        cdef Py_ssize_t rows
+        cdef tuple bound = () if stop is None else (stop,)
+        # A reader does not outlast a change, and no step may end within a message.
+        before = Rows(self.rows.table.copy())
+        for reader in _steps(before, (room,), (start,), bound):
+            rows = 0
+            while reader.has_row and rows < STEP_ROWS // 64:
+                message, newest = reader.row.message, 0
+                while reader.has_row and reader.row.message == message:
+                    newest, rows = max(newest, reader.row.stamp), rows + 1
+                    reader.step()
+                self._restamp(room, message, newest, 0)
+            self.count -= rows
+        self.rows.cut(room, start=(start,), stop=bound)
+
+    def _restamp(self, room, message, before, after):
+        if before != after:
+            if before:
+                self.by_stamp.remove(before, message, room)
+            if after:
+                self.by_stamp.put((after, message, room))
+
+    # Snapshots below feature level 3
+
+    def pieces(self):
+        cdef Reader reader
+        cdef bytearray piece
+        cdef uint64_t *fields
+        cdef uint8_t *at
+        cdef int rows, field, place
+        for reader in _steps(self, (), (), ()):
+            piece, rows = bytearray(min(self.count, STEP_ROWS) * ROW_BYTES), 0
+            at, fields = piece, <uint64_t *>&reader.row
+            while reader.has_row and rows * ROW_BYTES < len(piece):
+                for field in range(5):
+                    for place in range(_WIDTHS[field] - 1, -1, -1):
+                        at[0] = fields[field] >> 8 * place & 0xFF
+                        at += 1
+                rows += 1
+                reader.step()
+            if not rows:
+                raise RuntimeError("there are more rows than were counted")
+            yield bytes(piece[:rows * ROW_BYTES])
+
+    def load(self, const uint8_t[::1] data not None):
+        cdef Row row, last = Row(0, 0, 0, 0, 0)
+        cdef uint64_t *fields = <uint64_t *>&row
+        cdef uint64_t newest = 0
+        cdef Packed key, value
+        cdef Py_ssize_t at = 0
+        cdef int field, _
+        if len(data) % ROW_BYTES:
+            raise ValueError("the last row is cut off")
+        while at < len(data):
+            if at and memcmp(&data[at - ROW_BYTES], &data[at], ROW_BYTES - 6) >= 0:
+                raise ValueError("the rows are not in order")
+            key.data[0], key.size, value.size = self.rows.number, 1, 0
+            for field in range(5):
+                fields[field] = 0
+                for _ in range(_WIDTHS[field]):
+                    fields[field] = fields[field] << 8 | data[at]
+                    at += 1
+                add_number(&key if field < 4 else &value, fields[field])
+            if row.message != last.message or row.room != last.room:
+                self._restamp(last.room, last.message, 0, newest)
+                newest = 0
+            self.rows.table.put(key.data, key.size, value.data, value.size)
+            last, newest = row, max(newest, row.stamp)
+        self._restamp(last.room, last.message, 0, newest)
+        self.count = len(data) // ROW_BYTES

@@ -16,7 +16,6 @@ import orjson
 from raftchat.chat.conversation._render import EMOJI_PER_MESSAGE_MAX, decorated
 from raftchat.chat.conversation._rows import FIRST_EMOJI, PINNED, REMOVAL, REPLY, THREAD, Rows
 from raftchat.chat.conversation.commands import KIND_PIN, KIND_REACTION, LEVEL, Toggle, parse_toggle
-from raftchat.chat.conversation.threads import replies_by_scan
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
     AccountDeleted,
@@ -31,14 +30,15 @@ from raftchat.chat.events import (
 from raftchat.chat.journal import Journal
 from raftchat.chat.leftovers import Forgetting
 from raftchat.chat.long_json import in_order
-from raftchat.chat.part import Part, command, on
+from raftchat.chat.part import TablePart, command, on
 from raftchat.chat.rooms.rooms import RichPost
+from raftchat.table.table import Table
 
 if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
 ROWS_MAX = 5_000_000
-"""120 MB in a snapshot. Beyond it, pins are refused, and replies are posted but join no thread."""
+"""Below feature level 3. Beyond it, pins are refused, and replies are posted but join no thread."""
 ROWS_FOR_REACTIONS_MAX = 4_000_000
 """Reactions are refused earlier, so that they cannot use up the rows of threads."""
 REACTIONS_PER_MESSAGE_MAX = 2_000
@@ -49,7 +49,7 @@ EMOJI_MAX = 20_000
 LATE_REPLIES_LEVEL = 3
 """From this feature level on, a thread takes replies after retention has removed its first message."""
 _INDEX_LIMIT = 1 << 47
-"""A stamp has 48 bits."""
+"""Below feature level 3, a stamp has 48 bits."""
 
 
 class Changed(NamedTuple):
@@ -72,7 +72,7 @@ class Changed(NamedTuple):
     @classmethod
     def end_of(cls, index: int) -> Changed:
         """Sorts after all changes up to that entry."""
-        return cls(2 * index, _INDEX_LIMIT, b"")
+        return cls(2 * index, max(_INDEX_LIMIT, index), b"")
 
 
 class Reacted(NamedTuple):
@@ -94,14 +94,15 @@ _toggles = partial(
 )
 
 
-class Conversation(Part):
+class Conversation(TablePart):
     member = "Conversation"
     # An export has each message as it is served, with its reactions, pin and thread.
     unaffected_by = (ReadersChanged, RoomRemoved, Restored, Exported)
 
-    def __init__(self, journal: Journal) -> None:
-        super().__init__(journal)
-        self.rows = Rows()
+    def __init__(self, journal: Journal, table: Table) -> None:
+        super().__init__(journal, table)
+        self.rows = Rows(table)
+        self._is_limited = True
         self.rooms: dict[bytes, int] = {}
         """A room's key → its number in the rows. 0 stands for a room without rows."""
         self._keys: dict[int, bytes] = {}
@@ -132,7 +133,7 @@ class Conversation(Part):
     def replies_to_expired(self, key: bytes, root: int) -> Sequence[int]:
         """Like `replies`, for a first message that retention has removed with all its rows."""
         room = self.rooms.get(key)
-        return () if room is None else replies_by_scan(self.rows, room, root)
+        return () if room is None else self.rows.replies_to(room, root)
 
     def root_of(self, key: bytes, message_id: int) -> int:
         """The first message of the thread that a reply is in. Any other message is its own."""
@@ -153,6 +154,9 @@ class Conversation(Part):
         return toggle.on == (tag is not None and self.rows.has(self.rooms.get(key, 0), toggle.id, tag, other))
 
     # Applying entries
+
+    def end_limits(self) -> None:
+        self._is_limited = False
 
     @_toggles(KIND_REACTION)
     @_toggles(KIND_PIN)
@@ -200,10 +204,10 @@ class Conversation(Part):
         is_new = self._tags.get(toggle.emoji) not in tags
         if reactions >= REACTIONS_PER_MESSAGE_MAX or len(tags) + is_new > EMOJI_PER_MESSAGE_MAX:
             return "too_many_reactions"
-        return "conversation_full" if len(self.rows) >= ROWS_FOR_REACTIONS_MAX else None
+        return "conversation_full" if self._is_limited and len(self.rows) >= ROWS_FOR_REACTIONS_MAX else None
 
     def _has_space(self, index: int) -> bool:
-        return len(self.rows) + 2 <= ROWS_MAX and index < _INDEX_LIMIT
+        return not self._is_limited or (len(self.rows) + 2 <= ROWS_MAX and index < _INDEX_LIMIT)
 
     def _tag(self, emoji: str) -> int | None:
         """None if there is no number left."""
@@ -268,7 +272,7 @@ class Conversation(Part):
         self._add(changed, REMOVAL, 0)
 
     def _remove(self, room: int, message_id: int, tag: int, other: int) -> None:
-        self.rows.cut((room, message_id, tag, other), (room, message_id, tag, other + 1))
+        self.rows.cut(room, message_id, (tag, other), (tag, other + 1))
 
     def messages(self) -> Iterable[tuple[int, bytes]]:
         return ((number, key) for key, room in self.rooms.items() for number in self.rows.messages(room))
@@ -284,8 +288,8 @@ class Conversation(Part):
         if self.rows.has(room, root, REPLY, message_id):
             self._take_away(Changed(2 * index - 1, root, key), REPLY, message_id)
         self._remove(room, 0, PINNED, message_id)
-        self.rows.cut((room, message_id, 0, 0), (room, message_id, REPLY, 0))
-        self.rows.cut((room, message_id, FIRST_EMOJI, 0), (room, message_id + 1, 0, 0))
+        self.rows.cut(room, message_id, (), (REPLY,))
+        self.rows.cut(room, message_id, (FIRST_EMOJI,), ())
 
     @on(MessagesRemoved)
     def _forget_messages(self, state: ChatState, removed: MessagesRemoved) -> None:
@@ -294,10 +298,10 @@ class Conversation(Part):
             return
         if removed.below is None:
             del self.rooms[removed.key], self._keys[room]
-            self.rows.cut((room, 0, 0, 0), (room + 1, 0, 0, 0))
+            self.rows.cut_messages(room, 0, None)
         else:
-            self.rows.cut((room, 0, PINNED, 0), (room, 0, PINNED, removed.below))
-            self.rows.cut((room, 1, 0, 0), (room, removed.below, 0, 0))
+            self.rows.cut(room, 0, (PINNED,), (PINNED, removed.below))
+            self.rows.cut_messages(room, 1, removed.below)
 
     @on(AccountDeleted)
     def _forget_account(self, state: ChatState, deleted: AccountDeleted) -> None:
@@ -315,13 +319,21 @@ class Conversation(Part):
             "Rows": len(self.rows),
         }
 
-    def packed_rows(self) -> Sequence[bytes | memoryview]:
+    summary = to_json
+
+    def load_summary(self, value: Any, state: ChatState) -> None:
+        self.rows.count = value["Rows"]
+        self._load_names(value)
+
+    def packed_rows(self) -> Iterable[bytes]:
         return self.rows.pieces()
 
     def load_members(self, document: dict[str, Any], rows: memoryview, state: ChatState) -> None:
-        if self.member not in document:
-            return
-        value, self.rows = document[self.member], Rows(rows)
+        if self.member in document:
+            self.rows.load(rows)
+            self._load_names(document[self.member])
+
+    def _load_names(self, value: Any) -> None:
         self.rooms = {name.encode(): room for name, room in value["Rooms"]}
         self._keys = {room: key for key, room in self.rooms.items()}
         self._set_tags(dict(value["Emoji"]))

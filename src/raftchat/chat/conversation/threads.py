@@ -1,33 +1,12 @@
-"""Finds the replies of a thread, and makes pages of them with the cursors of a room's pages."""
+"""Makes pages of the messages of a thread, with the cursors of a room's pages."""
 
 from __future__ import annotations
 
 from bisect import bisect_left, bisect_right
 from collections.abc import Sequence
 
-from raftchat.chat.conversation._rows import THREAD, Rows
 from raftchat.chat.pagination import Page, select
 from raftchat.chat.rooms.room import Room
-
-_ROW_BYTES = 24
-_MESSAGE, _TAG = 4, 10
-"""Offsets in a row (`_rows.pxd`)."""
-
-
-def replies_by_scan(rows: Rows, room: int, root: int) -> list[int]:
-    """The IDs of the room's messages that name this thread, ascending. Takes time for each row of the room."""
-    number, wanted = room.to_bytes(_MESSAGE), THREAD.to_bytes(2) + root.to_bytes(6)
-    pieces, found = rows.pieces(), []
-    start = bisect_left(pieces, number, key=lambda piece: bytes(piece[-_ROW_BYTES:][:_MESSAGE]))
-    stop = bisect_right(pieces, number, key=lambda piece: bytes(piece[:_MESSAGE]))
-    for piece in map(bytes, pieces[start:stop]):
-        at = piece.find(wanted)
-        while at >= 0:
-            row = at - _TAG
-            if row % _ROW_BYTES == 0 and piece.startswith(number, row):
-                found.append(int.from_bytes(piece[row + _MESSAGE : at]))
-            at = piece.find(wanted, at + 1)
-    return found
 
 
 class _Thread:

@@ -111,7 +111,9 @@ async def _commit(services: Services, session: Session | None, command: Command,
     def check_effect(posted: Posted) -> None:
         # Called as the entry is applied: a moment later the message may be gone.
         nonlocal took_effect
-        took_effect = services.replica.state.changes.entries.get(posted.id) == change.id
+        last = services.replica.state.changes.of(change.id)
+        # Only the last change is known. An edit that another one has followed is as good as done.
+        took_effect = last is not None and (last.entry >= posted.id if change.text else last.entry == posted.id)
 
     outcome = await outcome_of(partial(propose, services, key), command, check_effect)
     if isinstance(outcome, Failure):

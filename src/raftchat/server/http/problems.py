@@ -18,8 +18,8 @@ from raftchat.chat.conversation.store import (
     ROWS_FOR_REACTIONS_MAX,
     ROWS_MAX,
 )
+from raftchat.chat.edit_quotas import EDITS_MAX
 from raftchat.chat.errors import Refused
-from raftchat.chat.message_edits import EDITS_MAX
 from raftchat.config import KIB, Config
 from raftchat.ipc.outcome import Failure
 from raftchat.server.http.security import Headers

@@ -7,7 +7,6 @@ from typing import Any
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.chat.message_edits import EDITS_MAX, QUOTAS, Right
 from raftchat.config import Config
 from raftchat.server.access.identity import caller_of
 from raftchat.server.access.respond import json_response, no_content
@@ -28,13 +27,10 @@ from raftchat.server.services.services import Services
 MESSAGE_ID = api.path("id", api.INDEX | {"minimum": 1}, "The message's ID.")
 
 
-_QUOTA_RULES = {
-    right: (
-        f"An account can have {QUOTAS[right].own:,} {what}, and all accounts {QUOTAS[right].all:,}, until retention"
-        " removes the messages; beyond that: 409 `too_many_own_changes` or `too_many_changes`."
-    )
-    for right, what in ((Right.EDIT, "edits"), (Right.DELETE, "deletions of its own messages"))
-}
+_QUOTA_RULE = (
+    "Their number has no limit. Only while a member still runs version 0.2, its quotas hold: 409 `too_many_edits`,"
+    " `too_many_own_changes` or `too_many_changes`."
+)
 
 
 class Edited(Shape):
@@ -68,8 +64,7 @@ async def _get_message(services: Services, request: Request) -> Response:
         "The message keeps ID, time and place, and gets `EditedAt`. Only the account that posted the message may edit"
         " it: the message must have the account's name, and be newer than the account. Other accounts get 403"
         " `not_author`, and guests 401 `login_required`. With `--auth open`, everybody gets 403 `auth_open`.\n\n"
-        f"A message is edited at most {EDITS_MAX} times (409 `too_many_edits`) and can be deleted after that."
-        f" {_QUOTA_RULES[Right.EDIT]}"
+        f"Edits count towards `--post-rate`. {_QUOTA_RULE}"
     ),
     parameters=lambda config: [MESSAGE_ID, key_parameter(config)],
     body=api.json_body("MessageEdit"),
@@ -96,9 +91,7 @@ async def _edit_message(services: Services, request: Request) -> Response:
         "For its author, for owners of a private room, and for administrators. 204 also if there is no such message."
         " The message still counts for `MaxMessages` and `MaxBytes` until retention would have removed it. The old"
         " text usually leaves each disk after three times `--delete-grace`. Like all removed text, it leaves after 24"
-        f" times that period at the latest. Backups keep it. {_QUOTA_RULES[Right.DELETE]} For deletions by the owners"
-        f" of private rooms, these limits are {QUOTAS[Right.OWNER].own:,} and {QUOTAS[Right.OWNER].all:,}."
-        f" Administrators together have another {QUOTAS[Right.ADMIN].own:,} deletions, which nobody else can use up."
+        f" times that period at the latest. Backups keep it.\n\nDeletions count towards `--post-rate`. {_QUOTA_RULE}"
     ),
     parameters=lambda config: [MESSAGE_ID, key_parameter(config)],
     extra_slashes=True,

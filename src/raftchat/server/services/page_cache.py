@@ -54,8 +54,8 @@ class PageCache:
         def outdate(applied: Slice) -> None:
             changes = replica.state.changes
             for entry in applied.edits:
-                change = changes.of[number := changes.entries[entry]]
-                self.changed(change.key, None if change.deleted else number)
+                key, number = changes.message_of(entry)
+                self.changed(key, None if changes.is_deleted(number) else number)
             for each in applied.events(Changed):
                 self.changed(each.key, each.id)
 

@@ -10,7 +10,7 @@ from functools import partial
 import orjson
 
 from raftchat.chat.accounts import Session
-from raftchat.chat.message_edits import Change
+from raftchat.chat.change_rows import Change
 from raftchat.search import query as language
 from raftchat.search.find import Found, Search
 from raftchat.server.http.body import ClientState
@@ -79,14 +79,14 @@ class _Page:
         self.next_before = found[self._most - 1].id if len(found) > self._most else search.resume_before
         for one in found[: self._most]:
             if search.is_current(one):
-                self._rows.append((one, services.replica.state.changes.of.get(one.id), self._row(one)))
+                self._rows.append((one, services.replica.state.changes.of(one.id), self._row(one)))
                 await slices.pause_if_due()
 
     def body(self) -> bytes:
         """Messages and rights may have changed since they were found."""
-        changes = self._services.replica.state.changes.of
+        changes = self._services.replica.state.changes
         return b"[%b]" % b",".join(
-            row if changes.get(one.id) is change else self._row(one)
+            row if changes.of(one.id) == change else self._row(one)
             for one, change, row in self._rows
             if self._search.is_current(one)
         )

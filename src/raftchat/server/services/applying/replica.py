@@ -91,6 +91,8 @@ class Replica:
         self.epoch = 0
         """Changes with each restore. IDs are valid within one epoch only. Set, like `cluster_id`, before serving."""
         self.cluster_id = ""
+        self.snapshot_index = 0
+        """Of the snapshot that the state started from."""
         self.committed_index = 0
         self.replayed = False
         """All entries that the node knew to be committed when this worker started are applied."""
@@ -163,7 +165,7 @@ class Replica:
             except Exception as error:
                 self._fail(UnusableSnapshot(f"the snapshot {snapshot} cannot be used: {error}"))
             else:
-                self.committed_index = self.state.applied_index
+                self.committed_index = self.snapshot_index = self.state.applied_index
 
     def add_segment(self, sequence: int, base_index: int, revision: int) -> None:
         self._unmap(self.reader.add_segment(sequence, base_index, revision))
@@ -323,7 +325,7 @@ class Replica:
 
         Raises the log's read errors.
         """
-        room, change = self.state.room(key), self.state.changes.of.get(message_id)
+        room, change = self.state.room(key), self.state.changes.of(message_id)
         if room is None or not max(1, room.floor) <= message_id <= room.last_id or (change and change.deleted):
             return None
         try:

@@ -30,7 +30,7 @@ class EditedFrames:
         self, first_index: int, last_index: int, names: Mapping[bytes, bytes] | None, floor_of: FloorOf | None = None
     ) -> list[tuple[bytes, bytes]]:
         changes = self._changes
-        places = {*changes.ids_between(first_index, last_index), *changes.latest_between(first_index, last_index)}
+        places = {*changes.ids_between(first_index, last_index), *changes.between(first_index, last_index)}
         found: list[tuple[bytes, bytes]] = []
         index = first_index
         for place in sorted(places):
@@ -46,8 +46,9 @@ class EditedFrames:
         self, place: int, names: Mapping[bytes, bytes] | None, floor_of: FloorOf | None
     ) -> list[tuple[bytes, bytes]]:
         """The frame of a message that was changed, or of a change."""
-        number = self._changes.entries.get(place, place)
-        change = self._changes.of[number]
+        number = self._changes.message_changed_by(place) or place
+        change = self._changes.of(number)
+        assert change is not None, place
         if floor_of is not None and floor_of(change.key) is None:
             return []
         if names is None:

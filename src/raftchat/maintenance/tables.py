@@ -1,0 +1,201 @@
+"""Moves the changes of the state's table from memory into files, and merges the files.
+
+Few changes travel in the snapshot itself. More become a file. Files are merged when the newer ones together reach a
+third of an older one, so there are few, and each row is rewritten a logarithmic number of times. A merge advances in
+steps over many rounds, and the next snapshot names its result. No snapshot waits for either: what is not in a file is
+in the snapshot.
+"""
+
+from __future__ import annotations
+
+import logging
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from math import inf
+
+from raftchat._log import CorruptLog
+from raftchat.chat import keyspaces
+from raftchat.chat.state import ChatState
+from raftchat.config import Config
+from raftchat.maintenance.interfaces import Clock, Counters, Files, TableWriter
+from raftchat.maintenance.retry_tracker import RetryTracker
+from raftchat.maintenance.sweep import period_ms
+from raftchat.table.layers import Run
+from raftchat.table.table import RUNS_MAX, Table
+
+log = logging.getLogger(__name__)
+
+RATIO = 3
+_PURGE_PERCENT = 85
+"""Of the sweep's period. The rest is for the snapshot that moves the last removals into a file, and for the merge."""
+
+
+@dataclass(slots=True)
+class _Merge:
+    start: int
+    stop: int
+    pieces: Iterator[bytes]
+    writer: TableWriter
+    left_bytes: int
+    """At most this much is still to be written."""
+    began_ms: float
+
+
+def merge_start(sizes_bytes: Sequence[int]) -> int | None:
+    """The position of the oldest file to merge with all newer ones. None: no merge is due."""
+    return next((at for at, size in enumerate(sizes_bytes) if size <= RATIO * sum(sizes_bytes[at + 1 :])), None)
+
+
+class Tables:
+    def __init__(self, config: Config, files: Files, clock: Clock, retries: RetryTracker, counters: Counters) -> None:
+        self._config = config
+        self._files = files
+        self._clock = clock
+        self._retries = retries
+        self._counters = counters
+        self._merge: _Merge | None = None
+        self._damaged: set[str] = set()
+        """Paths. Neither these files nor older ones are merged."""
+        self._writes = 0
+        """`Table.writes` at the last snapshot."""
+        self._looked: tuple[tuple[Run, ...], int, bool] = (), 0, False
+        """Files, `Table.writes` and `Table.hides_rows`, which takes a walk."""
+        self._flushes_removals = False
+        self._needs_snapshots = False
+        self.due_ms = inf
+
+    def is_overdue(self, state: ChatState) -> bool:
+        """Whether so much has changed that a snapshot should not wait for a full segment."""
+        return state.level >= keyspaces.LEVEL and state.table.writes - self._writes >= self._config.table_changes_max
+
+    def take_request(self) -> bool:
+        """Whether removed rows have begun to wait for snapshots, since the last call."""
+        needs, self._needs_snapshots = self._needs_snapshots, False
+        return needs
+
+    @property
+    def temporary(self) -> list[str]:
+        """The paths of the files being written."""
+        return [] if self._merge is None else [self._merge.writer.path]
+
+    def flush(self, state: ChatState) -> None:
+        """Call it before a snapshot is taken."""
+        table, index = state.table, state.applied_index
+        runs, self._writes = table.runs, table.writes
+        is_due = table.memory_bytes > (0 if self._flushes_removals else self._config.table_memory_max_bytes)
+        if is_due and state.level >= keyspaces.LEVEL and len(runs) < RUNS_MAX and self._retries.may_try("table"):
+            with self._retries.attempt("table"):
+                writer = self._files.begin_table(index, "new")
+                try:
+                    for piece in table.file(len(runs), len(runs) + 1, index, state.applied_time_ms):
+                        writer.write(piece)
+                        self._clock.pause()
+                    runs = (*runs, writer.finish())
+                except BaseException:
+                    writer.discard()
+                    raise
+                self._flushes_removals = False
+        table.adopt(runs, index)
+
+    def round(self, table: Table, *, scarce: bool) -> None:
+        """`scarce`: the disk is full, or nearly. A merge needs space before it frees any."""
+        table.check_again()
+        self.due_ms = inf
+        if scarce:
+            self._abandon()
+            self._look_again(table)
+        elif self._retries.may_try("merge"):
+            try:
+                with self._retries.attempt("merge") as tried:
+                    self._advance(table)
+                if not tried.done:
+                    self._abandon()
+            except CorruptLog as error:
+                self._abandon()
+                self._damaged.add(error.path)
+                self._counters.failures += 1
+                log.error("A file of the table is damaged, and is no longer merged: %s", error)
+            except BaseException:
+                self._abandon()
+                raise
+        self._counters.table_bytes = sum(run.size_bytes for run in table.runs)
+
+    def _look_again(self, table: Table) -> None:
+        if table.runs:
+            self.due_ms = self._clock.monotonic_ms() + self._config.store_retry_ms
+
+    def _advance(self, table: Table) -> None:
+        merge = self._merge or self._begin(table)
+        if merge is None:
+            return
+        if not self._has_space(merge.left_bytes):
+            self._abandon()
+            self._look_again(table)
+            return
+        self.due_ms = self._clock.monotonic_ms()
+        stop_bytes = merge.left_bytes - self._config.table_merge_step_bytes
+        for piece in merge.pieces:
+            merge.writer.write(piece)
+            # A piece is empty where all rows were removed. Reading them took time too.
+            merge.left_bytes -= len(piece) or self._config.table_memory_max_bytes
+            self._clock.pause()
+            if merge.left_bytes <= stop_bytes:
+                return
+        runs, made, self._merge = table.runs, merge.writer.finish(), None
+        table.use((*runs[: merge.start], made, *runs[merge.stop :]))
+        self._needs_snapshots |= not merge.start
+        self._counters.table_merges += 1
+        log.info(
+            "Merged files of the table",
+            extra={
+                "files": merge.stop - merge.start,
+                "size_bytes": sum(run.size_bytes for run in runs[merge.start : merge.stop]),
+                "new_size_bytes": made.size_bytes,
+                "took_ms": round(self._clock.monotonic_ms() - merge.began_ms),
+            },
+        )
+
+    def _begin(self, table: Table) -> _Merge | None:
+        runs = table.runs
+        first = max((at + 1 for at, run in enumerate(runs) if run.path in self._damaged), default=0)
+        start = 0 if not first and self._is_purge_due(table) else merge_start([run.size_bytes for run in runs[first:]])
+        if start is None:
+            return None
+        start, newest = first + start, runs[-1]
+        size_bytes = sum(run.size_bytes for run in runs[start:])
+        if not self._has_space(size_bytes):
+            self._look_again(table)
+            return None
+        pieces = table.file(start, len(runs), newest.last_index, newest.time_ms)
+        writer = self._files.begin_table(newest.last_index, "merged")
+        self._merge = _Merge(start, len(runs), pieces, writer, size_bytes, self._clock.monotonic_ms())
+        return self._merge
+
+    def _is_purge_due(self, table: Table) -> bool:
+        """Whether to merge all files now. A removed row stays in its file until then, so this is its deadline."""
+        if not table.runs:
+            return False
+        if self._looked[0] != table.runs or (self._looked[1] != table.writes and not self._looked[2]):
+            self._looked = table.runs, table.writes, table.hides_rows
+        if not self._looked[2]:
+            return False
+        wait_ms = table.runs[0].time_ms + period_ms(self._config) * _PURGE_PERCENT // 100 - self._clock.wall_ms()
+        if wait_ms > 0:
+            self.due_ms = self._clock.monotonic_ms() + wait_ms
+            return False
+        # The merged file is as old as its newest part, and that part must be recent.
+        is_recent = table.runs[-1].time_ms - table.runs[0].time_ms >= period_ms(self._config) * _PURGE_PERCENT // 100
+        if len(table.runs) > 1 and (is_recent or not table.memory_bytes):
+            return True
+        if not self._flushes_removals:
+            self._flushes_removals = self._needs_snapshots = True
+        return False
+
+    def _has_space(self, size_bytes: int) -> bool:
+        """Posts come first."""
+        return self._files.free_bytes() >= size_bytes + 3 * self._config.segment_size_bytes
+
+    def _abandon(self) -> None:
+        if self._merge is not None:
+            self._merge.writer.discard()
+            self._merge = None

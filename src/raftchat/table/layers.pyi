@@ -1,0 +1,42 @@
+"""The layers of a table. Only a file is of use outside `table.pyx`."""
+
+from mmap import mmap
+from typing import final
+
+class Layer:
+    """For Cython only."""
+
+@final
+class Memory(Layer):
+    """For Cython only."""
+
+@final
+class PageWriter:
+    """For Cython only."""
+
+@final
+class Run(Layer):
+    """One file of a table. Each page is checked when it is first read, which raises `_log.CorruptLog`."""
+
+    def __init__(self, data: bytes | mmap, path: str, id: int) -> None:
+        """`data` is not copied. Raises `_log.CorruptLog` unless the header is intact."""
+
+    @property
+    def path(self) -> str: ...
+    @property
+    def id(self) -> int: ...
+    @property
+    def size_bytes(self) -> int: ...
+    @property
+    def last_index(self) -> int:
+        """With the older files, it has the rows as they were after this entry of the log."""
+
+    @property
+    def time_ms(self) -> int:
+        """The log time of that entry."""
+
+    def check(self, start_bytes: int, stop_bytes: int) -> None:
+        """Check the pages in this part of the file now."""
+
+    def check_again(self) -> None:
+        """Forget which pages were checked: the kernel may have read them again since."""
