@@ -21,6 +21,7 @@ from raftchat.chat.commands import KIND_POST, Command, delete_message, edit_mess
 from raftchat.chat.conversation.commands import react
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.files.commands import set_picture
+from raftchat.chat.files.tickets import NoteTicket
 from raftchat.chat.hooks.commands import create_hook
 from raftchat.chat.policy import Policy
 from raftchat.chat.profiles import set_profile
@@ -76,6 +77,7 @@ COMMANDS = (
     SetQuiet(9, "19:00", "08:00").command(),
     SetKey("key").command(),
     create_bot("robot", ["/deploy"], Tokens("b" * 64, "c" * 64), By(9, "::1")),
+    NoteTicket("FZ1", "a" * 64, "a.txt", session=(10, 11)).command(),
 )
 BOT = 1 + next(at for at, command in enumerate(COMMANDS) if command.kind == KIND_BOT)
 COMMANDS += (
@@ -159,6 +161,8 @@ def test_a_digest_stays_what_it_was_while_the_state_goes_on() -> None:
         (NO_BOTS, ["accounts", "bots", "bot_passes", "bot_places"]),
         ({"BotPasses": None}, ["bot_passes"]),
         ({"BotPlaces": None}, ["bot_places"]),
+        ({"Tickets": None}, ["tickets"]),
+        ({"Bots": None}, ["accounts", "bots"]),
         ({"Topics": None}, ["topics"]),
         ({"Hooks": None}, ["hooks"]),
         (

@@ -26,6 +26,7 @@ from raftchat.chat.conversation.store import Conversation
 from raftchat.chat.errors import NewerState
 from raftchat.chat.feature_level import FeatureLevel
 from raftchat.chat.files.state import Files
+from raftchat.chat.files.tickets import Tickets
 from raftchat.chat.hooks.registry import Hooks
 from raftchat.chat.journal import Journal
 from raftchat.chat.leftovers import Leftovers
@@ -89,6 +90,7 @@ class ChatState:
     bots: Bots
     bot_passes: BotPasses
     bot_places: BotPlaces
+    tickets: Tickets
 
     def __init__(self) -> None:
         self.applied_index = 0

@@ -11,7 +11,9 @@ A driver authenticates, parses, calls and encodes:
 | `posting` | `post`, and its steps for the drivers that cannot afford a task for each post |
 | `changing` | `edit`, `delete` |
 | `reacting` | `react`, `pin` |
-| `marking` | `prepare_mark`: a read mark, or another change of an account's record of a room |
+| `rooms` | `open_direct`, `leave_private`, `set_topic` |
+| `uploading` | `upload` |
+| `marking` | `change_record`, `prepare_mark`: a read mark, or another change of an account's record of a room |
 | `login` | `log_in` |
 | `writing` | `admit`, which every write begins with |
 

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from raftchat.chat.accounts import Session
 from raftchat.chat.attention.rule import room_read_id
-from raftchat.chat.rooms.my_rooms import Mark, set_marks
+from raftchat.chat.rooms.my_rooms import LEVEL, Mark, set_marks
 from raftchat.config import Config
 from raftchat.server.access.commits import commit_change
+from raftchat.server.access.identity import require_current
 from raftchat.server.access.rights import require_writable
 from raftchat.server.http.problems import Problem
 from raftchat.server.services.services import Services
@@ -14,6 +15,16 @@ from raftchat.server.services.unread import TimeSlices
 
 _MARK_EXTRA_BYTES = 200
 """More than a stored mark has besides its room's name, which escapes can double."""
+
+
+async def change_record(services: Services, session: Session, key: bytes, mark: Mark) -> None:
+    """Commit one mark, such as joining or leaving a public room. Raises Problem."""
+    await services.wait_current()
+    await services.require_level(LEVEL)
+    require_current(services, session)
+    if (prepared := await prepare_mark(services, session, key, mark)) is not None:
+        await commit_change(services, set_marks([prepared]))
+        require_space(services, mark.account, key)
 
 
 async def prepare_mark(services: Services, session: Session, key: bytes, mark: Mark) -> Mark | None:

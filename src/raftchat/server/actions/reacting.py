@@ -9,36 +9,30 @@ from raftchat.chat.conversation import commands
 from raftchat.chat.hooks.emoji_names import usual_form
 from raftchat.ipc.outcome import Failure, Posted
 from raftchat.server.access.commits import outcome_of
-from raftchat.server.access.rights import login_required, require_room
+from raftchat.server.access.rights import require_room
 from raftchat.server.actions.reach import find_message
-from raftchat.server.actions.writing import Writer
+from raftchat.server.actions.writing import Writer, logged_in
 from raftchat.server.http.problems import Problem, failed_change, refused_command
 from raftchat.server.services.services import Services
 
 
-async def react(services: Services, writer: Writer, room: bytes, message_id: int, emoji: str, *, on: bool) -> None:
-    """Add the writer's reaction to a message, or take it back. Raises Problem."""
-    session = _logged_in(writer)
+async def react(services: Services, writer: Writer, room: bytes, message_id: int, emoji: str, *, on: bool) -> bool:
+    """Add the writer's reaction to a message, or take it back. False: it was so already. Raises Problem."""
+    session = logged_in(writer)
     require_room(session, room)
     if not commands.is_emoji(emoji):
         raise Problem("emoji_invalid", "A reaction is one emoji: the character itself, not its name.")
     command = commands.react(room, message_id, session.account.id, usual_form(emoji), on)
-    await _toggle(services, writer, session, command)
+    return await _toggle(services, writer, session, command)
 
 
-async def pin(services: Services, writer: Writer, room: bytes, message_id: int, *, on: bool) -> None:
-    """Pin a message, or unpin it. Raises Problem."""
-    session = _logged_in(writer)
-    await _toggle(services, writer, session, commands.pin(room, message_id, session.account.id, on))
+async def pin(services: Services, writer: Writer, room: bytes, message_id: int, *, on: bool) -> bool:
+    """Pin a message, or unpin it. False: it was so already. Raises Problem."""
+    session = logged_in(writer)
+    return await _toggle(services, writer, session, commands.pin(room, message_id, session.account.id, on))
 
 
-def _logged_in(writer: Writer) -> Session:
-    if writer.session is None:
-        raise login_required()
-    return writer.session
-
-
-async def _toggle(services: Services, writer: Writer, session: Session, command: Command) -> None:
+async def _toggle(services: Services, writer: Writer, session: Session, command: Command) -> bool:
     """Switching off succeeds even if there is no such message."""
     room, toggle = command.key, commands.parse_toggle(command)
     refusal = None
@@ -46,10 +40,13 @@ async def _toggle(services: Services, writer: Writer, session: Session, command:
         refusal = "message_not_found"
     elif services.replica.state.room_settings.is_archived(room):
         refusal = "room_archived"
-    elif not services.replica.state.conversation.is_done(room, toggle):
+    elif services.replica.state.conversation.is_done(room, toggle):
+        return False
+    else:
         refusal = await _commit(services, bind_to_session(command, session.account.id, session.id))
     if refusal is not None and (toggle.on or refusal != "message_not_found"):
         raise refused_command(refusal)
+    return refusal is None
 
 
 async def _commit(services: Services, command: Command) -> str | None:

@@ -7,12 +7,13 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
+from raftchat.chat.accounts import Session
 from raftchat.chat.commands import Command
 from raftchat.chat.keys import digest_of, meta_of, other_form
 from raftchat.chat.message import repeatable
 from raftchat.ipc.outcome import Failure, Outcome
 from raftchat.server.access.caller import Caller
-from raftchat.server.access.rights import require_writable
+from raftchat.server.access.rights import login_required, require_writable
 from raftchat.server.http.problems import Problem, failed_post
 from raftchat.server.services.services import Services
 
@@ -29,6 +30,13 @@ def admit(services: Services, caller: Caller) -> Writer:
     require_writable(caller.session)
     services.post_limit.check(caller.address, caller.session)
     return Writer(caller.session, caller.address, caller.place)
+
+
+def logged_in(caller: Caller) -> Session:
+    """Raises Problem `login_required` for a guest."""
+    if caller.session is None:
+        raise login_required()
+    return caller.session
 
 
 def propose(services: Services, key: bytes | None, command: Command, decided: Callable[[Outcome], None]) -> None:

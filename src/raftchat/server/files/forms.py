@@ -4,17 +4,20 @@ from __future__ import annotations
 
 import re
 from collections import deque
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager
 from typing import NamedTuple
 
 from python_multipart.multipart import MultipartParser, parse_options_header
-from starlette.types import Scope
+from starlette.types import Receive, Scope
 
 from raftchat.chat.errors import Refused
-from raftchat.chat.files.attachments import UNNAMED
+from raftchat.chat.files.attachments import UNNAMED, checked_name
 from raftchat.server.access.origins import header_of
 from raftchat.server.files.dispositions import disposition_of
-from raftchat.server.files.receiving import IncomingFile, IncomingFiles
+from raftchat.server.files.receiving import IncomingFile, IncomingFiles, receiving
 from raftchat.server.http.problems import Problem
+from raftchat.server.services.services import Services
 
 _PARTS_MAX = 100
 _HEADER_MAX_BYTES = 8192
@@ -89,6 +92,22 @@ async def read_form(upload: IncomingFiles, boundary: bytes, files_max: int, text
         raise
     except ValueError as error:
         raise Problem("invalid_form", f"The form cannot be read: {str(error)[:200]}.") from None
+
+
+@asynccontextmanager
+async def one_file(services: Services, scope: Scope, receive: Receive, name: str | None) -> AsyncIterator[IncomingFile]:
+    """Receives a body that is a file, or a form with one file. `name` replaces the form's. Ends as `receiving` does."""
+    config = services.config
+    async with receiving(services, scope, receive, config.upload_max_bytes) as upload:
+        if (boundary := form_boundary(scope)) is None:
+            await upload.whole_body(name or UNNAMED)
+        else:
+            await read_form(upload, boundary, 1, config.body_size_max_bytes)
+        if not upload.files:
+            raise Problem("invalid_form", "The form has no file.")
+        (incoming,) = upload.files
+        incoming.name = checked_name(name or incoming.name)
+        yield incoming
 
 
 def _field_text(name: str, value: bytearray) -> str:

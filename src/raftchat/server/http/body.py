@@ -70,7 +70,7 @@ async def read_body(scope: Scope, receive: Receive, size_max_bytes: int) -> byte
 def carries_files(url: bytes, headers: Headers) -> bool:
     """Whether a request is an upload, by its head alone: it may have been refused before any route saw it."""
     is_form = any(name == b"content-type" and value.lower().startswith(b"multipart/") for name, value in headers)
-    return is_form or url.partition(b"?")[0].strip(b"/") in _UPLOAD_PATHS
+    return is_form or url.partition(b"?")[0].strip(b"/") in _UPLOAD_PATHS or url.startswith(b"/slack/upload/")
 
 
 def require_unencoded(scope: Scope, name: bytes, value: bytes) -> None:

@@ -8,14 +8,13 @@ from msgspec import Meta
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.chat.accounts import Account
-from raftchat.chat.rooms.direct import LEVEL, NOTES_LEVEL, OPENED_MAX, PEOPLE_MAX, PEOPLE_MIN, new_key, open_direct
-from raftchat.server.access.commits import commit_account_change
+from raftchat.chat.rooms.direct import OPENED_MAX, PEOPLE_MAX, PEOPLE_MIN
+from raftchat.server.access.identity import caller_of
 from raftchat.server.access.respond import json_response
-from raftchat.server.access.rights import auth_open, require_all_rooms
+from raftchat.server.actions.rooms import open_direct, require_direct_rooms
+from raftchat.server.actions.writing import admit
 from raftchat.server.http import api
 from raftchat.server.http.body import read_object
-from raftchat.server.http.problems import Problem
 from raftchat.server.http.shape import Rule, Shape, parse
 from raftchat.server.routes.request import own_session
 from raftchat.server.services.services import Services
@@ -49,36 +48,9 @@ class DirectRoom(Shape):
     body=api.json_body(DirectPeople),
 )
 async def _open_direct(services: Services, request: Request) -> Response:
-    session = own_session(request)
-    require_all_rooms(session)
-    if services.auth == "open":
-        raise auth_open()
-    services.post_limit.check(request.scope.get("client"), session)
+    require_direct_rooms(services, own_session(request))
+    writer = admit(services, caller_of(request.scope))
     body = await read_object(request, services.config)
-    await services.wait_current()
-    await services.require_level(LEVEL)
-    names = parse(DirectPeople, body, services.config).users
-    state, people = services.replica.state, _people(services, session.account, names)
-    if len(people) == 1:
-        await services.require_level(NOTES_LEVEL)
-    key = state.directs.key_of(people)
-    if key is None or state.access.is_vacant(key):
-        for account in people.values():
-            if account.disabled:
-                raise Problem("account_disabled", f"The account {account.name!r} is disabled.")
-        await commit_account_change(services, session, open_direct(key or new_key(services.random_bytes), people))
-        key = state.directs.key_of(people)
-        assert key is not None
+    key = await open_direct(services, writer, lambda: parse(DirectPeople, body, services.config).users)
+    state = services.replica.state
     return json_response(services, DirectRoom(key.decode(), state.directs.names(key, state.accounts) or []))
-
-
-def _people(services: Services, me: Account, names: list[str]) -> dict[int, Account]:
-    """By ID. Raises Problem `users_invalid`, `account_not_found`."""
-    people = {me.id: me}
-    for name in names:
-        if (account := services.replica.state.accounts.resolve(name)) is None:
-            raise Problem("account_not_found", f"There is no account {name[:80]!r}.")
-        people[account.id] = account
-    if len(people) > PEOPLE_MAX:
-        raise Problem("users_invalid", f"Users must list at most {PEOPLE_MAX - 1} other people.", kind="invalid_body")
-    return people

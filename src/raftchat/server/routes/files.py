@@ -7,22 +7,20 @@ from urllib.parse import quote, unquote_to_bytes
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.chat.files.attachments import NAME_MAX_BYTES, UNNAMED, checked_name, is_digest, shortened_name
-from raftchat.chat.files.commands import note_upload
+from raftchat.chat.files.attachments import NAME_MAX_BYTES, UNNAMED, is_digest, shortened_name
 from raftchat.config import Config
-from raftchat.server.access.commits import commit_account_change
-from raftchat.server.access.identity import session_of
+from raftchat.server.access.identity import caller_of, session_of
 from raftchat.server.access.respond import json_response
+from raftchat.server.actions.uploading import upload
+from raftchat.server.actions.writing import admit
 from raftchat.server.files.download import Download
-from raftchat.server.files.forms import form_boundary, read_form
-from raftchat.server.files.receiving import declared_size, receiving
-from raftchat.server.files.rights import readable_file, uploader_of
+from raftchat.server.files.forms import one_file
+from raftchat.server.files.receiving import declared_size
+from raftchat.server.files.rights import readable_file
 from raftchat.server.files.shapes import FILE, HASH, RAW_BODY, download
-from raftchat.server.files.storing import require_upload_quota, store_on_majority
 from raftchat.server.http import api
 from raftchat.server.http.api import Json
 from raftchat.server.http.problems import Problem
-from raftchat.server.http.query import Query
 from raftchat.server.routes.request import query_of
 from raftchat.server.services.services import Services
 from raftchat.units import format_duration, format_size
@@ -50,27 +48,9 @@ _IN_PATH = [
     body=RAW_BODY,
 )
 async def _upload_file(services: Services, request: Request) -> Response:
-    scope, config = request.scope, services.config
-    name, uploader = Query(scope["query_string"], config).text("name"), uploader_of(services, session_of(scope))
-    services.post_limit.check(scope.get("client"), session_of(scope))
-    require_upload_quota(services, uploader, declared_size(scope))
-    async with receiving(services, scope, request.receive, config.upload_max_bytes) as upload:
-        if (boundary := form_boundary(scope)) is None:
-            await upload.whole_body(name or UNNAMED)
-        else:
-            await read_form(upload, boundary, 1, config.body_size_max_bytes)
-        if not upload.files:
-            raise Problem("invalid_form", "The form has no file.")
-        (incoming,) = upload.files
-        incoming.name = checked_name(name or incoming.name)
-        require_upload_quota(services, uploader, incoming.size_bytes)
-        await store_on_majority(services, [incoming])
-        file = incoming.attachment()
-        try:
-            await commit_account_change(services, uploader, note_upload(file, config.upload_age_ms))
-        except Problem as problem:
-            # Unlike a post, an upload is always safe to repeat.
-            raise (Problem("file_not_stored") if problem.code == "outcome_unknown" else problem) from None
+    scope, name = request.scope, query_of(services, request).text("name")
+    writer = admit(services, caller_of(scope))
+    file = await upload(services, writer, declared_size(scope), one_file(services, scope, request.receive, name))
     location = f"/files/{file['Hash']}/{quote(file['Name'], safe='')}"
     return json_response(services, {"File": file}, 201, [(b"location", location.encode())])
 

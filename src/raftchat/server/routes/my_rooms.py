@@ -12,13 +12,12 @@ from msgspec import UNSET, Meta, UnsetType
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.chat.rooms.my_rooms import LEVEL, NOTIFY, OWN_RECORDS_MAX, RECORDS_MAX, Mark, set_marks
+from raftchat.chat.rooms.my_rooms import NOTIFY, OWN_RECORDS_MAX, RECORDS_MAX, Mark
 from raftchat.config import Config
-from raftchat.server.access.commits import commit_change
 from raftchat.server.access.identity import require_current
 from raftchat.server.access.respond import json_response
 from raftchat.server.access.rights import require_room
-from raftchat.server.actions.marking import prepare_mark, require_space, room_not_found
+from raftchat.server.actions.marking import change_record, room_not_found
 from raftchat.server.http import api
 from raftchat.server.http.api import Json
 from raftchat.server.http.body import read_shape
@@ -119,12 +118,7 @@ async def _put_my_room(services: Services, request: Request) -> Response:
     )
     if not mark.only_reads:
         services.post_limit.check(request.scope.get("client"), session)
-    await services.wait_current()
-    await services.require_level(LEVEL)
-    require_current(services, session)
-    if (prepared := await prepare_mark(services, session, key, mark)) is not None:
-        await commit_change(services, set_marks([prepared]))
-        require_space(services, mark.account, key)
+    await change_record(services, session, key, mark)
     shown = await my_room_json(services, session, key, TimeSlices(services.clock_s))
     require_current(services, session)
     if shown is None:

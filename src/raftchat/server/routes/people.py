@@ -20,7 +20,7 @@ from raftchat.server.routes.static import accepts_gzip
 from raftchat.server.services.directory import LISTED_MAX
 from raftchat.server.services.services import Services
 from raftchat.server.services.unread import TimeSlices
-from raftchat.server.views.people import people_json
+from raftchat.server.views.people import people_json, sees_email
 
 CONTAINS = api.query(
     "contains",
@@ -51,8 +51,7 @@ async def _find_people(services: Services, request: Request) -> Response:
     find = partial(find_accounts, services, query.text("contains") or "", None, limit, disabled=False)
     found, _ = await services.lists.run(client_of(request), find)
     require_current(services, session)
-    me = session.account
-    return json_response(services, people_json(services, found, lambda account: me.is_admin or account is me))
+    return json_response(services, people_json(services, found, sees_email(session.account)))
 
 
 @api.Route(

@@ -25,6 +25,8 @@ from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.identity import caller_of, session_of
 from raftchat.server.access.respond import json_response, no_content
 from raftchat.server.access.rights import auth_open, login_required, require_all_rooms, require_room, require_visible
+from raftchat.server.actions.rooms import leave_private
+from raftchat.server.actions.writing import admit
 from raftchat.server.http import api
 from raftchat.server.http.api import Json
 from raftchat.server.http.body import read_object, read_shape
@@ -236,16 +238,15 @@ async def _put_room_member(services: Services, request: Request) -> Response:
 )
 async def _remove_room_member(services: Services, request: Request) -> Response:
     """Answers 204 even if the account is not a member: it is out of the room either way."""
-    services.post_limit.check(request.scope.get("client"), session_of(request.scope))
+    writer = admit(services, caller_of(request.scope))
     key, session = await _prepare_change(services, request)
     if services.visibility.role(session, key) is None:
         _owner_or_admin(services, request.scope, key, session, refusal=Problem("room_not_found"))
     account = _account(services, request)
     if session is not None and session.account is account and services.visibility.role(session, key) is not None:
-        require_all_rooms(session)
-        by = caller_of(request.scope).acting_as(session.account.id)
-    else:
-        by = _owner_or_admin(services, request.scope, key, session, refusal=Problem("room_not_found"))
+        await leave_private(services, writer, key)
+        return no_content(services)
+    by = _owner_or_admin(services, request.scope, key, session, refusal=Problem("room_not_found"))
     private = services.replica.state.access.rooms.get(key)
     if private is not None and account.id in private.members:
         await commit_account_change(services, session, commands.remove_member(key, account.id, by))

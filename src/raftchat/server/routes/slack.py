@@ -24,3 +24,10 @@ class Slack:
         from raftchat.server.slack.dispatch import answer
 
         return await answer(self._services, request, request.path_params["method"], self._unknown_methods)
+
+    @api.Route("POST /slack/upload/{secret}", access=api.Access.SECRET_URL)
+    async def upload(self, request: Request) -> Response:
+        from raftchat.server.slack.upload_urls import receive
+
+        request.scope["path"] = "/slack/upload/{secret}"  # A fault logs the path, which must not reveal the secret.
+        return await receive(self._services, request, request.path_params["secret"])

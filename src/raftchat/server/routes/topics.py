@@ -7,17 +7,15 @@ from typing import Annotated
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.chat.errors import Refused
-from raftchat.chat.rooms.topics import LEVEL, TOPIC_MAX_BYTES, TOPICS_MAX, set_topic
-from raftchat.server.access.commits import commit_account_change
+from raftchat.chat.rooms.topics import TOPIC_MAX_BYTES, TOPICS_MAX
 from raftchat.server.access.identity import caller_of
 from raftchat.server.access.respond import json_response
-from raftchat.server.access.rights import require_room, require_unarchived
+from raftchat.server.access.rights import require_room
 from raftchat.server.actions.reach import reach_room
+from raftchat.server.actions.rooms import set_topic
 from raftchat.server.actions.writing import admit
 from raftchat.server.http import api
 from raftchat.server.http.body import read_shape
-from raftchat.server.http.problems import refused_body
 from raftchat.server.http.shape import Rule, Shape
 from raftchat.server.routes.request import own_session, query_of, room_of
 from raftchat.server.services.services import Services
@@ -65,12 +63,5 @@ async def _put_topic(services: Services, request: Request) -> Response:
     require_room(session, key)
     writer = admit(services, caller_of(request.scope))
     text = (await read_shape(request, services.config, Topic)).topic
-    try:
-        command = set_topic(key, text)
-    except Refused as refused:
-        raise refused_body(refused) from None
-    await reach_room(services, writer, key, level=LEVEL)
-    require_unarchived(services, key)
-    if text != services.replica.state.topics.text(key):
-        await commit_account_change(services, session, command)
+    await set_topic(services, writer, key, text)
     return json_response(services, Topic(text))

@@ -14,8 +14,8 @@ from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import dataclass
-from functools import cached_property
-from typing import Any, NamedTuple
+from functools import cached_property, partial
+from typing import Any, NamedTuple, TypeVar
 
 import orjson
 from starlette.types import Scope
@@ -23,16 +23,20 @@ from starlette.types import Scope
 from raftchat.chat.accounts import Session
 from raftchat.server.access.caller import Caller
 from raftchat.server.actions.reach import reach_room, stored_message
-from raftchat.server.actions.writing import Writer
+from raftchat.server.actions.writing import Writer, admit
+from raftchat.server.http.body import client_state
 from raftchat.server.http.host_and_tls import request_origin
 from raftchat.server.http.paths import proxy_prefix
 from raftchat.server.http.query import whole_number
+from raftchat.server.services.read_queue import ReadQueue
 from raftchat.server.services.services import Services
+from raftchat.server.services.unread import TimeSlices
 from raftchat.server.slack import ids
 from raftchat.server.slack.errors import SlackError, invalid_argument
 from raftchat.server.slack.shapes import Json, Shapes
 from raftchat.server.slack.timestamps import message_of
 
+T = TypeVar("T")
 Handler = Callable[["Call"], Awaitable[Json]]
 
 
@@ -144,9 +148,18 @@ class Call:
             raise SlackError("channel_not_found")
         return await self.reach(room)
 
-    async def reach(self, room: bytes) -> bytes:
-        await reach_room(self.services, self.caller, room, None if isinstance(self.caller, Writer) else _CaughtUp())
+    async def reach(self, room: bytes, *, caught_up: bool = False) -> bytes:
+        must_wait = isinstance(self.caller, Writer) and not caught_up
+        await reach_room(self.services, self.caller, room, None if must_wait else _CaughtUp())
         return room
+
+    def admit_again(self) -> None:
+        """Count a further write of the same call. Raises Problem as `admit`."""
+        admit(self.services, self.caller)
+
+    async def queued(self, queue: ReadQueue, read: Callable[[TimeSlices], Awaitable[T]]) -> T:
+        """Run an expensive read in slices. Rights may change meanwhile. Raises as `ReadQueue.run`."""
+        return await queue.run(partial(client_state, self.scope), read)
 
     async def message(self, name: str = "ts") -> tuple[bytes, int]:
         """The room of `channel`, and the ID of the live message whose `ts` is in the argument `name`."""

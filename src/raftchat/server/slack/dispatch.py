@@ -8,8 +8,10 @@ from __future__ import annotations
 
 import logging
 import re
+from collections.abc import AsyncGenerator
 from urllib.parse import parse_qsl
 
+from starlette.formparsers import MultiPartException, MultiPartParser
 from starlette.requests import Request
 from starlette.responses import Response
 
@@ -17,7 +19,7 @@ from raftchat.server.access.identity import SESSION, Credential, caller_of, dige
 from raftchat.server.access.origins import header_of
 from raftchat.server.access.respond import json_response
 from raftchat.server.actions.writing import admit
-from raftchat.server.http.body import read_body
+from raftchat.server.http.body import ClientGone, read_body
 from raftchat.server.http.json_body import json_of
 from raftchat.server.http.problems import Problem
 from raftchat.server.services.services import Services
@@ -50,6 +52,11 @@ async def answer(services: Services, request: Request, name: str, unknown: set[s
         headers = [header for header in problem.headers() if header[0] in (b"retry-after", b"connection")]
         error_name = (method and method.errors.get(problem.code)) or name_of(problem)
         return json_response(services, _failure(error_name, problem.detail), status, headers)
+    except ClientGone:
+        raise
+    except Exception:
+        log.exception("A request failed", extra={"method": request.method, "path": request.scope["path"]})
+        return json_response(services, _failure("fatal_error", "The server's log has the details."))
 
 
 async def _call(services: Services, request: Request, name: str, unknown: set[str]) -> Json:
@@ -85,8 +92,10 @@ async def _arguments(services: Services, request: Request) -> Json:
         return {}
     if media_type in (b"application/x-www-form-urlencoded", b"text/plain", b""):
         return _fields(body)
+    if media_type == b"multipart/form-data":
+        return await _parts(request, body)
     if media_type != b"application/json":
-        raise SlackError("invalid_post_type", "Send application/json or application/x-www-form-urlencoded.")
+        raise SlackError("invalid_post_type", "Send JSON or a form.")
     if type(arguments := json_of(body)) is not dict:
         raise SlackError("json_not_object")
     return arguments
@@ -120,6 +129,18 @@ def _fields(form: bytes) -> Json:
     try:
         return dict(parse_qsl(form.decode(), keep_blank_values=True, errors="strict", max_num_fields=_FIELDS_MAX))
     except ValueError:
+        raise SlackError("invalid_form_data") from None
+
+
+async def _parts(request: Request, body: bytes) -> Json:
+    """As of `curl -F`. No method takes a file."""
+
+    async def stream() -> AsyncGenerator[bytes]:
+        yield body
+
+    try:
+        return dict(await MultiPartParser(request.headers, stream(), max_files=0, max_fields=_FIELDS_MAX).parse())
+    except (MultiPartException, ValueError):
         raise SlackError("invalid_form_data") from None
 
 

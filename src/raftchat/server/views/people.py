@@ -12,6 +12,11 @@ from raftchat.server.http.api import Json
 from raftchat.server.services.services import Services
 
 
+def sees_email(reader: Account) -> Callable[[Account], bool]:
+    """Whose e-mail addresses this account may see."""
+    return lambda account: reader.is_admin or account is reader
+
+
 def people_json(services: Services, accounts: list[Account], sees_email: Callable[[Account], bool]) -> list[Json]:
     profiles = services.replica.state.profiles
     return [

@@ -1,0 +1,82 @@
+"""Opening a direct room, leaving a private one, and setting a topic. `marking.py` joins and leaves public rooms."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from raftchat.chat.accounts import Account, Session
+from raftchat.chat.errors import Refused
+from raftchat.chat.rooms import direct, topics
+from raftchat.chat.rooms.access_commands import remove_member
+from raftchat.server.access.commits import commit_account_change
+from raftchat.server.access.rights import auth_open, require_all_rooms, require_room, require_unarchived
+from raftchat.server.actions.reach import reach_room
+from raftchat.server.actions.writing import Writer, logged_in
+from raftchat.server.http.problems import Problem, refused_body
+from raftchat.server.services.services import Services
+
+
+def require_direct_rooms(services: Services, session: Session) -> None:
+    """Raises Problem `room_forbidden`, `auth_open`."""
+    require_all_rooms(session)
+    if services.auth == "open":
+        raise auth_open()
+
+
+async def open_direct(services: Services, writer: Writer, read_names: Callable[[], list[str]]) -> bytes:
+    """The room of the writer and exactly these people. `read_names` is called once this worker knows all accounts.
+
+    Raises Problem.
+    """
+    session = logged_in(writer)
+    require_direct_rooms(services, session)
+    await services.wait_current()
+    await services.require_level(direct.LEVEL)
+    state, people = services.replica.state, _people(services, session.account, read_names())
+    if len(people) == 1:
+        await services.require_level(direct.NOTES_LEVEL)
+    room = state.directs.key_of(people)
+    if room is None or state.access.is_vacant(room):
+        for account in people.values():
+            if account.disabled:
+                raise Problem("account_disabled", f"The account {account.name!r} is disabled.")
+        command = direct.open_direct(room or direct.new_key(services.random_bytes), people)
+        await commit_account_change(services, session, command)
+        room = state.directs.key_of(people)
+        assert room is not None
+    return room
+
+
+def _people(services: Services, me: Account, names: list[str]) -> dict[int, Account]:
+    """By ID. Raises Problem `users_invalid`, `account_not_found`."""
+    people = {me.id: me}
+    for name in names:
+        if (account := services.replica.state.accounts.resolve(name)) is None:
+            raise Problem("account_not_found", f"There is no account {name[:80]!r}.")
+        people[account.id] = account
+    if len(people) > direct.PEOPLE_MAX:
+        detail = f"Users must list at most {direct.PEOPLE_MAX - 1} other people."
+        raise Problem("users_invalid", detail, kind="invalid_body")
+    return people
+
+
+async def leave_private(services: Services, writer: Writer, room: bytes) -> None:
+    """Leave a private room that the writer is in. Raises Problem `room_forbidden`, `room_direct`, `last_owner`."""
+    session = logged_in(writer)
+    require_all_rooms(session)
+    account = session.account.id
+    await commit_account_change(services, session, remove_member(room, account, writer.acting_as(account)))
+
+
+async def set_topic(services: Services, writer: Writer, room: bytes, text: str) -> None:
+    """An empty text removes the topic. Raises Problem."""
+    session = logged_in(writer)
+    require_room(session, room)
+    try:
+        command = topics.set_topic(room, text)
+    except Refused as refused:
+        raise refused_body(refused) from None
+    await reach_room(services, writer, room, level=topics.LEVEL)
+    require_unarchived(services, room)
+    if text != services.replica.state.topics.text(room):
+        await commit_account_change(services, session, command)

@@ -1,0 +1,93 @@
+"""`chat.postMessage`, `chat.update` and `chat.delete`."""
+
+from __future__ import annotations
+
+import orjson
+
+from raftchat.server.actions.changing import delete, edit
+from raftchat.server.actions.posting import post
+from raftchat.server.actions.reach import stored_message
+from raftchat.server.actions.rooms import open_direct
+from raftchat.server.http.idempotency import idempotency_key
+from raftchat.server.slack import ids
+from raftchat.server.slack.calls import Call, method
+from raftchat.server.slack.errors import SlackError
+from raftchat.server.slack.markdown import markdown_in
+from raftchat.server.slack.shapes import Json
+from raftchat.server.slack.timestamps import message_of, message_ts
+
+
+@method("chat.postMessage", writes=True)
+async def _post_message(call: Call) -> Json:
+    services = call.services
+    key = idempotency_key(call.scope["headers"], services.config.key_size_max_bytes)
+    room = await destination(call, call.text("channel", required=True))
+    if not (text := await markdown_in(call, room)):
+        raise SlackError("no_text")
+    posted = await post(services, call.writer, room, {"Message": text, **thread_members(call, room)}, key)
+    await services.wait_applied(posted.id)  # A repeated post may have gone through another node.
+    return _answer(call, room, posted.id)
+
+
+@method("chat.update", writes=True, errors={"not_author": "cant_update_message", "auth_open": "cant_update_message"})
+async def _update(call: Call) -> Json:
+    room, message_id = await call.message()
+    await edit(call.services, call.writer, room, message_id, lambda: markdown_in(call, room))
+    answer = _answer(call, room, message_id)
+    return answer | {"text": answer["message"]["text"]}
+
+
+@method("chat.delete", writes=True, errors={"not_author": "cant_delete_message"})
+async def _delete(call: Call) -> Json:
+    room, message_id = await call.message()
+    answer = _place(call, room, message_id)
+    await delete(call.services, call.writer, room, message_id)
+    return answer
+
+
+async def destination(call: Call, channel: str) -> bytes:
+    """The room of a channel's ID or name, or the direct room with a person. Unlike REST, a post creates no room."""
+    services = call.services
+    await services.wait_current()
+    state, session = services.replica.state, call.session
+    if session.rooms is None:
+        person = state.accounts.resolve(channel[1:]) if channel.startswith("@") else ids.account_of(state, channel)
+        if person is not None:
+            return await open_direct(services, call.writer, lambda: [person.name])
+    room = ids.room_of(channel)
+    if room is None or not services.visibility.sees(session, room):  # A name in capitals may look like an ID.
+        room = channel.removeprefix("#").encode()
+    return await call.reach(room, caught_up=True)
+
+
+def thread_members(call: Call, room: bytes) -> Json:
+    """The members of a post that `thread_ts` and `reply_broadcast` stand for."""
+    if not (ts := call.text("thread_ts")):
+        return {}
+    replica = call.services.replica
+    parent = message_of(replica, room, ts)
+    if parent is not None and stored_message(call.services, room, parent) is None:
+        # A thread goes on without its first message.
+        parent = next(iter(replica.replies(room, parent)), None)
+    if parent is None:
+        raise SlackError("thread_not_found")
+    return {"ReplyTo": parent, "ThreadOnly": not call.flag("reply_broadcast")}
+
+
+def served_message(call: Call, room: bytes, message_id: int) -> Json | None:
+    """None if it is gone, or the caller has lost the room."""
+    if not call.services.visibility.sees(call.session, room):
+        return None
+    return None if (served := call.services.replica.message(room, message_id)) is None else orjson.loads(served)
+
+
+def _place(call: Call, room: bytes, message_id: int) -> Json:
+    replica = call.services.replica
+    return {"channel": ids.channel_id(replica.state, room), "ts": message_ts(replica, room, message_id)}
+
+
+def _answer(call: Call, room: bytes, message_id: int) -> Json:
+    """The call has succeeded, even if somebody has deleted the message since."""
+    place, served = _place(call, room, message_id), served_message(call, room, message_id)
+    gone = {"type": "message", "user": ids.user_id(call.session.account.id), "text": "", "ts": place["ts"]}
+    return place | {"message": gone if served is None else call.shapes.message(room, served)}

@@ -1,0 +1,183 @@
+"""The methods about rooms: `conversations.list`, `info`, `members`, `open`, `join`, `leave` and `setTopic`."""
+
+from __future__ import annotations
+
+from raftchat.chat.rooms.direct import PEOPLE_MAX
+from raftchat.chat.rooms.my_rooms import Mark
+from raftchat.server.access.rights import require_all_rooms
+from raftchat.server.actions.marking import change_record
+from raftchat.server.actions.rooms import leave_private, open_direct, set_topic
+from raftchat.server.services.unread import TimeSlices
+from raftchat.server.slack import ids
+from raftchat.server.slack.calls import Call, method
+from raftchat.server.slack.cursors import cursor_of, limit_of, next_cursor
+from raftchat.server.slack.errors import SlackError
+from raftchat.server.slack.markdown import markdown_in
+from raftchat.server.slack.mrkdwn import escaped
+from raftchat.server.slack.shapes import Json
+from raftchat.server.views.rooms import page_of_rooms
+
+_TYPES = {"public_channel": "channel", "private_channel": "group", "im": "im", "mpim": "mpim"}
+_STEP = 1000
+_NOT_FOR_THIS_TYPE = "method_not_supported_for_channel_type"
+
+
+@method("conversations.list")
+async def _list(call: Call) -> Json:
+    services, state, limit = call.services, call.services.replica.state, limit_of(call)
+    types = {_TYPES.get(name) for name in call.words("types") or ["public_channel"]}
+    if None in types:
+        raise SlackError("invalid_types")
+    cursor, without_archived = cursor_of(call), call.flag("exclude_archived")
+
+    def is_wanted(room: bytes) -> bool:
+        return ids.channel_type(state, room) in types and not (
+            without_archived and state.room_settings.is_archived(room)
+        )
+
+    async def find(slices: TimeSlices) -> list[bytes]:
+        found, after = list[bytes](), cursor
+        while True:
+            rooms, more = page_of_rooms(services, call.session, _STEP, after, "")
+            found += filter(is_wanted, (room.name.encode() for room in rooms))
+            if len(found) > limit or not more:
+                return found[: limit + 1]
+            after = rooms[-1].name
+            await slices.pause_if_due()
+
+    found = [room for room in await call.queued(services.lists, find) if services.visibility.sees(call.session, room)]
+    last = found[limit - 1].decode() if len(found) > limit else None
+    return {"channels": [_channel(call, room) for room in found[:limit]], **next_cursor(last)}
+
+
+@method("conversations.info")
+async def _info(call: Call) -> Json:
+    return {"channel": _channel(call, await call.room())}
+
+
+@method("conversations.members")
+async def _members(call: Call) -> Json:
+    """Who has joined a public room is each person's own affair, so its members are all who may read it."""
+    room, state, limit = await call.room(), call.services.replica.state, limit_of(call)
+    after = cursor_of(call)
+    if (private := state.access.rooms.get(room)) is None:
+        require_all_rooms(call.session)
+        accounts, more = state.accounts.after(after, limit)
+    else:
+        members = sorted((state.accounts.by_id[id] for id in private.members), key=lambda account: account.name)
+        members = [account for account in members if after is None or account.name > after]
+        accounts, more = members[:limit], len(members) > limit
+    users = [ids.user_id(account.id) for account in accounts if not account.disabled]
+    return {"members": users, **next_cursor(accounts[-1].name if more else None)}
+
+
+@method("conversations.open", writes=True)
+async def _open(call: Call) -> Json:
+    state, users = call.services.replica.state, call.words("users")
+    if call.text("channel"):
+        room, was_open = await call.room(), True
+        if room not in state.directs.people:
+            raise SlackError(_NOT_FOR_THIS_TYPE)
+    elif not users:
+        raise SlackError("users_list_not_supplied")
+    elif len(users) > PEOPLE_MAX:
+        raise SlackError("too_many_users")
+    else:
+        was_open = False
+
+        def names() -> list[str]:
+            nonlocal was_open
+            people = [account for user in users if (account := ids.account_of(state, user))]
+            if len(people) < len(users):
+                raise SlackError("user_not_found")
+            was_open = state.directs.key_of(each.id for each in (*people, call.session.account)) is not None
+            if not was_open and call.flag("prevent_creation"):
+                raise SlackError("channel_not_found")
+            return [account.name for account in people]
+
+        room = await open_direct(call.services, call.writer, names)
+    return {"channel": _channel(call, room), **({"no_op": True, "already_open": True} if was_open else {})}
+
+
+@method("conversations.join", writes=True)
+async def _join(call: Call) -> Json:
+    room, state = await call.room(), call.services.replica.state
+    if room in state.access.rooms:
+        raise SlackError(_NOT_FOR_THIS_TYPE)
+    was_member = _is_member(call, room)
+    await _set_joined(call, room, joined=True)
+    warning = {"warning": "already_in_channel", "response_metadata": {"warnings": ["already_in_channel"]}}
+    return {"channel": _channel(call, room), **(warning if was_member else {})}
+
+
+@method("conversations.leave", writes=True)
+async def _leave(call: Call) -> Json:
+    room = await call.room()
+    if room in call.services.replica.state.access.rooms:
+        await leave_private(call.services, call.writer, room)
+    elif _is_member(call, room):
+        await _set_joined(call, room, joined=False)
+    else:
+        return {"not_in_channel": True}
+    return {}
+
+
+@method("conversations.setTopic", writes=True)
+async def _set_topic(call: Call) -> Json:
+    if call.arguments.get("topic") is None:
+        call.text("topic", required=True)
+    room = await call.room()
+    # A topic is one line here.
+    await set_topic(call.services, call.writer, room, " ".join((await markdown_in(call, room, "topic")).split()))
+    return {"channel": _channel(call, room)}
+
+
+async def _set_joined(call: Call, room: bytes, *, joined: bool) -> None:
+    session = call.session
+    await change_record(call.services, session, room, Mark(session.account.id, session.id, room.decode(), joined))
+
+
+def _is_member(call: Call, room: bytes) -> bool:
+    state = call.services.replica.state
+    return room in state.access.rooms or state.my_rooms.record(call.session.account.id, room).joined
+
+
+def _channel(call: Call, room: bytes) -> Json:
+    """Raises SlackError if the caller has lost the room while a change was committed."""
+    state, me = call.services.replica.state, call.session.account.id
+    if not call.services.visibility.sees(call.session, room):
+        raise SlackError("channel_not_found")
+    kind, private, settings = (
+        ids.channel_type(state, room),
+        state.access.rooms.get(room),
+        state.room_settings.of.get(room),
+    )
+    # A room that began with a post has no time of creation.
+    created_ms = state.my_rooms.created.get(room, 0) if private is None else private.made_ms
+    shown: Json = {
+        "id": ids.channel_id(state, room),
+        "created": created_ms // 1000,
+        "context_team_id": call.shapes.team,
+        "is_channel": kind in ("channel", "group"),
+        "is_im": kind == "im",
+        "is_mpim": kind == "mpim",
+        "is_private": private is not None,
+        "is_archived": state.room_settings.is_archived(room),
+        "is_member": _is_member(call, room),
+        **dict.fromkeys(("is_group", "is_general", "is_shared", "is_ext_shared", "is_org_shared"), False),
+    }
+    if kind == "im":
+        other = next((id for id in state.directs.people[room] if id != me), me)
+        account = state.accounts.by_id.get(other)
+        return shown | {"user": ids.user_id(other), "is_user_deleted": account is None or account.disabled}
+    shown |= {
+        "name": room.decode(),
+        "name_normalized": room.decode(),
+        "creator": "",
+        "topic": {"value": call.shapes.text(state.topics.text(room)), "creator": "", "last_set": 0},
+        "purpose": {"value": escaped(settings.title or "") if settings else "", "creator": "", "last_set": 0},
+        "previous_names": [],
+    }
+    if private is not None:
+        return shown | {"num_members": len(private.members)}
+    return shown | ({"num_members": len(state.accounts)} if call.session.rooms is None else {})

@@ -1,0 +1,111 @@
+"""`files.getUploadURLExternal`, `files.completeUploadExternal` and `files.info`.
+
+An upload's ID is a ticket (`chat/files/tickets.py`), which lasts a day at most. A file that is posted gets a lasting ID
+from its message (`ids.file_id`).
+"""
+
+from __future__ import annotations
+
+from hashlib import sha256
+
+from raftchat.chat.errors import Refused
+from raftchat.chat.files.attachments import ALT_MAX_BYTES, ATTACHMENTS_MAX, Attachment, checked_name
+from raftchat.chat.files.tickets import LEVEL, Ticket
+from raftchat.server.actions.posting import post
+from raftchat.server.files.rights import own_upload, readable_file, uploader_of
+from raftchat.server.files.storing import require_upload_quota
+from raftchat.server.http.problems import Problem, refused_body
+from raftchat.server.slack import ids
+from raftchat.server.slack.calls import Call, method
+from raftchat.server.slack.cursors import next_cursor
+from raftchat.server.slack.errors import SlackError, invalid_argument
+from raftchat.server.slack.markdown import markdown_in
+from raftchat.server.slack.methods.chat import destination, served_message, thread_members
+from raftchat.server.slack.shapes import Json
+from raftchat.server.slack.upload_urls import upload_path
+
+_TICKET = "FZ"
+"""The ID of a posted file never begins so."""
+_TICKET_BYTES = 8
+_CHANNELS_MAX = 100
+
+
+@method("files.getUploadURLExternal", writes=True)
+async def _get_upload_url(call: Call) -> Json:
+    services, size_bytes, alt = call.services, call.number("length", required=True), call.text("alt_txt")
+    try:
+        name = checked_name(call.text("filename", required=True))
+    except Refused as refused:
+        raise refused_body(refused) from None
+    if len(alt.encode()) > ALT_MAX_BYTES:
+        raise SlackError("alt_txt_too_large")
+    # The upload checks these too, but Slack's clients do not show why it failed.
+    if size_bytes > services.config.upload_max_bytes:
+        raise Problem("file_too_large")
+    require_upload_quota(services, uploader_of(services, call.session), size_bytes)
+    await services.require_level(LEVEL)
+    file_id = ids.encoded(_TICKET, int.from_bytes(services.random_bytes(_TICKET_BYTES)))
+    return {"upload_url": call.base_url + upload_path(services, call.session, file_id, name, alt), "file_id": file_id}
+
+
+@method("files.completeUploadExternal", writes=True)
+async def _complete_upload(call: Call) -> Json:
+    """A repeat posts nothing twice."""
+    given, channels = call.array("files"), dict.fromkeys([*call.words("channel_id"), *call.words("channels")])
+    if not given or not all(isinstance(each, dict) and isinstance(each.get("id"), str) for each in given):
+        raise invalid_argument("must provide an array of objects with an id [json-pointer:/files]")
+    if len(given) > ATTACHMENTS_MAX:
+        raise invalid_argument(f"no more than {ATTACHMENTS_MAX} items allowed [json-pointer:/files]")
+    if len(channels) > _CHANNELS_MAX:
+        raise SlackError("channels_limit_exceeded")
+    await call.services.wait_current()
+    tickets = [each["id"] for each in given]
+    uploads = [_upload(call, ticket) for ticket in tickets]
+    shown = [_shown(call, ticket, *upload) for ticket, upload in zip(tickets, uploads, strict=True)]
+    # No room gets the files unless all can be reached.
+    rooms = [await destination(call, channel) for channel in channels]
+    for at, room in enumerate(dict.fromkeys(rooms)):
+        if at:
+            call.admit_again()
+        text = await markdown_in(call, room, "initial_comment")
+        body = {"Message": text, "Files": [file for file, _ in uploads], **thread_members(call, room)}
+        key = sha256(b" ".join((room, *map(str.encode, tickets)))).hexdigest().encode()
+        posted = await post(call.services, call.writer, room, body, key)
+        await call.services.wait_applied(posted.id)
+        if not at and (served := served_message(call, room, posted.id)) is not None:
+            shown = call.shapes.message(room, served)["files"]
+    return {"files": shown}
+
+
+@method("files.info")
+async def _info(call: Call) -> Json:
+    file_id = call.text("file", required=True)
+    file = _shown(call, file_id, *_upload(call, file_id)) if file_id.startswith(_TICKET) else _posted(call, file_id)
+    return {"file": file, "comments": [], **next_cursor(None)}
+
+
+def _upload(call: Call, file_id: str) -> tuple[Attachment, Ticket]:
+    ticket = call.services.replica.state.tickets.find(call.session.account.id, file_id)
+    file = None if ticket is None else own_upload(call.services, call.session, ticket.digest, posted_too=True)
+    if ticket is None or file is None:
+        raise SlackError("file_not_found")
+    return file | {"Name": ticket.name} | ({"Alt": ticket.alt} if ticket.alt else {}), ticket
+
+
+def _shown(call: Call, file_id: str, file: Attachment, ticket: Ticket) -> Json:
+    return call.shapes.file(file_id, file, ids.user_id(call.session.account.id), ticket.time_ms)
+
+
+def _posted(call: Call, file_id: str) -> Json:
+    replica = call.services.replica
+    message_id, position = ids.file_of(file_id) or (0, 0)
+    try:
+        entries = replica.reader.entries(message_id, message_id) if 0 < message_id <= replica.applied_index else ()
+    except IndexError:
+        entries = ()  # The ID is older than the log.
+    served = served_message(call, entries[0].key, message_id) if entries else None
+    if served is None or position >= len(served.get("Files", ())):
+        raise SlackError("file_not_found")
+    if readable_file(call.services, call.session, served["Files"][position]["Hash"]) is None:
+        raise SlackError("file_deleted")
+    return call.shapes.posted_file(entries[0].key, served, position)

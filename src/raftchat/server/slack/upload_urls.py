@@ -1,0 +1,80 @@
+"""The URLs of `files.getUploadURLExternal`, and the uploads to them.
+
+Slack's clients send no token there. So a URL holds all that an upload needs, signed with the digest of the token that
+asked for it. Any node can check it, it leaves nothing behind if it is never used, and it ends with the token.
+"""
+
+from __future__ import annotations
+
+import hmac
+from base64 import urlsafe_b64decode, urlsafe_b64encode
+from typing import NamedTuple
+
+import msgspec
+from starlette.requests import Request
+from starlette.responses import Response
+
+from raftchat.chat.accounts import Session
+from raftchat.chat.files.tickets import NoteTicket
+from raftchat.server.access.commits import commit_account_change
+from raftchat.server.access.identity import SESSION, caller_of, is_current
+from raftchat.server.access.respond import api_headers, text_headers
+from raftchat.server.actions.uploading import upload
+from raftchat.server.actions.writing import admit
+from raftchat.server.files.forms import one_file
+from raftchat.server.files.receiving import declared_size
+from raftchat.server.http.body import closing_headers
+from raftchat.server.http.problems import Problem
+from raftchat.server.services.services import Services
+
+_LIFETIME_MS = 3_600_000
+
+
+class _Grant(NamedTuple):
+    account: int
+    session: int
+    expires_ms: int
+    file_id: str
+    name: str
+    alt: str
+
+
+def upload_path(services: Services, session: Session, file_id: str, name: str, alt: str) -> str:
+    grant = _Grant(session.account.id, session.id, int(services.replica.log_time_ms) + _LIFETIME_MS, file_id, name, alt)
+    encoded = urlsafe_b64encode(msgspec.msgpack.encode(grant)).decode().rstrip("=")
+    return f"/slack/upload/{encoded}.{_signature(session, encoded)}"
+
+
+async def receive(services: Services, request: Request, secret: str) -> Response:
+    """Raises Problem. Slack's clients look only at the status."""
+    scope = request.scope
+    await services.wait_current()
+    if (found := _granted(services, secret)) is None:
+        raise Problem("not_found", "This upload URL is wrong, or has expired.", headers=closing_headers(scope))
+    session, grant = found
+    scope[SESSION] = session
+    writer = admit(services, caller_of(scope))
+    file = await upload(services, writer, declared_size(scope), one_file(services, scope, request.receive, grant.name))
+    await commit_account_change(
+        services, session, NoteTicket(grant.file_id, file["Hash"], grant.name, grant.alt).command()
+    )
+    return Response(f"OK - {file['Size']}", media_type="text/plain", headers=text_headers(api_headers(services)))
+
+
+def _granted(services: Services, secret: str) -> tuple[Session, _Grant] | None:
+    encoded, _, signature = secret.partition(".")
+    try:
+        grant = msgspec.msgpack.decode(urlsafe_b64decode(encoded + "=="), type=_Grant)
+    except (ValueError, msgspec.DecodeError):
+        return None
+    account = services.replica.state.accounts.by_id.get(grant.account)
+    session = None if account is None else account.sessions.get(grant.session)
+    if session is None or not hmac.compare_digest(signature.encode(), _signature(session, encoded).encode()):
+        return None
+    return (
+        (session, grant) if is_current(services, session) and grant.expires_ms > services.replica.log_time_ms else None
+    )
+
+
+def _signature(session: Session, encoded: str) -> str:
+    return hmac.digest(session.digest, f"slack upload {encoded}".encode(), "sha256")[:20].hex()
