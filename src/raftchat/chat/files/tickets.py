@@ -12,7 +12,15 @@ from collections.abc import Iterable
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from raftchat.chat.entries import Entry
-from raftchat.chat.events import AccountDeleted, MessageDeleted, MessagesRemoved, ReadersChanged, Restored, RoomRemoved
+from raftchat.chat.events import (
+    AccountDeleted,
+    Exported,
+    MessageDeleted,
+    MessagesRemoved,
+    ReadersChanged,
+    Restored,
+    RoomRemoved,
+)
 from raftchat.chat.files.uploads import GUESTS
 from raftchat.chat.journal import Journal
 from raftchat.chat.leftovers import Forgetting
@@ -51,7 +59,7 @@ def _looks_like_ticket(key_size: int, body: bytes) -> bool:
 class Tickets(Part):
     member = "Tickets"
     # `Forgetting` follows when the message that showed the file is gone.
-    unaffected_by = (ReadersChanged, MessageDeleted, MessagesRemoved, RoomRemoved)
+    unaffected_by = (ReadersChanged, MessageDeleted, MessagesRemoved, RoomRemoved, Exported)
 
     def __init__(self, journal: Journal) -> None:
         super().__init__(journal)

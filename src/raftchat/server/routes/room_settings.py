@@ -23,6 +23,7 @@ from raftchat.server.http.problems import Problem
 from raftchat.server.http.shape import Rule, Shape, given
 from raftchat.server.routes.request import own_session, query_of, room_of
 from raftchat.server.services.services import Services
+from raftchat.server.views.rooms import people_in
 
 _PEOPLE_DEFAULT, _PEOPLE_MAX = 1_000, 10_000
 _TITLE = Rule(
@@ -140,8 +141,5 @@ async def _get_people(services: Services, request: Request) -> Response:
     query, key = query_of(services, request), room_of(services, request)
     limit, after = query.limit(_PEOPLE_DEFAULT, _PEOPLE_MAX), query.text("after", strict=True) or ""
     await reach_room(services, caller_of(request.scope), key, query)
-    state = services.replica.state
-    accounts, private = state.accounts.by_id, state.access.rooms.get(key)
-    ids = private.members if private else (id for id in accounts if state.my_rooms.record(id, key).joined)
-    names = [accounts[id].name for id in ids if not accounts[id].disabled]
+    names = [account.name for account in people_in(services, key)]
     return json_response(services, RoomPeople(len(names), nsmallest(limit, (name for name in names if name > after))))

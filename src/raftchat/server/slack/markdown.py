@@ -7,6 +7,7 @@ import re
 
 import orjson
 
+from raftchat.chat.bot_places import is_in_room
 from raftchat.chat.hooks.slack import markdown_of
 from raftchat.server.slack import ids
 from raftchat.server.slack.calls import Call
@@ -50,5 +51,5 @@ def _user_name(call: Call, room: bytes, user: str) -> str | None:
     if (account := ids.account_of(state, user)) is None:
         return ids.stranger_of(user)
     # A token for certain rooms may not list the team, so it must not learn the names by trying IDs.
-    is_known = session.rooms is None or account is session.account or state.access.role(room, account.id) is not None
+    is_known = session.rooms is None or (is_in_room(state, account.id, room) and not account.disabled)
     return account.name if is_known else None

@@ -46,11 +46,19 @@ def message_of(replica: Replica, room: bytes, ts: str) -> int | None:
     if not (us := microseconds(ts)):
         return None
     if us < _TIMES_FROM_US:
-        return us
+        return us if microseconds(message_ts(replica, room, us)) == us else None
     step, digits = divmod(us, _STEP_US)
     first = first_since(replica, room, step * _STEP_MS)
     message_id = first + (digits - first) % _STEP_US
     return message_id if (_posted_ms(replica, room, message_id) or 0) // _STEP_MS == step else None
+
+
+def first_from(replica: Replica, room: bytes, ts: str, *, with_itself: bool) -> int:
+    """The first ID of the room from `ts` on, which may be a message's or any other time."""
+    message_id = message_of(replica, room, ts)
+    if message_id is not None and _posted_ms(replica, room, message_id) is not None:
+        return message_id + (not with_itself)
+    return first_since(replica, room, (microseconds(ts) or 0) // 1000)
 
 
 def first_since(replica: Replica, room: bytes, time_ms: int) -> int:

@@ -8,7 +8,7 @@ from typing import Any
 
 import orjson
 
-from raftchat.chat.accounts import Session
+from raftchat.chat.accounts import Account, Session
 from raftchat.chat.rooms.my_rooms import LEVEL
 from raftchat.chat.rooms.room import Room
 from raftchat.server.http.body import ClientState
@@ -52,6 +52,14 @@ def room_json(services: Services, session: Session | None, room: Room) -> dict[s
             settings = settings._replace(title="")
         shown |= {name: value for name, value in settings.to_json().items() if value}
     return shown
+
+
+def people_in(services: Services, key: bytes) -> list[Account]:
+    """Those who joined a public room, or the members of a private one, without disabled accounts."""
+    state = services.replica.state
+    accounts, private = state.accounts.by_id, state.access.rooms.get(key)
+    ids = private.members if private else (id for id in accounts if state.my_rooms.record(id, key).joined)
+    return [accounts[id] for id in ids if not accounts[id].disabled]
 
 
 def is_recent(services: Services, key: bytes) -> bool:

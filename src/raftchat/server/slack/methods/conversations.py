@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+from heapq import nsmallest
+
+from raftchat.chat.bot_places import is_in_room
 from raftchat.chat.rooms.direct import PEOPLE_MAX
 from raftchat.chat.rooms.my_rooms import Mark
-from raftchat.server.access.rights import require_all_rooms
 from raftchat.server.actions.marking import change_record
 from raftchat.server.actions.rooms import leave_private, open_direct, set_topic
 from raftchat.server.services.unread import TimeSlices
@@ -15,7 +17,7 @@ from raftchat.server.slack.errors import SlackError
 from raftchat.server.slack.markdown import markdown_in
 from raftchat.server.slack.mrkdwn import escaped
 from raftchat.server.slack.shapes import Json
-from raftchat.server.views.rooms import page_of_rooms
+from raftchat.server.views.rooms import page_of_rooms, people_in
 
 _TYPES = {"public_channel": "channel", "private_channel": "group", "im": "im", "mpim": "mpim"}
 _STEP = 1000
@@ -31,23 +33,26 @@ async def _list(call: Call) -> Json:
     cursor, without_archived = cursor_of(call), call.flag("exclude_archived")
 
     def is_wanted(room: bytes) -> bool:
-        return ids.channel_type(state, room) in types and not (
-            without_archived and state.room_settings.is_archived(room)
-        )
+        if without_archived and state.room_settings.is_archived(room):
+            return False
+        return ids.channel_type(state, room) in types and services.visibility.sees(call.session, room)
 
-    async def find(slices: TimeSlices) -> list[bytes]:
-        found, after = list[bytes](), cursor
-        while True:
+    async def find(slices: TimeSlices) -> tuple[dict[bytes, Json], str | None]:
+        found, after, more = dict[bytes, Json](), cursor, True
+        while more:
             rooms, more = page_of_rooms(services, call.session, _STEP, after, "")
-            found += filter(is_wanted, (room.name.encode() for room in rooms))
-            if len(found) > limit or not more:
-                return found[: limit + 1]
-            after = rooms[-1].name
-            await slices.pause_if_due()
+            for room in rooms:
+                if is_wanted(key := room.name.encode()):
+                    if len(found) == limit:
+                        return found, after
+                    found[key] = _channel(call, key)
+                after = room.name
+                await slices.pause_if_due()
+        return found, None
 
-    found = [room for room in await call.queued(services.lists, find) if services.visibility.sees(call.session, room)]
-    last = found[limit - 1].decode() if len(found) > limit else None
-    return {"channels": [_channel(call, room) for room in found[:limit]], **next_cursor(last)}
+    found, last = await call.queued(services.lists, find)
+    channels = [shown for room, shown in found.items() if services.visibility.sees(call.session, room)]
+    return {"channels": channels, **next_cursor(last)}
 
 
 @method("conversations.info")
@@ -57,18 +62,11 @@ async def _info(call: Call) -> Json:
 
 @method("conversations.members")
 async def _members(call: Call) -> Json:
-    """Who has joined a public room is each person's own affair, so its members are all who may read it."""
-    room, state, limit = await call.room(), call.services.replica.state, limit_of(call)
-    after = cursor_of(call)
-    if (private := state.access.rooms.get(room)) is None:
-        require_all_rooms(call.session)
-        accounts, more = state.accounts.after(after, limit)
-    else:
-        members = sorted((state.accounts.by_id[id] for id in private.members), key=lambda account: account.name)
-        members = [account for account in members if after is None or account.name > after]
-        accounts, more = members[:limit], len(members) > limit
-    users = [ids.user_id(account.id) for account in accounts if not account.disabled]
-    return {"members": users, **next_cursor(accounts[-1].name if more else None)}
+    room, limit, after = await call.room(), limit_of(call), cursor_of(call) or ""
+    people = (account for account in people_in(call.services, room) if account.name > after)
+    page = nsmallest(limit + 1, people, key=lambda account: account.name)
+    last = page[limit - 1].name if len(page) > limit else None
+    return {"members": [ids.user_id(account.id) for account in page[:limit]], **next_cursor(last)}
 
 
 @method("conversations.open", writes=True)
@@ -138,8 +136,7 @@ async def _set_joined(call: Call, room: bytes, *, joined: bool) -> None:
 
 
 def _is_member(call: Call, room: bytes) -> bool:
-    state = call.services.replica.state
-    return room in state.access.rooms or state.my_rooms.record(call.session.account.id, room).joined
+    return is_in_room(call.services.replica.state, call.session.account.id, room)
 
 
 def _channel(call: Call, room: bytes) -> Json:
@@ -170,14 +167,12 @@ def _channel(call: Call, room: bytes) -> Json:
         other = next((id for id in state.directs.people[room] if id != me), me)
         account = state.accounts.by_id.get(other)
         return shown | {"user": ids.user_id(other), "is_user_deleted": account is None or account.disabled}
-    shown |= {
+    return shown | {
         "name": room.decode(),
         "name_normalized": room.decode(),
         "creator": "",
         "topic": {"value": call.shapes.text(state.topics.text(room)), "creator": "", "last_set": 0},
         "purpose": {"value": escaped(settings.title or "") if settings else "", "creator": "", "last_set": 0},
         "previous_names": [],
+        "num_members": len(people_in(call.services, room)),
     }
-    if private is not None:
-        return shown | {"num_members": len(private.members)}
-    return shown | ({"num_members": len(state.accounts)} if call.session.rooms is None else {})

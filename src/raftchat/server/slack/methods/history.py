@@ -13,7 +13,7 @@ from raftchat.server.slack.cursors import cursor_of, limit_of, next_cursor
 from raftchat.server.slack.errors import SlackError
 from raftchat.server.slack.methods.chat import served_message
 from raftchat.server.slack.shapes import Json
-from raftchat.server.slack.timestamps import first_since, message_of, message_ts, microseconds
+from raftchat.server.slack.timestamps import first_from, message_of, message_ts, microseconds
 from raftchat.server.views.pages import PageRequest, Pages
 
 _STEP = 20
@@ -74,16 +74,11 @@ def _span(call: Call, room: bytes, *, forward: bool) -> _Span:
 
 
 def _first_from(call: Call, room: bytes, name: str, *, with_itself: bool) -> int | None:
-    """The first ID from the time in this argument on. It may be a message's `ts`, or any other time."""
-    replica, text = call.services.replica, call.text(name)
+    """None if the argument sets no bound."""
+    text = call.text(name)
     if (us := microseconds(text or "0")) is None:
         raise SlackError(f"invalid_ts_{name}")
-    if not us:
-        return None
-    message_id = message_of(replica, room, text)
-    if message_id is not None and microseconds(message_ts(replica, room, message_id)) == us:
-        return message_id + (not with_itself)
-    return first_since(replica, room, us // 1000)
+    return first_from(call.services.replica, room, text, with_itself=with_itself) if us else None
 
 
 async def _page(

@@ -1,0 +1,126 @@
+"""Markdown and mrkdwn, the names of emoji, and Slack's IDs, as plain functions."""
+
+from __future__ import annotations
+
+import re
+import subprocess
+import sys
+from random import Random
+
+import emoji
+import pytest
+
+from raftchat.chat.hooks.emoji_names import emoji_of, usual_form
+from raftchat.chat.hooks.slack import markdown_of
+from raftchat.chat.state import ChatState
+from raftchat.server.slack import ids
+from raftchat.server.slack.emoji_names import emoji_name
+from raftchat.server.slack.mrkdwn import Names, to_mrkdwn
+from raftchat.server.slack.timestamps import ts_of
+
+USERS, CHANNELS = {"U1": "ann", "U2": "Bo Li", "U3": "a&b"}, {"C1": "hall", "C2": "dev-ops"}
+NAMES = Names({name: id for id, name in USERS.items()}.get, {name: id for id, name in CHANNELS.items()}.get)
+
+
+@pytest.mark.parametrize(
+    ("markdown", "mrkdwn"),
+    [
+        ("**a** *b* _c_ __D__ ~~e~~ ***f***", "*a* _b_ _c_ *D* ~e~ _*f*_"),
+        ("2 * 3 * 4, snake_case_name, \\*a", "2 * 3 * 4, snake_case_name, *a"),
+        ("<b> & <@U1> <!here>", "&lt;b&gt; &amp; &lt;@U1&gt; &lt;!here&gt;"),
+        ("@ann, @Bo Li @nobody @here @everyone", "<@U1>, <@U2> @nobody <!here> <!channel>"),
+        ("ann@ann.org `@ann #hall` \\@ann", "ann@ann.org `@ann #hall` @ann"),
+        ("#hall. #none a#hall", "<#C1|hall>. #none a#hall"),
+        ("(https://a.org/x_y_?a&b|c#hall).", "(<https://a.org/x_y_?a&amp;b%7Cc#hall>)."),
+        ("[**a** > @ann](https://a.org) <https://b.org>", "<https://a.org|*a* &gt; @ann> <https://b.org>"),
+        ("## Title\ntext", "*Title*\ntext"),
+        ("> **a**\n> > b\nc", "&gt; *a*\n&gt; &gt; b\nc"),
+        ("x\n```py\n**a** < @ann\n\n# b\n```\ny", "x\n```**a** &lt; @ann\n\n# b```\ny"),
+        ("```not closed\n**a**", "```not closed\n*a*"),
+        ("- a\n- **b**\n\n1. c", "- a\n- *b*\n\n1. c"),
+    ],
+)
+def test_markdown_becomes_mrkdwn(markdown: str, mrkdwn: str) -> None:
+    assert to_mrkdwn(markdown, NAMES) == mrkdwn
+
+
+def written(random: Random) -> str:
+    """A message in the part of Markdown that mrkdwn has too."""
+
+    def words() -> str:
+        choices = (
+            "deploy",
+            "größe",
+            "日本",
+            "a<b",
+            "R&D",
+            "&amp;",
+            "x > y",
+            "snake_case",
+            "12:30",
+            "🎉",
+            "it's",
+            "(ok)!",
+        )
+        return " ".join([*random.choices(choices, k=random.randint(0, 2)), "word"])
+
+    def span(marks: tuple[str, ...]) -> str:
+        if marks and random.random() < 0.4:
+            mark = random.choice(marks)
+            return f"{mark}a {span(tuple(each for each in marks if each != mark))} z{mark}"
+        names = [
+            *(f"@{name}" for name in (*USERS.values(), "here", "all")),
+            *(f"#{name}" for name in CHANNELS.values()),
+        ]
+        url = random.choice(("https://example.org/a_b?c=1&d=2", "http://example.org:81/x"))
+        return random.choice((words(), random.choice(names), url, f"[{words()}]({url})", f"`{words()} *x* @ann`"))
+
+    def block() -> str:
+        line = " ".join(span(("**", "_", "~~")) for _ in range(random.randint(1, 4)))
+        return random.choice((line, line, f"> {line}", f"- {line}", f"```\n{words()}\n  {words()} **x**\n```"))
+
+    return random.choice(("\n", "\n\n")).join(block() for _ in range(random.randint(1, 4)))
+
+
+def test_a_message_is_the_same_after_the_way_to_mrkdwn_and_back() -> None:
+    for seed in range(500):
+        markdown = written(Random(seed))
+        assert markdown_of({"text": to_mrkdwn(markdown, NAMES)}, USERS, CHANNELS) == markdown, seed
+
+
+def test_no_typed_text_becomes_a_reference_that_was_not_meant() -> None:
+    pieces = (*"<>&|*_~`[]()\\#!\n ", "```", "> ", "<@U1>", "<!here>", "https://a.org/", "](https://a.org)", "\0", "0")
+    for seed in range(2000):
+        markdown = "".join(Random(seed).choices(pieces, k=12))
+        rest = re.sub(r"<https://[^<>|\s]+(\|[^<>]*)?>|&(amp|lt|gt);", "", to_mrkdwn(markdown, NAMES))
+        assert not set(rest) & set("<>&\0"), markdown
+
+
+def test_the_name_of_every_emoji_leads_back_to_it() -> None:
+    for char in map(usual_form, emoji.EMOJI_DATA):
+        assert (emoji_of(name := emoji_name(char)) or name) == char
+    usual = (
+        "+1 -1 eyes white_check_mark tada heart x warning rocket pray thinking_face joy flag-nl de memo raised_hands"
+    )
+    assert [emoji_name(emoji_of(name) or "") for name in usual.split()] == usual.split()
+
+
+@pytest.mark.parametrize("name", ["a", "general", "Büro 2", "0", "日" * 85])
+def test_an_id_has_slacks_shape_and_leads_back_to_its_name(name: str) -> None:
+    channel, stranger = ids.channel_id(ChatState(), name.encode()), ids.stranger_id(name)
+    assert re.fullmatch("C[A-Z0-9]{8,} U[A-Z0-9]{8,}", f"{channel} {stranger}")
+    assert (ids.room_of(channel), ids.stranger_of(stranger)) == (name.encode(), name)
+    assert ids.room_of(f"C0{channel[1:]}") is ids.room_of(channel.lower()) is None
+
+
+def test_ids_never_change_since_programs_store_them() -> None:
+    found = ids.channel_id(ChatState(), b"general"), ids.user_id(1234), ids.file_id(1234, 2), ids.team_id("cluster")
+    assert found == ("C7YKB767I6P8", "U00000000YA", "F0000000YA2", "T08OW7I3T01")
+    assert ts_of(1_234_567, 1_700_000_000_123) == "1700000000.134567"
+
+
+def test_a_worker_loads_the_driver_only_when_it_is_asked() -> None:
+    code = "import sys, raftchat.server.server, raftchat.server.routing as r; r.declared_routes(); print(*sys.modules)"
+    loaded = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True).stdout.split()
+    assert "raftchat.server.routes.slack" in loaded
+    assert "raftchat.server.slack.shapes" not in loaded
