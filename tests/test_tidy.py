@@ -84,14 +84,14 @@ MAY_IMPORT = {
         "server.outgoing",
     },
     "server.hooks": BELOW_DRIVERS | {"server.outgoing"},
-    "server.slack": BELOW_DRIVERS | {"server.files"},
+    "server.slack": BELOW_DRIVERS | {"server.files", "server.websocket"},
     "server.websocket": BELOW_DRIVERS,
     "server.mcp": BELOW_DRIVERS,
     "server.fast_path": BELOW_DRIVERS,
     "server": {
         *("chat", "datadir", "ipc", "certificates", "_log", "console", "server.http", "server.services"),
         *("server.access", "server.routes", "server.websocket", "server.fast_path", "server.hooks"),
-        *("server.monitoring", "server.outgoing", "server.push", "search"),
+        *("server.slack", "server.monitoring", "server.outgoing", "server.push", "search"),
     },
     "cli": {
         *("node", "supervisor", "backup", "datadir", "peers", "ipc", "chat", "certificates", "_log", "console"),

@@ -7,13 +7,14 @@ bypasses Starlette, which serves all other paths. Does not know what the routes 
 from __future__ import annotations
 
 import logging
+from functools import cached_property
 from importlib.resources.abc import Traversable
 
 from starlette.applications import Starlette
 from starlette.exceptions import HTTPException
 from starlette.requests import Request
 from starlette.responses import Response
-from starlette.types import Message, Receive, Scope, Send
+from starlette.types import ASGIApp, Message, Receive, Scope, Send
 
 from raftchat.server import openapi  # noqa: F401  It declares a route.
 from raftchat.server.access.administration import administers_as_guest
@@ -64,9 +65,17 @@ class App:
         )
         self._starlette.router.redirect_slashes = False
 
+    @cached_property
+    def _bots_sockets(self) -> ASGIApp:
+        from raftchat.server.slack.socket_mode.sockets import Sockets  # Late, so that other teams never load it.
+
+        return Sockets(self._services)
+
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
         if scope["type"] == "websocket":
-            await self._stream(scope, receive, send)  # The only WebSocket route (`fast_path/http_protocol.py`).
+            # `fast_path/http_protocol.py` upgrades only at these two paths.
+            serve = self._stream if scope["raw_path"].strip(b"/") == b"ws" else self._bots_sockets
+            await serve(scope, receive, send)
             return
         send = with_adjusted_links(scope, with_cors(self._services, scope, send))
         path: bytes = scope["raw_path"]

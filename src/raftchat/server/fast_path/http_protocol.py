@@ -1,7 +1,7 @@
 """uvicorn's HTTP/1.1 protocol, extended by the fast path, request deadlines, size limits and problem details.
 
-Only a WebSocket handshake at `/ws` upgrades a connection. Any other `Upgrade` header is ignored (RFC 9110 section 7.8):
-clients that prefer HTTP/2 send one with every request.
+Only a WebSocket handshake at `/ws` or `/slack/socket` upgrades a connection. Any other `Upgrade` header is ignored
+(RFC 9110 section 7.8): clients that prefer HTTP/2 send one with every request.
 """
 
 from __future__ import annotations
@@ -371,12 +371,12 @@ def _too_many_connections() -> Problem:
 
 
 def _is_socket_handshake(method: bytes, url: bytes, version: str, headers: Headers) -> bool:
-    """Whether an upgrade request is a WebSocket handshake for `/ws` (RFC 6455 section 4.2.1)."""
+    """Whether an upgrade request is a WebSocket handshake for one of our paths (RFC 6455 section 4.2.1)."""
     wanted = [value.strip().lower() for name, value in headers if name == b"upgrade"]
     if wanted != [b"websocket"] or method != b"GET" or version == "1.0":
         return False
     path: bytes | None = httptools.parse_url(url).path
-    return path is not None and path.strip(b"/") == b"ws"
+    return path is not None and path.strip(b"/") in (b"ws", b"slack/socket")
 
 
 def _head_without_upgrade(method: bytes, url: bytes, version: str, headers: Headers) -> bytes:

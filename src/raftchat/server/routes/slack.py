@@ -31,3 +31,10 @@ class Slack:
 
         request.scope["path"] = "/slack/upload/{secret}"  # A fault logs the path, which must not reveal the secret.
         return await receive(self._services, request, request.path_params["secret"])
+
+    @api.Route("POST /slack/commands/{secret}", access=api.Access.SECRET_URL)
+    async def respond(self, request: Request) -> Response:
+        from raftchat.server.slack.socket_mode.commands import answer_response_url
+
+        request.scope["path"] = "/slack/commands/{secret}"
+        return await answer_response_url(self._services, request, request.path_params["secret"])

@@ -5,6 +5,7 @@
 | `dispatch` | reads a request below `/slack/api/`, finds its method, and writes the answer |
 | `calls`, `errors` | what a method is given; Slack's names for our problems |
 | `methods/` | the methods, a module for each family |
+| `socket_mode/` | a bot's socket, with its events and slash commands |
 | `ids`, `timestamps` | Slack's IDs and `ts`, which are computed and never stored |
 | `shapes`, `mrkdwn`, `emoji_names` | messages, files, texts and emoji as Slack sends them |
 

@@ -16,6 +16,7 @@ from typing import Any, ClassVar
 from uvicorn.protocols.websockets.websockets_sansio_impl import WebSocketsSansIOProtocol
 from websockets import http11
 from websockets.exceptions import InvalidState
+from websockets.frames import Frame, Opcode
 from websockets.http11 import Request
 
 from raftchat.config import Config
@@ -65,6 +66,8 @@ class SocketProtocol(WebSocketsSansIOProtocol):
         """Returns frames that must go ahead of the next write. It is called once."""
         self.shortcut: Callable[[str], bool] | None = None
         """Is offered the client's text frames while none is queued for the application. True: it took this one."""
+        self.on_pong: Callable[[bytes], None] | None = None
+        """Is told the payload of each pong."""
 
     def connection_lost(self, exc: Exception | None) -> None:
         super().connection_lost(exc)
@@ -182,6 +185,15 @@ class SocketProtocol(WebSocketsSansIOProtocol):
                 self.frames = []
                 return
         super().send_receive_event_to_app()
+
+    def ping(self, payload: bytes) -> None:
+        """Its pong proves that the client has read all that was written before. `payload` has at most 125 bytes."""
+        self.write(Frame(Opcode.PING, payload).serialize(mask=False))
+
+    def handle_pong(self, event: Frame) -> None:
+        super().handle_pong(event)
+        if self.on_pong is not None:
+            self.on_pong(bytes(event.data))
 
     def keepalive_timeout(self) -> None:
         super().keepalive_timeout()

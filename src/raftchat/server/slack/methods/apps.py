@@ -1,0 +1,27 @@
+"""`apps.connections.open`: the URL of a socket for a bot's events (`socket_mode/`)."""
+
+from __future__ import annotations
+
+from raftchat.chat.bot_passes import IssuePass
+from raftchat.server.access.caller import Caller
+from raftchat.server.access.commits import commit_account_change
+from raftchat.server.access.identity import digest_of
+from raftchat.server.actions.commanding import new_secret
+from raftchat.server.actions.writing import admit
+from raftchat.server.slack.calls import Call, method
+from raftchat.server.slack.errors import SlackError
+from raftchat.server.slack.shapes import Json
+
+
+@method("apps.connections.open", own_token=True)
+async def _open_connection(call: Call) -> Json:
+    """Slack's clients send no token with the handshake. So the URL has a ticket, which is spent when it is logged."""
+    services = call.services
+    if not call.token.startswith("xapp-"):
+        raise SlackError("not_allowed_token_type")
+    if (bot := services.replica.state.bots.by_app_token(digest_of(call.token.encode()))) is None:
+        raise SlackError("invalid_auth")
+    admit(services, Caller(bot.session, call.caller.address))
+    ticket, digest = new_secret(services)
+    await commit_account_change(services, bot.session, IssuePass(digest, bot.id).command())
+    return {"url": f"ws{call.base_url.removeprefix('http')}/slack/socket?ticket={ticket}"}

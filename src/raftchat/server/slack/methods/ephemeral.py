@@ -1,0 +1,23 @@
+"""`chat.postEphemeral`."""
+
+from __future__ import annotations
+
+from raftchat.server.actions.commanding import show_to
+from raftchat.server.slack import ids
+from raftchat.server.slack.calls import Call, method
+from raftchat.server.slack.errors import SlackError
+from raftchat.server.slack.markdown import markdown_in
+from raftchat.server.slack.methods.chat import destination, thread_members
+from raftchat.server.slack.shapes import Json
+
+
+@method("chat.postEphemeral", writes=True, errors={"account_not_found": "user_not_in_channel"})
+async def _post_ephemeral(call: Call) -> Json:
+    services, user = call.services, call.text("user", required=True)
+    room = await destination(call, call.text("channel", required=True))
+    if not (text := await markdown_in(call, room)):
+        raise SlackError("no_text")
+    if (person := ids.account_of(services.replica.state, user)) is None:
+        raise SlackError("user_not_in_channel")
+    await show_to(services, call.writer, room, person, text, thread_members(call, room).get("ReplyTo", 0))
+    return {"message_ts": f"{services.time_ms() / 1000:.6f}"}

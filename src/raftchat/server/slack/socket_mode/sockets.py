@@ -1,0 +1,114 @@
+"""The ASGI application of `/slack/socket`: takes a ticket, and runs the socket until it closes."""
+
+from __future__ import annotations
+
+import asyncio
+from collections import Counter
+from functools import partial
+from typing import Any
+
+import orjson
+from starlette.types import Receive, Scope, Send
+
+from raftchat.chat.accounts import Session
+from raftchat.chat.bot_places import Connect
+from raftchat.server.access.commits import commit_account_change
+from raftchat.server.access.identity import digest_of
+from raftchat.server.access.respond import reject_socket
+from raftchat.server.http.problems import Problem
+from raftchat.server.http.query import Query
+from raftchat.server.services.applying.applied import Slice
+from raftchat.server.services.fanout.hub import text_frame
+from raftchat.server.services.services import Services
+from raftchat.server.services.sockets.socket_login import SocketLogin
+from raftchat.server.slack import ids
+from raftchat.server.slack.calls import base_url_of
+from raftchat.server.slack.shapes import Shapes
+from raftchat.server.slack.socket_mode.commands import Commands, find_pass
+from raftchat.server.slack.socket_mode.connection import Connection
+from raftchat.server.websocket.protocol import EXTENSION, SocketProtocol
+
+SOCKETS_MAX = 10
+"""Of one bot on one worker. Slack allows as many in all."""
+
+
+class Sockets:
+    def __init__(self, services: Services) -> None:
+        self._services = services
+        self._commands = Commands(services)
+        self._connections: set[Connection] = set()
+        self._open: Counter[int] = Counter()
+        """By bot, from the handshake on."""
+        services.replica.subscribe(self._wake, posts_too=True)
+
+    def _wake(self, applied: Slice) -> None:
+        for connection in self._connections:
+            connection.woken.set()
+
+    async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
+        services = self._services
+        await receive()  # websocket.connect
+        try:
+            ticket, session = await self._ticket(scope)
+        except Problem as problem:
+            await reject_socket(send, problem)
+            return
+        bot = session.account.id
+        place = services.replica.state.bot_places.by_bot.get(bot)
+        has_predecessor = place is not None and place.holder > 0
+        self._open[bot] += 1
+        try:
+            holder = await commit_account_change(services, None, Connect(bot, ticket).command())
+        except Problem as problem:
+            await reject_socket(send, problem)
+        else:
+            await send({"type": "websocket.accept"})
+            await self._serve(scope, receive, session, holder, has_predecessor=has_predecessor)
+        finally:
+            self._open -= Counter([bot])
+
+    async def _ticket(self, scope: Scope) -> tuple[str, Session]:
+        """The digest of the request's ticket, and the session of its bot. Raises Problem."""
+        services = self._services
+        secret = "".join(Query(scope["query_string"], services.config).all("ticket"))
+        await services.wait_current()
+        if (found := find_pass(services, secret)) is None or not found[0].is_ticket:
+            raise Problem("token_invalid", "This URL was used, or has expired. apps.connections.open gives a new one.")
+        if self._open[found[0].bot] >= SOCKETS_MAX:
+            raise Problem("too_many_sockets", f"This bot has {SOCKETS_MAX} sockets here already.")
+        return digest_of(secret.encode()).hex(), found[1]
+
+    async def _serve(
+        self, scope: Scope, receive: Receive, session: Session, holder: int, *, has_predecessor: bool
+    ) -> None:
+        services = self._services
+        socket: SocketProtocol = scope["extensions"][EXTENSION]
+        services.counters.sockets_opened += 1
+        shapes = Shapes(services, session, base_url_of(services, scope))
+        take_command = partial(self._commands.take, socket, scope, shapes)
+        connection = Connection(services, socket, session, shapes, holder, take_command)
+        login = SocketLogin(services.logins, socket)
+        login.begin(session)
+        about = {"connection_info": {"app_id": ids.app_id(connection.bot)}, "debug_info": {"host": "raft-chat"}}
+        socket.write(text_frame(orjson.dumps({"type": "hello", "num_connections": 1 + has_predecessor, **about})))
+        self._connections.add(connection)
+        running = asyncio.create_task(connection.run(has_predecessor=has_predecessor))
+        try:
+            while (message := await receive())["type"] != "websocket.disconnect":
+                if isinstance(envelope := (frame := _object(message.get("text"))).get("envelope_id"), str):
+                    connection.acknowledge(envelope)
+                    self._commands.acknowledge(connection.bot, envelope, frame.get("payload"))
+        finally:
+            running.cancel()
+            self._connections.remove(connection)
+            login.forget()
+            socket.on_pong = None
+        await connection.report(closed=True)
+
+
+def _object(text: str | None) -> dict[str, Any]:
+    """Empty for anything else. Slack ignores such frames too."""
+    try:
+        return frame if isinstance(frame := orjson.loads(text or ""), dict) else {}
+    except orjson.JSONDecodeError:
+        return {}

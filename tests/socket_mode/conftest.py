@@ -1,0 +1,22 @@
+from __future__ import annotations
+
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+
+from raftchat.chat.state import ChatState
+from tests.server.support import running
+from tests.server.test_login import FAST
+from tests.socket_mode.office import Office
+
+
+@pytest.fixture
+def office(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Office]:
+    monkeypatch.setattr("raftchat.server.slack.socket_mode.connection.TICK_S", 0.05)
+    monkeypatch.setattr("raftchat.server.services.ephemeral.bot_calls.REPEAT_S", 0.05)
+    with running(tmp_path, config=FAST) as worker:
+        office = Office(worker)
+        yield office
+        encoded = worker.call(office.state.encode)
+        assert ChatState.decode(encoded).encode() == encoded

@@ -1,0 +1,139 @@
+"""Slash commands and ephemeral messages, from a person's request to the bot and back, on one worker."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+from typing import Any
+
+import httpx2
+import pytest
+from websockets.sync.client import ClientConnection
+
+from raftchat.chat.bot_passes import REPLY_MS, IssuePass
+from raftchat.chat.bot_places import Connect
+from raftchat.client import Client, Ephemeral
+from raftchat.server.slack import ids
+from raftchat.server.slack.socket_mode import commands
+from tests.server.test_posts import problem
+from tests.server.test_private_rooms import NAME, frames
+from tests.socket_mode.office import Office
+
+
+def use(office: Office, room: str = "hall", token: str = "", **members: Any) -> httpx2.Response:
+    return office.ask("POST", f"/rooms/{room}/commands", token or office.zoe, {"Command": "/deploy", **members})
+
+
+def shown(page: ClientConnection) -> dict[str, Any]:
+    while "Ephemeral" not in (frame := json.loads(page.recv(20))):
+        pass
+    return frame["Ephemeral"]
+
+
+def test_a_room_offers_the_commands_of_the_bots_that_can_read_it(office: Office) -> None:
+    def offered(room: str, token: str) -> list[dict[str, str]]:
+        return office.ask("GET", f"/rooms/{room}/commands", token).json()
+
+    deploy = [{"Command": "/deploy", "Bot": "robot"}]
+    assert (offered("hall", office.bob), offered(NAME, office.zoe), offered("none", office.zoe)) == (deploy, [], [])
+    problem(use(office, NAME), 404, "command_not_found", retryable=False)
+    office.let_in("robot")
+    assert (offered(NAME, office.zoe), offered(NAME, office.bob)) == (deploy, [])
+    problem(use(office, NAME, office.bob), 404, "room_not_found", retryable=False)
+    problem(use(office, Command="/other"), 404, "command_not_found", retryable=False)
+    problem(use(office, Text="a" * 33_000), 422, "message_too_long", retryable=False)
+
+
+def test_a_command_is_refused_if_its_bot_is_not_connected(office: Office) -> None:
+    problem(use(office), 409, "bot_offline", retryable=False)
+    office.begin()
+    problem(use(office), 409, "bot_offline", retryable=False)
+    office.commit(IssuePass("a" * 64, office.bot.id).command(), Connect(office.bot.id, "a" * 64).command())
+    problem(use(office), 409, "bot_offline", retryable=False)
+
+
+def test_answers_reach_the_person_alone_or_the_room(office: Office) -> None:
+    root = office.write("a thread")
+    with (
+        office.connect() as bot,
+        office.socket(office.zoe, "?ephemeral=true") as page,
+        office.socket(office.zoe) as released,
+        office.socket(office.yan, "?ephemeral=true") as other,
+    ):
+        office.wait_subscribed(3)
+        assert use(office, Text=" to mars ").status_code == 202
+        payload = (envelope := bot.next())["payload"]
+        asked = {"command": "/deploy", "text": "to mars", "channel_id": office.hall, "user_name": "zoe"}
+        assert (envelope["type"], asked.items() <= payload.items()) == ("slash_commands", True)
+        bot.ack(envelope, text="*soon*")
+        assert shown(page) == {"RoomName": "hall", "User": "robot", "Text": "**soon**"}
+        assert office.worker.client.post(payload["response_url"], json={"text": "later"}).text == "ok"
+        assert shown(page)["Text"] == "later"
+        assert not frames(released, 0.1) + frames(other, 0.1)
+
+        assert use(office, Thread=root).status_code == 202
+        bot.ack(bot.next(), text="for all", response_type="in_channel")
+        posted = json.loads(other.recv(20))["Post"]
+        assert (posted["User"], posted["Message"], posted["Thread"]) == ("robot", "for all", root)
+    stored = b"".join(path.read_bytes() for path in (office.worker.directory / "log").glob("*.log"))
+    assert b"for all" in stored
+    assert not [
+        text for text in ("mars", "soon", payload["response_url"].rpartition("/")[2]) if text.encode() in stored
+    ]
+
+
+def test_the_person_is_told_if_the_bot_does_not_acknowledge(office: Office, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(commands, "ANSWER_S", 0.05)
+    with office.connect(), office.socket(office.zoe, "?ephemeral=true") as page:
+        office.wait_subscribed(1)
+        assert use(office).status_code == 202
+        assert shown(page)["Text"].startswith("`/deploy` got no answer")
+
+
+def test_a_response_url_has_the_bots_rights_for_half_an_hour(office: Office) -> None:
+    def respond(url: str, body: Any) -> tuple[int, str]:
+        answer = office.worker.client.post(url, json=body)
+        return answer.status_code, answer.text if answer.is_success else answer.json()["error"]
+
+    office.let_in("robot")
+    with office.connect() as bot:
+        assert use(office, NAME).status_code == 202
+        url, public = bot.next()["payload"]["response_url"], {"text": "hi", "response_type": "in_channel"}
+    assert (respond(url, public), office.texts(office.zoe)[-1]) == ((200, "ok"), "hi")
+    assert (respond(url, {}), respond(url, [])) == ((400, "no_text"), (400, "invalid_payload"))
+    assert respond(f"/slack/commands/{office.url().rpartition('=')[2]}", public) == (404, "expired_url")
+    office.take_out("robot")
+    assert respond(url, public) == respond(url, {"text": "hi"}) == (404, "channel_not_found")
+    office.worker.raft.time_ms += REPLY_MS
+    office.let_in("robot")
+    assert respond(url, public) == (404, "expired_url")
+
+
+def test_post_ephemeral_reaches_only_a_reader_of_a_room_that_the_bot_reads(office: Office) -> None:
+    def post(channel: str, name: str, **more: str) -> str:
+        user = ids.user_id(office.account(name))
+        return office.slack("chat.postEphemeral", channel=channel, user=user, text="psst", **more).get("error", "")
+
+    private = ids.channel_id(office.state, NAME.encode())
+    assert post(private, "zoe") == "channel_not_found"
+    office.let_in("robot")
+    assert post(private, "bob") == "user_not_in_channel"
+    ts = office.slack("chat.postMessage", channel=private, text="a thread")["ts"]
+    with office.socket(office.zoe, "?ephemeral=true") as page:
+        office.wait_subscribed(1)
+        assert not post(private, "zoe", thread_ts=ts)
+        thread = office.state.rooms[NAME.encode()].last_id
+        assert shown(page) == {"RoomName": NAME, "User": "robot", "Text": "psst", "Thread": thread}
+
+
+def test_the_python_client_uses_a_command_and_gets_the_answer(office: Office) -> None:
+    async def ask() -> object:
+        chat = Client(f"http://127.0.0.1:{office.worker.port}", token=office.zoe)
+        async with asyncio.timeout(20), chat, chat.stream(ephemeral=True) as stream:
+            assert await chat.commands("hall") == {"/deploy": "robot"}
+            await chat.run_command("hall", "/deploy", "now")
+            bot.ack(envelope := bot.next(), text=envelope["payload"]["text"])
+            return await anext(stream)
+
+    with office.connect() as bot:
+        assert asyncio.run(ask()) == Ephemeral("hall", "robot", "now", None)
