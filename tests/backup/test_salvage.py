@@ -139,14 +139,14 @@ def shown(path: Path) -> Shown:
         assert (len(ids), ids[0] if ids else 0) == (room.count, room.first_id)
         messages = found[room.name] = {}
         for number in ids:
-            change = state.changes.of.get(number)
+            change = state.changes.of(number)
             if change is None:
                 messages[number] = orjson.loads(reader.page([number]))[0]["Message"].rstrip("m")
             elif change.deleted:
                 messages[number] = None
             else:
                 messages[number] = orjson.loads(reader.entries(change.entry, change.entry)[0].value)["Message"]
-    assert all(any(number in messages for messages in found.values()) for number in state.changes.of)
+    assert all(any(number in messages for messages in found.values()) for number, _ in state.changes.all())
     reader.close()
     opened.log.close()
     return found

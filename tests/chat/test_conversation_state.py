@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from functools import partial
-from pathlib import Path
 from random import Random
 from typing import Any
 
@@ -18,12 +17,16 @@ from raftchat.chat.conversation._rows import Rows
 from raftchat.chat.conversation.commands import KIND_PIN, KIND_REACTION, is_emoji, parse_toggle, pin, react
 from raftchat.chat.conversation.store import Changed
 from raftchat.chat.events import MessagesRemoved
+from raftchat.chat.feature_level import raise_level
+from raftchat.chat.keyspaces import Space
 from raftchat.chat.message import encode_post
 from raftchat.chat.rendering import name_json
 from raftchat.chat.state import ChatState
-from raftchat.datadir import snapshot
+from raftchat.table.keyspace import Keyspace
+from raftchat.table.table import Table
 from tests.chat.conversation_model import Model, members_by_id
 from tests.chat.memory_log import MemoryLog
+from tests.table.test_table import flush
 
 EMOJI = [chr(0x1F600 + number) for number in range(60)]
 
@@ -91,10 +94,12 @@ def test_random_talk_agrees_with_the_model_through_snapshots_and_removals(seed: 
     roots = [(key, chat.post(key)) for key in (b"a", b"b")]
     for turn in range(12):
         last = Changed.end_of(chat.state.applied_index)
-        sharing = chat.state.conversation.rows.share(memoryview(chat.state.encode().partition(b"\n")[2]))
+        if turn == 2:
+            chat.do(raise_level(3))
         for _ in range(random.choice((5, 800, 800))):
             chat.talk(random, roots)
-        list(sharing)
+        if turn >= 2:
+            flush(chat.state.table)
         if turn == 5:
             chat.do(accounts.delete(chat.people[0], accounts.By(accounts.LOCAL_ADMIN, "::1")))
         elif turn == 7:
@@ -113,10 +118,11 @@ def test_random_talk_agrees_with_the_model_through_snapshots_and_removals(seed: 
         before = now
     at_once = ChatState()
     advance(at_once, chat.log, 1, chat.log.last_index)
-    assert at_once.encode() == chat.state.encode()
+    assert at_once.state_hash() == chat.state.state_hash()
     for key in list(chat.state.rooms):
         chat.do(remove_room(key))
     assert not chat.state.conversation.rows
+    assert not Keyspace(chat.state.table, Space.CONVERSATION_BY_STAMP).count()
 
 
 def test_replies_to_an_expired_message_are_found_among_many_rows_of_several_rooms() -> None:
@@ -153,27 +159,30 @@ def test_limits(monkeypatch: pytest.MonkeyPatch) -> None:
     assert chat.refusal(pin(b"a", second, bob)) == "conversation_full"
     chat.do(delete_message(b"a", first, ann))
     assert chat.refusal(react(b"a", second, bob, "👍")) is None
+    chat.do(raise_level(3))
+    monkeypatch.setattr(store, "ROWS_FOR_REACTIONS_MAX", 0)
+    monkeypatch.setattr(store, "ROWS_MAX", 0)
+    for _ in range(2):
+        assert chat.refusal(react(b"a", second, chat.people.pop(), "👍")) is None
+        assert chat.post(b"a", second) == chat.state.conversation.replies(b"a", second)[-1]
+        chat.state = chat.state.copy()
 
 
-def test_rows_move_into_the_snapshot_and_damage_there_is_not_passed_on(tmp_path: Path) -> None:
-    rows = Rows()
-    for number in range(1, 5000):
-        rows.put(1, number, 16, 1, number)
+def test_rows_in_the_form_of_older_snapshots_load_or_are_refused() -> None:
+    rows, loaded = Rows(Table()), Rows(Table())
+    for number in range(1, 500):
+        rows.put(1, number // 2, 16, number, number)
     data = b"".join(rows.pieces())
-    path = snapshot.write(str(tmp_path), snapshot.Snapshot(9, 1, 1, "id", 1, b"{}", (), b"{}\n" + data, [b"keys"]))
-    newest = snapshot.NewestRows(str(tmp_path))
-    early, mapped, again = newest.next(8), newest.next(9), newest.next(10)
-    assert (early, mapped, again) == (None, data, None)
-    rows.put(1, 7, 17, 1, 5000)
-    expected = b"".join(rows.pieces())
-    list(rows.share(mapped))
-    assert b"".join(rows.pieces()) == expected
-    assert 0 < rows.own_bytes <= 256 * 24
-    with open(path, "r+b") as file:
-        file.seek(-100, 2)
-        file.write(b"rot")
-    with pytest.raises(RuntimeError, match="damaged"):
-        rows.pieces()
+    loaded.load(data)
+    assert b"".join(loaded.pieces()) == data
+    assert loaded.changed(0, 0, 999, bool) == rows.changed(0, 0, 999, bool)
     for wrong in (data[:-1], data + data):
         with pytest.raises(ValueError, match="row"):
-            Rows(wrong)
+            Rows(Table()).load(wrong)
+
+
+def test_a_long_thread_is_told_once_with_its_last_reply() -> None:
+    chat = Chat()
+    root = chat.post(b"a")
+    last = [chat.post(b"a", root) for _ in range(100)][-1]
+    assert chat.state.conversation.changed_after(Changed.end_of(0), 9, bool) == [Changed(2 * last - 1, root, b"a")]

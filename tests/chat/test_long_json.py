@@ -10,12 +10,14 @@ import orjson
 import pytest
 
 from raftchat.chat import long_json
+from raftchat.chat.account_commands import LOOPBACK
 from raftchat.chat.apply import apply_runs
-from raftchat.chat.edit_quotas import Right
+from raftchat.chat.commands import delete_message
 from raftchat.chat.policy import Policy
 from raftchat.chat.rooms.access import Member, PrivateRoom
 from raftchat.chat.rooms.access_commands import RoomRole
 from raftchat.chat.state import ChatState
+from tests.chat.test_message_edits import say
 
 from .memory_log import MemoryLog
 
@@ -69,8 +71,7 @@ def large_state(count: int) -> ChatState:
         log.post(b"busy" if number % 2 else b"%d" % number)
     apply_runs(state, count, log.scan(1, count))
     for post in log.posts(b"busy"):
-        state.applied_index += 1
-        state.changes.apply(state.room(b"busy"), b"busy", post.index, state.applied_index, 1, Right.ADMIN)
+        say(state, delete_message(b"busy", post.index, LOOPBACK))
     state.policies.rooms.update((key, Policy(max_messages=9)) for key in state.rooms)
     members = {account: Member(RoomRole.MEMBER, 5) for account in range(count)}
     state.access._add(b"private", PrivateRoom(1, 5), members)

@@ -1,139 +1,87 @@
-"""Thousands of edited and deleted messages: removed ones are gone from every view, and no look-up is wasted."""
+"""Many edited and deleted messages: removed ones are gone from every view, and removing them costs what is removed."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
 from random import Random
-from types import SimpleNamespace
-from typing import Any
 
-import orjson
 import pytest
 
-from raftchat.chat.edit_quotas import Right
-from raftchat.chat.journal import Journal
-from raftchat.chat.long_json import dumps
-from raftchat.chat.message_edits import Changes
-from raftchat.chat.rooms.room import Room
+from raftchat.chat.change_rows import Change
+from raftchat.chat.commands import RoomTrim, delete_message, remove_room, trim_json, trim_rooms
+from raftchat.chat.feature_level import raise_level
+from raftchat.chat.state import ChatState
+from tests.chat.test_message_edits import ANNA, edit, posted, say
+from tests.table.test_table import flush
 
 ROOMS = [b"a", b"b", b"c"]
 
 
-class Counted(dict[int, Any]):
-    """How often one looks into it."""
-
-    looks = 0
-
-    def _counted(self, found: Iterable[Any]) -> Iterator[Any]:
-        for each in found:
-            self.looks += 1
-            yield each
-
-    def __iter__(self) -> Iterator[int]:
-        return self._counted(super().__iter__())
-
-    def values(self) -> Any:
-        return self._counted(super().values())
-
-    def items(self) -> Any:
-        return self._counted(super().items())
-
-    def __contains__(self, key: object) -> bool:
-        self.looks += 1
-        return super().__contains__(key)
-
-    def __getitem__(self, key: int) -> Any:
-        self.looks += 1
-        return super().__getitem__(key)
-
-    def __delitem__(self, key: int) -> None:
-        self.looks += 1
-        super().__delitem__(key)
-
-
-def reloaded(changes: Changes, rooms: dict[bytes, Room], index: int) -> Changes:
-    again = Changes(Journal())
-    again.load(orjson.loads(dumps(changes.to_json())), SimpleNamespace(rooms=rooms, applied_index=index))
-    return again
-
-
-def changed(rooms: int, messages: int) -> tuple[Changes, Counted]:
-    """So many rooms, `room 0` and so on, that take turns to post, with so many messages each. All were edited, in the
-    order in which they were posted. And the entries that did it."""
-    changes, count = Changes(Journal()), rooms * messages
-    for number in range(1, count + 1):
+def edited(rooms: int, messages: int) -> ChatState:
+    """Rooms `room 0` and so on take turns to post a message and edit it."""
+    state = ChatState()
+    say(state, raise_level(3))
+    for number in range(rooms * messages):
         key = b"room %d" % (number % rooms)
-        room = Room(key.decode(), 1)
-        room.last_id = count
-        changes.apply(room, key, number, count + number, 1000 + number % 100, Right.EDIT)
-    assert len(changes) == count
-    changes.entries = entries = Counted(changes.entries)
-    return changes, entries
+        say(state, edit(posted(state, key, 1)[0], room=key))
+    return state
 
 
-def test_to_forget_costs_as_much_as_is_forgotten() -> None:
-    changes, entries = changed(rooms=300, messages=10)
-    changes.forget(b"room 7")
-    assert 10 <= entries.looks <= 50
-    changes.forget(b"room 8", 1000)
-    assert entries.looks <= 100
-    for number in range(300):
-        changes.forget(b"room %d" % number, 1500)
-        changes.forget(b"room %d" % number)
-    assert not changes
-    assert entries.looks <= 10 * 3000
+def test_removing_a_room_changes_only_its_rows() -> None:
+    state = edited(rooms=100, messages=10)
+    writes = state.table.writes
+    say(state, remove_room(b"room 7"))
+    assert state.table.writes - writes == 3 * 10
+    assert state.changes.count_between(0, state.applied_index) == 990
 
 
-def test_to_find_the_next_change_of_a_room_nobody_looks_at_others() -> None:
-    changes, entries = changed(rooms=300, messages=10)
-    assert changes.next_after(0, [b"room 299"]) == 3000 + 299
-    assert changes.next_after(5700, [b"room 7", b"room 5", b"nowhere"]) == 3000 + 9 * 300 + 5
-    assert changes.next_after(0, [b"nowhere"]) is None
-    assert changes.next_after(6000, [b"room 299"]) is None
-    assert entries.looks <= 10
-    changes.forget(b"room 5", 2000)
-    assert changes.next_after(0, [b"room 5"]) == 3000 + 7 * 300 + 5
+def test_the_search_for_a_rooms_next_change_is_bounded_and_skips_none() -> None:
+    state = edited(rooms=1, messages=1500)
+    last = say(state, edit(posted(state, b"quiet", 1)[0], room=b"quiet"))
+    reached = state.changes.next_after(0, [b"quiet"])
+    assert reached < last
+    assert state.changes.next_after(reached, [b"quiet"]) == last
+    assert state.changes.next_after(last, [b"quiet"]) is None
 
 
-@pytest.mark.parametrize("seed", range(25))
-def test_it_is_as_if_what_was_forgotten_had_never_been(seed: int) -> None:
-    """Compared with all that was ever said, and with who began from a snapshot."""
-    random = Random(seed)
-    changes = Changes(Journal())
-    rooms = {key: Room(key.decode(), 1) for key in ROOMS}
-    said: list[tuple[int, bytes, int]] = []
+@pytest.mark.parametrize("seed", range(12))
+def test_changes_agree_with_a_dictionary_through_removals_snapshots_and_the_upgrade(seed: int) -> None:
+    random, state, model = Random(seed), ChatState(), {}
     posts: dict[bytes, list[int]] = {key: [] for key in ROOMS}
-    for index in range(1, 151):
+    upgrade = random.randrange(150)
+    for step in range(150):
         key = random.choice(ROOMS)
-        room = rooms[key]
-        match random.choices(["post", "edit", "delete", "trim", "remove", "restart"], [30, 30, 10, 6, 1, 3])[0]:
+        if step == upgrade:
+            say(state, raise_level(3))
+        match random.choices(["post", "edit", "delete", "trim", "remove", "restart"], [30, 30, 10, 6, 1, 8])[0]:
             case "post":
-                posts[key].append(index)
-                room.last_id = index
+                posts[key] += posted(state, key, 1)
             case "edit" | "delete" as what if posts[key]:
-                number, before = random.choice(posts[key]), len(changes)
-                changes.apply(room, key, number, index, 5, Right.EDIT if what == "edit" else Right.OWNER)
-                if len(changes) > before:
-                    said.append((index, key, number))
-            case "trim" if posts[key]:
-                room.floor = max(room.floor, random.choice(posts[key]))
-                posts[key] = [number for number in posts[key] if number >= room.floor]
-                changes.forget(key, room.floor)
+                number = random.choice(posts[key])
+                index = say(state, edit(number, room=key) if what == "edit" else delete_message(key, number, ANNA))
+                if number not in model or not model[number].deleted:
+                    model[number] = Change(key, index, what == "delete")
+            case "trim" if len(posts[key]) > 1:
+                count = random.randrange(1, len(posts[key]))
+                del posts[key][:count]
+                trim = RoomTrim(key, state.rooms[key].floor, posts[key][0], count, 100 * count, posts[key][0])
+                say(state, trim_rooms([trim_json(trim)]))
             case "remove":
-                room.floor, posts[key] = index, []
-                changes.forget(key)
+                posts[key] = []
+                say(state, remove_room(key))
             case "restart":
-                changes = reloaded(changes, rooms, index)
-        left = [(entry, key, number) for entry, key, number in said if number >= rooms[key].floor]
-        first, last = sorted(random.choices(range(index + 2), k=2))
-        wanted = random.sample(ROOMS, random.randrange(3))
-        assert list(changes.entries.items()) == [(entry, number) for entry, _, number in left]
-        assert list(changes.between(first, last)) == [entry for entry, *_ in left if first <= entry <= last]
+                if step >= upgrade:
+                    flush(state.table)
+                state = state.copy()
+        model = {number: change for number, change in model.items() if number in posts[change.key]}
+        changes, in_order = state.changes, sorted(model.values(), key=lambda change: change.entry)
+        first, last = sorted(random.choices(range(state.applied_index + 2), k=2))
+        within, wanted = [one for one in in_order if first <= one.entry <= last], random.sample(ROOMS, step % 3)
+        assert dict(changes.all()) == model
+        assert changes.among(key, posts[key]) == {number: model[number] for number in posts[key] if number in model}
+        assert changes.between(first, last) == [one.entry for one in within]
+        assert changes.edits_between(first, last) == [one.entry for one in within if not one.deleted]
         assert changes.next_after(first, wanted) == next(
-            (entry for entry, key, _ in left if entry > first and key in wanted), None
+            (one.entry for one in in_order if one.entry > first and one.key in wanted), None
         )
-        assert [changes.in_room(key) for key in ROOMS] == [any(key == at for _, at, _ in left) for key in ROOMS]
-        again = reloaded(changes, rooms, index)
-        assert (dumps(again.to_json()), again.of) == (dumps(changes.to_json()), changes.of)
-        assert again.edits_between(0, last) == changes.edits_between(0, last)
-        assert [again.deleted_in(key) for key in ROOMS] == [changes.deleted_in(key) for key in ROOMS]
+        assert changes.in_room(key) == any(one.key == key for one in in_order)
+        assert changes.deleted_in(key) == sum(one.key == key and one.deleted for one in in_order)

@@ -9,7 +9,7 @@ import orjson
 import pytest
 
 from raftchat.chat import account_commands as accounts
-from raftchat.chat import message_edits as changes_module
+from raftchat.chat import edit_quotas
 from raftchat.chat.account_commands import LOOPBACK, By, Role
 from raftchat.chat.apply import apply_command, apply_runs
 from raftchat.chat.commands import (
@@ -26,6 +26,7 @@ from raftchat.chat.commands import (
 )
 from raftchat.chat.edit_quotas import EDITS_MAX, Quota, Right
 from raftchat.chat.errors import BadCommand, NewerState, Refused
+from raftchat.chat.feature_level import raise_level
 from raftchat.chat.rooms import access_commands as access
 from raftchat.chat.rooms.access_commands import RoomRole
 from raftchat.chat.state import VERSION, ChatState
@@ -70,14 +71,14 @@ def edit(message_id: int, text: Any = "new", room: bytes = b"r", by: int = ANNA)
 def again(state: ChatState) -> ChatState:
     decoded = ChatState.decode(state.encode())
     assert decoded.encode() == state.encode()
-    assert decoded.changes.of == state.changes.of
-    assert decoded.changes.entries == state.changes.entries
-    assert decoded.changes._shares == state.changes._shares
+    assert dict(decoded.changes.all()) == dict(state.changes.all())
+    assert decoded.changes.between(0, 10**6) == state.changes.between(0, 10**6)
+    assert (quotas := state.changes.quotas) is None or vars(decoded.changes.quotas) == vars(quotas)
     assert decoded.changes.deleted_in(b"r") == state.changes.deleted_in(b"r")
     return decoded
 
 
-def test_the_last_change_of_a_message_holds_and_earlier_ones_are_remembered_for_their_text() -> None:
+def test_the_last_change_of_a_message_holds() -> None:
     state = ChatState()
     ids = posted(state, b"r", 5)
     before = state.encode()
@@ -85,12 +86,11 @@ def test_the_last_change_of_a_message_holds_and_earlier_ones_are_remembered_for_
     second = say(state, edit(ids[1]))
     gone = say(state, delete_message(b"r", ids[3], ANNA))
     changes = state.changes
-    assert {number: (change.entry, change.deleted) for number, change in changes.of.items()} == {
+    assert {number: (change.entry, change.deleted) for number, change in changes.all()} == {
         ids[1]: (second, False),
         ids[3]: (gone, True),
     }
-    assert list(changes.between(0, 99)) == [first, second, gone]
-    assert changes.latest_between(0, 99) == [second, gone]
+    assert changes.between(0, 99) == [second, gone]
     assert changes.edits_between(0, 99) == [second]
     assert changes.ids_between(ids[0], ids[2]) == [ids[1]]
     assert changes.ids_between(0, 10**12) == [ids[1], ids[3]], "a wide range costs what there is in it"
@@ -106,15 +106,14 @@ def test_the_last_change_of_a_message_holds_and_earlier_ones_are_remembered_for_
     again(state)
 
 
-def test_what_is_deleted_stays_so_and_an_edit_that_came_too_late_is_remembered_for_its_text() -> None:
+def test_a_deleted_message_stays_deleted() -> None:
     state = ChatState()
     (only,) = posted(state, b"r", 1)
     gone = say(state, delete_message(b"r", only, ANNA))
-    late = say(state, edit(only))
+    say(state, edit(only))
     say(state, delete_message(b"r", only, ANNA))
-    assert state.changes.of[only].entry == gone
-    assert list(state.changes.between(0, 99)) == [gone, late]
-    assert state.changes.latest_between(0, 99) == [gone]
+    assert state.changes.of(only).entry == gone
+    assert state.changes.between(0, 99) == [gone]
     again(state)
 
 
@@ -125,7 +124,7 @@ def test_what_is_no_message_is_not_changed(room: bytes, number: int) -> None:
     posted(state, b"other", 100)
     say(state, edit(number, room=room))
     say(state, delete_message(room, number, ANNA))
-    assert not state.changes.of
+    assert not state.changes
     assert orjson.loads(state.encode())["Version"] == 1
 
 
@@ -136,19 +135,19 @@ def test_it_is_forgotten_with_the_message() -> None:
         say(state, edit(number))
     say(state, delete_message(b"r", ids[0], ANNA))
     say(state, trim_rooms([trim_json(RoomTrim(b"r", 1, ids[2], 2, 200, ids[2]))]))
-    assert sorted(state.changes.of) == ids[2:4]
-    assert [state.changes.entries[entry] for entry in state.changes.between(0, 99)] == ids[2:4]
+    assert state.changes.ids_between(0, 99) == ids[2:4]
+    assert list(state.changes.messages_changed_between(0, 99)) == ids[2:4]
     assert state.changes.deleted_in(b"r") == 0
     say(state, edit(ids[0]))
-    assert sorted(state.changes.of) == ids[2:4], "it is below the floor"
+    assert state.changes.ids_between(0, 99) == ids[2:4], "it is below the floor"
     again(state)
     say(state, remove_room(b"r"))
-    assert (dict(state.changes.of), dict(state.changes.entries)) == ({}, {})
+    assert not any(state.table.packed(whole=True))
     assert orjson.loads(state.encode())["Version"] == 1
 
 
 def changed(state: ChatState, command: Command) -> bool:
-    return say(state, command) in state.changes.entries
+    return state.changes.message_changed_by(say(state, command)) is not None
 
 
 @pytest.fixture
@@ -160,7 +159,7 @@ def few(monkeypatch: pytest.MonkeyPatch) -> None:
         Right.OWNER: Quota(9, 6),
         Right.ADMIN: Quota(10, 3),
     }
-    monkeypatch.setattr(changes_module, "QUOTAS", places)
+    monkeypatch.setattr(edit_quotas, "QUOTAS", places)
 
 
 @pytest.mark.usefixtures("few")
@@ -187,7 +186,7 @@ def test_administrators_and_owners_of_rooms_delete_whatever_others_have_changed(
     say(state, access.set_member(b"r", owner, RoomRole.OWNER, By(admin, "")))
     for by, at in itertools.product((ANNA, BEN, CLEO), range(5)):
         say(state, delete_message(b"r", ids[at + 5 * (by - ANNA)], by))
-    assert len(state.changes) == 7
+    assert state.changes.count_between(0, 999) == 7
     left = iter([number for number in ids if not state.changes.is_deleted(number)])
 
     def deletes(by: int) -> bool:
@@ -204,7 +203,7 @@ def test_administrators_and_owners_of_rooms_delete_whatever_others_have_changed(
     state = again(state)
     say(state, remove_room(b"r"))
     assert not state.changes
-    assert not +state.changes._shares
+    assert not +state.changes.quotas._shares
 
 
 def test_a_message_is_edited_so_often_and_then_only_deleted() -> None:
@@ -216,6 +215,20 @@ def test_a_message_is_edited_so_often_and_then_only_deleted() -> None:
     assert not changed(state, edit(often))
     assert changed(state, edit(other))
     assert changed(state, delete_message(b"r", often, ANNA))
+
+
+@pytest.mark.usefixtures("few")
+def test_from_level_3_on_nothing_is_refused_and_only_the_last_edit_takes_space() -> None:
+    state = ChatState()
+    ids = posted(state, b"r", 20)
+    assert [changed(state, edit(ids[0])) for _ in range(4)] == [True, True, True, False]
+    say(state, raise_level(3))
+    size_bytes = len(state.encode())
+    assert all(changed(state, edit(ids[0])) for _ in range(2 * EDITS_MAX))
+    assert len(state.encode()) <= size_bytes + 8
+    state = again(state)
+    assert all(changed(state, delete_message(b"r", number, ANNA)) for number in ids)
+    assert again(state).changes.deleted_in(b"r") == 20
 
 
 def test_a_state_with_changes_that_cannot_be_is_refused() -> None:

@@ -172,7 +172,7 @@ def test_a_segment_that_holds_edits_alone_is_not_dropped_while_their_messages_li
     store.owner.append(_log.pack(*remove_room(b"filler")))
     later(store)
     for number in ids:
-        entry = store.state.changes.of[number].entry
+        entry = store.state.changes.of(number).entry
         (found,) = store.upkeep._reader.entries(entry, entry)
         assert b"new-%d-" % number in found.value
     assert b"old-" not in on_disk(store)
@@ -196,7 +196,7 @@ def test_a_kept_snapshot_finds_the_edits_it_shows_although_their_messages_are_go
     assert store.state.room(b"r") is None
     (older, _) = store.owner.taken
     shown = ChatState.decode(snapshots.load(older.path).state)
-    assert shown.changes.of[number].entry == place
+    assert shown.changes.of(number).entry == place
     assert len(store.upkeep._reader.entries(number, number)) == 1
     (found,) = store.upkeep._reader.entries(place, place)
     assert b"after" in found.value

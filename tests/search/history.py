@@ -74,7 +74,7 @@ class History:
             self.log.segments()[:-1],
             {key: room.floor for key, room in self.state.rooms.items()},
             new_segment_id=self.new_id,
-            blanked=sorted(changes.of),
+            blanked=list(dict(changes.all())),
             edits=changes.edits_between(1, self.state.applied_index),
         )
         self.log.unlink(self.log.install(made))

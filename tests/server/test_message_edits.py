@@ -12,7 +12,7 @@ import pytest
 from websockets.sync.client import connect
 
 from raftchat import _log
-from raftchat.chat import message_edits
+from raftchat.chat import edit_quotas
 from raftchat.chat.commands import edit_message
 from raftchat.chat.edit_quotas import Quota, Right
 from raftchat.config import Config
@@ -291,12 +291,12 @@ def test_a_key_that_cannot_be_one_is_refused_whatever_there_is_to_do(worker: Wor
         refused(delete(worker, number, token, **{"Idempotency-Key": "a b"}), 400, "invalid_key")
 
 
-def test_who_changes_very_much_is_told_so_and_administrators_still_delete(
+def test_beside_an_older_node_who_changes_very_much_is_told_so_and_administrators_still_delete(
     worker: Worker, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(message_edits, "EDITS_MAX", 2)
-    monkeypatch.setitem(message_edits.QUOTAS, Right.EDIT, Quota(4, 3))
-    monkeypatch.setitem(message_edits.QUOTAS, Right.DELETE, Quota(5, 4))
+    monkeypatch.setattr(edit_quotas, "EDITS_MAX", 2)
+    monkeypatch.setitem(edit_quotas.QUOTAS, Right.EDIT, Quota(4, 3))
+    monkeypatch.setitem(edit_quotas.QUOTAS, Right.DELETE, Quota(5, 4))
     admin, anna, ben = member(worker, "root", Role="admin"), member(worker, "anna"), member(worker, "ben")
     ids = [posted(worker, anna, text=str(number)) for number in range(4)]
     bens = [posted(worker, ben, text=str(number)) for number in range(4)]

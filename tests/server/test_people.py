@@ -10,9 +10,8 @@ from typing import Any
 
 import pytest
 
-from raftchat.chat import account_commands, message_edits
+from raftchat.chat import account_commands
 from raftchat.chat.account_commands import LOCAL_ADMIN, By, Role
-from raftchat.chat.edit_quotas import Quota, Right
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.state import ChatState
 from raftchat.server import purging
@@ -142,20 +141,18 @@ def test_a_leaver_gets_no_direct_messages_and_an_administrator_takes_over_the_ho
     assert office.ask("POST", path, "", {"text": "built"}).status_code == 200
 
 
-def test_one_act_deletes_all_of_a_spammers_messages_beyond_any_quota_and_nobody_elses(
+def test_one_act_deletes_all_of_a_spammers_messages_and_nobody_elses(
     office: Office, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(purging, "_BATCH", 4)
     monkeypatch.setattr(purging, "_POLL_S", 0.01)
-    for right in message_edits.QUOTAS:
-        monkeypatch.setitem(message_edits.QUOTAS, right, Quota(3, 3))
     office.say("hall", *["spam"] * 9, user="yan")
     office.say("hall", "by another", user="yán")
     edited = office.post(office.yan, "harmless").json()["ID"]
     office.ask("PATCH", f"/rooms/{NAME}/messages/{edited}", office.yan, {"Message": "spam"})
     office.ask("POST", office.hook(office.yan, "hall", "Offers")[1], "", {"text": "spam"})
     office.ask("POST", office.hook(office.zoe, "hall", "CI")[1], "", {"text": "built"})
-    kept = office.post(office.zoe, "kept", "hall").json()["ID"]
+    office.post(office.zoe, "kept", "hall")
 
     problem(office.ask("DELETE", "/users/yan/messages", office.zoe), 403, "admin_only", retryable=False)
     problem(office.ask("DELETE", "/users/bob/messages", office.bob), 409, "last_admin", retryable=False)
@@ -165,8 +162,6 @@ def test_one_act_deletes_all_of_a_spammers_messages_beyond_any_quota_and_nobody_
     wait_for("deleted", lambda: "DeletingMessages" not in office.ask("GET", "/users/yan", office.bob).json())
     assert sorted(office.texts(office.zoe, "hall")) == ["built", "by another", "kept"]
     assert len(office.texts(office.zoe)) == 1
-    assert office.state.changes.refusal(kept, office.account("zoe"), Right.DELETE) is None
-    assert office.state.changes.refusal(kept, office.account("bob"), Right.ADMIN) is None
 
 
 def test_beside_an_older_node_nothing_is_done_in_part(tmp_path: Path) -> None:

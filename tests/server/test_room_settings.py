@@ -15,7 +15,6 @@ from click.testing import CliRunner
 from raftchat.chat import commands
 from raftchat.chat.account_commands import Role, disable, set_role
 from raftchat.chat.conversation.commands import react
-from raftchat.chat.edit_quotas import QUOTAS, Quota, Right
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.rooms.settings import ChangeSettings
 from raftchat.chat.rooms.topics import set_topic
@@ -186,10 +185,7 @@ def test_a_worker_that_lags_posts_nothing_that_the_settings_forbid(office: Offic
     assert office.texts(room="hall") == ["first", "late"]
 
 
-def test_a_lagging_post_is_refused_whatever_administrators_have_deleted(
-    office: Office, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setitem(QUOTAS, Right.ADMIN, Quota(0, 0))
+def test_a_lagging_post_that_is_refused_deletes_itself(office: Office) -> None:
     office.unheard(archived=True)
     refused(office.post(office.yan, "late", "hall"), "room_archived")
     assert office.state.changes.is_void(office.state.applied_index)

@@ -157,7 +157,7 @@ class Changes(TablePart, ChangeRows):
             key = name.encode()
             room, fits = state.rooms[key], bool(messages) and key not in self._changed
             for index, number, account in sorted(entries):
-                fits &= number <= index <= state.applied_index and index not in seen and account >= 0
+                fits &= number < index <= state.applied_index and index not in seen and account >= 0
                 seen.add(index)
                 quotas.charge(number, index, account)
             for number, index, deleted in messages:

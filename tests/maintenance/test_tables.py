@@ -1,0 +1,140 @@
+"""The table's rows leave memory for files, the files stay few, and removed rows leave the disk in time."""
+
+from __future__ import annotations
+
+import errno
+import math
+import os
+from pathlib import Path
+
+import pytest
+
+from raftchat import _log
+from raftchat.chat.commands import remove_room
+from raftchat.chat.feature_level import raise_level
+from raftchat.chat.state import ChatState
+from raftchat.datadir import snapshot, table_files
+from raftchat.maintenance.tables import merge_start
+from tests.maintenance.store_kit import Store, open_store, small_config
+from tests.maintenance.test_maintenance import again
+from tests.maintenance.test_old_text import edit, say
+
+
+def upgraded(path: Path, **changes: int) -> Store:
+    store = open_store(path, small_config(**{"table_memory_max_bytes": 0, "table_merge_step_bytes": 1} | changes))
+    store.owner.append(_log.pack(*raise_level(3)))
+    return store
+
+
+def talk(store: Store, seals: int, room: str = "r") -> None:
+    for _ in range(seals):
+        for _ in range(5):
+            edit(store, say(store, "old", room), "new", room)
+        store.owner.roll()
+        store.rounds(4, ms=100)
+
+
+def files(store: Store) -> list[Path]:
+    return sorted((store.path / "snapshots").glob("*.table*"))
+
+
+def newest(store: Store) -> ChatState:
+    return ChatState.decode(*snapshot.load_state(store.owner.taken[-1].path))
+
+
+def test_files_stay_few_and_each_row_is_rewritten_a_logarithmic_number_of_times() -> None:
+    sizes, written = [], 0
+    for count in range(1, 5000):
+        sizes.append(1)
+        if (start := merge_start(sizes)) is not None:
+            sizes[start:] = [sum(sizes[start:])]
+            written += sizes[-1]
+        assert len(sizes) <= 1 + math.log(count, 4) + 1
+    assert written <= 5000 * 3 * math.log(5000, 4)
+
+
+def test_a_snapshot_names_files_that_hold_its_rows_and_unnamed_files_go(tmp_path: Path) -> None:
+    store = upgraded(tmp_path)
+    talk(store, 12)
+    assert store.upkeep.counters.table_merges
+    assert store.state.table.memory_bytes == 0
+    assert newest(store).state_hash() == store.state.state_hash()
+    assert store.state.changes.count_between(0, 10**6) == 60
+    store.rounds(40, ms=1000)
+    named = {table.name for path in snapshot.paths(str(tmp_path / "snapshots")) for table in snapshot.tables_of(path)}
+    assert {file.name for file in files(store)} == named
+    for file in files(store):
+        table_files.verify(str(file))
+    expected, store = store.state.state_hash(), again(store)
+    store.rounds(1)
+    assert store.state.state_hash() == expected
+
+
+def test_few_changes_travel_in_the_snapshot_itself(tmp_path: Path) -> None:
+    store = upgraded(tmp_path, table_memory_max_bytes=100_000)
+    talk(store, 3)
+    assert not files(store)
+    assert newest(store).state_hash() == store.state.state_hash()
+
+
+def test_below_level_3_no_snapshot_needs_a_file(tmp_path: Path) -> None:
+    store = open_store(tmp_path, small_config(table_memory_max_bytes=0))
+    talk(store, 3)
+    assert not files(store)
+
+
+def test_many_changes_bring_a_snapshot_before_the_segment_is_full(tmp_path: Path) -> None:
+    store = upgraded(tmp_path, table_changes_max=30, delete_grace_ms=10**7, segment_size_bytes=1 << 20)
+    talk(store, 2)
+    number, taken = say(store, "old"), len(store.owner.taken)
+    for count in (2, 8):
+        assert len(store.owner.taken) == taken
+        for _ in range(count):
+            edit(store, number, "new")
+        store.rounds(4, ms=5000)
+    assert len(store.owner.taken) == taken + 1
+
+
+@pytest.mark.parametrize("quiet_graces", [0, 10, 16, 50])
+def test_removed_rows_leave_the_disk_within_24_grace_periods(tmp_path: Path, quiet_graces: int) -> None:
+    store = upgraded(tmp_path, table_memory_max_bytes=2000, delete_grace_ms=60_000, roll_interval_ms=1000)
+    talk(store, 8, "a-secret-room")
+    talk(store, 4)
+    store.rounds(quiet_graces * 6, ms=10_000)
+    assert any(b"a-secret-room" in file.read_bytes() for file in files(store))
+    store.owner.append(_log.pack(*remove_room(b"a-secret-room")))
+    store.rounds(24 * 12, ms=5000)
+    assert not any(b"a-secret-room" in file.read_bytes() for file in files(store))
+    assert store.state.changes.count_between(0, 10**6) == 20
+    counters = store.upkeep.counters
+    done = counters.table_merges, counters.snapshots
+    store.rounds(60, ms=60_000)
+    assert (counters.table_merges, counters.snapshots) == done, "then it rests"
+
+
+def test_a_snapshot_does_not_wait_for_a_file_that_cannot_be_written(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def fail(writer: table_files.Writer, data: bytes) -> None:
+        raise OSError(errno.EIO, os.strerror(errno.EIO))
+
+    store = upgraded(tmp_path)
+    talk(store, 1)
+    before = files(store)
+    monkeypatch.setattr(table_files.Writer, "write", fail)
+    talk(store, 2)
+    assert files(store) == before
+    assert newest(store).state_hash() == store.state.state_hash()
+
+
+def test_no_merge_begins_without_space_and_it_follows_once_there_is_some(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    store = upgraded(tmp_path, ballast_segments=0)
+    with monkeypatch.context() as patch:
+        patch.setattr(store.files, "free_bytes", lambda: 3 * store.config.segment_size_bytes)
+        talk(store, 4)
+    assert not store.upkeep.counters.table_merges
+    assert store.upkeep.due_ms < math.inf
+    store.rounds(5, ms=1000)
+    assert len(store.state.table.runs) == 1
