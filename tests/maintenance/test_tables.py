@@ -86,6 +86,7 @@ def test_below_level_3_no_snapshot_needs_a_file(tmp_path: Path) -> None:
 def test_many_changes_bring_a_snapshot_before_the_segment_is_full(tmp_path: Path) -> None:
     store = upgraded(tmp_path, table_changes_max=30, delete_grace_ms=10**7, segment_size_bytes=1 << 20)
     talk(store, 2)
+    store.rounds(8, ms=5000)
     number, taken = say(store, "old"), len(store.owner.taken)
     for count in (2, 8):
         assert len(store.owner.taken) == taken
@@ -95,7 +96,7 @@ def test_many_changes_bring_a_snapshot_before_the_segment_is_full(tmp_path: Path
     assert len(store.owner.taken) == taken + 1
 
 
-@pytest.mark.parametrize("quiet_graces", [0, 10, 16, 50])
+@pytest.mark.parametrize("quiet_graces", [0, *(pytest.param(n, marks=pytest.mark.deep) for n in (10, 16, 50))])
 def test_removed_rows_leave_the_disk_within_24_grace_periods(tmp_path: Path, quiet_graces: int) -> None:
     store = upgraded(tmp_path, table_memory_max_bytes=2000, delete_grace_ms=60_000, roll_interval_ms=1000)
     talk(store, 8, "a-secret-room")

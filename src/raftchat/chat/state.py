@@ -10,6 +10,7 @@ import inspect
 from collections.abc import Iterator, Sequence
 from typing import Any
 
+import msgspec
 import orjson
 import xxhash
 
@@ -200,7 +201,7 @@ class ChatState:
             raise NewerState(version)
         try:
             state._load(document, memoryview(data)[end + 1 :], runs)
-        except (KeyError, TypeError, AttributeError, OverflowError) as error:
+        except (KeyError, TypeError, AttributeError, OverflowError, msgspec.ValidationError) as error:
             raise ValueError(f"not a chat state: {error!r}") from error
         return state
 
