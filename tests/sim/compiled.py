@@ -23,7 +23,8 @@ MODULES = {
     "chat": "apply keys",
     "datadir": "hard_state snapshot",
 }
-"""Package → what of it. Not the reference log: the simulator derives its own from it, and remembers what it checked."""
+"""Package → what of it. Not the reference log: the simulator derives its own from it, and remembers what it checked.
+Nor `maintenance/tables.py`, whose choice of the files to merge the simulator replaces."""
 
 COMPARED_SEEDS = 5
 

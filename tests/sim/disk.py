@@ -91,6 +91,7 @@ class SimDisk:
         self._pending: list[dict[str, SimFile | None]] = []
         """Each create, rename or unlink since the last sync of the directory: what names mean from then on."""
         self._files: list[SimFile] = []
+        self.name_changes = 0
         self.dirty: dict[SimFile, None] = {}
         """Written since their last sync, in order."""
         self.in_flush = False
@@ -190,6 +191,7 @@ class SimDisk:
 
     def _change(self, names: dict[str, SimFile | None]) -> None:
         self._pending.append(names)
+        self.name_changes += 1
         _apply(self._names, names)
 
     # Time and crashes

@@ -15,6 +15,7 @@ from raftchat.raft.messages import InstallSnapshot
 from tests.reference_log.header import read_header
 from tests.reference_log.log import Log, Segment, has_index, write_index
 
+from . import table_files
 from .disk import PowerLoss, SimDisk
 from .plan import stream
 from .scheduler import MS
@@ -125,7 +126,7 @@ class Receiver:
                 self._break()
                 return
             self._manifest, self._sender_life = manifest, sender.life
-            self._begin(manifest)
+            self._begin(manifest, sender.storage.disk)
             self._after(self._next)
         elif self._missing:
             name = self._missing[0]
@@ -142,11 +143,14 @@ class Receiver:
             if not self._cancelled:
                 self._on_received(self._manifest)
 
-    def _begin(self, manifest: Manifest) -> None:
+    def _begin(self, manifest: Manifest, source: SimDisk) -> None:
         """Let go of what belongs to another snapshot; go on with what is here."""
         disk = self._disk
-        files = {f"snapshots/{manifest.snapshot_name}", *(f"log/{segment.name}" for segment in manifest.segments)}
+        snapshot = f"snapshots/{manifest.snapshot_name}"
+        tables = {f"snapshots/{named.name}" for named in table_files.tables_of(source, snapshot)}
+        files = {snapshot, *tables, *(f"log/{segment.name}" for segment in manifest.segments)}
         whole = {f"log/{s.name}" for s in manifest.segments if is_whole(disk, s)}
+        whole |= {name for name in tables if disk.exists(f"incoming/{name}")}
         for directory in ("log", "snapshots"):
             for name in disk.list_directory(f"incoming/{directory}"):
                 if f"{directory}/{name.replace('.idx', '.log')}" not in whole:
@@ -160,9 +164,9 @@ class Receiver:
         disk, path = self._disk, f"incoming/{name}"
         disk.write_durably(path, data)
         self.received_bytes += len(data)
-        if name.startswith("snapshots/"):
+        if name.endswith(".snapshot"):
             snapshots.decode(data, path)
-        else:
+        elif name.startswith("log/"):
             segment = next(segment for segment in manifest.segments if name == f"log/{segment.name}")
             write_index(_in_log(path, segment), disk=disk)
 

@@ -12,7 +12,7 @@ from collections.abc import Collection, Mapping, Sequence
 from math import inf
 from typing import TYPE_CHECKING, Any
 
-from raftchat.chat.commands import Command
+from raftchat.chat.commands import KIND_EDIT, Command
 from raftchat.chat.feature_level import KNOWN
 from raftchat.chat.snapshot_references import SnapshotReferences, references_of
 from raftchat.chat.state import ChatState
@@ -22,6 +22,7 @@ from raftchat.maintenance.interfaces import LogView, StoredSnapshot
 from raftchat.maintenance.maintenance import Maintenance
 from raftchat.node.maintenance_thread import better_below
 from raftchat.raft import NotLeader, Overloaded
+from tests.reference_log.header import read_header
 from tests.reference_log.log import (
     Compacted,
     LogError,
@@ -34,7 +35,9 @@ from tests.reference_log.log import (
     write_index,
 )
 
+from . import table_files
 from .disk import PowerLoss
+from .replica import SimReplica
 from .scheduler import MS
 
 if TYPE_CHECKING:
@@ -76,6 +79,7 @@ class SimMaintenance:
         self.production = Maintenance(
             self._plan.config, IDENTITY, start, self.reader, self, self, self, node.keys.encode
         )
+        self._replica = SimReplica(node, simulation)
         self._snapshots = list(start.snapshots)
         if start.snapshots:
             self._offer(start.snapshots[-1])
@@ -134,10 +138,17 @@ class SimMaintenance:
     def round(self) -> None:
         """Raises PowerLoss."""
         self._seal_early()
+        runs, merges = self.state.table.runs, self.production.counters.table_merges
+        level, had_rows = self.state.level, bool(self.state.table.memory_bytes)
         self.production.round()
+        if self.production.counters.table_merges > merges:
+            self._reached["table: merged"] += 1
+            self._reached["table: merged above the oldest file"] += runs[:1] == self.state.table.runs[:1]
+        self._reached["table: level rose above rows"] += had_rows and level < self.state.level == KNOWN
         self._node.worker.applied(self.state)
         for see in self._see.kept:
             see(self._node)
+        self._replica.tick()
 
     def _seal_early(self) -> None:
         """A snapshot is taken at a seal: here segments are sealed every few entries already."""
@@ -163,7 +174,7 @@ class SimMaintenance:
             0,
             1,
             *self._node.driver.disk_state,
-            level=KNOWN,
+            level=KNOWN if self._scheduler.now_us >= self._plan.upgrade_us else KNOWN - 1,
         )
 
     def indexed(self, sequence: int) -> None:
@@ -245,6 +256,12 @@ class SimMaintenance:
         self._reached["old text found"] += found
         return found
 
+    def edit_count(self, segment: Segment) -> int:
+        if segment.revision:
+            return read_header(segment.path, self._disk.open(segment.path)).edits
+        runs = self.reader.scan(segment.base_index, segment.last_index)
+        return sum(len(run.indexes) for run in runs if run.kind == KIND_EDIT)
+
     def compact(
         self, segments: Sequence[Segment], floors: Mapping[bytes, int], blanked: Sequence[int], edits: Sequence[int]
     ) -> Compacted:
@@ -265,13 +282,22 @@ class SimMaintenance:
         if self._disk.exists(compacted.path):
             self._disk.unlink(compacted.path)
 
+    def begin_table(self, last_index: int, purpose: str) -> table_files.SimTableWriter:
+        if purpose == "new":
+            self._reached["table: flush refused by a full disk" if self._disk.full else "table: flushed"] += 1
+        return table_files.SimTableWriter(self._disk, last_index, purpose)
+
     def write_snapshot(self, snapshot: snapshots.Snapshot) -> str:
         path = f"snapshots/{snapshots.name(snapshot.index, snapshot.term)}"
+        if snapshot.tables and self._disk.full and snapshot.index % 2:
+            # Its files must wait for it, also those that are merged meanwhile.
+            self._reached["table: snapshot refused by a full disk"] += 1
+            raise OSError(errno.ENOSPC, "No space left on the simulated device", path)
         self._disk.write_durably(path, snapshots.encode(snapshot))
         return path
 
     def kept(self, path: str) -> SnapshotReferences:
-        return references_of(ChatState.decode(self._storage.snapshot(path).state))
+        return references_of(self._storage.state_of(path))
 
     def drop_incoming(self, commit_index: int) -> bool:
         return False  # A simulated disk has room for what is left over.
@@ -299,11 +325,19 @@ class SimMaintenance:
         self._disk.spend_ballast(self._plan.config.segment_size_bytes)
 
     def prune_snapshots(self, spare: Collection[str]) -> None:
-        names = self._disk.list_directory("snapshots")
-        whole = [name for name in names if name.endswith(".snapshot")]
-        for name in [*(set(names) - set(whole)), *whole[:-2]]:
-            if f"snapshots/{name}" not in spare:
-                self._disk.unlink(f"snapshots/{name}")
+        disk = self._disk
+        paths = [f"snapshots/{name}" for name in disk.list_directory("snapshots")]
+        left = [path for path in paths if path.endswith(".snapshot.tmp")]
+        self._remove([path for path in (*left, *table_files.snapshot_paths(disk)[:-2]) if path not in spare])
+        if files := [path for path in paths if ".table" in path and path not in spare]:
+            named = {one.name for path in table_files.snapshot_paths(disk) for one in table_files.tables_of(disk, path)}
+            unnamed = [path for path in files if path.rpartition("/")[2] not in named]
+            self._reached["table: file pruned"] += len(unnamed)
+            self._remove(unnamed)
+
+    def _remove(self, paths: Sequence[str]) -> None:
+        for path in paths:
+            self._disk.unlink(path)
         self._disk.sync_directory("snapshots")
 
     # Clock

@@ -22,6 +22,9 @@ PROBED_AT = 11
 SETTLED_WITHIN = 14
 QUIET_UNTIL = 18
 
+_BUSY_TABLES = (7, 9)
+"""Last digits of the seeds in which nearly every snapshot writes a file of the table."""
+
 
 def stream(seed: int, name: str) -> Random:
     """The random numbers of one concern of one seed."""
@@ -81,6 +84,13 @@ class Plan:
     """Of the keyed requests that repeat an earlier post; and of those that go to two nodes at once."""
     patience_us: int
     """A client that has no answer by then calls it unknown: before all must be settled, also at who is no member."""
+    upgrade_us: int = 0
+    """Until then a member lacks the newest feature level, so rows are kept as older versions do."""
+
+    @property
+    def has_rows(self) -> bool:
+        """Whether the clients write to the state's table."""
+        return bool(self.editor_us or self.marks)
 
 
 def draw(seed: int) -> Plan:
@@ -124,8 +134,24 @@ def draw(seed: int) -> Plan:
     )
     if plan.marks:
         plan = replace(plan, owner_us=SECOND)  # Marks need accounts early in the run.
+    if plan.has_rows or seed % 10 in _BUSY_TABLES:
+        plan = _with_small_tables(plan)
     # Members change until shortly before the faults stop.
     return replace(plan, heal_us=max(plan.heal_us, FAULTS_S[1] * SECOND)) if changing else plan
+
+
+def _with_small_tables(plan: Plan) -> Plan:
+    random = stream(plan.seed, "plan/tables")
+    config = replace(
+        plan.config,
+        table_memory_max_bytes=random.choice((0, 0, 0, 200)),
+        table_changes_max=random.choice((4, 30)),
+        table_merge_step_bytes=random.choice((1, 1024 * KIB)),
+    )
+    plan = replace(plan, config=config, upgrade_us=int(plan.heal_us * random.choice((0, 0, 0, 0.3, 0.7))))
+    if plan.seed % 10 in _BUSY_TABLES:
+        return replace(plan, editor_us=SECOND // 2, seal_entries=random.choice((4, 10)))
+    return plan
 
 
 def _config(random: Random) -> Config:

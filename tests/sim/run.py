@@ -21,6 +21,7 @@ from .checkers.linearizable import Linearizable
 from .checkers.log_matching import LogMatching
 from .checkers.membership import Memberships
 from .checkers.messages import Messages
+from .checkers.named_files import NamedFiles
 from .checkers.promises import Promises
 from .checkers.state_machine_safety import StateMachineSafety
 from .coverage import Coverage
@@ -45,6 +46,7 @@ from .faults.stray import DivergedLeader
 from .faults.transfer import Transfer
 from .record_cache import remembered_checks
 from .simulation import Result, Simulation
+from .table_files import merges_at_random
 
 OUTSIDE: tuple[type[Checker], ...] = (
     ElectionSafety,
@@ -59,7 +61,15 @@ OUTSIDE: tuple[type[Checker], ...] = (
     Messages,
 )
 """Checkers of properties that a user of the cluster could observe."""
-CHECKERS: tuple[type[Checker], ...] = (*OUTSIDE, HardStates, Durability, Promises, Memberships, LeaderTransfer)
+CHECKERS: tuple[type[Checker], ...] = (
+    *OUTSIDE,
+    HardStates,
+    Durability,
+    Promises,
+    Memberships,
+    LeaderTransfer,
+    NamedFiles,
+)
 """All checkers, including those of what must hold before a node sends a message."""
 FAULTS: tuple[type[Fault], ...] = (
     Noise,
@@ -90,7 +100,7 @@ def run_seed(
     faults: tuple[type[Fault], ...] = FAULTS,
 ) -> Result:
     """`tell` receives the lines of the readable trace. The same seed gives the same `Result`."""
-    with _undisturbed(), remembered_checks():
+    with _undisturbed(), remembered_checks(), merges_at_random(seed):
         return Simulation(seed, tell).run((*checkers, Coverage), faults)
 
 

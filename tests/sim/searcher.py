@@ -85,7 +85,7 @@ class Searcher(Client):
             self.wrong.append(f"node {node.id} finds {found} for {query}, a plain scan {expected}")
         reached = self._simulation.trace.reached
         reached["search: found"] += len(found)
-        reached["search: found as edited"] += len(state.changes.of.keys() & found)
+        reached["search: found as edited"] += sum(state.changes.of(number) is not None for number in found)
 
     def _index(self, node: SimNode, segment: Mapped) -> AbstractContextManager[IndexFile]:
         random, data = self._random, self._indexes.get((node.id, segment.path), b"")
@@ -102,7 +102,7 @@ class Searcher(Client):
             if entry is None or entry.key == hidden or (room := state.room(entry.key)) is None:
                 continue
             # What a room's settings refuse is for `checkers/messages.py` to judge.
-            is_idle_edit = entry.kind == KIND_EDIT and entry.index not in state.changes.entries
+            is_idle_edit = entry.kind == KIND_EDIT and state.changes.message_changed_by(entry.index) is None
             if state.changes.is_void(entry.index) or (is_idle_edit and self._simulation.plan.marks):
                 continue
             if entry.kind == KIND_POST and entry.index >= room.floor:

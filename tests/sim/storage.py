@@ -16,6 +16,7 @@ from raftchat.maintenance.interfaces import InitialState, StoredSnapshot
 from raftchat.raft import HardState, Membership, Persisted
 from tests.reference_log.log import KIND_MEMBERSHIP, SyncPoint
 
+from . import table_files
 from .disk import PowerLoss, SimDisk, SimSlotFile
 from .plan import stream
 from .view import ObservedLog, View
@@ -70,6 +71,8 @@ class Storage:
         if installed:
             self._reached["snapshot with changed messages installed"] += bool(start.state.changes)
             self._reached["snapshot with private rooms installed"] += bool(start.state.access.rooms)
+            self._reached["table: snapshot with files installed"] += bool(start.state.table.runs)
+        self._reached["table: start from files"] += bool(start.state.table.runs)
         taken = start.snapshots[-1] if start.snapshots else None
         index = taken.index if taken else 0
         self._hard = HardStateFile(SimSlotFile(self.disk, "hard-state", initial()))
@@ -161,7 +164,7 @@ class Storage:
         if not known:
             return InitialState(ChatState(), membership.encode())
         newest = self.snapshot(known[-1].path)
-        state = ChatState.decode(newest.state)
+        state = self._state_in(newest)
         path = known[-1].path
         known[-1] = StoredSnapshot(
             newest.index, newest.term, newest.time_ms, newest.membership, path, references_of(state)
@@ -172,6 +175,12 @@ class Storage:
     def snapshot(self, path: str) -> snapshots.Snapshot:
         file = self.disk.open(path)
         return snapshots.decode(file.read(0, file.size), path)
+
+    def state_of(self, path: str) -> ChatState:
+        return self._state_in(self.snapshot(path))
+
+    def _state_in(self, snapshot: snapshots.Snapshot) -> ChatState:
+        return ChatState.decode(snapshot.state, table_files.open_all(self.disk, snapshot.tables))
 
     def complete(self, index: int) -> None:
         """What was received counts from now on, as `Incoming.complete` has it. Raises PowerLoss."""

@@ -115,7 +115,9 @@ def test_every_attribute_is_in_the_digest() -> None:
     state = ChatState()
     # How many commands a process applied, and what it keeps for its requests and sockets, is its own affair.
     own = {"commands", "journal", "_refusals"}
-    assert vars(state).keys() == {"applied_index", "applied_time_ms", "gaps", "rooms", "leftovers", *REST} | own
+    assert (
+        vars(state).keys() == {"applied_index", "applied_time_ms", "gaps", "rooms", "leftovers", "table", *REST} | own
+    )
     assert vars(state.rooms).keys() == {"_journal", "_keys", "empty", "message_count", "size_bytes"}
     assert vars(state.gaps).keys() == {"_journal", "removed_below", "rooms_removed_below"}
     assert vars(state.leftovers).keys() == {"_journal"}
@@ -142,10 +144,10 @@ def test_a_digest_stays_what_it_was_while_the_state_goes_on() -> None:
     assert before == again
     assert differences(digest(state), before) == [
         "applied",
+        "rows",
         "accounts",
         "changes",
         "access",
-        "conversation",
         "saved",
         "bot_places",
     ]
@@ -154,9 +156,9 @@ def test_a_digest_stays_what_it_was_while_the_state_goes_on() -> None:
 @pytest.mark.parametrize(
     ("left_out", "differs"),
     [
-        ({"Changes": None}, ["changes"]),
+        ({"Changes": None}, ["rows", "changes"]),
         ({"Private": None, "Direct": None}, ["access", "directs"]),
-        ({"Conversation": None}, ["conversation"]),
+        ({"Conversation": None}, ["rows", "conversation"]),
         ({"Saved": None}, ["saved"]),
         (NO_BOTS, ["accounts", "bots", "bot_passes", "bot_places"]),
         ({"BotPasses": None}, ["bot_passes"]),
@@ -189,7 +191,7 @@ def test_a_digest_stays_what_it_was_while_the_state_goes_on() -> None:
         ({"RoomPolicies": []}, ["policies"]),
         (
             {"Rooms": [], "Changes": None, "Saved": None, "Threads": None},
-            ["totals", "rooms", "order", "changes", "saved", "threads"],
+            ["totals", "rooms", "order", "rows", "changes", "saved", "threads"],
         ),
     ],
 )

@@ -9,6 +9,7 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING, Any, NoReturn
 
 if TYPE_CHECKING:
+    from raftchat.chat.state import ChatState
     from raftchat.raft.messages import HardState, PeerMessage
 
     from ..node import SimNode
@@ -56,6 +57,9 @@ class Checker:
     def kept(self, node: SimNode) -> None:
         """One round of the node's maintenance is over."""
 
+    def replicated(self, node: SimNode, state: ChatState) -> None:
+        """The node's worker has applied entries to its own state, or adopted files of the table."""
+
     def acknowledged(self, post: Post) -> None: ...
 
     def read_begins(self, reading: Reading) -> None: ...
@@ -97,6 +101,7 @@ class Observers:
     hard_state_written: list[Callable[..., Any]]
     turned: list[Callable[..., Any]]
     kept: list[Callable[..., Any]]
+    replicated: list[Callable[..., Any]]
     acknowledged: list[Callable[..., Any]]
     read_begins: list[Callable[..., Any]]
     read_ends: list[Callable[..., Any]]

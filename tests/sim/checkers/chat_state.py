@@ -2,6 +2,7 @@
 
 A reference state applies the committed history from its first entry on. After each maintenance round, the node's state
 is compared with it field by field, because comparing snapshot bytes would miss a field that snapshots leave out.
+The rows of the table are compared too, also those of the node's worker, however the files were merged.
 At the end, each room is read as a reader would read it. It must hold exactly the messages from its floor on.
 """
 
@@ -22,7 +23,7 @@ from tests.reference_log.log import Entry, KeyRun, pack
 from ..node import SimNode
 from ..simulation import Simulation
 from . import Checker
-from .digest import Digest, differences, digest, rest_after, rest_since
+from .digest import Digest, differences, digest, rest_after, rest_since, rows_of
 
 
 class ChatStates(Checker):
@@ -42,6 +43,17 @@ class ChatStates(Checker):
     def kept(self, node: SimNode) -> None:
         if self._applied.get(node.id) != node.maintenance.state.applied_index:
             self._compare(node)
+        elif node.maintenance.state.table.runs:
+            self._compare_rows(f"node {node.id}", node.maintenance.state)
+
+    def replicated(self, node: SimNode, state: ChatState) -> None:
+        self._follow(state.applied_index)
+        self._compare_rows(f"the worker of node {node.id}", state)
+
+    def _compare_rows(self, who: str, state: ChatState) -> None:
+        if rows_of(state) != self._digests[state.applied_index].rows:
+            files = [run.path for run in state.table.runs]
+            self.fail(f"{who} holds other rows after entry {state.applied_index}, with the files {files}")
 
     def _compare(self, node: SimNode) -> None:
         state = node.maintenance.state
@@ -116,8 +128,7 @@ class ChatStates(Checker):
         elif entry.kind == KIND_REMOVE_ROOM and self._model.access.is_vacant(entry.key):
             self._reached["access: closed with its room"] += 1
         elif entry.kind in (KIND_EDIT, KIND_DELETE):
-            message_id = self._model.changes.entries.get(entry.index)
-            made = message_id is not None and self._model.changes.of[message_id].entry == entry.index
+            made = self._model.changes.message_changed_by(entry.index) is not None
             what = "edited" if entry.kind == KIND_EDIT else "deleted"
             self._reached[f"message {what}" if made else f"message not {what}: it was gone"] += 1
 

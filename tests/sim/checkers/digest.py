@@ -14,12 +14,13 @@ from raftchat.chat.commands import KIND_DELETE, KIND_EDIT, KIND_POST, KIND_REMOV
 from raftchat.chat.conversation._rows import Rows
 from raftchat.chat.conversation.commands import KIND_PIN, KIND_REACTION
 from raftchat.chat.events import Joined, MessageDeleted, MessagesRemoved, ReactionChanged, RoomRemoved
-from raftchat.chat.feature_level import KIND_LEVEL, LevelRaised
 from raftchat.chat.long_json import dumps
 from raftchat.chat.policies import PolicyChanged
 from raftchat.chat.rooms.my_rooms import KIND_CREATE_ROOM, KIND_MARKS, MarkedBack
 from raftchat.chat.rooms.rooms import Discarding, RichPost, RoomAppeared
 from raftchat.chat.state import OWNERS, PARTS, ChatState
+from raftchat.table.keyspace import Keyspace
+from raftchat.table.table import Table
 
 Rest = tuple[object, ...]
 
@@ -30,6 +31,8 @@ or says again, with what has gone, what the sessions, or the changes, say."""
 
 _PLAIN = (int, str, bytes, tuple, type(None))
 _LISTS = (deque, array, list)
+_IN_TABLE = (Keyspace, Rows, Table)
+"""`Digest.rows` covers what these hold."""
 
 
 class Digest(NamedTuple):
@@ -40,6 +43,8 @@ class Digest(NamedTuple):
     removed: tuple[int, int]
     rooms: frozenset[tuple[object, ...]]
     order: tuple[tuple[bytes, ...], frozenset[bytes]]
+    rows: bytes
+    """Of the table, in memory or in files."""
     rest: Rest
     """Policies, accounts, changes of messages, access, removed rooms."""
 
@@ -56,7 +61,6 @@ _CHANGED_BY = {
     KIND_REMOVE_ROOM: _handling(Discarding, MessagesRemoved, RoomRemoved),
     KIND_RETENTION: {"policies", *_handling(PolicyChanged)},
     KIND_DELETE: {"changes", *_handling(MessageDeleted)},
-    KIND_LEVEL: {"feature_level", *_handling(LevelRaised)},
     KIND_POST: _handling(RoomAppeared, RichPost),
     **{kind: {OWNERS[kind]} for kind in (KIND_EDIT, KIND_PIN, KIND_CREATE_ROOM)},
     KIND_REACTION: {OWNERS[KIND_REACTION], *_handling(ReactionChanged)},
@@ -76,8 +80,13 @@ def digest(state: ChatState, rest: Rest | None = None) -> Digest:
             for r in state.rooms.values()
         ),
         (tuple(state.rooms._keys), frozenset(state.rooms.empty)),
+        rows_of(state),
         rest if rest is not None else tuple([_part(state, name) for name in REST]),
     )
+
+
+def rows_of(state: ChatState) -> bytes:
+    return b"".join(state.table.packed(whole=True))
 
 
 def rest_after(state: ChatState, kind: int, rest: Rest) -> Rest:
@@ -100,7 +109,8 @@ def _part(state: ChatState, name: str) -> object:
     if name == "policies":
         return part.cluster, part.cluster_was_set, dict(part.rooms)
     # Mostly there is nothing.
-    return plain(part) if any(each for name, each in vars(part).items() if name not in _OWN) else None
+    held = (each for name, each in vars(part).items() if name not in _OWN and not isinstance(each, _IN_TABLE))
+    return plain(part) if any(held) else None
 
 
 def differences(found: Digest, expected: Digest) -> list[str]:
@@ -118,8 +128,8 @@ def plain(value: Any) -> Any:
         return {key: plain(each) for key, each in value.items() if each != 0}
     if isinstance(value, _LISTS):
         return list(value)
-    if isinstance(value, Rows):
-        return b"".join(value.pieces())
+    if isinstance(value, _IN_TABLE):
+        return None
     if isinstance(value, Session):
         return {name: getattr(value, name) for name in Session.__slots__ if name != "account"} | {
             "account": value.account.id

@@ -190,7 +190,7 @@ class Messages(Checker):
     def _search(self, node: SimNode) -> None:
         state, index = node.maintenance.state, node.maintenance.compacted_index
         gone: set[bytes] = set()
-        for message_id, change in state.changes.of.items():
+        for message_id, change in state.changes.all():
             if change.entry <= index:
                 entry = self.simulation.committed.entries[message_id]
                 assert entry is not None

@@ -285,17 +285,25 @@ _CHANGES = (
         "deleted-text-kept-by-compaction",
         (
             Edit(
-                _REWRITE, "changes.of[n].entry <= index]", "changes.of[n].entry <= index and not changes.of[n].deleted]"
+                _REWRITE,
+                "kept.changes.ids_between(first_index, last_index)",
+                "[n for n in kept.changes.ids_between(first_index, last_index) if not kept.changes.is_deleted(n)]",
             ),
         ),
     ),
     Mutant(
         "shown-edit-dropped-by-compaction",
-        (Edit(_REWRITE, "_between(kept.edits, first_index, last_index)", "[]"),),
+        (Edit(_REWRITE, "kept.changes.edits_between(first_index, last_index)", "[]"),),
     ),
     Mutant(
         "text-blanked-before-both-snapshots-know",
-        (Edit(_REWRITE, "if changes.of[n].entry <= index]", "]"),),
+        (
+            Edit(
+                "raftchat.maintenance.reclaim:Reclaim.round",
+                "older.index, older.kept,",
+                "older.index, older.kept._replace(changes=state.changes),",
+            ),
+        ),
     ),
     Mutant(
         "nobody-looks-for-old-text",
@@ -308,4 +316,44 @@ _CHANGES = (
 )
 """Of messages that are changed and rooms that are private."""
 
-MUTANTS = {mutant.name: mutant for mutant in (*_ALL, *_CHANGES)}
+_TABLES = "raftchat.maintenance.tables:Tables."
+_MAINTENANCE = "raftchat.maintenance.maintenance:Maintenance."
+
+_TABLE = (
+    Mutant(
+        "merge-drops-removals-above-the-oldest-file",
+        (Edit(_TABLES + "_begin", "table.file(start, len(runs),", "Table(runs[start:]).file(0, len(runs) - start,"),),
+    ),
+    Mutant(
+        "merge-forgets-files-flushed-meanwhile",
+        (Edit(_TABLES + "_advance", "made, *runs[merge.stop :])", "made)"),),
+    ),
+    Mutant(
+        "merged-file-claims-newer-changes",  # Whoever adopts it frees changes that no file has.
+        (
+            Edit(_TABLES + "_begin", "len(runs), newest.last_index,", "len(runs), table.index,"),
+            Edit(_TABLES + "_begin", "begin_table(newest.last_index,", "begin_table(table.index,"),
+        ),
+    ),
+    Mutant(
+        "merged-file-pruned-before-a-snapshot-names-it",
+        (Edit(_MAINTENANCE + "_remove", "*(run.path for run in self.state.table.runs), ", ""),),
+    ),
+    Mutant(
+        "file-pruned-while-it-is-merged",
+        (Edit(_MAINTENANCE + "_remove", ", *self._tables.temporary", ""),),
+    ),
+    Mutant(
+        "snapshot-leaves-out-removals-in-memory",
+        (
+            Edit(
+                "raftchat.chat.state:ChatState._pieces",
+                "self.table.packed(whole=whole) if has_table",
+                "(lambda t: (whole or t.use(()), t.packed(whole=whole))[1])(self.table.copy()) if has_table",
+            ),
+        ),
+    ),
+)
+"""Of the table's upkeep. `tests/faults/test_crash_points.py` plants those in the writing of its files."""
+
+MUTANTS = {mutant.name: mutant for mutant in (*_ALL, *_CHANGES, *_TABLE)}
