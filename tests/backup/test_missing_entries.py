@@ -17,7 +17,7 @@ from tests.backup.data_dir import DataDir, as_copy
 
 
 def verified(path: Path) -> Report:
-    return verify(str(path), oldest_message=lambda state: first_message(ChatState.decode(state)))
+    return verify(str(path), oldest_message=lambda *state: first_message(ChatState.decode(*state)))
 
 
 def filled(path: Path, rooms: str = "abcd") -> DataDir:

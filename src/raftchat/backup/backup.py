@@ -27,6 +27,8 @@ from raftchat.datadir import (
     lock,
     segment_files,
     segment_records,
+    snapshot,
+    table_files,
 )
 from raftchat.datadir.errors import CorruptFile, StorageError
 from raftchat.datadir.files import make_directory_durably, sync_directory, write_durably
@@ -124,7 +126,8 @@ class _Copy:
         active = f"log/{live[-1].name}" if live and not live[-1].revision else None
         segments = [f"log/{file.name}" for file in live]
         indexes = {f"{name.removesuffix('.log')}.idx" for name in segments}.intersection(self._list("log", ".idx"))
-        stamps = {name: self._stamp(name) for name in [*snapshots, *segments, *sorted(indexes)] if name != active}
+        names = [*snapshots, *self._tables(snapshots), *segments, *sorted(indexes)]
+        stamps = {name: self._stamp(name) for name in names if name != active}
         self._keep_only(stamps)
         self._total = sum(size_bytes for _, size_bytes, _ in stamps.values())
         self._done = sum(size_bytes for _, size_bytes, _ in self._finished.values())
@@ -194,6 +197,14 @@ class _Copy:
             live, _ = segment_files.chain([segment_files.read_header(path) for path in paths])
             if self._list("snapshots", ".snapshot")[-SNAPSHOTS:] == snapshots:
                 return snapshots, live
+
+    def _tables(self, snapshots: list[str]) -> Iterator[str]:
+        """The files that these snapshots name. Raises CorruptLog if one is missing."""
+        for name in snapshots:
+            with contextlib.suppress(CorruptFile):  # The other snapshot may do. `verify` reports this one.
+                tables = snapshot.tables_of(os.path.join(self._source, name))
+                table_files.open_all(os.path.join(self._source, "snapshots"), tables)
+                yield from (f"snapshots/{table.name}" for table in tables)
 
     def _list(self, below: str, ending: str) -> list[str]:
         directory = os.path.join(self._source, below)

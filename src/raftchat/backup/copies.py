@@ -4,7 +4,7 @@ The files may have been copied one by one, in any order, while the node ran. Eac
 final name, or a torn copy of it can be distinguished from corruption (active segment, hard state). Replaced files
 remain for `delete_grace_ms`. So a copy made within that time holds everything committed before it began. The rules:
 
-- Use the newest snapshot whose segments are all present, then the log up to its first gap.
+- Use the newest snapshot whose segments are all present and whose table is intact, then the log up to its first gap.
 - A segment may have another revision than the snapshot names. An older one holds more. A newer one holds enough, since
   compaction drops only records that the older of the two newest snapshots covers.
 - The number of messages in the state must equal the number of records found. Otherwise the next snapshot is tried.
@@ -26,7 +26,7 @@ from contextlib import closing
 from dataclasses import dataclass, replace
 
 from raftchat._log import LogError, LogReader, Segment
-from raftchat.datadir import hard_state, identity, incoming, lock, segment_files, snapshot
+from raftchat.datadir import hard_state, identity, incoming, lock, segment_files, snapshot, table_files
 from raftchat.datadir.errors import CorruptFile, StorageError
 from raftchat.datadir.identity import Identity
 from raftchat.datadir.segment_files import SegmentFile
@@ -145,6 +145,23 @@ class Copy:
         for state in self._snapshots.values():
             for name in state.segments:
                 self._sealed_at[name.sequence, name.revision, name.segment_id].append(name.last_index)
+        self._table_faults: dict[str, Loss | None] = {}
+        """By the name of each file of the table that was checked."""
+        any(map(self._has_table, self._snapshots))  # `faults` then explains why the first candidate is not newer.
+
+    def _has_table(self, path: str) -> bool:
+        """Whether every byte of the snapshot's table is intact. Each file is read once."""
+        state = self._snapshots[path]
+        for table in state.tables:
+            if table.name not in self._table_faults:
+                self._table_faults[table.name] = fault = _table_fault(os.path.join(os.path.dirname(path), table.name))
+                self.faults += [str(fault)] if fault else []
+            if (fault := self._table_faults[table.name]) is not None:
+                # A snapshot that is ahead of a copy's log was written during the copy, and proves no loss.
+                if (state.index, fault) not in self._bad_snapshots and (not self.is_copy or self._cover(state)):
+                    self._bad_snapshots.append((state.index, fault))
+                return False
+        return True
 
     def _commit_hint(self) -> int:
         try:
@@ -174,7 +191,8 @@ class Copy:
     def candidates(self) -> Iterator[RecoveryCandidate]:
         """Every way in which the copy can be read, the one that reaches furthest first. Raises OSError."""
         for path, state in self._snapshots.items():
-            yield replace(self._candidate(state, self._cover(state)), snapshot_path=path)
+            if self._has_table(path):
+                yield replace(self._candidate(state, self._cover(state)), snapshot_path=path)
         begin = self._plain_by_prev.get(0, [])
         if (begin and begin[-1].base_index == 1) or not (self._files or self._snapshots or self.faults):
             yield self._candidate(None, [])
@@ -293,6 +311,18 @@ class Copy:
             if sealed or end.place.index <= self._hint:
                 return True
             return any(synced >= end.place.index for _, synced in records.later())
+
+
+def _table_fault(path: str) -> Loss | None:
+    try:
+        table_files.verify(path)
+    except LogError as error:
+        return Loss(path, error.reason if error.offset is None else f"byte {error.offset}: {error.reason}")
+    except FileNotFoundError:
+        return Loss(path, table_files.MISSING)
+    except OSError as error:
+        return Loss(path, error.strerror or str(error))
+    return None
 
 
 def _end_reason(end: _End) -> str:

@@ -15,6 +15,7 @@ from raftchat.backup.backup import OnProgress
 from raftchat.backup.copies import Copy, RecoveryCandidate
 from raftchat.backup.recount import recounted, replay
 from raftchat.backup.segment_repair import Gap
+from raftchat.backup.spill import settle, spill
 from raftchat.chat.apply import advance, apply_runs
 from raftchat.chat.commands import KIND_DELETE, KIND_EDIT, KIND_POST
 from raftchat.chat.errors import NewerState, UnknownKind
@@ -22,7 +23,7 @@ from raftchat.chat.events import Restored
 from raftchat.chat.keys import META_SIZE_BYTES, Keys
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
-from raftchat.datadir import hard_state, identity, segment_files, snapshot
+from raftchat.datadir import hard_state, identity, segment_files, snapshot, table_files
 from raftchat.datadir.errors import DISK_FULL, StorageError
 from raftchat.datadir.files import Buffer, free_bytes, make_directory_durably, sync_directory, write_durably
 from raftchat.maintenance.compaction import SPAN_MAX_ENTRIES
@@ -31,6 +32,8 @@ from raftchat.units import format_size
 
 _SLICE_BYTES = 1 << 20
 """How much of the log is searched for keys at once."""
+_SLICE_ENTRIES = 1 << 16
+"""How many entries are applied before the table may move its changes into a file."""
 _SMALL_SEGMENT_BYTES = 4096
 """For one entry."""
 
@@ -138,6 +141,7 @@ class DirectoryWriter:
             state = recounted(state, [*candidate.base, *candidate.tail])
             self.missing = counted - state.rooms.message_count
         if candidate.last_index:
+            settle(state, self._snapshots_directory)
             self._write_log(state)
         hard = hard_state.initial(candidate.last_term, state.applied_index)
         write_durably(os.path.join(self._data_dir, hard_state.FILE_NAME), hard)
@@ -147,6 +151,8 @@ class DirectoryWriter:
         """An upper bound of the disk space needed."""
         segments = [*self._candidate.base, *self._candidate.tail]
         snapshots = 2 * os.stat(self._candidate.snapshot_path).st_size if self._candidate.snapshot_path else 0
+        if self._candidate.snapshot is not None:
+            snapshots += sum(table.size_bytes for table in self._candidate.snapshot.tables)
         # Unused space in the copy's segments is not written again.
         log = sum(min(segment.size_bytes, os.stat(segment.path).st_blocks * 512) for segment in segments)
         return log + snapshots + _SMALL_SEGMENT_BYTES + self._segment_size_bytes
@@ -158,7 +164,8 @@ class DirectoryWriter:
         try:
             if candidate.snapshot is not None:
                 loaded = snapshot.load(candidate.snapshot_path)
-                state = ChatState.decode(loaded.state)
+                runs = table_files.open_all(os.path.dirname(candidate.snapshot_path), loaded.tables)
+                state = ChatState.decode(loaded.state, runs)
                 if state.applied_index != loaded.index:
                     raise ValueError(f"it says entry {state.applied_index} and not {loaded.index}")
                 self._keys += loaded.keys
@@ -166,7 +173,9 @@ class DirectoryWriter:
                 with candidate.tail_reader(self._copy.log_directory) as reader:
                     first_index = state.applied_index + 1
                     if self._gaps is None:
-                        advance(state, reader, first_index, candidate.last_index)
+                        for first in range(first_index, candidate.last_index + 1, _SLICE_ENTRIES):
+                            spill(state, self._snapshots_directory)
+                            advance(state, reader, first, min(candidate.last_index, first + _SLICE_ENTRIES - 1))
                     else:
                         gaps = [gap for gap in self._gaps if gap.last_index >= first_index]
                         replay(state, reader, candidate.last_index, gaps)
@@ -184,7 +193,6 @@ class DirectoryWriter:
         total = sum(segment.size_bytes for group in groups for segment in group)
         done = records = 0
         floors, changes = state.rooms.floors(), state.changes
-        shown = len(changes.edits_between(0, state.applied_index))
         made: list[_log.Segment] = []
         for group in groups:
             begun = done
@@ -192,21 +200,22 @@ class DirectoryWriter:
             def on_progress(part: int, _: int, begun: int = begun) -> None:
                 self._on_progress(begun + part, total)
 
+            edits = changes.edits_between(group[0].base_index, group[-1].last_index)
             compacted = _log.compact(
                 self._log_directory,
                 group,
                 floors,
                 new_segment_id=self._cluster.new_segment_id,
                 blanked=changes.ids_between(group[0].base_index, group[-1].last_index),
-                edits=changes.edits_between(group[0].base_index, group[-1].last_index),
+                edits=edits,
                 on_progress=on_progress,
             )
             done += sum(segment.size_bytes for segment in group)
-            records += compacted.records
+            records += compacted.records - len(edits)
             made.append(self._rename(compacted))
-        if records - shown != state.rooms.message_count:
+        if records != state.rooms.message_count:
             raise CandidateRejected(
-                f"the state counts {state.rooms.message_count} messages, but the segments hold {records - shown}"
+                f"the state counts {state.rooms.message_count} messages, but the segments hold {records}"
             )
         for segment in made:
             _log.write_index(segment)
@@ -230,8 +239,9 @@ class DirectoryWriter:
                     snapshot.SegmentName(s.sequence, s.base_index, s.revision, s.last_index, s.segment_id, s.size_bytes)
                     for s in segments
                 ),
-                state=state.encode(),
+                state=state.encode(whole=False),
                 keys=self._keys,
+                tables=table_files.names_of(state.table.runs),
             ),
         )
 

@@ -121,6 +121,8 @@ def repaired(source: str, path: str, old: Identity, snapshot_path: str | None) -
     if snapshot_path is not None:
         _link(snapshot_path, os.path.join(path, "snapshots", os.path.basename(snapshot_path)))
         state = snapshot.load(snapshot_path)
+        for table in state.tables:
+            _link(os.path.join(os.path.dirname(snapshot_path), table.name), os.path.join(path, "snapshots", table.name))
         covered_index, names = state.index, list(state.segments)
     view = CopyView(source, path)
     log_directory = os.path.join(source, _place(source, "log"))

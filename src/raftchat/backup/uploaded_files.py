@@ -60,10 +60,10 @@ def _state_at(copy: Copy, candidate: RecoveryCandidate, index: int) -> ChatState
     """An empty state if there is no sign of any file: decoding a state takes many times its size in memory."""
     state = ChatState()
     if candidate.snapshot is not None:
-        encoded = snapshot.load(candidate.snapshot_path).state
+        encoded, runs = snapshot.load_state(candidate.snapshot_path)
         if not os.path.isdir(FileStore(copy.directory).directory) and not re.search(rb'"Files":\{', encoded):
             return state
-        state = ChatState.decode(encoded)
+        state = ChatState.decode(encoded, runs)
     if index > state.applied_index:
         with candidate.tail_reader(copy.log_directory) as reader:
             advance(state, reader, state.applied_index + 1, index)

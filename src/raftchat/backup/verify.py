@@ -30,20 +30,23 @@ from raftchat.datadir import (
     segment_files,
     segment_records,
     snapshot,
+    table_files,
 )
 from raftchat.datadir.errors import CorruptFile, ForeignFile, StorageError
 from raftchat.datadir.segment_files import INDEX_MAX, SegmentFile
 from raftchat.datadir.segment_records import Fault, Records
 from raftchat.search._runs import Damaged
 from raftchat.search.index_file import IndexFile
+from raftchat.table.layers import Run
 
-OldestMessage = Callable[[bytes], int]
+OldestMessage = Callable[[bytes, Sequence[Run]], int]
 
 FROM_PEERS = "docs/deploy.md tells what to do: the other members, or a backup, have what was there"
 BY_ITSELF = "it is made again when the node starts"
 DISPOSABLE = "it is made again when a search meets the damage, or when you remove it"
 FETCHED_AGAIN = "move it away: the node fetches it from the other members; or take it from a backup"
 COPY_AGAIN = "take another copy; what is there can be restored up to where it ends"
+NOT_RESTORABLE = "take another copy, or restore what there is with --up-to-fault"
 WAS_RUNNING = "if the node was writing meanwhile, this is normal; if not, entries were lost: take another copy"
 RECOVERS = "the node recovers from the others, docs/deploy.md tells how; the only voter goes on under a new epoch"
 
@@ -88,12 +91,12 @@ class Report:
 def verify(
     directory: str,
     on_progress: OnProgress = lambda done, total: None,
-    oldest_message: OldestMessage = lambda state: 0,
+    oldest_message: OldestMessage = lambda state, runs: 0,
 ) -> Report:
     """Read everything. Raises StorageError if the directory is no node's, OSError if it cannot be listed.
 
-    `on_progress(bytes done, bytes in all)`. `oldest_message(state of a snapshot)` returns that message's ID, or 0.
-    Without it, missing oldest segments are assumed to be dropped by retention.
+    `on_progress(bytes done, bytes in all)`. `oldest_message(a snapshot's state, its table)` returns that
+    message's ID, or 0. Without it, missing oldest segments are assumed to be dropped by retention.
     """
     return _Verifier(directory, on_progress, oldest_message).run()
 
@@ -107,6 +110,10 @@ class _Verifier:
         self._total = 0
         self._log_place = "log"
         self._found = missing_entries.Contents("")
+        self._tables: dict[str, bool] = {}
+        """Name of each file of the table that was checked → whether it is intact."""
+        self._not_copied: list[str] = []
+        """The names of the table's files that a copy's snapshots need, and lack."""
         self._snapshots_replaced = False
         """The node replaced its snapshots while the log was read, so they may be ahead of it."""
 
@@ -346,6 +353,9 @@ class _Verifier:
         for name in names:
             if name.endswith(".snapshot"):
                 self._snapshot(name)
+        for name in names:
+            if name.endswith(table_files.SUFFIX):
+                self._table(name)
         if not self._found.snapshots:  # They may have been replaced while the log was read.
             self._snapshots_replaced = True
             for path in snapshot.paths(directory):
@@ -356,9 +366,34 @@ class _Verifier:
         with self._recording_errors(name):
             path = self._path(name)
             found = snapshot.decode(self._read(name), path)
-            oldest_message = self._oldest_message(found.state)
+            oldest_message = 0
+            if all([self._named_table(name, table) for table in found.tables]):  # noqa: C419  # Report each file.
+                with suppress(CorruptLog):  # The node has removed them since.
+                    runs = table_files.open_all(os.path.dirname(path), found.tables)
+                    oldest_message = self._oldest_message(found.state, runs)
             # States and keys are large, and there may be many snapshots.
             self._found.snapshots[path] = replace(found, state=b"", keys=()), oldest_message
+
+    def _named_table(self, snapshot_name: str, table: table_files.TableName) -> bool:
+        """Whether this file of a snapshot is intact."""
+        name = os.path.join(os.path.dirname(snapshot_name), table.name)
+        # The node removes a snapshot before its files.
+        if name not in self._tables and not os.path.lexists(self._path(name)):
+            if self._report.copied:
+                self._not_copied.append(name)
+            elif os.path.lexists(self._path(snapshot_name)):
+                self._corrupt(name, None, table_files.MISSING)
+            self._tables[name] = False
+        return self._table(name)
+
+    def _table(self, name: str) -> bool:
+        if name not in self._tables:
+            self._tables[name] = False
+            with self._recording_errors(name):
+                table_files.verify(self._path(name), self._count)
+                self._report.files += 1
+                self._tables[name] = True
+        return self._tables[name]
 
     def _uploads(self) -> None:
         store = file_store.FileStore(self._directory)
@@ -389,6 +424,11 @@ class _Verifier:
     def _copy(self, copy: Copy) -> None:
         report, extent = self._report, missing_entries.in_copy(copy, self._found)
         report.last_index, report.last_term = (extent.last_index, extent.last_term) if extent else (0, 0)
+        for name in self._not_copied:
+            if extent is None:
+                self._corrupt(name, None, table_files.MISSING, NOT_RESTORABLE)
+            else:
+                self._note(name, None, "it was not copied, so a restore uses a snapshot that does not name it")
         if extent is None:
             if not report.corrupt:
                 remedy = "nothing can be restored from this copy: take another one"

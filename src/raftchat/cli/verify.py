@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from dataclasses import asdict
 
 import click
@@ -15,6 +16,7 @@ from raftchat.cli.param_types import GivenPath
 from raftchat.console import terminal
 from raftchat.console.exits import CANNOT_START, CORRUPT, DONE
 from raftchat.node.missing_segments import first_message
+from raftchat.table.layers import Run
 from raftchat.units import format_size
 
 EPILOG = """
@@ -44,10 +46,10 @@ def verify(directory: str, as_json: bool) -> None:
     raise SystemExit(_code(report))
 
 
-def oldest_message(state: bytes) -> int:
+def oldest_message(state: bytes, runs: Sequence[Run]) -> int:
     """The ID of the oldest message. 0 also for a state of a newer version, which the node reports when it starts."""
     try:
-        return first_message(ChatState.decode(state))
+        return first_message(ChatState.decode(state, runs))
     except (NewerState, ValueError):
         return 0
 

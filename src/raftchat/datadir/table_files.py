@@ -23,6 +23,7 @@ from raftchat.table.layers import Run
 SUFFIX = ".table"
 NAME = re.compile(r"([0-9]{20})-([0-9a-f]{16})\.table")
 _TEMPORARY = re.compile(r"[0-9]{20}-[a-z]+\.table\.tmp")
+MISSING = "this file of a snapshot is missing"
 _STEP_BYTES = 1 << 20
 CHECKED_AT_START_BYTES = 16 << 20
 """Of the newest files. Larger ones are checked page by page when they are read, so that no start waits for them."""
@@ -64,7 +65,7 @@ def open_all(directory: str, names: Sequence[TableName], known: Iterable[Run] = 
         try:
             runs.append(opened.get(path) or open_file(path, named))
         except FileNotFoundError:
-            raise CorruptLog(path, None, "this file of a snapshot is missing") from None
+            raise CorruptLog(path, None, MISSING) from None
     return runs
 
 
@@ -85,6 +86,7 @@ def verify(path: str, on_bytes: Callable[[int], None] = lambda count: None) -> N
         raise CorruptLog(path, None, "not the name of a table")
     digest = xxhash.xxh3_64()
     with open(path, "rb", buffering=0) as file:
+        os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
         # It is read first, because a disk's error would end the process in a mapping.
         while block := file.read(_STEP_BYTES):
             digest.update(block)

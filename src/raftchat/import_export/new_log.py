@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+import os
+
 import xxhash
 
 from raftchat import _log
+from raftchat.backup.spill import spill
 from raftchat.chat.apply import advance
 from raftchat.chat.commands import Command
 from raftchat.chat.state import ChatState
@@ -18,6 +21,7 @@ class NewLog:
     def __init__(self, directory: str, config: Config, time_ms: int) -> None:
         self._log = _log.Log(directory, new_segment_id=new_segment_id, segment_size_bytes=config.segment_size_bytes)
         self._reader = _log.LogReader(directory)
+        self._directory = directory
         self._sequence = 0
         self.config = config
         self.time_ms = time_ms
@@ -45,8 +49,11 @@ class NewLog:
                     self._reader.add_segment(segment.sequence, segment.base_index)
             self._sequence = self._log.active_sequence
         advance(self.state, self._reader, self.state.applied_index + 1, index)
+        spill(self.state, self._directory)
         return self.state.refusal(index)
 
     def close(self) -> None:
         self._reader.close()
         self._log.close()
+        for run in self.state.table.runs:
+            os.unlink(run.path)

@@ -1,7 +1,8 @@
-"""Lists and verifies the files that this node offers to a lagging member: a snapshot and its segments."""
+"""Lists and verifies the files that this node offers to a lagging member: a snapshot, its table and its segments."""
 
 from __future__ import annotations
 
+import contextlib
 import logging
 import os
 from collections.abc import Callable, Sequence
@@ -9,7 +10,8 @@ from collections.abc import Callable, Sequence
 from raftchat import _log
 from raftchat._log import CorruptLog, LogError
 from raftchat.datadir import snapshot as snapshots
-from raftchat.datadir.errors import StorageError
+from raftchat.datadir import table_files
+from raftchat.datadir.errors import CorruptFile, StorageError
 from raftchat.datadir.segment_files import read_header
 from raftchat.datadir.segment_records import Records, check_sealed
 from raftchat.peers.snapshot_protocol import Manifest, SegmentFile
@@ -25,7 +27,7 @@ class SnapshotFiles:
         self._snapshots_directory = snapshots_directory
         self._segments = segments
         self._whole: set[int] = set()
-        """Ids of the segments that `damage` found intact."""
+        """Ids of the segments and of the table's files that `damage` found intact."""
 
     def manifests(self, index: int) -> list[Manifest]:
         """Manifests of the snapshots that reach `index` and whose segments are all here, the newest first."""
@@ -37,25 +39,39 @@ class SnapshotFiles:
             # Skip the active segment: it is written to, even if it is empty now.
             segments = [segment for segment in self._segments()[:-1] if segment.last_index <= its_index]
             if its_index >= index and segments and segments[-1].last_index == its_index:
+                tables: tuple[table_files.TableName, ...] = ()
                 try:
                     size_bytes = os.stat(path).st_size
+                    with contextlib.suppress(CorruptFile, PermissionError):  # `is_whole` reports it.
+                        tables = snapshots.tables_of(path)
                 except FileNotFoundError:
                     continue  # Maintenance pruned it meanwhile.
-                found.append(Manifest(its_index, its_term, name, size_bytes, tuple(map(_file, segments))))
+                found.append(Manifest(its_index, its_term, name, size_bytes, tuple(map(_file, segments)), tables))
         return found
 
     def is_whole(self, manifest: Manifest) -> bool:
-        """Whether the snapshot's own file can be read. Takes a while if it is large."""
+        """Whether the snapshot can be loaded. Takes a while if it is large."""
         try:
-            snapshots.load(self.path(manifest.snapshot_name))
-        except (OSError, StorageError) as error:
+            table_files.check_newest(snapshots.load_state(self.path(manifest.snapshot_name))[1])
+        except (OSError, StorageError, CorruptLog) as error:
             log.error("Cannot offer an unreadable snapshot to peers: %s", error)
             return False
         return True
 
     def damage(self, manifest: Manifest, on_bytes: Callable[[int], None]) -> LogError | None:
-        """Read the manifest's segments and return the first fault. Segments found intact earlier are skipped.
+        """Read the manifest's table and segments, and return the first fault. Files found intact earlier are skipped.
         `on_bytes(count)` reports progress, and may block or raise."""
+        for table in manifest.tables:
+            path = self.path(table.name)
+            try:
+                if table.id not in self._whole:
+                    table_files.verify(path, on_bytes)
+                    self._whole.add(table.id)
+            except LogError as error:
+                return error
+            except OSError as error:
+                if os.path.exists(self.path(manifest.snapshot_name)):  # Otherwise both were pruned meanwhile.
+                    return CorruptLog(path, None, f"it cannot be read: {error.strerror}")
         for segment in manifest.segments:
             path = self.path(segment.name)
             if segment.segment_id in self._whole:
@@ -75,7 +91,7 @@ class SnapshotFiles:
         return None
 
     def path(self, name: str) -> str:
-        directory = self._snapshots_directory if name.endswith(".snapshot") else self._log_directory
+        directory = self._log_directory if name.endswith(".log") else self._snapshots_directory
         return os.path.join(directory, name)
 
 

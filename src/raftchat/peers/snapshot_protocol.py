@@ -16,7 +16,7 @@ would have to be computed before its first byte is sent.
 
 `Room` is the receiver's disk space for the files. `"Spared":true` beside a manifest means that the sender leads and can
 do so without the receiver. Earlier versions send neither. A manifest names whole files, so a new connection can resume
-a broken transfer.
+a broken transfer. It has `Tables` only if the snapshot names such files, which needs feature level 3.
 
 Knows neither sockets nor disks, nor what is in the files.
 """
@@ -30,6 +30,8 @@ from typing import Any
 
 import orjson
 
+from raftchat.datadir import table_files
+from raftchat.datadir.table_files import TableName
 from raftchat.peers.key_proof import MAC_SIZE_BYTES, Mac
 
 FRAME_MAX_BYTES = 16 * 1024 * 1024
@@ -38,6 +40,7 @@ SEALED_CHUNK_BYTES = 64 * 1024
 _SIZE = Struct("<I")
 _SNAPSHOT_NAME = re.compile(r"[0-9]{20}-[0-9]{1,20}\.snapshot")
 _SEGMENT_NAME = re.compile(r"[0-9]{8,10}-[0-9]{20}(-[0-9]{4,10})?\.log")
+_FILE_NAME = re.compile("|".join(name.pattern for name in (_SNAPSHOT_NAME, _SEGMENT_NAME, table_files.NAME)))
 _U64_MAX = (1 << 64) - 1
 
 
@@ -71,10 +74,17 @@ class Manifest:
     snapshot_name: str
     snapshot_size_bytes: int
     segments: tuple[SegmentFile, ...]
+    tables: tuple[TableName, ...] = ()
+
+    @property
+    def sizes_bytes(self) -> dict[str, int]:
+        """By file name, in the order of the transfer. Segments come last, because the others are replaced sooner."""
+        files: list[TableName | SegmentFile] = [*self.tables, *self.segments]
+        return {self.snapshot_name: self.snapshot_size_bytes} | {file.name: file.size_bytes for file in files}
 
     @property
     def size_bytes(self) -> int:
-        return self.snapshot_size_bytes + sum(segment.size_bytes for segment in self.segments)
+        return sum(self.sizes_bytes.values())
 
     @property
     def first_index(self) -> int:
@@ -83,6 +93,7 @@ class Manifest:
         return max(compacted, default=self.segments[0].base_index)
 
     def encode(self) -> dict[str, Any]:
+        tables = [{"Last": table.last_index, "ID": table.id, "Size": table.size_bytes} for table in self.tables]
         return {
             "Index": self.index,
             "Term": self.term,
@@ -99,6 +110,7 @@ class Manifest:
                 }
                 for segment in self.segments
             ],
+            **({"Tables": tables} if tables else {}),
         }
 
     @classmethod
@@ -111,6 +123,7 @@ class Manifest:
                 _name(fields["Snapshot"]["Name"], _SNAPSHOT_NAME),
                 _number(fields["Snapshot"]["Size"]),
                 tuple(_segment(segment) for segment in fields["Segments"]),
+                tuple(_table(table) for table in fields.get("Tables", ())),
             )
         except (KeyError, TypeError) as error:
             raise BadTransfer(f"a manifest without {error}") from None
@@ -150,9 +163,7 @@ def decode_want(fields: dict[str, Any]) -> WantManifest | WantFile:
         if fields["Want"] == "manifest":
             return WantManifest(_number(fields["Index"]), _number(fields["Room"]) if "Room" in fields else None)
         if fields["Want"] == "file":
-            name = fields["Name"]
-            pattern = _SNAPSHOT_NAME if isinstance(name, str) and name.endswith(".snapshot") else _SEGMENT_NAME
-            return WantFile(_name(name, pattern), _number(fields["Offset"]))
+            return WantFile(_name(fields["Name"], _FILE_NAME), _number(fields["Offset"]))
     except (KeyError, TypeError) as error:
         raise BadTransfer(f"a request without {error}") from None
     raise BadTransfer("an unknown request")
@@ -217,6 +228,10 @@ def _segment(fields: dict[str, Any]) -> SegmentFile:
         _number(fields["ID"]),
         _number(fields["Size"]),
     )
+
+
+def _table(fields: dict[str, Any]) -> TableName:
+    return TableName(_number(fields["Last"]), _number(fields["ID"]), _number(fields["Size"]))
 
 
 def _number(value: Any) -> int:

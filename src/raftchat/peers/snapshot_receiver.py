@@ -19,6 +19,7 @@ import orjson
 from raftchat import _log
 from raftchat.config import Config
 from raftchat.datadir import snapshot as snapshots
+from raftchat.datadir import table_files
 from raftchat.datadir.errors import StorageError
 from raftchat.datadir.files import free_bytes
 from raftchat.datadir.incoming import Incoming, replaced_bytes
@@ -201,15 +202,18 @@ class SnapshotReceiver:
         incoming = self._incoming
         snapshot_name = f"snapshots/{manifest.snapshot_name}"
         files: dict[str, tuple[int, ...]] = {snapshot_name: (manifest.snapshot_size_bytes, manifest.index)}
+        tables = {f"snapshots/{table.name}": (table.size_bytes, table.id) for table in manifest.tables}
+        files |= tables
         segments = {f"log/{segment.name}": segment for segment in manifest.segments}
         for name, segment in segments.items():
             files[name] = (segment.size_bytes, segment.segment_id, segment.revision, segment.last_index)
         incoming.begin(orjson.dumps(manifest.encode()), files)
         # A complete file of an earlier attempt may not have been verified yet.
-        for name in files:
-            if incoming.has(name) and not (
-                name in segments and _log.has_index(_segment(incoming.path_of(name), segments[name]))
-            ):
+        for name in filter(incoming.has, files):
+            path = incoming.path_of(name)
+            if name in segments and _log.has_index(_segment(path, segments[name])):
+                continue
+            if name not in tables or not self._is_intact_table(path):
                 incoming.drop(name)
         self.total_bytes = manifest.size_bytes
         self.received_bytes = sum(
@@ -232,6 +236,8 @@ class SnapshotReceiver:
             if name in segments:
                 # Building the index verifies every record. Its existence later marks the segment as verified.
                 _log.write_index(_segment(path, segments[name]))
+            elif name in tables:
+                table_files.verify(path)
             else:
                 self._check_snapshot(path, manifest)
 
@@ -243,6 +249,13 @@ class SnapshotReceiver:
                 next_offset = self._want(stream, after, files[after][0]) if after is not None else 0
                 self._receive(stream, frames, checker, name, offset, files[name][0], progress)
                 offset = next_offset
+
+    def _is_intact_table(self, path: str) -> bool:
+        try:
+            table_files.verify(path, lambda count: self._check_cancelled())
+        except _log.CorruptLog:
+            return False
+        return True
 
     def _want(self, stream: PeerStream, name: str, size_bytes: int) -> int:
         """Request the missing rest of a file, and return its offset."""
@@ -328,6 +341,8 @@ class SnapshotReceiver:
         found = snapshots.load(path)
         if (found.index, found.term, found.cluster_id) != (manifest.index, manifest.term, self._cluster_id):
             raise BadTransfer(f"{manifest.snapshot_name} is not what its name says")
+        if found.tables != manifest.tables:
+            raise BadTransfer(f"{manifest.snapshot_name} names other files than the manifest")
 
     def _require_committed(self, received: _log.Log) -> None:
         """State machine safety (3.6.3): the received log must agree with our last committed entry, if it covers it."""

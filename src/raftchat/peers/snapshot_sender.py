@@ -46,7 +46,7 @@ class Source(Protocol):
         """Manifests of snapshots at or above `index`, the best first. Called in the event loop."""
 
     def is_whole(self, manifest: Manifest) -> bool:
-        """Whether the snapshot's own file can be read. In any thread."""
+        """Whether the snapshot can be loaded. In any thread."""
 
     def path(self, name: str) -> str:
         """The path of a file in a manifest. In any thread."""
@@ -187,11 +187,10 @@ class SnapshotSender:
         raise Refused(f"no snapshot up to {want.index} or beyond is here yet")
 
     def _begin(self, manifest: Manifest) -> None:
-        place = manifest.snapshot_size_bytes
-        self._offsets = {manifest.snapshot_name: 0}
-        for segment in manifest.segments:
-            self._offsets[segment.name] = place
-            place += segment.size_bytes
+        place, self._offsets = 0, {}
+        for name, size_bytes in manifest.sizes_bytes.items():
+            self._offsets[name] = place
+            place += size_bytes
         self.sent_bytes, self.total_bytes = 0, place
 
     def _log_progress(self) -> None:
