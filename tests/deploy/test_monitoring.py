@@ -15,12 +15,15 @@ from pathlib import Path
 import httpx2
 import pytest
 
+from raftchat.client import SyncClient
 from tests.certificates import Authority
 from tests.deploy.programs import DEPLOY, adapted, require, running
 from tests.faults.cluster import HOST, Cluster, Node, free_port, wait_for
 from tests.faults.test_files import Person
+from tests.faults.test_private_rooms import account
 from tests.node.test_disk_full import mounted
 from tests.plain import NO_TLS
+from tests.push.service import Phone, PushService
 
 pytestmark = pytest.mark.process
 
@@ -107,11 +110,22 @@ def test_each_alert_fires_and_each_panel_has_data(
             prometheus.wait_for(query)
         leader, (troubled, other) = cluster.leader(), cluster.followers()
 
+        with PushService() as service, SyncClient(leader.url) as operator:
+            service.refuse(400)
+            operator.set_push_settings(allowed=[service.url])
+            with SyncClient(leader.url, token=account(leader, "yan")) as yan:
+                yan.add_device(Phone(service).subscription)
+            with SyncClient(leader.url, token=account(leader, "xia")) as xia:
+                for number in range(15):
+                    xia.post("general", f"@yan {number}")
+            prometheus.wait_firing("PushesFailing")
+
         authority.issue(str(other.id), ends=datetime.now(UTC) + timedelta(days=3))
         other.processes().supervisor.send_signal(signal.SIGHUP)
         with httpx2.Client(verify=NO_TLS, timeout=30) as client:
             for _ in range(110):
                 client.post(f"{leader.url}/login", json={"User": "zoe", "Password": "not her password"})
+        prometheus.wait_firing("PasswordGuessing")
         disk = disks[troubled.id - 1]
         shutil.rmtree(disk / "node/files", ignore_errors=True)
         (disk / "node/files").symlink_to("nowhere")
@@ -122,7 +136,6 @@ def test_each_alert_fires_and_each_panel_has_data(
         for number in range(200):
             leader.post("general", f"{number} {'m' * 30_000}")
         prometheus.wait_firing("CertificateEnding", instance=instance(other), option="peer-cert")
-        prometheus.wait_firing("PasswordGuessing")
         for alert in ("DiskFilling", "DiskFull", "StoreFailing"):
             prometheus.wait_firing(alert, instance=instance(troubled))
         prometheus.wait_firing("MemberLagging", member=str(troubled.id))
