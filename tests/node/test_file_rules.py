@@ -24,13 +24,14 @@ from raftchat.node.files.inventory import Inventory
 from raftchat.node.files.local import LocalFiles
 from raftchat.node.files.majority import Majority
 from raftchat.node.files.membership_rules import why_not_leave
+from raftchat.table.table import Table
 
 HOUR_MS = 3_600_000
 
 
 def test_references_agree_with_a_list() -> None:
-    random, references = Random(1), References()
-    sizes = {"abc" + sha256(b"%d" % size).hexdigest()[3:]: size for size in range(12)}  # All in one bucket.
+    random, references = Random(1), References(Table())
+    sizes = {sha256(b"%d" % size).hexdigest(): size for size in range(12)}
     model: list[tuple[bytes, int, str]] = []
 
     def size_of(*keys: bytes) -> int:
@@ -52,16 +53,18 @@ def test_references_agree_with_a_list() -> None:
             references.limit_all(40)
             while size_of(b"a", b"b") > 40:
                 model = [row for row in model if row[1] != model[0][1]]
-            elements, references = list(references.to_json()), References()
+            elements, references = list(references.to_json()), References(Table())
             references.load(elements)
         found = [(k, n, d) for d in sizes for k in references.rooms_of(d) for n in references.messages_of(k, d)]
         assert sorted(found) == sorted(model)
+        assert list(references.messages()) == sorted({(n, k) for k, n, _ in model})
+        assert list(references.digests()) == sorted({row[2] for row in model})
         assert (references.size_bytes, references.bytes_in(key)) == (size_of(b"a", b"b"), size_of(key))
         assert (len(references), references.files) == (len(model), len({row[2] for row in model}))
 
 
 def test_a_reference_does_not_visit_every_room_of_its_file() -> None:
-    references, digest = References(), sha256().hexdigest()
+    references, digest = References(Table()), sha256().hexdigest()
     for number in range(1_000):
         references.add(b"%d" % number, number, digest, 7)
     with Profile() as profile:

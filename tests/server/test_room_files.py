@@ -14,6 +14,7 @@ from raftchat.chat.feature_level import raise_level
 from raftchat.chat.files import references
 from raftchat.chat.files.dimensions import HEADER_BYTES, dimensions
 from raftchat.client import Client
+from raftchat.table.table import Table
 from tests.server.test_file_promises import Archive, running_archive
 from tests.server.test_login import bearer
 from tests.server.test_private_rooms import NAME
@@ -70,12 +71,12 @@ def test_the_files_of_a_private_room_are_listed_only_for_its_members(archive: Ar
 
 
 def test_a_page_of_files_reads_only_its_own_rows(monkeypatch: pytest.MonkeyPatch) -> None:
-    all_files, read, id_at = references.References(), [], references._Room.id_at
+    all_files, read, first = references.References(Table()), [], references._first
     for message_id in range(1, 2001):
         all_files.add(b"room", message_id, sha256(b"%d" % message_id).hexdigest(), 1)
-    monkeypatch.setattr(references._Room, "id_at", lambda room, offset: read.append(offset) or id_at(room, offset))
+    monkeypatch.setattr(references, "_first", lambda row: read.append(row) or first(row))
     assert list(islice(all_files.messages_below(b"room", 1000), 3)) == [999, 998, 997]
-    assert len(read) < 20
+    assert 3 <= len(read) < 20
 
 
 @pytest.mark.parametrize(

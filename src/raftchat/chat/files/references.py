@@ -1,179 +1,165 @@
-"""Which live messages show which files, as packed rows: 48 bytes a reference, and 40 for each room that shows a file.
+"""Which live messages show which files, as rows of the state's table: by room, by file, and by age.
 
 Bytes that are shown several times count once, in a room and in the cluster.
 """
 
 from __future__ import annotations
 
-import heapq
 from base64 import b64decode, b64encode
-from bisect import bisect_left
 from collections.abc import Callable, Iterator
-from dataclasses import dataclass, field
-from itertools import count, groupby
+from itertools import groupby, islice
+from operator import itemgetter
 from struct import Struct
 from typing import Any
 
+import msgspec
+
+from raftchat.chat.keyspaces import Space
 from raftchat.chat.long_json import SLICE, in_order
+from raftchat.table.keyspace import Keyspace
+from raftchat.table.table import Table
 
 REFERENCES_MAX = 500_000
-"""Files and previews in all messages. Workers refuse further ones."""
+"""Files and previews in all messages, below feature level 3. Workers refuse further ones."""
 
 _REFERENCE = Struct("<32sQQ")
-"""Digest, message ID, size."""
-_USE = Struct(">32sII")
-"""Digest, number of a room, references in that room. Big-endian, so that rows sort as bytes."""
-
-
-@dataclass(slots=True)
-class _Room:
-    key: bytes
-    number: int
-    rows: bytearray = field(default_factory=bytearray)
-    """Of `_REFERENCE`, by ascending message ID."""
-    size_bytes: int = 0
-
-    def id_at(self, offset: int) -> int:
-        return int(_REFERENCE.unpack_from(self.rows, offset)[1])
-
-    def offset_of(self, message_id: int) -> int:
-        """Where the rows from this ID on begin."""
-        return bisect_left(range(0, len(self.rows), _REFERENCE.size), message_id, key=self.id_at) * _REFERENCE.size
-
-
-def _offsets(rows: bytes | bytearray, layout: Struct, digest: bytes) -> Iterator[int]:
-    """The rows that begin with this digest, the last one first."""
-    end = len(rows)
-    while (offset := rows.rfind(digest, 0, end)) >= 0:
-        if offset % layout.size == 0:
-            yield offset
-        end = offset + len(digest) - 1
-
-
-def _bucket(digest: bytes) -> int:
-    return digest[0] << 4 | digest[1] >> 4
+"""Digest, message ID and size, in a snapshot below feature level 3."""
+_AFTER_ALL_IDS = 2**64 - 1
+_first = itemgetter(0)
 
 
 class References:
-    def __init__(self, on_change: Callable[[str], None] = lambda digest: None) -> None:
+    def __init__(self, table: Table, on_change: Callable[[str], None] = lambda digest: None) -> None:
         """`on_change(digest)`: a file got its first reference, or lost its last one."""
         self.files = 0
         self.size_bytes = 0
         self._count = 0
         self._on_change = on_change
-        self._rooms: dict[bytes, _Room] = {}
-        self._keys: dict[int, bytes] = {}
-        self._numbers = count()
-        self._uses: dict[int, bytearray] = {}
-        """A hash table of `_USE` rows. Each bucket is sorted, because one file may be in very many rooms."""
+        self._in_room = Keyspace(table, Space.FILES_IN_ROOM)
+        self._uses = Keyspace(table, Space.USES_OF_FILE)
+        self._by_age = Keyspace(table, Space.MESSAGES_WITH_FILES)
+        self._rooms = Keyspace(table, Space.FILE_TOTALS_OF_ROOM)
 
     def __len__(self) -> int:
         return self._count
 
     def __contains__(self, digest: str) -> bool:
-        return next(self.rooms_of(digest), None) is not None
+        return any(self._uses.scan(bytes.fromhex(digest)))
 
-    def digests(self) -> Iterator[str]:
-        """Every file, once for each room that shows it."""
-        return (digest.hex() for uses in self._uses.values() for digest, _, _ in _USE.iter_unpack(bytes(uses)))
+    def digests(self, after: str = "") -> Iterator[str]:
+        """Every file once, ascending."""
+        rows = self._uses.scan(start=(bytes.fromhex(after),) if after else ())
+        return (digest for raw, _ in groupby(rows, _first) if (digest := raw.hex()) != after)
 
-    def messages(self) -> dict[int, bytes]:
-        """Message ID → key of its room."""
-        return {row[1]: key for key, room in self._rooms.items() for row in _REFERENCE.iter_unpack(room.rows)}
+    def messages(self) -> Iterator[tuple[int, bytes]]:
+        """ID and room key of each message with files."""
+        return ((message_id, key) for message_id, key in self._by_age.scan())
 
     def rooms_of(self, digest: str) -> Iterator[bytes]:
+        """Skips each room's further rows: a bot may show one file very often."""
         raw = bytes.fromhex(digest)
-        uses = self._uses.get(_bucket(raw), b"")
-        return (self._keys[_USE.unpack_from(uses, offset)[1]] for offset in _offsets(uses, _USE, raw))
+        row = next(self._uses.scan(raw), None)
+        while row is not None:
+            yield row[0]
+            row = next(self._uses.scan(raw, start=(row[0], _AFTER_ALL_IDS)), None)
 
     def messages_of(self, key: bytes, digest: str) -> Iterator[int]:
         """The messages that show a file in one of its `rooms_of`, the newest first."""
-        room = self._rooms[key]
-        return map(room.id_at, _offsets(room.rows, _REFERENCE, bytes.fromhex(digest)))
+        return map(_first, self._uses.scan(bytes.fromhex(digest), key, reverse=True))
 
     def messages_below(self, key: bytes, before: int) -> Iterator[int]:
-        """The room's messages with files and a lower ID, the newest first. Reads only the rows that are taken."""
-        if (room := self._rooms.get(key)) is not None:
-            offsets = range(room.offset_of(before) - _REFERENCE.size, -1, -_REFERENCE.size)
-            yield from (message_id for message_id, _ in groupby(offsets, room.id_at))
+        """The room's messages with files and a lower ID, the newest first. Reads little more than what is taken."""
+        return map(_first, groupby(self._in_room.scan(key, stop=(before,), reverse=True), _first))
 
     def shows(self, key: bytes, message_id: int, digest: str) -> bool:
-        if (room := self._rooms.get(key)) is None:
-            return False
-        rows = room.rows[room.offset_of(message_id) : room.offset_of(message_id + 1)]
-        return any(raw.hex() == digest for raw, _, _ in _REFERENCE.iter_unpack(rows))
+        return any(raw.hex() == digest for _, raw, _ in self._in_room.scan(key, message_id))
 
     def bytes_in(self, key: bytes) -> int:
-        return self._rooms[key].size_bytes if key in self._rooms else 0
+        return self._totals(key)[1]
+
+    def _totals(self, key: bytes) -> tuple[int, int]:
+        """A room's references, and the size of its files."""
+        count, size_bytes = self._rooms.get(key) or (0, 0)
+        return count, size_bytes
 
     def add(self, key: bytes, message_id: int, digest: str, size_bytes: int) -> None:
-        """A room's messages must be added in order."""
-        if (room := self._rooms.get(key)) is None:
-            room = self._rooms[key] = _Room(key, next(self._numbers))
-            self._keys[room.number] = key
-        raw = bytes.fromhex(digest)
-        room.rows += _REFERENCE.pack(raw, message_id, size_bytes)
-        self._count_use(room, raw, size_bytes, 1)
+        """A message shows each file at most once."""
+        raw, (count, room_bytes) = bytes.fromhex(digest), self._totals(key)
+        if is_new := not any(self._uses.scan(raw)):
+            self._count_file(raw, size_bytes, 1)
+        if is_new or not any(self._uses.scan(raw, key)):
+            room_bytes += size_bytes
+        self._count += 1
+        self._rooms.put((key,), (count + 1, room_bytes))
+        self._in_room.put((key, message_id, self._in_room.count(key, message_id)), (raw, size_bytes))
+        self._uses.put((raw, key, message_id))
+        self._by_age.put((message_id, key))
 
     def forget(self, key: bytes, floor: int | None = None) -> None:
         """Drop the references of a room's messages below `floor`; None: of all its messages."""
-        if (room := self._rooms.get(key)) is not None:
-            self._remove(room, 0, len(room.rows) if floor is None else room.offset_of(floor))
+        self._remove(key, 0, _AFTER_ALL_IDS if floor is None else floor)
 
     def forget_message(self, key: bytes, message_id: int) -> None:
-        if (room := self._rooms.get(key)) is not None:
-            self._remove(room, room.offset_of(message_id), room.offset_of(message_id + 1))
+        if self._by_age.get(message_id, key) is not None:
+            self._remove(key, message_id, message_id + 1)
 
     def limit_room(self, key: bytes, max_bytes: int) -> None:
         """Drop the references of the room's oldest messages until its files fit."""
-        while (room := self._rooms.get(key)) is not None and room.size_bytes > max_bytes:
-            self.forget_message(key, room.id_at(0))
+        while self.bytes_in(key) > max_bytes:
+            self.forget(key, next(self._in_room.scan(key))[0] + 1)
 
     def limit_all(self, max_bytes: int) -> None:
         """Drop the references of the oldest messages until all files fit."""
-        if self.size_bytes <= max_bytes:
-            return
-        oldest = [(room.id_at(0), key) for key, room in self._rooms.items()]
-        heapq.heapify(oldest)
-        while oldest and self.size_bytes > max_bytes:
-            message_id, key = heapq.heappop(oldest)
-            self.forget_message(key, message_id)
-            if key in self._rooms:
-                heapq.heappush(oldest, (self._rooms[key].id_at(0), key))
+        while self.size_bytes > max_bytes and (oldest := next(self._by_age.scan(), None)):
+            message_id, key = oldest
+            self.forget(key, message_id + 1)
+            self._by_age.cut(stop=oldest)  # Or the next scan would step over each removed row.
 
-    def _remove(self, room: _Room, start: int, stop: int) -> None:
-        for digest, _, size_bytes in _REFERENCE.iter_unpack(room.rows[start:stop]):
-            self._count_use(room, digest, size_bytes, -1)
-        del room.rows[start:stop]
-        if not room.rows:
-            del self._rooms[room.key], self._keys[room.number]
-
-    def _count_use(self, room: _Room, digest: bytes, size_bytes: int, step: int) -> None:
-        """`step`: 1 for a new reference, -1 for a dropped one."""
-        self._count += step
-        uses = self._uses.setdefault(_bucket(digest), bytearray())
-        size, lowest = _USE.size, _USE.pack(digest, room.number, 0)
-        start = size * bisect_left(range(0, len(uses), size), lowest, key=lambda at: bytes(uses[at : at + size]))
-        _, number, references = _USE.unpack_from(uses, start) if uses.startswith(digest, start) else (b"", None, 0)
-        before, stop = (references, start + size) if number == room.number else (0, start)
-        elsewhere = uses.startswith(digest, stop) or (start > 0 and uses.startswith(digest, start - size))
-        after = before + step
-        uses[start:stop] = _USE.pack(digest, room.number, after) if after else b""
-        if before and after:
+    def _remove(self, key: bytes, start: int, stop: int) -> None:
+        before, room_bytes = self._totals(key)
+        count = before
+        for message_id, position, raw, size_bytes in self._in_room.scan(key, start=(start,), stop=(stop,)):
+            count -= 1
+            if not position:
+                self._by_age.remove(message_id, key)
+            self._uses.remove(raw, key, message_id)
+            # From the end, because the removed rows gather at the beginning.
+            if is_last := not any(self._uses.scan(raw, reverse=True)):
+                self._count_file(raw, size_bytes, -1)
+            if is_last or not any(self._uses.scan(raw, key, reverse=True)):
+                room_bytes -= size_bytes
+        if count == before:
             return
-        room.size_bytes += step * size_bytes
-        if not elsewhere:
-            self.files += step
-            self.size_bytes += step * size_bytes
-            self._on_change(digest.hex())
+        self._count -= before - count
+        self._in_room.cut(key, start=(start,), stop=(stop,))
+        if count:
+            self._rooms.put((key,), (count, room_bytes))
+        else:
+            self._rooms.remove(key)
+
+    def _count_file(self, raw: bytes, size_bytes: int, step: int) -> None:
+        """`step`: 1 for a file's first reference, -1 for its last one."""
+        self.files += step
+        self.size_bytes += step * size_bytes
+        self._on_change(raw.hex())
+
+    # Snapshots
+
+    def summary(self) -> tuple[int, int, int]:
+        return self._count, self.files, self.size_bytes
+
+    def load_summary(self, value: Any) -> None:
+        """Raises ValueError on malformed input."""
+        self._count, self.files, self.size_bytes = msgspec.convert(value, tuple[int, int, int])
+        if not 0 <= self.files <= self._count:
+            raise ValueError("not a chat state: the counts of its files do not fit")
 
     def to_json(self) -> Iterator[list[str]]:
         """`[room, rows in Base64]`, in order. A room with many rows has several elements."""
-        step = SLICE * _REFERENCE.size
-        for key in in_order(self._rooms):
-            rows = self._rooms[key].rows
-            for start in range(0, len(rows), step):
-                yield [key.decode(), b64encode(rows[start : start + step]).decode()]
+        for key in in_order([row[0] for row in self._rooms.scan()]):
+            rows = (_REFERENCE.pack(raw, number, size) for number, _, raw, size in self._in_room.scan(key))
+            while packed := b"".join(islice(rows, SLICE)):
+                yield [key.decode(), b64encode(packed).decode()]
 
     def load(self, elements: Any) -> None:
         """The inverse of `to_json`. Raises ValueError, TypeError or AttributeError on malformed input."""

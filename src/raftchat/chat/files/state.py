@@ -30,9 +30,10 @@ from raftchat.chat.files.references import References
 from raftchat.chat.files.uploads import GUESTS, WAITING_MAX, Upload, Uploads
 from raftchat.chat.journal import Journal
 from raftchat.chat.leftovers import Forgetting
-from raftchat.chat.part import Part, command, on
+from raftchat.chat.part import TablePart, command, on
 from raftchat.chat.policies import Policies, PolicyChanged
 from raftchat.chat.rooms.rooms import RichPost
+from raftchat.table.table import Table
 
 if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
@@ -45,15 +46,15 @@ def _looks_like_upload(key_size: int, body: bytes) -> bool:
     return body.startswith(b'{"Hash":"') or b',"AgeMs":' in body
 
 
-class Files(Part):
+class Files(TablePart):
     member = "Files"
     unaffected_by = (ReadersChanged, RoomRemoved)
 
-    def __init__(self, journal: Journal) -> None:
-        super().__init__(journal)
+    def __init__(self, journal: Journal, table: Table) -> None:
+        super().__init__(journal, table)
         self.changed: set[str] | None = None
         """If set, collects the files whose `kept_until_ms` may have changed."""
-        self.references = References(self._on_change)
+        self.references = References(table, self._on_change)
         self.uploads = Uploads(self._on_change)
         self.pictures: dict[int, tuple[str, int]] = {}
         """Account ID or LOGO → digest and size."""
@@ -165,7 +166,7 @@ class Files(Part):
         self.uploads.forget()
 
     def messages(self) -> Iterable[tuple[int, bytes]]:
-        return self.references.messages().items()
+        return self.references.messages()
 
     @on(TeamExported)
     def _export_logo(self, state: ChatState, exported: TeamExported) -> None:
@@ -197,14 +198,24 @@ class Files(Part):
             self._on_change(picture[0])
 
     def to_json(self) -> dict[str, Any]:
+        return self.summary() | {"References": self.references.to_json()}
+
+    def summary(self) -> dict[str, Any]:
         return {
-            "References": self.references.to_json(),
+            "References": self.references.summary(),
             "Uploads": self.uploads.to_json(),
             "Pictures": [(owner, *picture) for owner, picture in sorted(self.pictures.items())],
         }
 
     def load(self, value: Any, state: ChatState) -> None:
         self.references.load(value["References"])
+        self._load_uploads_and_pictures(value)
+
+    def load_summary(self, value: Any, state: ChatState) -> None:
+        self.references.load_summary(value["References"])
+        self._load_uploads_and_pictures(value)
+
+    def _load_uploads_and_pictures(self, value: Any) -> None:
         self.uploads.load(value["Uploads"])
         for owner, digest, size_bytes in value["Pictures"]:
             self._set_picture(owner, (digest, size_bytes))

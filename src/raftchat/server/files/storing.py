@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from typing import Any
 
+from raftchat.chat import keyspaces
 from raftchat.chat.accounts import Session
 from raftchat.chat.errors import Refused
 from raftchat.chat.files.attachments import ATTACHMENTS_MAX, Attachment, chosen_by_client, is_digest, sizes_of
@@ -53,7 +54,7 @@ def _resolved(services: Services, session: Session | None, chosen: Attachment) -
 def require_file_limits(services: Services, key: bytes, files: list[Attachment]) -> None:
     """Raises Problem `too_many_files`, or `file_too_large` if retention would remove these files at once."""
     state, sizes = services.replica.state, sizes_of(files)
-    if sizes and len(state.files.references) + len(sizes) > REFERENCES_MAX:
+    if sizes and state.level < keyspaces.LEVEL and len(state.files.references) + len(sizes) > REFERENCES_MAX:
         raise Problem("too_many_files")
     for policy in (state.policies.rooms.get(key), state.policies.cluster):
         if policy is not None and policy.max_file_bytes is not None and sum(sizes.values()) > policy.max_file_bytes:
