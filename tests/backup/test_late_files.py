@@ -117,7 +117,7 @@ def test_a_restore_ends_before_the_first_late_file(tmp_path: Path, late: Callabl
 def test_a_file_that_the_node_lacked_costs_no_message(tmp_path: Path) -> None:
     node = Busy(tmp_path / "node")
     node.share(b"lost long ago")
-    node.post("a", 40)
+    node.post("a", 1000)  # A second passes.
     node.list_files()
     index = node.share(b"late")
     state, output = restore(node.copied(tmp_path), tmp_path / "new")
@@ -175,3 +175,11 @@ def test_all_members_end_at_one_entry_although_a_copy_lost_its_times(tmp_path: P
     assert invoke(*command).exit_code == 0
     first, second = (identity.load(str(tmp_path / name)) for name in "12")
     assert first.cluster_id == second.cluster_id
+
+
+def test_a_file_is_late_although_rsync_left_its_own_time_of_that_second(tmp_path: Path) -> None:
+    node = Busy(tmp_path / "node")
+    index = late_post(node)
+    copy = node.copied(tmp_path)
+    os.utime(FileStore(copy).directory, ns=((EPOCH_MS + 900) * 1_000_000,) * 2)
+    assert restore(copy, tmp_path / "new")[0].applied_index == index - 1

@@ -35,7 +35,8 @@ def last_whole_index(copy: Copy, last_state: ChatState) -> int | None:
     changed_ms = store.changed_ms()
     if not copy.is_copy or changed_ms is None or last_state.level < LEVEL:
         return None
-    listed_ms = max(changed_ms, last_state.applied_time_ms - _COPY_TIME_MAX_MS)
+    # rsync compares whole seconds, so it may leave a later time of the same second on the copy.
+    listed_ms = max(changed_ms - changed_ms % 1000, last_state.applied_time_ms - _COPY_TIME_MAX_MS)
     chosen = None
     for chosen in copy.candidates():
         if chosen.snapshot is None or chosen.snapshot.time_ms < listed_ms or _is_whole(chosen.snapshot_path, store):
