@@ -17,7 +17,7 @@ from raftchat.server.slack import ids
 from raftchat.server.slack.socket_mode import commands
 from tests.server.test_posts import problem
 from tests.server.test_private_rooms import NAME, frames
-from tests.socket_mode.office import Office
+from tests.socket_mode.office import Office, Socket
 
 
 def use(office: Office, room: str = "hall", token: str = "", **members: Any) -> httpx2.Response:
@@ -80,6 +80,14 @@ def test_answers_reach_the_person_alone_or_the_room(office: Office) -> None:
     assert not [
         text for text in ("mars", "soon", payload["response_url"].rpartition("/")[2]) if text.encode() in stored
     ]
+
+
+def test_a_response_url_has_the_address_of_the_api_whatever_the_handshakes_host(office: Office) -> None:
+    """Slack's client for Python leaves the port out of that header."""
+    port = office.worker.port
+    with Socket(office.url().replace(f"127.0.0.1:{port}", f"localhost:{port}")) as bot:
+        assert use(office).status_code == 202
+        assert bot.next()["payload"]["response_url"].startswith(f"http://127.0.0.1:{port}/slack/commands/")
 
 
 def test_the_person_is_told_if_the_bot_does_not_acknowledge(office: Office, monkeypatch: pytest.MonkeyPatch) -> None:

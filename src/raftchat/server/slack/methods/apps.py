@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from urllib.parse import urlencode
+
 from raftchat.chat.bot_passes import IssuePass
 from raftchat.server.access.caller import Caller
 from raftchat.server.access.commits import commit_account_change
@@ -15,7 +17,7 @@ from raftchat.server.slack.shapes import Json
 
 @method("apps.connections.open", own_token=True)
 async def _open_connection(call: Call) -> Json:
-    """Slack's clients send no token with the handshake. So the URL has a ticket, which is spent when it is logged."""
+    """Slack's clients send no token with the handshake. So the URL has a ticket, spent before a proxy logs it."""
     services = call.services
     if not call.token.startswith("xapp-"):
         raise SlackError("not_allowed_token_type")
@@ -24,4 +26,6 @@ async def _open_connection(call: Call) -> Json:
     admit(services, Caller(bot.session, call.caller.address))
     ticket, digest = new_secret(services)
     await commit_account_change(services, bot.session, IssuePass(digest, bot.id).command())
-    return {"url": f"ws{call.base_url.removeprefix('http')}/slack/socket?ticket={ticket}"}
+    # Slack's client for Python leaves the port out of the handshake's `Host`, and the socket's events have URLs.
+    query = urlencode({"base": call.base_url, "ticket": ticket})
+    return {"url": f"ws{call.base_url.removeprefix('http')}/slack/socket?{query}"}

@@ -84,7 +84,8 @@ class Sockets:
         services = self._services
         socket: SocketProtocol = scope["extensions"][EXTENSION]
         services.counters.sockets_opened += 1
-        shapes = Shapes(services, session, base_url_of(services, scope))
+        base_url = "".join(Query(scope["query_string"], services.config).all("base")) or base_url_of(services, scope)
+        shapes = Shapes(services, session, base_url)
         take_command = partial(self._commands.take, socket, scope, shapes)
         connection = Connection(services, socket, session, shapes, holder, take_command)
         login = SocketLogin(services.logins, socket)
