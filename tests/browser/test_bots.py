@@ -2,12 +2,18 @@
 
 from __future__ import annotations
 
+import threading
+from contextlib import closing
+
 import httpx2
 import pytest
 from playwright.sync_api import Page, expect
+from slack_bolt import App
+from slack_bolt.adapter.socket_mode import SocketModeHandler
+from slack_sdk import WebClient
 
 from raftchat.client import Refused, SyncClient
-from tests.browser.conftest import NewContext, log_in, open_page, open_room, register, visit
+from tests.browser.conftest import NewContext, enter, log_in, open_page, open_room, register, visit
 from tests.browser.test_conversation import assert_accessible, row
 from tests.faults.cluster import Node
 
@@ -34,7 +40,7 @@ def shown_variables(page: Page) -> dict[str, str]:
 def create_bot(page: Page, name: str, commands: str) -> None:
     open_page(page, "bots")
     page.press("#to-create-bot", "Enter")
-    page.keyboard.type(f"{name}")
+    page.keyboard.type(name)
     page.keyboard.press("Tab")
     page.keyboard.type(commands)
     page.keyboard.press("Enter")
@@ -96,3 +102,42 @@ def test_a_read_only_token_is_created_and_listed_as_such(page: Page, node: Node)
         reader.post("general", "hello")
     assert refusal.value.problem.status == 403
     expect(page.locator("#account-page")).to_contain_text("Read-only API token")
+
+
+def test_a_slash_command_is_completed_and_answered_for_its_user_alone(page: Page, node: Node) -> None:
+    create_bot(page, "robot", "/deploy /destroy")
+    variables = shown_variables(page)
+    open_room(page, "general")
+    field, asides = page.locator("#message"), page.locator("#log .ephemeral")
+    enter(page, "/shrug is no command")
+    expect(page.locator("#log [data-id]")).to_contain_text("/shrug is no command")
+
+    field.press_sequentially("/de")
+    expect(page.locator("#suggestions bdi")).to_have_text(["/deploy", "/destroy"])
+    assert_accessible(page)
+    field.press("Tab")
+    field.press_sequentially("web")
+    field.press("Enter")
+    expect(page.locator("#error")).to_contain_text("Your command was not sent. robot is not connected.")
+    expect(field).to_have_value("/deploy web")
+    expect(asides).to_have_count(0)
+
+    app = App(client=WebClient(variables["SLACK_BOT_TOKEN"], base_url=variables["SLACK_API_URL"]))
+    app.command("/deploy")(lambda ack, command: ack(f"Deploying *{command['text']}*"))
+    with closing(SocketModeHandler(app, variables["SLACK_APP_TOKEN"])) as handler:
+        greeted = threading.Event()
+        handler.client.on_message_listeners.append(lambda message: greeted.set())
+        handler.connect()
+        assert greeted.wait(20)
+        field.press("Enter")
+        expect(asides.locator(".text")).to_have_text(["/deploy web", "Deploying web"])
+    expect(field).to_have_value("")
+    expect(asides.last).to_contain_text("Only you see this")
+    expect(asides.last.locator(".bot")).to_be_visible()
+    assert_accessible(page)
+    enter(page, "later")
+    expect(page.locator("#log .message[data-id]").last).to_contain_text("later")
+    expect(page.locator("#log .message").last).to_contain_text("later")
+    assert node.texts("general") == ["/shrug is no command", "later"]
+    asides.first.get_by_role("button", name="Dismiss").press("Enter")
+    expect(asides).to_have_count(1)

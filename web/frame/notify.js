@@ -1,6 +1,7 @@
 // Notifications about messages that nobody is looking at. One tab of one device notifies. For an account, the page only
 // picks candidates, and the cluster's rule decides.
 
+import { isByProgram } from "../bots/tag.js";
 import { attention } from "../state/attention.js";
 import { coalesced } from "../state/coalesce.js";
 import { authorName } from "../state/people.js";
@@ -59,7 +60,7 @@ export function mountNotify({ store, chat, threads, notice, push }) {
   };
   const show = ({ room: name, message, mentioned }, mayRing = true) => {
     const { direct } = roomOf(store, name);
-    const author = message.Hook ? `${message.User} (bot)` : `${message.Guest ? "(guest) " : ""}${authorName(message)}`;
+    const author = isByProgram(message) ? `${authorName(message)} (bot)` : `${message.Guest ? "(guest) " : ""}${authorName(message)}`;
     const title = direct?.length <= 2 ? author : `${author} in ${titleOf(store, name)}`;
     if (push?.device.isOn) {
       const fragment = permalink(name, message.ID);
