@@ -75,7 +75,10 @@ export class Commands {
       this.#known = null; // It may be newer than the list.
       found = (await this.#of(room)).find(isMeant);
     }
-    if (!found) return false;
+    if (!found) {
+      this.#known = null; // The post may create the room, which then has commands.
+      return false;
+    }
     // Added first, because the bot's answer may overtake that of the node.
     const call = this.#add({ room, thread, user: this.#store.name, text, to: found.Bot });
     try {
