@@ -71,7 +71,8 @@ export async function ask(fetch, url, token, timeout, options = {}) {
     response = await fetch(url, { ...options, headers, signal: AbortSignal.timeout(timeout) });
     if (response.ok) {
       const { status, headers: received } = response;
-      const value = status === 204 ? null : await response.json();
+      const isEmpty = status === 204 || (status === 202 && !received.get("Content-Type")?.includes("json"));
+      const value = isEmpty ? null : await response.json();
       return { status, headers: received, json: async () => value };
     }
   } catch (error) {

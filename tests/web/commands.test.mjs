@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
+import { RaftChat } from "../../web/raftchat.js";
 import { layOut } from "../../web/room/layout.js";
 import { Commands } from "../../web/state/commands.js";
 import { people } from "../../web/state/people.js";
@@ -59,6 +60,12 @@ test("a text is posted only after a fresh list lacks its command", async () => {
   await assert.rejects(commands.run(OPS, "/secret 1234"), /offline/);
   chat.commands = () => Promise.reject(Object.assign(new Error("an older node"), { status: 404 }));
   assert.equal(await commands.run(OPS, "/shrug"), false);
+});
+
+test("the client takes a 202 without a body as success", async () => {
+  const io = { fetch: async () => new Response(null, { status: 202 }) };
+  const chat = new RaftChat({ nodes: "http://a:1", io });
+  assert.equal(await chat.runCommand({ room: "ops", command: "/deploy" }), null);
 });
 
 test("a refused call leaves no row", async () => {

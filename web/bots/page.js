@@ -156,8 +156,10 @@ export class BotsPage {
     const { Name, Commands, Disabled, HasTokens } = bot;
     const obstacle = Disabled ? "Disabled" : !HasTokens && "Needs new tokens";
     return html`<li>
-      ${avatar(Name)}
-      <div><bdi>${Name}</bdi><small>${Commands.join(" ") || "No slash commands"}</small></div>
+      <div class="who">
+        ${avatar(Name)}
+        <div><bdi>${Name}</bdi><small>${Commands.join(" ") || "No slash commands"}</small></div>
+      </div>
       ${obstacle && html`<span class="tag bad">${obstacle}</span>`}
       ${rowMenu(Name, this.#form.busy, () => this.#menu(bot))}
     </li>`;
@@ -173,7 +175,7 @@ export class BotsPage {
           Copy them now: they are shown only once, and do not expire. A program that is written with Slack's Bolt needs
           these three variables. The first token also works with this chat's own API.
         </p>
-        <textarea id="bot-tokens-value" aria-label="Variables" rows="7" readonly spellcheck="false" dir="ltr"
+        <textarea id="bot-tokens-value" aria-label="Variables" rows="8" readonly spellcheck="false" dir="ltr"
           .value=${variables}></textarea>
         <div class="buttons trailing">
           <button class="yes" id="bot-tokens-copy" type="button"
