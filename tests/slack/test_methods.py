@@ -59,6 +59,7 @@ REQUIRED = {
     "files.info": _in("file", _FILE),
 }
 """What programs read from each answer. Slack's generated types call every member of an answer optional."""
+_PACKAGES = (("api", "web-api"), ("types", "types"))
 OF_SOCKET_MODE = {"apps.connections.open", "chat.postEphemeral"}
 
 
@@ -119,13 +120,23 @@ def test_every_method_answers_with_the_members_that_programs_read(answers: dict[
 
 @pytest.mark.deep
 def test_every_answer_passes_the_types_of_slacks_javascript_client(answers: dict[str, Any], tmp_path: Path) -> None:
-    """TypeScript refuses a member of another type, and one that Slack's answer never has."""
-    lines = [f"import type * as api from {json.dumps(str(ROOT / 'node_modules/@slack/web-api'))};"]
+    """The generated types of answers check each member's type. Those of events also say which members must be there."""
+    lines = [f'import type * as {name} from "{ROOT}/node_modules/@slack/{package}";' for name, package in _PACKAGES]
     # A literal cannot be assigned to an enum of strings.
-    lines += ["type Json<T> = T extends string ? `${T}` : T extends object ? { [K in keyof T]: Json<T[K]> } : T;"]
-    for name, answer in answers.items():
-        kind = "".join(part[0].upper() + part[1:] for part in name.split(".")) + "Response"
-        lines.append(f"export const a{kind}: Json<api.{kind}> = {json.dumps(answer, indent=1)};")
+    lines += ["type Json<T> = T extends string ? `${T}` : { readonly [K in keyof T]: Json<T[K]> };"]
+    typed = [
+        (f"api.{''.join(part[0].upper() + part[1:] for part in name.split('.'))}Response", answer)
+        for name, answer in answers.items()
+    ]
+    message = 'Omit<types.GenericMessageEvent, "subtype" | "event_ts" | "channel" | "channel_type">'
+    typed += [
+        (message, each) for name in ("history", "replies") for each in answers[f"conversations.{name}"]["messages"]
+    ]
+    for number, (kind, value) in enumerate(typed):
+        lines += [
+            f"const sent{number} = {json.dumps(value)} as const;",
+            f"const read{number}: Json<{kind}> = sent{number};",
+        ]
     (tmp_path / "answers.ts").write_text("\n".join(lines))
     options = "--noEmit", "--strict", "--skipLibCheck", "--module", "nodenext"
     run = subprocess.run(

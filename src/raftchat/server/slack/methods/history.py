@@ -17,7 +17,7 @@ from raftchat.server.slack.timestamps import first_from, message_of, message_ts,
 from raftchat.server.views.pages import PageRequest, Pages
 
 _STEP = 20
-"""Messages that are converted between two pauses."""
+"""Messages that are read from the log at once."""
 _EXAMINED_MAX = 10_000
 """For one page. Where nearly all are replies in threads, the page is short and has a cursor."""
 
@@ -101,10 +101,10 @@ async def _page(
                         return last
                     messages.append(call.shapes.message(room, served))
                 last = served["ID"]
+                await slices.pause_if_due()
             size_bytes, examined = size_bytes + len(rendered), examined + len(inside)
             if size_bytes >= services.config.page_size_max_bytes or examined >= _EXAMINED_MAX:
                 return last
-            await slices.pause_if_due()
 
     last = await call.queued(services.searches, walk)
     await call.reach(room)  # The right may have ended during a pause.
