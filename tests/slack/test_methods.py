@@ -160,6 +160,13 @@ def test_a_post_is_stored_as_markdown_and_read_back_as_mrkdwn(space: Workspace) 
     assert space.latest()["Message"] == "x\n> 🔴 down"
 
 
+def test_a_post_that_is_repeated_with_its_idempotency_key_is_posted_once(space: Workspace) -> None:
+    space.worker.call(space.worker.raft.know_keys)
+    request = {"json": {"channel": space.hall, "text": "once"}, "headers": {"Idempotency-Key": "k"}}
+    first, again = (space.bot.api_call("chat.postMessage", **request).data for _ in range(2))
+    assert (first, space.texts(room="hall")) == (again, ["once"])
+
+
 def test_replies_stay_in_their_thread_unless_they_are_broadcast(space: Workspace) -> None:
     bot, hall = space.bot, space.hall
     root = bot.chat_postMessage(channel=hall, text="root")["ts"]

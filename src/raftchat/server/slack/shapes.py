@@ -126,6 +126,8 @@ class Shapes:
             "user_team": self.team,
             "size": file["Size"],
             "mode": "hosted",
+            "external_type": "",
+            "username": "",
             **dict.fromkeys(("editable", "is_external", "is_public", "public_url_shared", "display_as_bot"), False),
             "url_private": url,
             "url_private_download": f"{url}?download=true",
