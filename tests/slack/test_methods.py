@@ -123,7 +123,8 @@ def test_every_answer_passes_the_types_of_slacks_javascript_client(answers: dict
     """The generated types of answers check each member's type. Those of events also say which members must be there."""
     lines = [f'import type * as {name} from "{ROOT}/node_modules/@slack/{package}";' for name, package in _PACKAGES]
     # A literal cannot be assigned to an enum of strings.
-    lines += ["type Json<T> = T extends string ? `${T}` : { readonly [K in keyof T]: Json<T[K]> };"]
+    lines += ["type Json<T> = unknown extends T ? T : T extends string ? `${T}` : Members<T>;"]
+    lines += ["type Members<T> = { readonly [K in keyof T]: Json<T[K]> };"]
     typed = [
         (f"api.{''.join(part[0].upper() + part[1:] for part in name.split('.'))}Response", answer)
         for name, answer in answers.items()
