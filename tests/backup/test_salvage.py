@@ -304,7 +304,7 @@ def test_own_rooms_are_restored_and_a_damaged_mark_costs_nothing_else(tmp_path: 
     opened = open_directory(Config(), str(tmp_path / "new"))
     opened.log.close()
     mine = opened.start.state.my_rooms
-    (own,) = mine.records.values()
+    (own,) = (dict(mine.of(account)) for account in mine.first_record)
     assert (own[b"a"].starred, own[b"a"].read_id, list(mine.created)) == (True, 40 if damaged else 50, [b"empty"])
 
 

@@ -4,25 +4,22 @@ from __future__ import annotations
 
 from collections import Counter
 
-import pytest
-
-from raftchat.chat.apply import advance
-from raftchat.chat.feature_level import raise_level
 from raftchat.chat.saved import KIND_SAVE, save
 from raftchat.chat.state import ChatState
 from tests.chat.random_story import ROOMS, Story
+from tests.chat.table_story import TableStory
 
 
 def saved_in(state: ChatState) -> set[tuple[int, bytes, int]]:
-    accounts = state.saved._of
+    accounts = state.accounts.by_id
     return {(account, key, message) for account in accounts for message, key in state.saved.below(account, 2**63)}
 
 
 def follow(seed: int, dropped_by: Counter[int]) -> None:
-    story, model = Story(seed), set()
-    log, random, state = story.log, story.random, story.state
-    advance(state, log, 1, log.command(raise_level(3)))
+    story, model = TableStory(seed), set()
+    log, random = story.log, story.random
     for _ in range(600):
+        state = story.state
         key, on = random.choice(ROOMS), random.random() < 0.9
         row = (
             random.choice([*state.accounts.by_id, 1]),
@@ -30,9 +27,8 @@ def follow(seed: int, dropped_by: Counter[int]) -> None:
             random.choice([1, *(e.index for e in log.posts(key)[-4:])]),
         )
         is_save = row[2] > 1 and random.random() < 0.4
-        command = save(key, row[2], row[0], on=on) if is_save else story.next()
-        index = log.command(command)
-        advance(state, log, index, index)
+        command = save(key, row[2], row[0], on=on) if is_save else Story.next(story)
+        index = story.apply(command)
         if is_save:
             (model.add if on else model.discard)(row)
         left = {
@@ -43,7 +39,8 @@ def follow(seed: int, dropped_by: Counter[int]) -> None:
         dropped_by[command.kind] += left != model
         model = left
         assert saved_in(state) == model, (seed, index)
-        assert len(state.saved) == len(model)
+        assert sorted(state.saved.messages()) == sorted((message, key) for _, key, message in model)
+        assert state.saved.in_room(row[0], key) == sorted(each[2] for each in model if each[:2] == row[:2])
         if index % 100 == 0:
             assert saved_in(ChatState.decode(state.encode())) == model
 
@@ -54,9 +51,3 @@ def test_a_saved_message_goes_with_its_account_its_room_and_the_right_to_read_it
         follow(seed, dropped_by)
     trim, removal, account, deletion, access = 17, 18, 20, 22, 23
     assert set(+dropped_by) == {trim, removal, account, deletion, access, KIND_SAVE}
-
-
-def test_a_snapshot_with_a_saved_message_that_does_not_exist_is_refused() -> None:
-    encoded = ChatState().encode().removesuffix(b"}") + b',"Saved":[["a",1,1]]}'
-    with pytest.raises(ValueError, match="saved message"):
-        ChatState.decode(encoded)

@@ -136,7 +136,7 @@ def test_gone_is_gone(team: Team) -> None:
     assert team.mine("Starred") == {"kept": True}
     for room in ("removed", "vault"):
         problem(team.set(room, Starred=True), 404, "room_not_found", retryable=False)
-    assert list(team.state.my_rooms.records[yan]) == [b"kept"]
+    assert list(dict(team.state.my_rooms.of(yan))) == [b"kept"]
     team.commit(account_commands.delete(yan, ADMIN))
     assert team.ask("DELETE", "/rooms/kept", team.zoe).status_code == 204
     assert not team.state.my_rooms

@@ -9,7 +9,6 @@ from pathlib import Path
 import httpx2
 import pytest
 
-from raftchat.chat import saved
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.state import ChatState
 from tests.server.support import running
@@ -77,15 +76,6 @@ def test_a_token_for_some_rooms_sees_only_their_saved_messages(shelf: Shelf) -> 
     assert (shelf.saved(), shelf.saved(token)) == ([public, shelf.message], [public])
     for answer in (shelf.save(NAME, shelf.message, token, "DELETE"), shelf.ask("GET", f"/me/saved/{NAME}", token)):
         problem(answer, 403, "room_forbidden", retryable=False)
-
-
-def test_a_full_list_refuses_until_a_message_is_taken_off(shelf: Shelf, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(saved, "OWN_SAVED_MAX", 1)
-    other = shelf.post(shelf.zoe).json()["ID"]
-    shelf.save(NAME, shelf.message)
-    problem(shelf.save(NAME, other), 409, "too_many_saved", retryable=False)
-    shelf.save(NAME, shelf.message, method="DELETE")
-    assert shelf.save(NAME, other).status_code == 204
 
 
 def test_nothing_is_saved_while_an_older_node_is_a_member(tmp_path: Path) -> None:

@@ -13,7 +13,8 @@ from raftchat.chat.commands import Command
 from raftchat.chat.profiles import set_profile
 from raftchat.chat.rooms import settings
 from raftchat.chat.rooms.direct import open_direct
-from raftchat.chat.rooms.my_rooms import LEVEL, NOTIFY, Mark, create_room, set_marks
+from raftchat.chat.rooms.my_rooms import LEVEL, Mark, create_room, set_marks
+from raftchat.chat.rooms.record_rows import NOTIFY
 from raftchat.chat.rooms.topics import set_topic
 from tests.reference_log.log import pack
 

@@ -69,7 +69,6 @@ test("a save shows without a frame, but does not undo a later change from anothe
 });
 
 for (const [status, code, words] of [
-  [409, "too_many_saved", /limit of saved messages/],
   [503, "upgrade_pending", /once all servers are upgraded/],
   [404, "not_found", /once all servers are upgraded/],
   [404, "message_not_found", /no longer exists/],

@@ -60,7 +60,6 @@ const ERRORS = {
   emoji_invalid: "This emoji cannot be used as a reaction.",
   too_many_reactions: "This message has reached its limit of reactions.",
   too_many_pins: "This room has reached its limit of pinned messages. Unpin one first.",
-  too_many_saved: "The limit of saved messages is reached. Remove some from Saved first.",
   conversation_full: "This chat has reached its limit of reactions and replies, until older messages expire.",
   last_voter: "This is the only voting node. The chat cannot work without it.",
   would_lose_quorum: "Too few voting nodes would be up after this change.",

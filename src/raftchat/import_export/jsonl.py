@@ -10,7 +10,7 @@ from typing import IO, Any
 from raftchat.chat.addresses import URL_SIZE_MAX
 from raftchat.chat.policy import Policy
 from raftchat.chat.profiles import MEMBERS, Profile
-from raftchat.chat.rooms.my_rooms import NOTIFY
+from raftchat.chat.rooms.record_rows import NOTIFY
 from raftchat.import_export.archive import Archive
 from raftchat.import_export.model import (
     MALFORMED,

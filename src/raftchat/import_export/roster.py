@@ -339,10 +339,7 @@ class Roster:
         for key, id in self._visitors:
             log.append(access_commands.remove_member(key, id, _IMPORT))
         marks = (found for found in self._marks.items() if found[0][0] in self._sessions)  # The others join all rooms.
-        for number, ((id, key), member) in enumerate(marks):
-            if number >= my_rooms.RECORDS_MAX // 2:  # The other half is for what people join later.
-                self._lose("place in somebody's list of rooms: too many", f"{member.user} in {key.decode()}")
-                continue
+        for (id, key), member in marks:
             chosen = member.joined, member.starred, member.notify, log.last_index
             log.append(my_rooms.set_marks([my_rooms.Mark(id, self._sessions[id], key.decode(), *chosen)]))
         for key, room in self._settings.items():

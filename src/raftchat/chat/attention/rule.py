@@ -10,7 +10,7 @@ from enum import StrEnum
 from typing import TYPE_CHECKING, Any
 
 from raftchat.chat.accounts import Account
-from raftchat.chat.attention.threads import NO_PLACE
+from raftchat.chat.attention.thread_rows import NO_PLACE
 from raftchat.chat.conversation.mentions import EVERYBODY
 
 if TYPE_CHECKING:

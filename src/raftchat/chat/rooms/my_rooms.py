@@ -9,7 +9,8 @@ The limits below are not settings: nodes with different values would diverge.
 from __future__ import annotations
 
 from bisect import bisect_left, bisect_right, insort
-from collections.abc import Collection, Container, Iterable, Mapping
+from collections import Counter
+from collections.abc import Container, Iterable
 from typing import TYPE_CHECKING, Any, NamedTuple, Self
 
 from msgspec.structs import replace
@@ -28,9 +29,11 @@ from raftchat.chat.events import (
 )
 from raftchat.chat.journal import Journal
 from raftchat.chat.long_json import element, in_order
-from raftchat.chat.part import Part, command, on
+from raftchat.chat.part import TablePart, command, on
+from raftchat.chat.rooms.record_rows import NOTIFY, Record, RecordRows
 from raftchat.chat.rooms.rooms import RoomAppeared
 from raftchat.chat.values import Filled, Natural, Omittable, Requested, Value, decode, encode
+from raftchat.table.table import Table
 
 if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
@@ -41,10 +44,10 @@ LEVEL = 2
 """The feature level of both kinds."""
 
 RECORDS_MAX = 250_000
-"""Of all accounts together. Each takes about 370 bytes of memory."""
+"""Of all accounts together. Like `OWN_RECORDS_MAX`, it holds only below feature level 3."""
 OWN_RECORDS_MAX = 10_000
 CREATED_MAX = 100_000
-NOTIFY = ("all", "mentions", "nothing")
+"""At one time: 27 new rooms on each day of ten years, if none is ever removed. Rooms are kept in memory."""
 
 
 class Mark(Value):
@@ -100,19 +103,6 @@ def _looks_like_marks(key_size: int, body: bytes) -> bool:
     return not key_size and (body.startswith(b'[{"') or body.endswith(b"}]"))
 
 
-class Record(NamedTuple):
-    """One account's settings for one room."""
-
-    joined: bool = False
-    left_at: int = 0
-    """Index of the entry by which the account last left the room. 0: never."""
-    starred: bool = False
-    notify: str = "mentions"
-    read_id: int = 0
-    changed_at: int = 0
-    """Index of the entry that last changed the record. 0: it is not stored."""
-
-
 _JOINED, _NOT_JOINED = Record(joined=True), Record()
 
 
@@ -132,17 +122,16 @@ class MarkedBack(NamedTuple):
     read_id: int
 
 
-class MyRooms(Part):
+class MyRooms(TablePart, RecordRows):
     """An account has joined every room that is older than its first record, until it leaves it."""
 
     member = "MyRooms"
     version = 5
     unaffected_by = (MessageDeleted, MessagesRemoved, Restored)
 
-    def __init__(self, journal: Journal) -> None:
-        super().__init__(journal)
-        self.records: dict[int, dict[bytes, Record]] = {}
-        """By account ID, then by room key."""
+    def __init__(self, journal: Journal, table: Table) -> None:
+        TablePart.__init__(self, journal, table)
+        RecordRows.__init__(self, table)
         self.first_record: dict[int, int] = {}
         """By account ID: the index of the entry that made its first record."""
         self.appeared: dict[bytes, int] = {}
@@ -151,29 +140,30 @@ class MyRooms(Part):
         """By key: the log time at which a room was created. Retention never takes it off the list."""
         self._created_keys: list[bytes] = []
         """Sorted."""
-        self._accounts_in: dict[bytes, set[int]] = {}
-        self._hear_all: dict[bytes, set[int]] = {}
+        self._counts: Counter[int] | None = Counter()
+        """By account ID: how many records it has. None from feature level 3 on."""
         self._count = 0
+        """Their sum."""
 
     def __bool__(self) -> bool:
         """Whether there is anything to put into a snapshot."""
-        return bool(self.records or self.appeared or self.created)
+        return bool(self.first_record or self.appeared or self.created)
 
     def record(self, account: int, key: bytes) -> Record:
         """The stored record, or the default for an existing room."""
-        own = self.records.get(account)
-        if own is None:
+        first = self.first_record.get(account)
+        if first is None:
             return _JOINED
-        return own.get(key) or (_JOINED if self.appeared.get(key, 0) < self.first_record[account] else _NOT_JOINED)
-
-    def hear_all(self, key: bytes) -> Collection[int]:
-        """The accounts whose `notify` is `all` for a room."""
-        return self._hear_all.get(key, ())
+        return self.stored(account, key) or (_JOINED if self.appeared.get(key, 0) < first else _NOT_JOINED)
 
     def has_space(self, account: int, key: bytes) -> bool:
         """Whether this record is stored or can be."""
-        own: Mapping[bytes, Record] = self.records.get(account, {})
-        return key in own or (len(own) < OWN_RECORDS_MAX and self._count < RECORDS_MAX)
+        if self._counts is None or (self._counts[account] < OWN_RECORDS_MAX and self._count < RECORDS_MAX):
+            return True
+        return self.stored(account, key) is not None
+
+    def end_limits(self) -> None:
+        self._counts = None
 
     @command(KIND_MARKS, since_level=LEVEL, may_change_rights=False, needs_space=True, dispensable_if=_looks_like_marks)
     def _apply_marks(self, state: ChatState, entry: Entry) -> None:
@@ -182,9 +172,8 @@ class MyRooms(Part):
             sees = state.may_read(mark.account, key) and (mark.posting or state.is_listed(key))
             if sees and not state.accounts.session_ended((mark.account, mark.session), entry.time_ms):
                 room = state.room(key)
-                joins = key not in state.access.rooms and not self.record(mark.account, key).joined
-                self.apply(entry.index, mark, 0 if room is None else room.last_id)
-                if joins and self.record(mark.account, key).joined:
+                has_joined = self.apply(entry.index, mark, 0 if room is None else room.last_id)
+                if has_joined and key not in state.access.rooms:
                     state.tell(Joined(key, mark.account, entry))
                 if mark.back and mark.read_id is not None and room is not None:
                     state.tell(MarkedBack(key, mark.account, mark.read_id))
@@ -215,11 +204,14 @@ class MyRooms(Part):
                 return False
         return len(created) < CREATED_MAX
 
-    def apply(self, index: int, mark: Mark, last_id: int) -> None:
-        """`last_id`: of the room. A read mark beyond it would hide future messages. Has no effect without space."""
+    def apply(self, index: int, mark: Mark, last_id: int) -> bool:
+        """Returns whether the account joined by this. Has no effect without space.
+
+        `last_id`: of the room. A read mark beyond it would hide future messages.
+        """
         key = mark.room.encode()
         if not self.has_space(mark.account, key):
-            return
+            return False
         old = self.record(mark.account, key)
         read_id = old.read_id if mark.read_id is None else min(mark.read_id, last_id)
         new = Record(
@@ -232,27 +224,23 @@ class MyRooms(Part):
         )
         if new != old or not old.changed_at:
             self.first_record.setdefault(mark.account, index)
-            self._store(mark.account, key, new._replace(changed_at=index))
+            self._store(mark.account, key, new._replace(changed_at=index), old if old.changed_at else None)
             self._journal.note(RecordChanged(key, mark.account))
+        return new.joined and not old.joined
 
-    def _store(self, account: int, key: bytes, record: Record) -> None:
-        own = self.records.setdefault(account, {})
-        self._count += key not in own
-        own[key] = record
-        self._accounts_in.setdefault(key, set()).add(account)
-        if record.notify == "all":
-            self._hear_all.setdefault(key, set()).add(account)
-        elif key in self._hear_all:
-            self._hear_less(account, key)
+    def _store(self, account: int, key: bytes, record: Record, old: Record | None) -> None:
+        self._put(account, key, record, old)
+        if old is None:
+            self._add_to_count(account, 1)
 
-    def _hear_less(self, account: int, key: bytes) -> None:
-        self._hear_all[key].discard(account)
-        if not self._hear_all[key]:
-            del self._hear_all[key]
+    def _add_to_count(self, account: int, records: int) -> None:
+        if self._counts is not None:
+            self._counts[account] += records
+            self._count += records
 
     def _appear(self, key: bytes, index: int) -> None:
         """Note a room's first message, or its creation."""
-        if self.records and key not in self.created:
+        if self.first_record and key not in self.created:
             self.appeared[key] = index
 
     def _create(self, key: bytes, time_ms: int) -> None:
@@ -288,25 +276,20 @@ class MyRooms(Part):
         self.appeared.pop(key, None)
         if self.created.pop(key, None) is not None:
             del self._created_keys[bisect_left(self._created_keys, key)]
-        for account in [account for account in self._accounts_in.get(key, ()) if account not in members]:
-            self._drop(account, key)
+        for account in self.accounts_in(key):
+            if account not in members:
+                self._drop(account, key)
 
     @on(AccountDeleted)
     def _forget_account(self, state: ChatState, deleted: AccountDeleted) -> None:
         account = deleted.account
-        for key in list(self.records.get(account, ())):
+        for key, _ in self.of(account):
             self._drop(account, key)
-        self.records.pop(account, None)
         self.first_record.pop(account, None)
 
     def _drop(self, account: int, key: bytes) -> None:
-        del self.records[account][key]
-        self._count -= 1
-        if key in self._hear_all:
-            self._hear_less(account, key)
-        self._accounts_in[key].remove(account)
-        if not self._accounts_in[key]:
-            del self._accounts_in[key]
+        self._remove(account, key)
+        self._add_to_count(account, -1)
 
     @on(RoomExported)
     def _export(self, state: ChatState, exported: RoomExported) -> None:
@@ -322,28 +305,37 @@ class MyRooms(Part):
                 )
         exported.line["Members"] = [members[name] for name in sorted(members)]
 
-    def to_json(self) -> dict[str, Any]:
+    # Snapshots
+
+    def summary(self) -> dict[str, Any]:
         return {
-            "Accounts": (self._account_json(account) for account in in_order(self.records)),
+            "Accounts": ((account, self.first_record[account]) for account in in_order(self.first_record)),
             "Appeared": ((key.decode(), self.appeared[key]) for key in in_order(self.appeared)),
             "Created": ((key.decode(), self.created[key]) for key in self._created_keys),
         }
 
+    def to_json(self) -> dict[str, Any]:
+        return self.summary() | {"Accounts": (self._account_json(each) for each in in_order(self.first_record))}
+
     def _account_json(self, account: int) -> Any:
-        own = self.records[account]
+        own = dict(self.of(account))
         rows = ((key.decode(), *own[key]) for key in in_order(own))
         return element(account, self.first_record[account], rows, rows=len(own))
 
     def load(self, value: Any, state: ChatState) -> None:
+        self.load_summary(value | {"Accounts": [(account, first) for account, first, _ in value["Accounts"]]}, state)
         types = [type(value) for value in Record()]
-        for account, first_record, rows in value["Accounts"]:
-            if account not in state.accounts.by_id or account in self.records:
-                raise ValueError("not a chat state: records of an unknown or duplicate account")
-            self.records[account], self.first_record[account] = {}, first_record
+        for account, _, rows in value["Accounts"]:
             for name, *values in rows:
                 if [type(value) for value in values] != types or (record := Record(*values)).notify not in NOTIFY:
                     raise ValueError(f"not a chat state: a record of room {name!r} is invalid")
-                self._store(account, name.encode(), record)
+                self._store(account, key := name.encode(), record, self.stored(account, key))
+
+    def load_summary(self, value: Any, state: ChatState) -> None:
+        for account, first_record in value["Accounts"]:
+            if account not in state.accounts.by_id or account in self.first_record:
+                raise ValueError("not a chat state: records of an unknown or duplicate account")
+            self.first_record[account] = first_record
         self.appeared = {name.encode(): index for name, index in value["Appeared"]}
         for name, time_ms in value["Created"]:
             self._create(name.encode(), time_ms)

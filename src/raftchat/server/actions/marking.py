@@ -58,6 +58,7 @@ async def keep_invitations(services: Services, session: Session) -> None:
     """
     state, account, slices = services.replica.state, session.account, TimeSlices(services.clock_s)
     marks = []
+    state.my_rooms.read_ahead(account.id)
     for key in services.visibility.public_keys():
         if not (record := state.my_rooms.record(account.id, key)).joined:
             unread = await services.unread.count(account, key, room_read_id(state, account.id, key), slices)

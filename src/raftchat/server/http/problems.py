@@ -172,7 +172,11 @@ KINDS = {
         f" different emoji, pins at {ROWS_MAX:,} rows.",
     ),
     "too_many_private_rooms": Kind(409, False, "The cluster or this account has reached its limit of private rooms."),
-    "too_many_records": Kind(409, False, "The cluster or this account has reached its limit of personal room records."),
+    "too_many_records": Kind(
+        409,
+        False,
+        "The cluster or this account has too many records of rooms. The limit ends when all nodes are upgraded.",
+    ),
     "too_many_rooms": Kind(409, False, "The cluster has reached its limit of created rooms, or its `MaxRooms`."),
     "too_many_topics": Kind(409, False, "The cluster has reached its limit of rooms with a topic."),
     "too_many_tokens": Kind(

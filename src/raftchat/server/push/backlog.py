@@ -80,7 +80,7 @@ class Backlog:
             for run in runs
             if run.kind == KIND_POST
             for number in (
-                run.indexes if run.key in state.directs.people or state.my_rooms.hear_all(run.key) else run.rich
+                run.indexes if run.key in state.directs.people or state.my_rooms.any_hear_all(run.key) else run.rich
             )
         ]
         for number, key in sorted(posts):
@@ -116,11 +116,10 @@ class Backlog:
         state = self._replica.state
         if any(name in EVERYBODY for name in fields.get("Mentions", ())):
             return state.push.of
-        thread = state.threads.get(key, fields.get("Thread", 0))
         return (
             *accounts_in(state, message_id, fields)[1],
             *state.directs.people.get(key, ()),
-            *(thread.places if thread else ()),
+            *(state.threads.followers(key, fields["Thread"]) if "Thread" in fields else ()),
             *state.my_rooms.hear_all(key),
         )
 

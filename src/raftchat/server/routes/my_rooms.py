@@ -12,7 +12,8 @@ from msgspec import UNSET, Meta, UnsetType
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.chat.rooms.my_rooms import NOTIFY, OWN_RECORDS_MAX, RECORDS_MAX, Mark
+from raftchat.chat.rooms.my_rooms import OWN_RECORDS_MAX, RECORDS_MAX, Mark
+from raftchat.chat.rooms.record_rows import NOTIFY
 from raftchat.config import Config
 from raftchat.server.access.identity import require_current
 from raftchat.server.access.respond import json_response
@@ -94,8 +95,9 @@ async def _get_my_rooms(services: Services, request: Request) -> Response:
     description=(
         "Missing members stay as they are. A `ReadID` above the room's `LastID` means `LastID`. Requests with only"
         " a `ReadID` share one log entry per second and node, so they may wait that long; the others count for"
-        " `--post-rate`. A record ends with its room, its account, or the membership in a private room. An account"
-        f" has at most {OWN_RECORDS_MAX:,} records, the cluster {RECORDS_MAX:,} (409 `too_many_records`)."
+        " `--post-rate`. A record ends with its room, its account, or the membership in a private room. Their number"
+        f" has no limit. Only while a member runs version 0.2, an account has at most {OWN_RECORDS_MAX:,} records, and"
+        f" the cluster {RECORDS_MAX:,} (409 `too_many_records`)."
     ),
     parameters=[api.flag("back", "`true`: accept a `ReadID` below the stored one, which marks messages as unread.")],
     body=api.json_body(MyRoomChange),

@@ -156,12 +156,11 @@ async def _put_my_thread(services: Services, request: Request) -> Response:
 
 @subscriber
 def _tell_sockets(services: Services, applied: Slice) -> None:
-    state = services.replica.state
-    for key, root, accounts in dict.fromkeys(applied.events(PlacesChanged)):
-        for account in accounts:
-            following, read_id = (
-                state.threads.place(account, key, root).following,
-                rule.thread_read_id(state, account, key, root),
-            )
-            value = {"RoomName": key.decode(), "ID": root, "Following": following, "ReadID": read_id}
-            services.account_sockets.send(_FRAME, account, value, room=key)
+    state, sockets = services.replica.state, services.account_sockets
+    for key, root, by in dict.fromkeys(applied.events(PlacesChanged)) if sockets else ():
+        places = state.threads.places(key, root) if by is None else {by: state.threads.place(by, key, root)}
+        for account, place in places.items():
+            if account in sockets:
+                read_id = max(state.read_before.of(account), place.read_id)
+                value = {"RoomName": key.decode(), "ID": root, "Following": place.following, "ReadID": read_id}
+                sockets.send(_FRAME, account, value, room=key)

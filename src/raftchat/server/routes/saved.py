@@ -9,13 +9,13 @@ import orjson
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.chat.saved import LEVEL, OWN_SAVED_MAX, SavedChanged, save
+from raftchat.chat.saved import LEVEL, SavedChanged, save
 from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.identity import caller_of, require_current
 from raftchat.server.access.respond import json_response, no_content
 from raftchat.server.actions.reach import find_room, reach_message
 from raftchat.server.actions.writing import admit
-from raftchat.server.http import api, problems
+from raftchat.server.http import api
 from raftchat.server.http.query import INDEX_MAX
 from raftchat.server.routes.message_by_id import MESSAGE_ID, message_in_path
 from raftchat.server.routes.request import own_session, query_of, room_of
@@ -25,10 +25,6 @@ from raftchat.server.services.services import Services
 from raftchat.server.services.sockets.account_frames import AccountFrame
 from raftchat.server.services.subscribers import subscriber
 
-problems.declare(
-    "too_many_saved",
-    problems.Kind(409, False, f"The account has {OWN_SAVED_MAX:,} saved messages, or the cluster has too many."),
-)
 _FRAME = AccountFrame("saved", "Saved", "the account saved a message or removed it. It has `RoomName`, `ID` and `On`.")
 _ERRORS = (400, 401, 403, 409, 422, 429, 503, 507)
 

@@ -37,7 +37,7 @@ class OwnRooms:
         state, account = self._replica.state, session.account.id
         mine = state.my_rooms
         # Below the feature level, nobody has records.
-        if account not in mine.records or key in state.access.rooms:
+        if account not in mine.first_record or key in state.access.rooms:
             return False
         return not (mine.record(account, key).joined and state.is_listed(key)) and mine.has_space(account, key)
 
@@ -76,6 +76,7 @@ class OwnRooms:
     def _wake_all_rooms(self, account: int) -> None:
         state = self._replica.state
         for watcher in self._watchers.get(account, ()):
+            state.my_rooms.read_ahead(account)
             readable = (key for key in state.rooms if state.may_read(account, key))
             watcher.rooms.update(
                 k for k in readable if state.rooms[k].last_id > state.my_rooms.record(account, k).read_id

@@ -76,7 +76,7 @@ class UnreadCounts:
                     counted = tally(tail, floor - 1, last_id, name, account.id, UNREAD_MAX, EXAMINED_MAX)
                     unread = Unread._make(counted[:4])
                     if tail.floor <= floor or counted[4]:
-                        if key in state.threads.rooms_of(account.id) and not counted[4]:
+                        if not counted[4]:
                             unread = self._less_seen_in_threads(unread, account, key, tail, floor - 1)
                         break
                     tails.deepen(key, tail, floor)
@@ -88,15 +88,17 @@ class UnreadCounts:
 
     def _less_seen_in_threads(self, unread: Unread, account: Account, key: bytes, tail: Tail, read_id: int) -> Unread:
         """Without the replies that the room shows too, and that the account has read in their threads."""
-        messages, mentions, name = unread.messages, unread.mentions, name_hash(account.name)
-        for root, thread in self._replica.state.threads.changed_after(account.id, key, read_id):
-            seen_id = min(thread.places[account.id].read_id, thread.last_shared, tail.last_id)
+        threads, messages, mentions = self._replica.state.threads, unread.messages, unread.mentions
+        for root, thread in threads.replied_after(account.id, key, read_id):
+            if thread.last_shared <= read_id:
+                continue
+            seen_id = min(threads.place(account.id, key, root).read_id, thread.last_shared, tail.last_id)
             if seen_id > read_id:
-                ids = self._replica.replies(key, root)
+                ids, name = self._replica.replies(key, root), name_hash(account.name)
                 for reply in ids[bisect_right(ids, read_id) : bisect_right(ids, seen_id)]:
                     counted = tally(tail, reply - 1, reply, name, account.id, 1, 1)
                     messages, mentions = messages - counted[0], mentions - counted[1]
-        return unread._replace(messages=max(0, messages), mentions=max(0, mentions))
+        return Unread(max(0, messages), max(0, mentions), unread.last_mention, unread.last_personal)
 
     def may_mention(self, account: Account, key: bytes, room: Room, read_id: int) -> bool:
         """False only if `mentions` has none. Most rooms have none, and this tells it at a fraction of the cost."""

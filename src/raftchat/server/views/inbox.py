@@ -17,7 +17,7 @@ import orjson
 from raftchat.chat.accounts import Session
 from raftchat.chat.attention import rule
 from raftchat.chat.attention.rule import Reason
-from raftchat.chat.attention.threads import Thread
+from raftchat.chat.attention.thread_rows import Thread
 from raftchat.search.find import Search
 from raftchat.search.query import mentions_of
 from raftchat.server.http.body import ClientState
@@ -88,6 +88,7 @@ class Inbox:
         The state may change meanwhile: ask `item` again in the moment of showing one.
         """
         items: list[Item] = []
+        self._state.my_rooms.read_ahead(self._account.id)
         size, examined = 2 * limit + 2, 0
         with reading():
             while examined < EXAMINED_MAX:
@@ -140,21 +141,27 @@ class Inbox:
 
     def _offer_replies(self, candidates: Candidates) -> None:
         state, account = self._state, self._account.id
+        threads, all_read = state.threads, state.read_before.of(account)
 
         def threads_in(key: bytes) -> Iterator[tuple[int, bytes, int, Thread]]:
-            found = state.threads.changed_after(account, key, 0)
-            if self._only_unread:
-                found = state.threads.maybe_unread(account, key, self._read_id(key), state.read_before.of(account))
-            return ((-each.changed_at, key, root, each) for root, each in found)
+            if not self._only_unread:
+                found = threads.replied_after(account, key, 0)
+            elif (read_id := self._read_id(key)) < state.rooms[key].last_id:
+                found = threads.maybe_unread(account, key, read_id, all_read)
+            else:
+                found = threads.news_after(account, key, min(read_id, all_read))
+            return ((-each.last_reply, key, root, each) for root, each in found)
 
-        for _, key, root, thread in heapq.merge(*map(threads_in, filter(self.hears, state.threads.rooms_of(account)))):
-            if thread.changed_at <= candidates.floor:
+        for _, key, root, thread in heapq.merge(*map(threads_in, filter(self.hears, threads.rooms_of(account)))):
+            if thread.last_reply <= candidates.floor:
                 return
-            place = thread.places[account]
+            if root >= candidates.before:
+                continue
+            place = threads.place(account, key, root)
             floor = max(place.since, candidates.floor)
             if self._only_unread:
-                floor = max(floor, place.read_id, 0 if thread.has_quiet_news(account) else self._read_id(key))
-            if place.following and floor < thread.last_reply and root < candidates.before:
+                floor = max(floor, place.read_id, 0 if thread.has_quiet_news(place) else self._read_id(key))
+            if place.following and floor < thread.last_reply:
                 ids = self._services.replica.replies(key, root)
                 stop = bisect_left(ids, candidates.before)
                 candidates.offer(key, ids[max(bisect_right(ids, floor), stop - candidates.size - 1) : stop])

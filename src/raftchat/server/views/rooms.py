@@ -146,6 +146,7 @@ async def my_rooms_page(
     async def read(slices: TimeSlices) -> tuple[int, int, str | None]:
         index, commands = state.applied_index, state.commands
         rooms, more = page_of_rooms(services, session, limit, after, prefix)
+        state.my_rooms.read_ahead(session.account.id)
         for room in rooms:
             await slices.pause_if_due()
             key = room.name.encode()

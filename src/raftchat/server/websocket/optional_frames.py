@@ -93,8 +93,7 @@ class OptionalFrames:
 
     async def _follow(self, watcher: Watcher, session: Session, role: Role, since: int) -> None:
         services, account = self._services, session.account
-        own = services.replica.state.my_rooms.records.get(account.id, {})
-        watcher.rooms.update(key for key, record in own.items() if record.changed_at > since)
+        watcher.rooms.update(services.replica.state.my_rooms.changed_after(account.id, since))
         services.own_rooms.watch(watcher)
         try:
             await self._after_history()

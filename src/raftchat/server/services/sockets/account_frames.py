@@ -47,6 +47,13 @@ class AccountSockets:
         self._wishes: dict[int, dict[Sink, _Wish]] = {}
         """By account ID."""
 
+    def __len__(self) -> int:
+        return len(self._wishes)
+
+    def __contains__(self, account: int) -> bool:
+        """Whether the account has a socket here."""
+        return account in self._wishes
+
     def watch(self, socket: Sink, session: Session, rooms: Rooms, frames: Iterable[AccountFrame]) -> None:
         """Replaces the socket's earlier session."""
         self.unwatch(socket)

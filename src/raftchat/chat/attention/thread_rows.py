@@ -1,0 +1,204 @@
+"""Threads and people's places in them, as rows. Does not know what makes somebody follow.
+
+An account's threads are listed by a bound of their last reply, and not by that reply: else each reply would move a row
+of every follower. The bound lies ahead by a multiple of the thread's age, so it moves a few times in a thread's life.
+Readers sort the few threads for which that makes a difference.
+"""
+
+from __future__ import annotations
+
+import heapq
+from collections.abc import Container, Iterator, Mapping
+from typing import NamedTuple
+
+from raftchat.chat.keyspaces import Space
+from raftchat.table.keyspace import Keyspace
+from raftchat.table.table import Table
+
+_AHEAD_MIN, _AHEAD_PER_AGE, _AHEAD_MAX = 256, 3, 1 << 20
+"""In entries. They are not settings: nodes with different values would have different rows."""
+
+
+class Place(NamedTuple):
+    """One account's place in one thread."""
+
+    following: bool = False
+    since: int = 0
+    """It follows the replies above this ID. 0: it has only read, and has made no choice."""
+    read_id: int = 0
+
+    def follows(self, reply: int) -> bool:
+        return self.following and reply > self.since
+
+
+NO_PLACE = Place()
+
+
+class Thread(NamedTuple):
+    last_reply: int = 0
+    """No read mark lies above it."""
+    last_shared: int = 0
+    """The last reply that was sent to the room too."""
+    last_quiet: int = 0
+    """The last reply that was not."""
+    is_begun: int = False
+    listed_at: int = 0
+    """Where its accounts' lists have it. Not below `last_reply`, once it is stored."""
+
+    def has_quiet_news(self, place: Place) -> bool:
+        """Whether the account follows a reply that it has not read here, and that the room does not show."""
+        return place.following and place.since < self.last_quiet > place.read_id
+
+
+def bound_ahead(root: int, index: int) -> int:
+    """Where to list a thread that is active at this entry."""
+    return index + min(_AHEAD_MIN + _AHEAD_PER_AGE * (index - root), _AHEAD_MAX)
+
+
+class ThreadRows:
+    """A thread is named by its room's key and the ID of its first message, the root."""
+
+    def __init__(self, table: Table) -> None:
+        self._threads = Keyspace(table, Space.THREAD)
+        self._places = Keyspace(table, Space.THREAD_PLACE)
+        self._listed = Keyspace(table, Space.THREADS_OF_ACCOUNT)
+        self._news = Keyspace(table, Space.THREADS_WITH_NEWS)
+        """Those of `_listed` with `has_quiet_news`. So what is unread is found without a look at what is read."""
+        self._by_end = Keyspace(table, Space.THREADS_BY_END)
+        """By an ID that retention has to pass before the thread can go. Only retention moves it on."""
+        self._rooms = Keyspace(table, Space.THREAD_ROOMS_OF_ACCOUNT)
+        self._accounts = Keyspace(table, Space.THREAD_ACCOUNTS_IN_ROOM)
+
+    def __bool__(self) -> bool:
+        return any(self._threads.scan())
+
+    def get(self, key: bytes, root: int) -> Thread | None:
+        row = self._threads.get(key, root)
+        return None if row is None else Thread(*row)
+
+    def place(self, account: int, key: bytes, root: int) -> Place:
+        row = self._places.get(key, root, account)
+        return NO_PLACE if row is None else Place(bool(row[0]), row[1], row[2])
+
+    def places(self, key: bytes, root: int) -> dict[int, Place]:
+        """By account."""
+        return {account: Place(bool(on), since, read) for account, on, since, read in self._places.scan(key, root)}
+
+    def followers(self, key: bytes, root: int) -> list[int]:
+        return [row[0] for row in self._places.scan(key, root) if row[1]]
+
+    def rooms_of(self, account: int) -> list[bytes]:
+        """The rooms in whose threads the account has a place."""
+        return [row[0] for row in self._rooms.scan(account)]
+
+    def replied_after(self, account: int, key: bytes, index: int) -> Iterator[tuple[int, Thread]]:
+        """The account's threads in a room with a reply above an ID, the latest first. Use it before any `await`."""
+        return self._latest_first(self._listed, account, key, index)
+
+    def news_after(self, account: int, key: bytes, index: int) -> Iterator[tuple[int, Thread]]:
+        """Those of `replied_after` with `has_quiet_news`."""
+        return self._latest_first(self._news, account, key, index)
+
+    def maybe_unread(self, account: int, key: bytes, room_read: int, all_read: int) -> Iterator[tuple[int, Thread]]:
+        """As `replied_after`: at least those with a reply above the read marks of its room and of the account."""
+        yield from self.replied_after(account, key, room_read)
+        yield from (row for row in self.news_after(account, key, all_read) if row[1].last_reply <= room_read)
+
+    def _latest_first(self, rows: Keyspace, account: int, key: bytes, index: int) -> Iterator[tuple[int, Thread]]:
+        waiting: list[tuple[int, int, Thread]] = []
+        for listed_at, root in rows.scan(account, key, start=(index + 1,), reverse=True):
+            while waiting and -waiting[0][0] >= listed_at:
+                yield heapq.heappop(waiting)[1:]
+            if (row := self._threads.get(key, root)) is not None and row[0] > index:
+                heapq.heappush(waiting, (-row[0], root, Thread(*row)))
+        while waiting:
+            yield heapq.heappop(waiting)[1:]
+
+    # Changing
+
+    def _store(self, key: bytes, root: int, thread: Thread, changed: Mapping[int, Place]) -> None:
+        """Write a thread and the `changed` places. A new quiet reply, or one beyond the bound, reads all its places."""
+        old = self.get(key, root)
+        if thread.last_reply > thread.listed_at:
+            thread = thread._replace(listed_at=bound_ahead(root, thread.last_reply))
+        if thread != old:
+            self._threads.put((key, root), tuple(thread))
+        if old is None:
+            self._by_end.put((key, max(root, thread.last_reply), root))
+        elif thread.listed_at != old.listed_at:
+            for account, place in self.places(key, root).items():
+                self._unlist(account, key, root, old, place)
+                self._list(account, key, root, thread, place)
+        elif thread.last_quiet != old.last_quiet:
+            # Only who had read everything gets a row, so there are no more of these than read marks.
+            for account, following, since, read_id in self._places.scan(key, root):
+                if following and old.last_quiet <= max(since, read_id) < thread.last_quiet:
+                    self._news.put((account, key, thread.listed_at, root))
+        for account, place in changed.items():
+            self._store_place(account, key, root, thread, place)
+
+    def _store_place(self, account: int, key: bytes, root: int, thread: Thread, place: Place) -> None:
+        old = self.place(account, key, root)
+        if old is NO_PLACE:
+            self._list(account, key, root, thread, place)
+            if self._rooms.get(account, key) is None:
+                self._rooms.put((account, key))
+                self._accounts.put((key, account))
+        elif place == old:
+            return
+        elif not thread.has_quiet_news(place):
+            self._news.remove(account, key, thread.listed_at, root)
+        elif not thread.has_quiet_news(old):
+            self._news.put((account, key, thread.listed_at, root))
+        self._places.put((key, root, account), tuple(place))
+
+    def _list(self, account: int, key: bytes, root: int, thread: Thread, place: Place) -> None:
+        self._listed.put((account, key, thread.listed_at, root))
+        if thread.has_quiet_news(place):
+            self._news.put((account, key, thread.listed_at, root))
+
+    def _unlist(self, account: int, key: bytes, root: int, thread: Thread, place: Place) -> None:
+        self._listed.remove(account, key, thread.listed_at, root)
+        if thread.has_quiet_news(place):
+            self._news.remove(account, key, thread.listed_at, root)
+
+    def _drop_threads(self, key: bytes, last_id: int) -> None:
+        """Those whose messages all have at most this ID."""
+        accounts = set[int]()
+        for _, root in self._by_end.scan(key, stop=(last_id + 1,)):
+            thread = self.get(key, root)
+            assert thread is not None, (key, root)
+            if thread.last_reply > last_id:
+                self._by_end.put((key, thread.last_reply, root))
+                continue
+            for account, place in self.places(key, root).items():
+                self._unlist(account, key, root, thread, place)
+                accounts.add(account)
+            self._places.cut(key, root)
+            self._threads.remove(key, root)
+        self._by_end.cut(key, stop=(last_id + 1,))
+        for account in accounts:
+            if not any(self._listed.scan(account, key, reverse=True)):
+                self._drop_lists(account, key)
+
+    def _drop_room(self, key: bytes) -> None:
+        for (account,) in self._accounts.scan(key):
+            self._drop_lists(account, key)
+        for rows in (self._threads, self._places, self._by_end):
+            rows.cut(key)
+
+    def _drop_others(self, key: bytes, members: Container[int]) -> None:
+        for (account,) in self._accounts.scan(key):
+            if account not in members:
+                self._drop_places(account, key)
+
+    def _drop_places(self, account: int, key: bytes) -> None:
+        for _, root in self._listed.scan(account, key):
+            self._places.remove(key, root, account)
+        self._drop_lists(account, key)
+
+    def _drop_lists(self, account: int, key: bytes) -> None:
+        self._listed.cut(account, key)
+        self._news.cut(account, key)
+        self._rooms.remove(account, key)
+        self._accounts.remove(key, account)
