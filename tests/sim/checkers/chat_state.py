@@ -13,11 +13,13 @@ from collections.abc import Sequence
 
 from raftchat.chat.apply import apply_command, apply_runs
 from raftchat.chat.commands import KIND_DELETE, KIND_EDIT, KIND_MEMBERSHIP, KIND_NOOP, KIND_POST, KIND_REMOVE_ROOM
+from raftchat.chat.keyspaces import Space
 from raftchat.chat.message import members_in
 from raftchat.chat.rooms.access_commands import KIND_ACCESS, RoomAct
 from raftchat.chat.rooms.my_rooms import KIND_CREATE_ROOM
 from raftchat.chat.rooms.rooms import RichPost
 from raftchat.chat.state import ChatState
+from raftchat.table.keyspace import Keyspace
 from tests.reference_log.log import Entry, KeyRun, pack
 
 from ..node import SimNode
@@ -85,7 +87,7 @@ class ChatStates(Checker):
                 if is_rich or len(model.rooms) > rooms:
                     rest = rest_after(model, entry.kind, rest)
             else:
-                records = model.my_rooms._count
+                records = Keyspace(model.table, Space.ROOM_RECORD).count()
                 apply_command(model, entry)
                 self._check_records(entry, records)
                 self._check_social()
@@ -96,15 +98,15 @@ class ChatStates(Checker):
     def _check_records(self, entry: Entry, before: int) -> None:
         """No record outlives its account or the right to see its room, and none hides messages yet to come."""
         model, mine = self._model, self._model.my_rooms
-        for account, records in mine.records.items():
-            for key, record in records.items():
+        for account in mine.first_record:
+            for key, record in mine.of(account):
                 sees = key not in model.access.rooms or model.access.role(key, account) is not None
                 if not (sees and account in model.accounts.by_id and record.read_id < record.changed_at):
                     self.fail(f"after entry {entry.index}, account {account} has {record} of {key!r}")
                 if record.changed_at == entry.index:
                     self._reached["mark changed a record"] += 1
         self.require(mine.created.keys().isdisjoint(model.access.rooms), "a room is both public and private")
-        if mine._count < before:
+        if Keyspace(model.table, Space.ROOM_RECORD).count() < before:
             self._reached["records dropped"] += 1
         if entry.kind == KIND_CREATE_ROOM and entry.key in mine.created:
             self._reached["room created"] += 1

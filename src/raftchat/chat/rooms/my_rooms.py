@@ -163,7 +163,7 @@ class MyRooms(TablePart, RecordRows):
         return self.stored(account, key) is not None
 
     def end_limits(self) -> None:
-        self._counts = None
+        self._counts, self._count = None, 0
 
     @command(KIND_MARKS, since_level=LEVEL, may_change_rights=False, needs_space=True, dispensable_if=_looks_like_marks)
     def _apply_marks(self, state: ChatState, entry: Entry) -> None:
