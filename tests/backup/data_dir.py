@@ -8,12 +8,13 @@ import shutil
 from pathlib import Path
 
 from raftchat import _log
+from raftchat.chat import keyspaces
 from raftchat.chat.apply import advance
 from raftchat.chat.commands import KIND_POST, KIND_REMOVE_ROOM
 from raftchat.chat.keys import Keys, meta_of
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
-from raftchat.datadir import hard_state, identity, segment_files, snapshot
+from raftchat.datadir import hard_state, identity, segment_files, snapshot, table_files
 from raftchat.raft import Membership
 
 URLS = ["http://127.0.0.1:12379"]
@@ -76,6 +77,7 @@ class DataDir:
         index = self.log.last_index
         sealed = [segment for segment in self.log.segments() if segment.last_index <= index][:-1]
         state = self.state()
+        self._flush(state)
         self._index(sealed)
         return snapshot.write(
             str(self.path / "snapshots"),
@@ -90,15 +92,23 @@ class DataDir:
                     snapshot.SegmentName(s.sequence, s.base_index, s.revision, s.last_index, s.segment_id, s.size_bytes)
                     for s in sealed
                 ),
-                state.encode(),
+                state.encode(whole=False),
                 self.keys.encode(index),
+                table_files.names_of(state.table.runs),
             ),
         )
+
+    def _flush(self, state: ChatState) -> None:
+        """From feature level 3 on, each snapshot adds a file to the table."""
+        table, index = state.table, state.applied_index
+        if state.level >= keyspaces.LEVEL and table.memory_bytes:
+            pieces = table.file(len(table.runs), len(table.runs) + 1, index, state.applied_time_ms)
+            table.adopt((*table.runs, table_files.write(str(self.path / "snapshots"), index, pieces)), index)
 
     def state(self) -> ChatState:
         """After the last entry, from the newest snapshot on."""
         paths = snapshot.paths(str(self.path / "snapshots"))
-        state = ChatState.decode(snapshot.load(paths[0]).state) if paths else ChatState()
+        state = ChatState.decode(*snapshot.load_state(paths[0])) if paths else ChatState()
         reader = _log.LogReader(str(self.path / "log"))
         for segment in self.log.segments():
             reader.add_segment(segment.sequence, segment.base_index, segment.revision)
@@ -152,7 +162,7 @@ def flip(path: Path | str, offset: int, bit: int = 0) -> None:
 def contents(path: Path) -> dict[str, dict[int, bytes]]:
     """Room → value by ID of every message that a directory which was restored, and not started yet, holds."""
     newest, _ = snapshot.paths(str(path / "snapshots"))
-    state = ChatState.decode(snapshot.load(newest).state)
+    state = ChatState.decode(*snapshot.load_state(newest))
     found: dict[str, dict[int, bytes]] = {}
     for name in sorted(os.listdir(path / "log")):
         if segment_files.is_segment(name):

@@ -53,6 +53,7 @@ def test_the_size_of_the_log_is_told_without_looking_at_its_files(
         raise AssertionError("a file was looked at")
 
     store = Counters(applied_index=40, snapshot_index=30, live_bytes=9, retired_bytes=8, compactions=2)
+    store.table_bytes, store.table_merges = 7, 3
     with monkeypatch.context() as patched:
         for name in ("stat", "lstat", "fstat", "open", "listdir", "scandir"):
             patched.setattr(os, name, no_system_call)
@@ -66,6 +67,7 @@ def test_the_size_of_the_log_is_told_without_looking_at_its_files(
         "Lag": 1,
         "SearchLag": 0,
         "LiveBytes": 9,
+        "TableBytes": 7,
         "RetiredBytes": 8,
     }
     assert told["Counters"]["compactions"] == 2

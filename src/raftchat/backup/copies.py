@@ -149,12 +149,16 @@ class Copy:
         """By the name of each file of the table that was checked."""
         any(map(self._has_table, self._snapshots))  # `faults` then explains why the first candidate is not newer.
 
+    @property
+    def has_damaged_table(self) -> bool:
+        return any(self._table_faults.values())
+
     def _has_table(self, path: str) -> bool:
         """Whether every byte of the snapshot's table is intact. Each file is read once."""
         state = self._snapshots[path]
         for table in state.tables:
             if table.name not in self._table_faults:
-                self._table_faults[table.name] = fault = _table_fault(os.path.join(os.path.dirname(path), table.name))
+                self._table_faults[table.name] = fault = table_fault(os.path.join(os.path.dirname(path), table.name))
                 self.faults += [str(fault)] if fault else []
             if (fault := self._table_faults[table.name]) is not None:
                 # A snapshot that is ahead of a copy's log was written during the copy, and proves no loss.
@@ -313,7 +317,8 @@ class Copy:
             return any(synced >= end.place.index for _, synced in records.later())
 
 
-def _table_fault(path: str) -> Loss | None:
+def table_fault(path: str) -> Loss | None:
+    """Why this file of a table cannot be used. Reads all of it."""
     try:
         table_files.verify(path)
     except LogError as error:

@@ -13,9 +13,11 @@ from dataclasses import dataclass
 from raftchat import _log
 from raftchat.backup.backup import OnProgress
 from raftchat.backup.copies import Copy, RecoveryCandidate
+from raftchat.backup.lost_rows import LostRows
 from raftchat.backup.recount import recounted, replay
 from raftchat.backup.segment_repair import Gap
 from raftchat.backup.spill import settle, spill
+from raftchat.backup.table_repair import LostKeys
 from raftchat.chat.apply import advance, apply_runs
 from raftchat.chat.commands import KIND_DELETE, KIND_EDIT, KIND_POST
 from raftchat.chat.errors import NewerState, UnknownKind
@@ -94,8 +96,10 @@ class DirectoryWriter:
         on_progress: OnProgress,
         *,
         gaps: Sequence[Gap] | None = None,
+        lost_keys: Sequence[LostKeys] = (),
     ) -> None:
-        """`gaps`: the known gaps of a salvaged log. None: the log must hold every message of the state."""
+        """`gaps`: the known gaps of a salvaged log. None: the log must hold every message of the state.
+        `lost_keys`: those of a salvaged table."""
         self._data_dir = data_dir
         self._log_directory = os.path.join(data_dir, "log")
         self._snapshots_directory = os.path.join(data_dir, "snapshots")
@@ -105,6 +109,9 @@ class DirectoryWriter:
         self._identity = new
         self._on_progress = on_progress
         self._gaps = gaps
+        self._lost_keys = lost_keys
+        self.lost_rows: list[str] = []
+        """What was lost with these keys, for the user."""
         self.missing = 0
         """The number of the state's messages that the log lacks."""
         self._segment_size_bytes = cluster.segment_size_bytes or _segment_size_bytes(copy.log_directory)
@@ -169,6 +176,8 @@ class DirectoryWriter:
                 if state.applied_index != loaded.index:
                     raise ValueError(f"it says entry {state.applied_index} and not {loaded.index}")
                 self._keys += loaded.keys
+                if self._lost_keys:
+                    self._mend(state)
             if candidate.tail:
                 with candidate.tail_reader(self._copy.log_directory) as reader:
                     first_index = state.applied_index + 1
@@ -186,6 +195,15 @@ class DirectoryWriter:
             raise CandidateRejected(f"a snapshot cannot be read: {error}") from error
         state.tell(Restored(keeps_retention=self._cluster.retention, is_import=self._cluster.is_import))
         return state
+
+    def _mend(self, state: ChatState) -> None:
+        segments = [*self._candidate.base, *self._candidate.tail]
+        has_gaps = any(gap.first_index <= state.applied_index for gap in self._gaps or ())
+        with closing(_log.LogReader(self._copy.log_directory)) as reader:
+            for segment in segments:
+                reader.add_segment(segment.sequence, segment.base_index, segment.revision)
+            rows = LostRows(state, self._lost_keys, lambda: spill(state, self._snapshots_directory))
+            self.lost_rows = rows.mend(reader, segments, has_gaps=has_gaps)
 
     def _write_log(self, state: ChatState) -> None:
         candidate = self._candidate

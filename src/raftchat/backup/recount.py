@@ -108,7 +108,7 @@ def recounted(state: ChatState, segments: Sequence[Segment]) -> ChatState:
     were_changed = dict(changes.all())
     lost = {number: key for part in state.parts() for number, key in part.messages()}
     for segment in segments:
-        for index, kind, key, size in _records(segment):
+        for index, kind, key, size in records_of(segment):
             if kind == KIND_EDIT:
                 if changes.message_changed_by(index) is not None:
                     texts.add(index)
@@ -140,7 +140,7 @@ def recounted(state: ChatState, segments: Sequence[Segment]) -> ChatState:
     return state.copy()
 
 
-def _records(segment: Segment) -> Iterator[tuple[int, int, bytes, int]]:
+def records_of(segment: Segment) -> Iterator[tuple[int, int, bytes, int]]:
     """Index, kind, key and size in bytes of each record up to the segment's last index."""
     start = read_header(segment.path).start.offset
     with open(segment.path, "rb") as file, mmap.mmap(file.fileno(), 0, access=mmap.ACCESS_READ) as data:

@@ -165,7 +165,7 @@ class _Attempts:
             return None
         if refused:
             raise CorruptFile(view.with_source_paths(refused[0].path), f"{refused[0].reason}; {_ADVICE}")
-        raise self._failure(f"; {_ADVICE}" if self._rejections else "")
+        raise self._failure(f"; {_ADVICE}" if self._rejections or copy.has_damaged_table else "")
 
     def _up_to(self, view: CopyView, copy: Copy, index: int, because: str) -> Restored | None:
         """None: no candidate can end at this entry."""
@@ -200,7 +200,7 @@ class _Attempts:
     ) -> Restored | None:
         """None: the candidate was rejected."""
         old = self._old
-        if view.gaps or view.unknown:
+        if view.gaps or view.unknown or view.lost_keys:
             # Members that lack different messages must get different cluster ids.
             old = replace(old, cluster_id=f"{old.cluster_id} {view.digest()}")
         cluster = self._cluster
@@ -214,7 +214,9 @@ class _Attempts:
             retention=cluster.retention,
         )
         gaps = view.gaps if incomplete else None
-        directory = DirectoryWriter(self._data_dir, copy, candidate, cluster, new, self._on_progress, gaps=gaps)
+        directory = DirectoryWriter(
+            self._data_dir, copy, candidate, cluster, new, self._on_progress, gaps=gaps, lost_keys=view.lost_keys
+        )
         try:
             self.state = state = directory.make()
         except (CandidateRejected, _log.CorruptLog) as error:
@@ -223,6 +225,7 @@ class _Attempts:
         missing = directory.missing + view.posts_after(candidate.snapshot_index)
         lost = [str(gap) for gap in view.gaps if gap.offset is not None or missing]
         lost += [f"{path}: nothing of it can be read" for path in view.unknown]
+        lost += directory.lost_rows
         lost += [view.with_source_paths(str(loss)) for loss in candidate.lost]
         ends_because = (
             str(view.gaps[-1]) if view.gaps and view.gaps[-1].is_end else view.with_source_paths(candidate.ends_because)

@@ -15,8 +15,10 @@ from dataclasses import dataclass, field, replace
 import xxhash
 
 from raftchat._log import LogError, NewerFormat
-from raftchat.backup import segment_repair
+from raftchat.backup import segment_repair, table_repair
+from raftchat.backup.copies import table_fault
 from raftchat.backup.segment_repair import Gap, RepairedSegment
+from raftchat.backup.table_repair import LostKeys
 from raftchat.datadir import hard_state, identity, incoming, lock, segment_files, snapshot
 from raftchat.datadir.errors import CorruptFile, StorageError
 from raftchat.datadir.identity import Identity
@@ -80,6 +82,8 @@ class CopyView:
     """What could not be read, in order."""
     unknown: list[str] = field(default_factory=list)
     """Unreadable segments whose range of entries is unknown."""
+    lost_keys: list[LostKeys] = field(default_factory=list)
+    """Of the snapshot's table."""
 
     def with_source_paths(self, text: str) -> str:
         """Replace the view's paths in a message by the copy's paths."""
@@ -98,7 +102,7 @@ class CopyView:
         """A hash of the missing entries, equal for all restores of the same copy."""
         missing = [(os.path.basename(gap.path), gap.offset, gap.first_index, gap.last_index) for gap in self.gaps]
         unknown = [os.path.basename(path) for path in self.unknown]
-        return xxhash.xxh3_64_hexdigest(repr((missing, unknown)).encode())
+        return xxhash.xxh3_64_hexdigest(repr((missing, unknown, *self.lost_keys)).encode())
 
 
 def unchanged(source: str, path: str, old: Identity) -> CopyView:
@@ -118,13 +122,10 @@ def repaired(source: str, path: str, old: Identity, snapshot_path: str | None) -
     for name in ("log", "snapshots"):
         os.mkdir(os.path.join(path, name))
     covered_index, names = 0, list[SegmentName]()
-    if snapshot_path is not None:
-        _link(snapshot_path, os.path.join(path, "snapshots", os.path.basename(snapshot_path)))
-        state = snapshot.load(snapshot_path)
-        for table in state.tables:
-            _link(os.path.join(os.path.dirname(snapshot_path), table.name), os.path.join(path, "snapshots", table.name))
-        covered_index, names = state.index, list(state.segments)
     view = CopyView(source, path)
+    if snapshot_path is not None:
+        state = _add_snapshot(view, snapshot_path)
+        covered_index, names = state.index, list(state.segments)
     log_directory = os.path.join(source, _place(source, "log"))
     files, rebuilt, view.unknown = _files(log_directory, names)
     live = _live(files)
@@ -149,6 +150,24 @@ def repaired(source: str, path: str, old: Identity, snapshot_path: str | None) -
         term = max(found.place.term, file.last_term)
         time_ms = max(found.place.time_ms, file.last_time_ms)
     return view
+
+
+def _add_snapshot(view: CopyView, path: str) -> snapshot.Snapshot:
+    """With the files of its table, repaired where necessary."""
+    state, directory = snapshot.load(path), os.path.join(view.path, "snapshots")
+    tables = list(state.tables)
+    for at, table in enumerate(state.tables):
+        table_path = os.path.join(os.path.dirname(path), table.name)
+        if table_fault(table_path) is None:
+            _link(table_path, os.path.join(directory, table.name))
+        else:
+            tables[at], lost = table_repair.repaired(table_path, table, directory)
+            view.lost_keys += lost
+    if tuple(tables) != state.tables:
+        snapshot.write(directory, replace(state, tables=tuple(tables)))
+    else:
+        _link(path, os.path.join(directory, os.path.basename(path)))
+    return state
 
 
 def _read(

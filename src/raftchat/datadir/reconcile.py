@@ -10,7 +10,8 @@ from __future__ import annotations
 import os
 
 from raftchat._log import CorruptLog, LogError
-from raftchat.datadir import segment_files, segment_records, snapshot
+from raftchat.datadir import segment_files, segment_records, snapshot, table_files
+from raftchat.datadir.errors import CorruptFile
 from raftchat.datadir.segment_files import SegmentFile
 from raftchat.datadir.segment_records import Records
 
@@ -18,7 +19,7 @@ from raftchat.datadir.segment_records import Records
 def reconcile(log_directory: str, snapshots_directory: str) -> list[str]:
     """Returns the files that it removed or truncated; none if no consistent log would result. Raises OSError."""
     snapshots = snapshot.paths(snapshots_directory)
-    newest = max(map(snapshot.index_of, snapshots), default=0)
+    newest = max(map(snapshot.index_of, filter(_has_table, snapshots)), default=0)
     try:
         files = [segment_files.read_header(path) for path in segment_files.paths(log_directory)]
         # These were compacted for a snapshot that is newer than any in the copy.
@@ -33,6 +34,14 @@ def reconcile(log_directory: str, snapshots_directory: str) -> list[str]:
     for path in useless:
         os.unlink(path)
     return [*useless, *cut]
+
+
+def _has_table(snapshot_path: str) -> bool:
+    try:
+        table_files.open_all(os.path.dirname(snapshot_path), snapshot.tables_of(snapshot_path))
+    except (CorruptFile, CorruptLog):
+        return False
+    return True
 
 
 def drop_cut_off(log_directory: str, first_needed: int) -> list[str]:

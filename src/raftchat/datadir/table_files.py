@@ -13,6 +13,7 @@ import os
 import re
 from collections.abc import Callable, Collection, Iterable, Sequence
 from dataclasses import dataclass
+from typing import TypeGuard
 
 import xxhash
 
@@ -24,6 +25,10 @@ SUFFIX = ".table"
 NAME = re.compile(r"([0-9]{20})-([0-9a-f]{16})\.table")
 _TEMPORARY = re.compile(r"[0-9]{20}-[a-z]+\.table\.tmp")
 MISSING = "this file of a snapshot is missing"
+REMEDY = (
+    "a member of a larger cluster can start without its directory, and gets everything from the others; otherwise "
+    "restore a backup, or this directory with `raft-chat restore` (docs/deploy.md)"
+)
 _STEP_BYTES = 1 << 20
 CHECKED_AT_START_BYTES = 16 << 20
 """Of the newest files. Larger ones are checked page by page when they are read, so that no start waits for them."""
@@ -39,6 +44,16 @@ class TableName:
     @property
     def name(self) -> str:
         return f"{self.last_index:020}-{self.id:016x}{SUFFIX}"
+
+
+def is_damage(error: BaseException | None) -> TypeGuard[CorruptLog]:
+    """Whether a file of the table caused the error, and not a segment."""
+    return isinstance(error, CorruptLog) and error.path.endswith(SUFFIX)
+
+
+def explained(error: BaseException) -> str:
+    """The error's message, with the remedy if a file of the table caused it."""
+    return f"{error}; {REMEDY}" if is_damage(error) else str(error)
 
 
 def names_of(runs: Iterable[Run]) -> tuple[TableName, ...]:

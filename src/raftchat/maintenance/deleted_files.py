@@ -1,4 +1,4 @@
-"""Detects and restores segments, the newest snapshot and the hard state if they are deleted while the node runs.
+"""Detects and restores segments, the newest snapshot, its table and the hard state if they are deleted under a node.
 
 A process can keep writing to an unlinked file, and would then acknowledge data that is lost. The node never removes a
 live segment or reuses its path. So if a missing segment is live before and after the check, somebody else removed it.
@@ -18,7 +18,7 @@ from io import FileIO
 
 from raftchat.console.exits import CORRUPT, NodeFailed
 from raftchat.datadir import file_rescue, hard_state, lock, snapshot
-from raftchat.datadir.errors import DISK_FULL
+from raftchat.datadir.errors import DISK_FULL, CorruptFile
 from raftchat.datadir.files import make_directory_durably, sync_directory
 from raftchat.maintenance.interfaces import Segment
 
@@ -53,6 +53,8 @@ class DeletedFileWatch:
         self._snapshots = os.path.join(data_dir, "snapshots")
         self._newest: tuple[FileIO, int] | None = None
         """The newest snapshot and its size in bytes."""
+        self._tables: dict[str, tuple[FileIO | None, int]] = {}
+        """The same for each file of its table, by path. None: it was missing before it could be opened."""
         self._segments = segments
         self._on_failed = on_failed
         self._sleep = sleep
@@ -110,6 +112,7 @@ class DeletedFileWatch:
                 self._on_failed(failure)
         if self._newest is not None:
             self._newest[0].close()
+        self._hold_tables({})
 
     def _is_ours(self) -> bool:
         """False if the whole directory was removed or replaced. Nothing may be restored into it then."""
@@ -127,17 +130,36 @@ class DeletedFileWatch:
         return missing + self._missing_snapshot()
 
     def _missing_snapshot(self) -> list[str]:
-        """The newest snapshot's path if it is missing. Otherwise keeps that snapshot open."""
+        """The missing paths among the newest snapshot and its table's files. Keeps these files open."""
+        # Before the listing: the node removes such a file only when newer snapshots exist.
+        tables = [path for path in self._tables if _id(path) is None]
         path, held = next(iter(snapshot.paths(self._snapshots)), ""), self._newest
         if held is not None and path < str(held[0].name):
-            return [str(held[0].name)]
+            return [*tables, str(held[0].name)]
         if path and (held is None or path != held[0].name):
             with contextlib.suppress(FileNotFoundError):  # By now there may be two newer ones.
                 file = open(path, "rb", buffering=0)  # noqa: SIM115
                 self._newest = file, os.fstat(file.fileno()).st_size
                 if held is not None:
                     held[0].close()
-        return []
+                self._hold_tables({})
+                with contextlib.suppress(CorruptFile):
+                    named = snapshot.tables_of(path)
+                    self._hold_tables({os.path.join(self._snapshots, one.name): one.size_bytes for one in named})
+            return []
+        return tables
+
+    def _hold_tables(self, sizes_bytes: dict[str, int]) -> None:
+        tables: dict[str, tuple[FileIO | None, int]] = {}
+        for path, size_bytes in sizes_bytes.items():
+            try:
+                tables[path] = open(path, "rb", buffering=0), size_bytes  # noqa: SIM115
+            except FileNotFoundError:
+                tables[path] = None, size_bytes
+        before, self._tables = self._tables, tables
+        for file, _ in before.values():
+            if file is not None:
+                file.close()
 
     async def _restore(self, path: str, size_bytes: int) -> None:
         log.error(
@@ -169,17 +191,17 @@ class DeletedFileWatch:
         log.error("The file is back. It uses twice its disk space until the node restarts", extra={"path": path})
 
     def _live(self) -> dict[str, int]:
-        """Path → size in bytes of the live segments and the newest snapshot."""
+        """Path → size in bytes of the live segments, the newest snapshot and its table."""
         live = {segment.path: segment.size_bytes for segment in self._segments()}
         if self._newest is not None:
             file, size_bytes = self._newest
             live[str(file.name)] = size_bytes
-        return live
+        return live | {path: size_bytes for path, (_, size_bytes) in self._tables.items()}
 
     def _known(self, path: str) -> int | None:
-        """The open descriptor if `path` is the newest snapshot. It allows restoring a file that was moved away."""
-        held = self._newest
-        return held[0].fileno() if held is not None and held[0].name == path else None
+        """The open descriptor if `path` is of the newest snapshot. It allows restoring a file that was moved away."""
+        held = [self._newest, *self._tables.values()]
+        return next((file.fileno() for file, _ in filter(None, held) if file and file.name == path), None)
 
     def _restore_all(self) -> tuple[NodeFailed | None, bool]:
         """Restore all missing files for the next start. Returns the failure to report (None if nothing was missing) and

@@ -146,7 +146,8 @@ class Maintenance:
         self._feature_level.round(view, self.state)
         self.counters.level = self.state.level
         self._retention.round(view, self.state)
-        self._leftovers.round(view, self.state)
+        with self._retries.reading_table("leftovers"):
+            self._leftovers.round(view, self.state)
         self._tables.round(self.state.table, scarce=scarce)
         self._reclaim.applied(0, 0, self._tables.take_request())
         scarce |= self._ballast.lacks_space

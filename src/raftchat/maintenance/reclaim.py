@@ -16,6 +16,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from math import inf
 
+from raftchat._log import CorruptLog
 from raftchat.chat.commands import KIND_TRIM, Command
 from raftchat.chat.snapshot_references import SnapshotReferences
 from raftchat.chat.state import ChatState
@@ -166,21 +167,22 @@ class Reclaim:
         self._single = len(snapshots) == 1
         if self._snapshot_ms is None and state.applied_index:
             self._snapshot_ms = self._clock.monotonic_ms() - self._age_ms(snapshots)
-        if len(snapshots) >= 2:
+        if len(snapshots) >= 2 and self._retries.may_try("reclaim"):
             newest, older = snapshots[-1], snapshots[-2]
             assert newest.kept is not None
             assert older.kept is not None
-            if not self._compared:
-                self._compared = True
-                if any(newest.kept.floors.get(key) != floor for key, floor in older.kept.floors.items()) or (
-                    newest.kept.changes.any_between(older.index + 1, newest.index)
-                ):
-                    # The amount is unknown. An extra snapshot is better than a gigabyte that is never reclaimed.
-                    self._older.removed_bytes += self._worth_bytes
-                else:
-                    between = [one for one in view.segments[:-1] if older.index < one.last_index <= newest.index]
-                    self._older.erasing += self._sweep.may_erase_in([one for one in between if not one.revision])
-            self._compact(view, older.index, older.kept, unreadable, indexed)
+            with self._retries.reading_table("reclaim"):
+                if not self._compared:
+                    self._compared = True
+                    if any(newest.kept.floors.get(key) != floor for key, floor in older.kept.floors.items()) or (
+                        newest.kept.changes.any_between(older.index + 1, newest.index)
+                    ):
+                        # The amount is unknown. An extra snapshot is better than a gigabyte that is never reclaimed.
+                        self._older.removed_bytes += self._worth_bytes
+                    else:
+                        between = [one for one in view.segments[:-1] if older.index < one.last_index <= newest.index]
+                        self._older.erasing += self._sweep.may_erase_in([one for one in between if not one.revision])
+                self._compact(view, older.index, older.kept, unreadable, indexed)
         self._seal(view)
 
     def _age_ms(self, snapshots: Sequence[StoredSnapshot]) -> int:
@@ -252,9 +254,13 @@ class Reclaim:
     def _count(
         self, segments: Sequence[Segment], kept: SnapshotReferences, indexed: set[Name], unreadable: set[Name]
     ) -> None:
-        if self._counted is not None and kept is not self._counted:
-            self._forget(segments, self._counted, kept)
-        self._counted = kept
+        before, self._counted = self._counted, kept
+        if before is not None and kept is not before:
+            try:
+                self._forget(segments, before, kept)
+            except CorruptLog:
+                self._live = {}  # The damage may be in a file that only the replaced snapshot had.
+                raise
         known = {(segment.sequence, segment.revision) for segment in segments} & indexed - unreadable
         self._live = {name: live for name, live in self._live.items() if name in known}
         for segment in segments:

@@ -3,10 +3,13 @@
 from __future__ import annotations
 
 import logging
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager
 from math import inf
 from typing import Any
 
+from raftchat._log import CorruptLog
+from raftchat.datadir import table_files
 from raftchat.datadir.errors import DISK_FULL
 from raftchat.maintenance.interfaces import Counters, Unreadable
 
@@ -20,6 +23,8 @@ class RetryTracker:
         self._counters = counters
         self._not_before_ms: dict[str, float] = {}
         self._out_of_space: set[str] = set()
+        self._damaged: set[tuple[str, str]] = set()
+        """The step and the path of each damage to the table that was logged."""
 
     def may_try(self, what: str) -> bool:
         return what not in self._not_before_ms or self._now_ms() >= self._not_before_ms[what]
@@ -49,6 +54,22 @@ class RetryTracker:
     ) -> Attempt:
         """A context for one attempt. OSError schedules a retry. A corrupt segment goes into `unreadable` instead."""
         return Attempt(self, what, unreadable, segments)
+
+    @contextmanager
+    def reading_table(self, what: str) -> Iterator[None]:
+        """A context for a step that the node can do without. Damage to a file of the table postpones it."""
+        try:
+            yield
+        except CorruptLog as error:
+            if not table_files.is_damage(error):
+                raise
+            self._counters.failures += 1
+            self._not_before_ms[what] = self._now_ms() + self._retry_ms
+            if (what, error.path) not in self._damaged:
+                self._damaged.add((what, error.path))
+                log.error(
+                    "The %s waits, as the table is damaged: %s", _NAMES.get(what, what), table_files.explained(error)
+                )
 
     def _worked(self, what: str) -> None:
         if self._not_before_ms.pop(what, None) is not None:
@@ -107,8 +128,10 @@ class Attempt:
 _NAMES = {
     "ballast": "allocation of the ballast",
     "index": "indexing of a segment",
+    "leftovers": "search for unused uploads and emoji",
     "merge": "merge of the table's files",
     "prepare": "creation of the next segment",
+    "reclaim": "compaction",
     "roll": "creation of the next segment",
     "spend": "release of the ballast",
     "table": "writing of a file of the table",

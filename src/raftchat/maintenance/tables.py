@@ -17,6 +17,7 @@ from raftchat._log import CorruptLog
 from raftchat.chat import keyspaces
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
+from raftchat.datadir import table_files
 from raftchat.maintenance.interfaces import Clock, Counters, Files, TableWriter
 from raftchat.maintenance.retry_tracker import RetryTracker
 from raftchat.maintenance.sweep import period_ms
@@ -114,7 +115,7 @@ class Tables:
                 self._abandon()
                 self._damaged.add(error.path)
                 self._counters.failures += 1
-                log.error("A file of the table is damaged, and is no longer merged: %s", error)
+                log.error("A file of the table is damaged, and is no longer merged: %s", table_files.explained(error))
             except BaseException:
                 self._abandon()
                 raise

@@ -129,12 +129,15 @@ def _open(config: Config, data_dir: str) -> OpenDirectory:
         taken = start.snapshots[-1] if start.snapshots else None
         opened = _open_log(config, data_dir, max(0 if catches_up else file.commit, taken.index if taken else 0))
         start.log_time_ms = opened.last_time_ms
-        _require_contiguous(data_dir, opened, taken)
+        _require_contiguous(data_dir, opened, taken, bad)
         # A received snapshot may be older than the one by which the sender dropped segments. The log follows.
         if taken and installed is None:
             require_oldest(log_directory(data_dir), opened, start.state, taken.path)
         for path in bad:
             os.unlink(path)
+        if os.path.isdir(snapshots_directory(data_dir)):
+            # The table's files that no snapshot names, such as half a merge, may be large.
+            snapshots.prune(snapshots_directory(data_dir), spare=snapshots.paths(snapshots_directory(data_dir)))
         _remove_orphans(log_directory(data_dir))
         index = start.state.applied_index
         history = [(index, Membership.decode(start.membership))]
@@ -184,9 +187,9 @@ def _continue_as_sole_voter(data_dir: str, own_identity: Identity, own: Incarnat
     return own_identity, incarnation.end_recovery(data_dir, own)
 
 
-def _load_snapshot(config: Config, data_dir: str, own_identity: Identity) -> tuple[InitialState, list[str]]:
-    """Load the newest intact snapshot. Also return the paths of newer, damaged ones."""
-    bad: list[str] = []
+def _load_snapshot(config: Config, data_dir: str, own_identity: Identity) -> tuple[InitialState, dict[str, Exception]]:
+    """Load the newest intact snapshot. Also return the faults of newer ones, by their paths."""
+    bad: dict[str, Exception] = {}
     paths = snapshots.paths(snapshots_directory(data_dir))
     for number, path in enumerate(paths):
         try:
@@ -200,7 +203,7 @@ def _load_snapshot(config: Config, data_dir: str, own_identity: Identity) -> tup
             raise StorageError(f"{path}: {error}") from error
         except (CorruptFile, ForeignFile, _log.CorruptLog, ValueError) as error:
             log.warning("A snapshot cannot be used, trying an older one: %s", error, extra={"path": path})
-            bad.append(path)
+            bad[path] = error
             continue
         if snapshot.cluster_id != own_identity.cluster_id or snapshot.epoch > own_identity.epoch:
             raise StorageError(
@@ -223,7 +226,9 @@ def _index_of(path: str) -> int:
     return int(os.path.basename(path).partition("-")[0])
 
 
-def _require_contiguous(data_dir: str, opened: _log.Log, taken: StoredSnapshot | None) -> None:
+def _require_contiguous(
+    data_dir: str, opened: _log.Log, taken: StoredSnapshot | None, bad: dict[str, Exception]
+) -> None:
     """Raise NodeFailed unless the log continues where the snapshot ends."""
     index = taken.index if taken else 0
     remedy = (
@@ -231,6 +236,8 @@ def _require_contiguous(data_dir: str, opened: _log.Log, taken: StoredSnapshot |
         "`raft-chat restore`, or, in a cluster with other members, start this one with an empty directory: it recovers"
     )
     if index < opened.first_index - 1:
+        if damage := next(filter(table_files.is_damage, bad.values()), None):
+            raise NodeFailed(CORRUPT, table_files.explained(damage))
         have = f"the newest snapshot is of entry {index}" if taken else "there is no snapshot that can be used"
         raise NodeFailed(
             CORRUPT,

@@ -12,7 +12,7 @@ from typing import NoReturn
 from raftchat._log import CorruptLog
 from raftchat.chat.errors import UnknownKind
 from raftchat.console.exits import CANNOT_START, CORRUPT, DONE, RUNTIME, NodeFailed
-from raftchat.datadir import mapping_limit
+from raftchat.datadir import mapping_limit, table_files
 from raftchat.ipc import control
 
 log = logging.getLogger(__name__)
@@ -27,7 +27,7 @@ def failure_of(error: BaseException, what: str) -> NodeFailed:
             return NodeFailed(CANNOT_START, str(error))
         case CorruptLog():
             # The message has file and offset. Continuing would serve or replicate corrupt data.
-            return NodeFailed(CORRUPT, str(error))
+            return NodeFailed(CORRUPT, table_files.explained(error))
         case MemoryError() | OSError(errno=errno.ENOMEM):
             # A restart would not help.
             return NodeFailed(CANNOT_START, f"{what} failed: {mapping_limit.explain(error)}")

@@ -16,6 +16,7 @@ from starlette.requests import Request
 from starlette.responses import Response
 from starlette.types import ASGIApp, Message, Receive, Scope, Send
 
+from raftchat._log import CorruptLog
 from raftchat.server import openapi  # noqa: F401  It declares a route.
 from raftchat.server.access.administration import administers_as_guest
 from raftchat.server.access.identity import (
@@ -35,7 +36,7 @@ from raftchat.server.access.rights import login_required, require_writable, sett
 from raftchat.server.http.api import Access
 from raftchat.server.http.body import ClientGone
 from raftchat.server.http.paths import ROOM_PREFIX, is_room, with_adjusted_links, without_extra_slashes
-from raftchat.server.http.problems import Problem, internal_error
+from raftchat.server.http.problems import Problem, internal_error, unreadable
 from raftchat.server.http.query import Query
 from raftchat.server.http.security import Headers
 from raftchat.server.routes.static import WebClient
@@ -223,9 +224,9 @@ class App:
             await self._answer(send, problem)
         except ClientGone:
             pass
-        except Exception:
+        except Exception as error:
             log.exception("A request failed", extra={"method": method, "path": scope["path"]})
-            await self._answer(send, internal_error())
+            await self._answer(send, _problem_of(error))
 
     def _refuse(self, problem: Problem) -> Headers:
         """Count a refused request, and return the headers of its response."""
@@ -256,13 +257,18 @@ class App:
         return await self._on_problem(request, problem)
 
     async def _on_fault(self, request: Request, error: Exception) -> Response:
-        return await self._on_problem(request, internal_error())
+        return await self._on_problem(request, _problem_of(error))
 
     def _takes(self, method: str, path: bytes) -> bool:
         return is_room(path) or ((resource := self._router.find(path)) is not None and method in resource.handlers)
 
     def _tolerates_slashes(self, path: bytes) -> bool:
         return (resource := self._router.find(path)) is not None and resource.extra_slashes
+
+
+def _problem_of(error: Exception) -> Problem:
+    """Any read of the state may meet a damaged page of the table. Another node can then answer."""
+    return unreadable() if isinstance(error, CorruptLog) else internal_error()
 
 
 def _not_allowed(subject: str, resource: Resource) -> Problem:

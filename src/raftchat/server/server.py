@@ -20,6 +20,7 @@ from raftchat._log import CorruptLog
 from raftchat.certificates import BadCertificate, Renewable, renewed_server_context, server_context
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
+from raftchat.datadir import table_files
 from raftchat.datadir.errors import CorruptFile
 from raftchat.datadir.ownership import snapshots_directory
 from raftchat.datadir.snapshot import newest_tables
@@ -190,6 +191,8 @@ class WorkerServer:
             tasks.append(self._loop.create_task(Purging(self._services).run()))
         if url:
             tasks.append(self._loop.create_task(announce_setup(self._services, url)))
+        for task in tasks:
+            task.add_done_callback(self._end_on_damage)
         try:
             await self._server.serve(sockets=http)
         finally:
@@ -245,8 +248,17 @@ class WorkerServer:
     def _fail(self, error: Exception) -> None:
         if self.error is None:
             self.error = error
-            log.error("This worker must end: %s", error, extra={"error": type(error).__name__})
+            log.error("This worker must end: %s", table_files.explained(error), extra={"error": type(error).__name__})
         self._server.stop()
+
+    def _end_on_damage(self, task: asyncio.Task[None]) -> None:
+        """Otherwise the worker would go on without that task, in silence."""
+        if task.cancelled() or (error := task.exception()) is None:
+            return
+        if table_files.is_damage(error):
+            self._fail(error)
+        else:
+            log.error("A task of this worker has ended", exc_info=error)
 
     # Periodic tasks
 

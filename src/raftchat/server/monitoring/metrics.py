@@ -43,6 +43,7 @@ _STORE_GAUGES = {
     "SearchLag": ("store_search_lag_entries", "Committed entries without a term index. Searches scan them."),
     "LiveBytes": ("store_live_bytes", "Size of all messages in the log."),
     "RetiredBytes": ("store_retired_bytes", "Size of files that are kept only until --delete-grace ends."),
+    "TableBytes": ("store_table_bytes", "Size of the files of the table: edits, reactions, threads and the like."),
 }
 _DISK_GAUGES = {
     "DiskFree": ("disk_free_bytes", "Free space on the file system of the data directory."),
@@ -64,6 +65,7 @@ _RAFT_COUNTERS = {
     "snapshots": "Snapshots written.",
     "segment_indexes": "Indexes of sealed segments written.",
     "compactions": "Times sealed segments were rewritten without removed messages.",
+    "table_merges": "Times files of the table were merged.",
     "reclaimed_bytes": "Bytes freed by rewriting and dropping segments, at once or after --delete-grace.",
     "retention_plans": "Retention plans that this node proposed as the leader.",
     "store_failures": "Times the maintenance thread postponed work after a read or write error.",

@@ -331,6 +331,7 @@ def _status_shape() -> Json:
         "Lag": number | {"description": "Committed entries that are not applied."},
         "SearchLag": number | {"description": "Committed entries without a term index. Searches scan them."},
         "LiveBytes": number | {"description": "The size of all messages."},
+        "TableBytes": number | {"description": "The size of the files that hold edits, reactions and the like."},
         "RetiredBytes": number | {"description": "Files that are kept only for `--delete-grace`."},
     }
     return {
