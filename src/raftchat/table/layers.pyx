@@ -188,7 +188,14 @@ cdef class PageWriter:
     cdef int add_slots(self, const uint8_t *page, int start, int stop) except -1:
         """Copy entries of a leaf."""
         cdef Entry entry
-        cdef int slot
+        cdef int slot, first = u16(page + 2 + 2 * start), size = u16(page + 2 + 2 * stop) - first
+        cdef int used = self.ends[self.count - 1] if self.count else 0
+        if 4 + 2 * (self.count + stop - start) + used + size <= self.limit:
+            memcpy(self.body + used, page + first, size)
+            for slot in range(stop - start):
+                self.ends[self.count + slot] = used - first + u16(page + 4 + 2 * (start + slot))
+            self.count += stop - start
+            return 0
         for slot in range(start, stop):
             read_entry(page, slot, STAMP_BYTES, &entry)
             entry.stamp = stamp_of(&entry)
@@ -254,8 +261,12 @@ cdef class Memory(Layer):
             memcpy(next_key, entry.key, entry.key_size)
             next_key[entry.key_size] = 0
             end, end_size = next_key, entry.key_size + 1
-        self.seek_below(&left, entry.key, entry.key_size)
-        self.seek_below(&right, end, end_size)
+        self.find(&right, entry.key, entry.key_size)
+        left = right
+        if left.data != NULL and compare(left.entry.key, left.entry.key_size, entry.key, entry.key_size) == 0:
+            self.step(&left, -1)
+        if entry.kind == RANGE:
+            self.seek_below(&right, end, end_size)
         cdef Py_ssize_t first = max(0, left.page), last = max(0, right.page)
         if self.pages:
             size = len(<bytes>self.leaves[first]) + (len(<bytes>self.leaves[last]) if last > first else 0)
