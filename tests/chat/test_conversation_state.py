@@ -186,3 +186,11 @@ def test_a_long_thread_is_told_once_with_its_last_reply() -> None:
     root = chat.post(b"a")
     last = [chat.post(b"a", root) for _ in range(100)][-1]
     assert chat.state.conversation.changed_after(Changed.end_of(0), 9, bool) == [Changed(2 * last - 1, root, b"a")]
+
+
+def test_a_search_for_the_changes_of_a_quiet_room_is_bounded_and_says_how_far_it_came() -> None:
+    rows = Rows(Table())
+    for number in range(1, 101):
+        rows.put(2 if number == 100 else 1, number, 16, 1, number)
+    assert rows.changed(0, 0, 9, (2).__eq__, 60) == [(60, 60, 1)]
+    assert rows.changed(60, 60, 9, (2).__eq__, 60) == [(100, 100, 2)]

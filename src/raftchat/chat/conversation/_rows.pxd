@@ -38,6 +38,8 @@ cdef class Reader:
 @cython.final
 cdef class Rows:
     cdef Keyspace rows, by_stamp
-    cdef public Py_ssize_t count
+    cdef Py_ssize_t count
+    cdef readonly dict counts
 
+    cdef int add(self, uint64_t tag, Py_ssize_t count) except -1
     cdef Reader reader(self)

@@ -21,8 +21,6 @@ class Reader:
 
 @final
 class Rows:
-    count: int
-
     def __init__(self, table: Table) -> None: ...
     def __len__(self) -> int: ...
     def pieces(self) -> Iterator[bytes]:
@@ -44,8 +42,12 @@ class Rows:
     def messages(self, room: int) -> Iterator[int]:
         """Those that have rows. The table must not change meanwhile."""
 
-    def tags(self) -> set[int]:
-        """Of the emoji in use. Reads all rows."""
+    @property
+    def counts(self) -> dict[int, int]:
+        """By tag: the number of rows, if there are any."""
+
+    def load_counts(self, counts: dict[int, int]) -> None:
+        """For a table that has its rows already."""
 
     def reactions_by(self, account: int) -> list[tuple[int, int, int]]:
         """Room, message and tag of each. Reads all rows."""
@@ -54,9 +56,12 @@ class Rows:
         """The messages that name this thread, ascending. Reads all later rows of the room."""
 
     def changed(
-        self, after_stamp: int, after_message: int, limit: int, wanted: Callable[[int], bool]
+        self, after_stamp: int, after_message: int, limit: int, wanted: Callable[[int], bool], look_max: int = ...
     ) -> list[tuple[int, int, int]]:
-        """The lowest `limit` (`stamp`, message, room) after the given pair, in `wanted` rooms, ascending."""
+        """The lowest `limit` (`stamp`, message, room) after the given pair, in `wanted` rooms, ascending.
+
+        The `look_max`th message that it looks at is the last, and is returned whatever its room.
+        """
 
     def put(self, room: int, message: int, tag: int, other: int, stamp: int) -> None:
         """Add a row, or change its stamp."""

@@ -79,15 +79,27 @@ cdef void _let_threads_run() noexcept:
 cdef class Rows:
     def __init__(self, Table table not None):
         self.rows, self.by_stamp = Keyspace(table, Space.CONVERSATION), Keyspace(table, Space.CONVERSATION_BY_STAMP)
+        self.counts = {}
 
     def __len__(self):
         return self.count
 
     def __reduce__(self):
-        return Rows, (self.rows.table,), self.count
+        return Rows, (self.rows.table,), self.counts
 
-    def __setstate__(self, count):
-        self.count = count
+    def __setstate__(self, counts):
+        self.load_counts(counts)
+
+    def load_counts(self, counts):
+        for tag, count in counts.items():
+            self.add(tag, count)
+
+    cdef int add(self, uint64_t tag, Py_ssize_t count) except -1:
+        self.count += count
+        count += self.counts.pop(tag, 0)
+        if count:
+            self.counts[tag] = count
+        return 0
 
     cdef Reader reader(self):
         cdef Reader reader = Reader.__new__(Reader)
@@ -136,7 +148,7 @@ cdef class Rows:
                 reader.step()
         return newest
 
-    def changed(self, after_stamp, after_message, Py_ssize_t limit, wanted):
+    def changed(self, after_stamp, after_message, Py_ssize_t limit, wanted, Py_ssize_t look_max=2 * STEP_ROWS):
         cdef Cursor cursor = self.rows.table.cursor()
         cdef Packed low, high
         cdef const uint8_t *at
@@ -147,14 +159,15 @@ cdef class Rows:
         self.by_stamp.pack(&low, (), (after_stamp, after_message), True)
         self.by_stamp.pack(&high, (), (), True)
         cursor.seek(low.data, low.size, high.data, high.size)
-        while len(found) < limit and cursor.next():
+        while len(found) < limit and look_max and cursor.next():
             at, end = cursor.entry.key + 1, cursor.entry.value + cursor.entry.value_size
             stamp = take_number(&at, end)
             message = take_number(&at, end)
             room = take_number(&at, end)
             if room not in is_wanted:
                 is_wanted[room] = wanted(room)
-            if is_wanted[room]:
+            look_max -= 1
+            if is_wanted[room] or not look_max:
                 found.append((stamp, message, room))
         return found
 
@@ -174,18 +187,6 @@ cdef class Rows:
                     found.append(last)
                 reader.step()
             yield from found
-
-    def tags(self):
-        cdef Reader reader
-        cdef bytearray used = bytearray(1 << 16)
-        cdef int tag
-        for reader in _steps(self, (), (), ()):
-            for tag in range(STEP_ROWS):
-                if not reader.has_row:
-                    break
-                used[reader.row.tag & 0xFFFF] = 1
-                reader.step()
-        return {tag for tag in range(FIRST_EMOJI, 1 << 16) if used[tag]}
 
     def reactions_by(self, uint64_t account):
         return self._naming(account, FIRST_EMOJI, ANY, (), ())
@@ -210,16 +211,17 @@ cdef class Rows:
 
     def put(self, room, message, tag, other, stamp):
         before = self.stamp(room, message) if stamp else 0
-        self.count += not self.has(room, message, tag, other)
+        self.add(tag, not self.has(room, message, tag, other))
         self.rows.put((room, message, tag, other), (stamp,))
         if stamp > before:
             self._restamp(room, message, before, stamp)
 
     def cut(self, room, message, tuple start not None, tuple stop not None):
-        cdef Py_ssize_t count = self.rows.count(room, message, start=start, stop=stop)
-        if count:
+        removed = list(self.rows.scan(room, message, start=start, stop=stop))
+        if removed:
             before = self.stamp(room, message)
-            self.count -= count
+            for row in removed:
+                self.add(row[0], -1)
             self.rows.cut(room, message, start=start, stop=stop)
             self._restamp(room, message, before, self.stamp(room, message))
 
@@ -236,9 +238,9 @@ cdef class Rows:
                 message, newest = reader.row.message, 0
                 while reader.has_row and reader.row.message == message:
                     newest, rows = max(newest, reader.row.stamp), rows + 1
+                    self.add(reader.row.tag, -1)
                     reader.step()
                 self._restamp(room, message, newest, 0)
-            self.count -= rows
         self.rows.cut(room, start=(start,), stop=bound)
 
     def _restamp(self, room, message, before, after):
@@ -293,6 +295,6 @@ cdef class Rows:
                 self._restamp(last.room, last.message, 0, newest)
                 newest = 0
             self.rows.table.put(key.data, key.size, value.data, value.size)
+            self.add(row.tag, 1)
             last, newest = row, max(newest, row.stamp)
         self._restamp(last.room, last.message, 0, newest)
-        self.count = len(data) // ROW_BYTES

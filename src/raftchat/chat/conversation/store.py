@@ -140,7 +140,10 @@ class Conversation(TablePart):
         return next(iter(self.rows.others(self.rooms.get(key, 0), message_id, THREAD)), message_id)
 
     def changed_after(self, last: Changed, limit: int, wanted: Callable[[bytes], bool]) -> list[Changed]:
-        """The next `limit` changes that are the latest of their message, in the `wanted` rooms."""
+        """The next `limit` changes that are the latest of their message, in the `wanted` rooms.
+
+        A long search ends early, with the change that it has reached, in whatever room. Only an empty list is the end.
+        """
         keys = self._keys
         found = self.rows.changed(last.stamp, last.id, limit, lambda room: wanted(keys[room]))
         return [Changed(stamp, message_id, keys[room]) for stamp, message_id, room in found]
@@ -222,10 +225,10 @@ class Conversation(TablePart):
         return tag
 
     def has_unused_emoji(self) -> bool:
-        return len(self.rows.tags()) < len(self._tags)
+        return not self._emoji.keys() <= self.rows.counts.keys()
 
     def forget_unused_emoji(self) -> None:
-        used = self.rows.tags()
+        used = self.rows.counts
         self._set_tags({emoji: tag for emoji, tag in self._tags.items() if tag in used})
 
     def _set_tags(self, tags: dict[str, int]) -> None:
@@ -319,10 +322,11 @@ class Conversation(TablePart):
             "Rows": len(self.rows),
         }
 
-    summary = to_json
+    def summary(self) -> dict[str, Any]:
+        return self.to_json() | {"Tags": sorted(self.rows.counts.items())}
 
     def load_summary(self, value: Any, state: ChatState) -> None:
-        self.rows.count = value["Rows"]
+        self.rows.load_counts(dict(value["Tags"]))
         self._load_names(value)
 
     def packed_rows(self) -> Iterable[bytes]:

@@ -62,11 +62,11 @@ class MissedChanges:
         self._searched = Changed.end_of(since)
 
     def ahead(self, limit: int, last_index: int, applied_index: int) -> list[Changed]:
-        """The next `limit` of them up to `last_index`. Some may have been superseded since they were found."""
+        """The next `limit` of them up to `last_index`. Some may be superseded by now, or of unwanted rooms."""
         while len(self._queue) < limit and self._searched < Changed.end_of(last_index):
             found = self._conversation.changed_after(self._searched, _LOOK_AHEAD, self._wanted)
             self._queue += found
-            self._searched = found[-1] if len(found) == _LOOK_AHEAD else Changed.end_of(applied_index)
+            self._searched = found[-1] if found else Changed.end_of(applied_index)
         return [changed for changed in islice(self._queue, limit) if changed.entry <= last_index]
 
     def sent(self, count: int) -> None:
