@@ -11,7 +11,9 @@ from raftchat.chat import bot_places
 from raftchat.chat.bot_passes import TICKET_MS, IssuePass
 from raftchat.chat.bot_places import KEPT_MS, Connect
 from raftchat.chat.events import Restored
+from raftchat.chat.policy import Policy
 from raftchat.chat.state import ChatState
+from raftchat.ipc.frames import encode_dropped
 from raftchat.server.slack import ids
 from raftchat.server.slack.socket_mode import connection, window
 from tests.server.manual_maintenance import ManualMaintenance
@@ -96,6 +98,27 @@ def test_what_happens_while_it_is_away_comes_in_order_also_after_compaction(offi
     assert "secret" not in str(envelopes)
     office.wait_closed()
     assert not office.state.bot_places.notes(0, 2**64), "what is acknowledged is not kept"
+
+
+def test_what_retention_removed_does_not_come_and_a_dropped_segment_is_passed(office: Office) -> None:
+    raft = office.worker.raft
+    with office.connect() as socket:
+        office.change("PUT", f"{office.write('expires')}/reactions/🎉")
+        office.write("end")
+        socket.until("end", ack=False)
+    office.wait_closed()
+    office.write("expires too")
+    maintenance = office.worker.call(lambda: ManualMaintenance(raft))
+    office.worker.call(maintenance.seal)
+    first = office.write("stays")
+    office.write("end")
+    office.worker.call(lambda: maintenance.retain(raft.time_ms, rooms={b"hall": Policy(max_messages=2)}))
+    office.worker.call(lambda: raft.send(encode_dropped(first)))
+    with office.connect() as socket:
+        assert gists(socket.until("end")) == ["message stays"]
+    office.wait_closed()
+    assert not office.place.unacknowledged
+    assert not office.state.bot_places.notes(0, 2**64)
 
 
 def test_only_what_is_not_acknowledged_comes_again_with_the_same_event_id(office: Office) -> None:
