@@ -72,8 +72,9 @@ REFUSED_LATER = {
     "/login/reset/check": "reset_link_invalid",
     "/login/oidc": "sign_on_off",
     "/me/devices": "push_not_allowed",
+    "/rooms/{room}/commands": "command_not_found",
 }
-"""These understand their body, but the house has no such link, provider or push service."""
+"""These understand their body, but the house has no such link, provider, push service or command."""
 
 
 class House:

@@ -75,7 +75,7 @@ class App:
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
         if scope["type"] == "websocket":
             # `fast_path/http_protocol.py` upgrades only at these two paths.
-            serve = self._stream if scope["raw_path"].strip(b"/") == b"ws" else self._bots_sockets
+            serve = self._bots_sockets if scope["raw_path"].rstrip(b"/").endswith(b"/slack/socket") else self._stream
             await serve(scope, receive, send)
             return
         send = with_adjusted_links(scope, with_cors(self._services, scope, send))
