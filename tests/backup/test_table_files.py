@@ -10,15 +10,18 @@ from random import Random
 import pytest
 
 from raftchat import _log
-from raftchat.backup import directory_writer, lost_rows, spill
+from raftchat.backup import lost_rows, spill
 from raftchat.backup.backup import backup
+from raftchat.backup.table_repair import LostKeys
 from raftchat.backup.verify import verify
 from raftchat.chat import feature_level
-from raftchat.chat.account_commands import register
+from raftchat.chat.account_commands import SessionKind, begin_session, register
 from raftchat.chat.commands import KIND_POST, Command
 from raftchat.chat.conversation.commands import pin, react
 from raftchat.chat.keyspaces import Space
 from raftchat.chat.message import encode_post
+from raftchat.chat.rooms.my_rooms import Mark, set_marks
+from raftchat.chat.saved import save
 from raftchat.chat.state import ChatState
 from raftchat.cli.verify import oldest_message
 from raftchat.config import Config
@@ -123,6 +126,20 @@ def test_a_backup_fails_without_a_file(original: Path, tmp_path: Path) -> None:
         backup(str(original), str(tmp_path / "backup"))
 
 
+def little_memory(monkeypatch: pytest.MonkeyPatch) -> list[int]:
+    """Returns a list that collects the size of the table's memory after each slice of entries."""
+    held, unwatched = [], spill.spill
+
+    def watched(state: ChatState, directory: str) -> None:
+        held.append(state.table.memory_bytes)
+        unwatched(state, directory)
+
+    monkeypatch.setattr(spill, "MEMORY_MAX_BYTES", 1000)
+    monkeypatch.setattr(spill, "SLICE_ENTRIES", 20)
+    monkeypatch.setattr(spill, "spill", watched)
+    return held
+
+
 def test_a_long_log_is_restored_with_few_rows_in_memory(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     made = DataDir(tmp_path / "node", segment_size_bytes=1 << 20)
     made.log.append(_log.pack(*feature_level.raise_level(3)), 3, 1)
@@ -131,15 +148,7 @@ def test_a_long_log_is_restored_with_few_rows_in_memory(tmp_path: Path, monkeypa
     made.log.append(b"".join(_log.pack(*react(b"a", n, 2, "👍")) for n in made.posts["a"]), 3, made.log.last_time_ms)
     made.sync()
     made.close()
-    held = []
-
-    def watched(state: ChatState, directory: str) -> None:
-        held.append(state.table.memory_bytes)
-        spill.spill(state, directory)
-
-    monkeypatch.setattr(spill, "MEMORY_MAX_BYTES", 1000)
-    monkeypatch.setattr(directory_writer, "_SLICE_ENTRIES", 50)
-    monkeypatch.setattr(directory_writer, "spill", watched)
+    held = little_memory(monkeypatch)
     restored(made.path, tmp_path / "new")
     assert 0 < max(held) < made.final_state.table.memory_bytes / 10
     assert len(tables(tmp_path / "new")) == 1
@@ -225,8 +234,30 @@ def test_no_lost_page_brings_back_a_deleted_message_or_an_old_text(tmp_path: Pat
             path.write_bytes(data)
 
 
+def test_each_part_is_refilled_from_its_remaining_rows(tmp_path: Path) -> None:
+    def end(node: Node) -> None:
+        node.say(feature_level.raise_level(3))
+        ann = node.say(register("ann", "x"))
+        session = node.say(begin_session(ann, b"d" * 32, SessionKind.LOGIN, lifetime_ms=10**6))
+        file = {"Hash": "ab" * 32, "Name": "a.txt", "Type": "text/plain", "Size": 3}
+        node.say(Command(KIND_POST, b"a", encode_post("ann", "m", {"ReplyTo": 40, "Thread": 40, "Files": [file]})))
+        node.say(set_marks([Mark(ann, session, "a", joined=True, notify="all", read_id=40)]))
+        node.say(save(b"a", 40, ann))
+
+    state = Node(tmp_path / "node", end).final_state
+    before = state.encode()
+    derived = [Space.CONVERSATION_BY_STAMP, Space.USES_OF_FILE, Space.THREADS_OF_ACCOUNT, Space.HEARS_ALL]
+    derived += [Space.CHANGE_BY_ENTRY, Space.SAVED_IN_ROOM]
+    for space in derived:
+        assert Keyspace(state.table, space).count(), space
+        Keyspace(state.table, space).cut()
+    lost = [LostKeys(bytes([space]), bytes([space + 1])) for space in derived]
+    assert lost_rows.LostRows(state, lost, lambda: None).mend(_log.LogReader(str(tmp_path)), [], has_gaps=False) == []
+    assert state.encode() == before
+
+
 def test_salvage_knows_every_keyspace() -> None:
-    assert all(any(space in spaces for spaces in (*lost_rows.REFILLED, *lost_rows.DROPPED)) for space in Space)
+    assert all(any(space in spaces for spaces in lost_rows.KNOWN) for space in Space)
 
 
 def test_a_start_removes_the_files_that_no_snapshot_names(original: Path) -> None:

@@ -8,7 +8,8 @@ import pytest
 
 from raftchat.import_export import archive, staging
 from raftchat.import_export.model import BadExport
-from tests.import_export.support import imported
+from tests.backup.test_table_files import little_memory
+from tests.import_export.support import Outcome, imported, said, slack
 
 MIB = 1 << 20
 
@@ -72,3 +73,12 @@ def test_too_many_objects_are_refused_before_they_are_built(tmp_path, kind, name
 def test_an_export_of_unreadable_records_is_given_up(tmp_path, monkeypatch):
     monkeypatch.setattr(staging, "UNREADABLE_MAX", 10)
     refused(tmp_path, packed(tmp_path, {"C1/1.json": b"[" + b"{}," * 11 + b"{}]"}), "more than 10 records")
+
+
+def test_the_rows_of_a_large_import_wait_on_the_disk(tmp_path, monkeypatch):
+    held = little_memory(monkeypatch)
+    reactions = [{"name": "tada", "users": ["U1", "U2"]}]
+    made = Outcome(tmp_path, slack(tmp_path, *(said(second, "hello", reactions=reactions) for second in range(200))))
+    assert [sum(one["Count"] for one in reacted) for reacted in made.column("Reactions")] == [2] * 200
+    assert 0 < max(held) < 3000
+    assert len(list((tmp_path / "data").rglob("*.table*"))) == 1

@@ -11,6 +11,8 @@ from pathlib import Path
 import pytest
 
 from raftchat import _log
+from raftchat.chat.commands import delete_message
+from raftchat.chat.feature_level import raise_level
 from raftchat.console.exits import CORRUPT, NodeFailed
 from raftchat.datadir import file_rescue, snapshot
 from raftchat.datadir.hard_state import OsFile
@@ -287,3 +289,22 @@ def test_looks_go_on(node: DataDir) -> None:
 
 async def _await(what: Awaitable[None]) -> None:
     await what
+
+
+@pytest.mark.parametrize("moved", [False, True])
+def test_a_file_of_the_table_comes_back(node: DataDir, tmp_path: Path, moved: bool) -> None:
+    for command in (raise_level(3), delete_message(b"a", 5, 1)):
+        node.log.append(_log.pack(*command), node.term, node.log.last_time_ms)
+    node.seal()
+    failures: list[Exception] = []
+    watch = DeletedFileWatch(
+        str(node.path), node.log.segments, failures.append, lambda _: asyncio.sleep(0), lambda _: None
+    )
+    asyncio.run(watch.check(everything=False))
+    before = everything(node)
+    (table,) = node.path.glob("snapshots/*.table")
+    table.rename(tmp_path / "moved") if moved else table.unlink()
+    asyncio.run(watch.check(everything=False))
+    watch.close()
+    assert not failures
+    assert everything(node) == before

@@ -139,3 +139,29 @@ def test_no_merge_begins_without_space_and_it_follows_once_there_is_some(
     assert store.upkeep.due_ms < math.inf
     store.rounds(5, ms=1000)
     assert len(store.state.table.runs) == 1
+
+
+def test_damage_postpones_merges_and_compaction_and_is_not_blamed_on_a_segment(
+    tmp_path: Path, caplog: pytest.LogCaptureFixture
+) -> None:
+    store = upgraded(tmp_path)
+    for number in [say(store, "old") for _ in range(1000)]:
+        edit(store, number, "new")
+    talk(store, 3)
+    damaged = Path(store.state.table.runs[0].path)
+    with damaged.open("r+b") as file:
+        file.seek(4096)  # The first page is about the oldest messages, which no new entry needs.
+        file.write(b"rot")
+    store.state.table.check_again()
+    for _ in range(4):
+        for _ in range(150):
+            last = edit(store, say(store, "old", "z"), "new", "z")
+        store.owner.roll()
+        store.rounds(10, ms=1000)
+    assert store.owner.taken[-1].index >= last
+    errors = [record.getMessage() for record in caplog.records if record.levelname == "ERROR"]
+    assert sorted(error.partition(":")[0] for error in errors) == [
+        "A file of the table is damaged, and is no longer merged",
+        "The compaction waits, as the table is damaged",
+    ]
+    assert all(damaged.name in error and "restore" in error for error in errors)

@@ -21,7 +21,7 @@ import uvloop
 
 from raftchat import _log
 from raftchat.config import KIB, Config
-from raftchat.datadir import files, incoming
+from raftchat.datadir import files, incoming, table_files
 from raftchat.datadir import snapshot as snapshots
 from raftchat.datadir.snapshot import SegmentName, Snapshot
 from raftchat.node.catch_up import CatchUp
@@ -34,6 +34,8 @@ from raftchat.peers.snapshot_receiver import SnapshotReceiver
 from raftchat.peers.tls import peer_contexts
 from raftchat.peers.transport import LocalNode, PeerEvents, Peers
 from raftchat.raft.messages import InstallSnapshot
+from raftchat.table.keyspace import Keyspace
+from raftchat.table.table import Table
 from tests.certificates import Authority
 
 CONFIG = Config(
@@ -84,14 +86,15 @@ class Leader:
         self.url = f"{self.scheme}://127.0.0.1:{self.sock.getsockname()[1]}"
         self.asked: list[int] = []
 
-    def take_snapshot(self) -> None:
+    def take_snapshot(self, *tables: table_files.TableName) -> None:
         sealed = self.log.segments()[:-1]
         index = sealed[-1].last_index
         names = tuple(
             SegmentName(s.sequence, s.base_index, s.revision, s.last_index, s.segment_id, s.size_bytes) for s in sealed
         )
         snapshots.write(
-            str(self.snapshots), Snapshot(index, self.log.term_at(index), 1000, CLUSTER, 1, b"{}", names, b"state")
+            str(self.snapshots),
+            Snapshot(index, self.log.term_at(index), 1000, CLUSTER, 1, b"{}", names, b"state", (), tables),
         )
         self.index = index
 
@@ -684,3 +687,52 @@ def test_who_does_not_have_the_key_gets_no_byte(
 
     run(scenario())
     assert "Cannot fetch the snapshot, will try again: 401" in caplog.text
+
+
+def add_table(leader: Leader) -> Path:
+    table = Table()
+    for number in range(3000):
+        Keyspace(table, 1).put((number,), (number,))
+    run = table_files.write(str(leader.snapshots), leader.index, table.file(0, 1, leader.index, 1000))
+    leader.take_snapshot(*table_files.names_of([run]))
+    return Path(run.path)
+
+
+@pytest.mark.parametrize("leader", ["open"], indirect=True)
+def test_the_table_comes_along_and_what_an_attempt_left_of_it_is_checked(leader: Leader, tmp_path: Path) -> None:
+    assert "Tables" not in leader.files.manifests(1)[0].encode(), "as released versions know it"
+    table = add_table(leader)
+    whole, there = table.read_bytes(), tmp_path / "2/incoming/snapshots" / table.name
+
+    async def scenario() -> None:
+        peers = await leader.serve()
+        manifest = await gathered(leader, tmp_path / "2")
+        assert manifest.sizes_bytes[table.name] == len(whole)
+        there.rename(tmp_path / "first")
+        there.hardlink_to(tmp_path / "first")
+        await gathered(leader, tmp_path / "2")
+        assert there.samefile(tmp_path / "first"), "it is not sent twice"
+        for suffix, left in (("", whole[:-1] + b"?"), (".part", whole[:5000]), (".part", bytes(5000))):
+            there.unlink()
+            Path(f"{there}{suffix}").write_bytes(left)  # noqa: ASYNC240 (a small file)
+            await gathered(leader, tmp_path / "2")
+            assert there.read_bytes() == whole
+        await peers.close()
+
+    run(scenario())
+    check(leader, tmp_path / "2")
+    assert (tmp_path / "2/snapshots" / table.name).read_bytes() == whole
+
+
+@pytest.mark.parametrize("leader", ["open"], indirect=True)
+@pytest.mark.parametrize("is_missing", [False, True])
+def test_a_damaged_table_is_not_offered_and_the_sender_finds_it(leader: Leader, is_missing: bool) -> None:
+    table = add_table(leader)
+    (manifest,) = leader.files.manifests(1)
+    assert leader.files.is_whole(manifest)
+    bad = table.read_bytes()[:-9] + b"?" * 9
+    table.unlink()
+    if not is_missing:
+        table.write_bytes(bad)
+    assert not leader.files.is_whole(manifest)
+    assert table.name in str(leader.files.damage(manifest, lambda count: None))

@@ -16,9 +16,9 @@ from raftchat.backup.copies import Copy, RecoveryCandidate
 from raftchat.backup.lost_rows import LostRows
 from raftchat.backup.recount import recounted, replay
 from raftchat.backup.segment_repair import Gap
-from raftchat.backup.spill import settle, spill
+from raftchat.backup.spill import advance_spilling, settle, spill
 from raftchat.backup.table_repair import LostKeys
-from raftchat.chat.apply import advance, apply_runs
+from raftchat.chat.apply import apply_runs
 from raftchat.chat.commands import KIND_DELETE, KIND_EDIT, KIND_POST
 from raftchat.chat.errors import NewerState, UnknownKind
 from raftchat.chat.events import Restored
@@ -34,8 +34,6 @@ from raftchat.units import format_size
 
 _SLICE_BYTES = 1 << 20
 """How much of the log is searched for keys at once."""
-_SLICE_ENTRIES = 1 << 16
-"""How many entries are applied before the table may move its changes into a file."""
 _SMALL_SEGMENT_BYTES = 4096
 """For one entry."""
 
@@ -182,9 +180,7 @@ class DirectoryWriter:
                 with candidate.tail_reader(self._copy.log_directory) as reader:
                     first_index = state.applied_index + 1
                     if self._gaps is None:
-                        for first in range(first_index, candidate.last_index + 1, _SLICE_ENTRIES):
-                            spill(state, self._snapshots_directory)
-                            advance(state, reader, first, min(candidate.last_index, first + _SLICE_ENTRIES - 1))
+                        advance_spilling(state, reader, candidate.last_index, self._snapshots_directory)
                     else:
                         gaps = [gap for gap in self._gaps if gap.last_index >= first_index]
                         replay(state, reader, candidate.last_index, gaps)

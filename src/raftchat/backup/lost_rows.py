@@ -16,6 +16,7 @@ from typing import Any
 from raftchat._log import LogReader, Segment
 from raftchat.backup.recount import records_of
 from raftchat.backup.table_repair import LostKeys
+from raftchat.chat.attention.thread_rows import ThreadRows
 from raftchat.chat.change_rows import Change
 from raftchat.chat.commands import KIND_DELETE, KIND_EDIT, KIND_POST, parse_change
 from raftchat.chat.conversation._rows import PINNED, REPLY, THREAD, Rows
@@ -26,13 +27,15 @@ from raftchat.chat.state import ChatState
 from raftchat.maintenance.old_text import has_text
 from raftchat.table.keyspace import Keyspace
 
-REFILLED = _CHANGES, _CONVERSATION, _FILES = range(1, 8), range(8, 16), range(16, 24)
-DROPPED = {
-    range(24, 32): "who follows and has read threads",
-    range(32, 36): "joined and starred rooms, read marks",
-    range(36, 40): "saved messages",
+_CHANGES, _CONVERSATION, _FILES = range(1, 8), range(8, 16), range(16, 24)
+_THREADS, _RECORDS, _SAVED = range(24, 32), range(32, 36), range(36, 40)
+KNOWN = _CHANGES, _CONVERSATION, _FILES, _THREADS, _RECORDS, _SAVED
+_UNCOUNTED = {
+    (Space.THREAD, Space.THREAD_PLACE): "who follows and has read some threads",
+    (Space.ROOM_RECORD, Space.ROOM_RECORD): "some joined rooms, stars and read marks",
+    (Space.SAVED_BY_MESSAGE, Space.SAVED_BY_MESSAGE): "some saved messages",
 }
-"""The keyspaces that are only emptied, and what they held."""
+"""The first and last keyspace of rows whose number no snapshot has, and what is lost with them."""
 
 
 class LostRows:
@@ -43,18 +46,27 @@ class LostRows:
 
     def mend(self, reader: LogReader, segments: Sequence[Segment], *, has_gaps: bool) -> list[str]:
         """Returns what is lost, for the user. `segments`: those of the reader, in order. Raises LogError, OSError."""
-        losses = [f"all of this: {what}" for spaces, what in DROPPED.items() if self._empty(spaces)]
+        state, losses = self._state, []
         if self._empty(_CHANGES) and (hidden := self._mend_changes(reader, segments, has_gaps)):
             losses.append(f"{hidden} messages that may have been edited or deleted; they are shown as deleted")
         if self._empty(_CONVERSATION) and (count := self._mend_conversation()):
             losses.append(f"{count} rows of reactions, pins and threads")
         if self._empty(_FILES) and (count := self._mend_files()):
             losses.append(f"{count} files and previews of messages")
-        return losses
+        if self._empty(_THREADS):
+            state.threads.refill(self._rows(Space.THREAD), ThreadRows(self._old))
+        if self._empty(_RECORDS):
+            state.my_rooms.refill(self._rows(Space.ROOM_RECORD))
+        if self._empty(_SAVED):
+            state.saved.refill(self._rows(Space.SAVED_BY_MESSAGE))
+        return losses + [f"perhaps {what}" for spaces, what in _UNCOUNTED.items() if self._has_lost(*spaces)]
+
+    def _has_lost(self, first_space: int, last_space: int) -> bool:
+        return any(start < bytes([last_space + 1]) and stop > bytes([first_space]) for start, stop in self._lost)
 
     def _empty(self, spaces: range) -> bool:
         """Empty these keyspaces if one of them has lost keys. Returns whether it did."""
-        if not any(start < bytes([spaces.stop]) and stop > bytes([spaces.start]) for start, stop in self._lost):
+        if not self._has_lost(spaces[0], spaces[-1]):
             return False
         for space in spaces:
             Keyspace(self._state.table, space).cut()

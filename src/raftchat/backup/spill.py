@@ -6,6 +6,7 @@ import os
 from collections.abc import Sequence
 
 from raftchat.chat import keyspaces
+from raftchat.chat.apply import Source, advance
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
 from raftchat.datadir import table_files
@@ -14,6 +15,14 @@ from raftchat.maintenance.tables import merge_start
 from raftchat.table.layers import Run
 
 MEMORY_MAX_BYTES = 16 << 20
+SLICE_ENTRIES = 1 << 14
+
+
+def advance_spilling(state: ChatState, source: Source, last_index: int, directory: str) -> None:
+    """Apply the entries up to `last_index`. Raises like `advance` and `spill`."""
+    while state.applied_index < last_index:
+        advance(state, source, state.applied_index + 1, min(last_index, state.applied_index + SLICE_ENTRIES))
+        spill(state, directory)
 
 
 def spill(state: ChatState, directory: str) -> None:

@@ -106,6 +106,11 @@ class Saved(TablePart):
         self._journal.note(SavedChanged(given.by, key, given.id, given.on))
         return None
 
+    def refill(self, rows: Iterable[tuple[bytes, int, int]]) -> None:
+        """Fill the empty keyspaces from rows of `SAVED_BY_MESSAGE` that were salvaged."""
+        for row in rows:
+            self._add(*row)
+
     def _add(self, key: bytes, message_id: int, account: int) -> None:
         self._by_account.put((account, message_id, key))
         self._by_message.put((key, message_id, account))

@@ -7,8 +7,7 @@ import os
 import xxhash
 
 from raftchat import _log
-from raftchat.backup.spill import spill
-from raftchat.chat.apply import advance
+from raftchat.backup.spill import advance_spilling
 from raftchat.chat.commands import Command
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
@@ -48,8 +47,7 @@ class NewLog:
                 if segment.sequence > self._sequence:
                     self._reader.add_segment(segment.sequence, segment.base_index)
             self._sequence = self._log.active_sequence
-        advance(self.state, self._reader, self.state.applied_index + 1, index)
-        spill(self.state, self._directory)
+        advance_spilling(self.state, self._reader, index, self._directory)
         return self.state.refusal(index)
 
     def close(self) -> None:

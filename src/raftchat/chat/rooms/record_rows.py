@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from itertools import islice
 from typing import Any, NamedTuple
 
@@ -79,6 +79,11 @@ class RecordRows:
 
     def any_hear_all(self, key: bytes) -> bool:
         return any(self._hears_all.scan(key))
+
+    def refill(self, rows: Iterable[tuple[Any, ...]]) -> None:
+        """Fill the empty keyspaces from rows of `ROOM_RECORD` that were salvaged."""
+        for account, key, joined, left_at, starred, notify, *marks in rows:
+            self._put(account, key, Record(joined == 1, left_at, starred == 1, NOTIFY[notify], *marks), None)
 
     def _put(self, account: int, key: bytes, record: Record, old: Record | None) -> None:
         """A read mark writes one row."""
