@@ -147,7 +147,8 @@ def test_damage_postpones_merges_and_compaction_and_is_not_blamed_on_a_segment(
     store = upgraded(tmp_path)
     for number in [say(store, "old") for _ in range(1000)]:
         edit(store, number, "new")
-    talk(store, 3)
+    store.owner.roll()
+    store.rounds(1)
     damaged = Path(store.state.table.runs[0].path)
     with damaged.open("r+b") as file:
         file.seek(4096)  # The first page is about the oldest messages, which no new entry needs.
