@@ -14,12 +14,14 @@ from types import SimpleNamespace
 
 import pytest
 
+from raftchat.chat.files import state as files_state
 from raftchat.chat.files.references import References
 from raftchat.chat.files.uploads import Upload
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
 from raftchat.datadir.file_store import FileStore, NewFile
 from raftchat.ipc.file_requests import Holding
+from raftchat.node.files import inventory as inventory_module
 from raftchat.node.files.inventory import Inventory
 from raftchat.node.files.local import LocalFiles
 from raftchat.node.files.majority import Majority
@@ -173,6 +175,101 @@ def test_a_node_is_complete_up_to_the_entry_before_its_first_wanted_file(node: N
     inventory.recheck(node.digest)
     node.keeps(0)
     assert inventory.complete_index == 0
+
+
+class Many:
+    """A hundred files in messages, and lists and slices that take five."""
+
+    def __init__(self, directory: Path) -> None:
+        self.store, self.state = FileStore(directory), ChatState()
+        self.store.create()
+        self.inventory = Inventory(Config(), self.store, 0)
+        self.digests = [sha256(b"%d" % number).hexdigest() for number in range(100)]
+        self.state.applied_index = 100
+
+    def show(self) -> None:
+        for number, digest in enumerate(self.digests, 1):
+            self.state.files.references.add(b"a", number, digest, 1)
+
+    def put(self, digest: str) -> None:
+        Path(self.store.path(digest)).touch()
+
+    def round(self, now_ms: int = 0) -> None:
+        self.inventory.confirmed(now_ms, 0)
+        self.inventory.follow(self.state, now_ms, now_ms, scarce=False)
+        assert max(len(self.inventory.missing.wanted), len(self.inventory.surplus)) <= 10
+        for digest in self.inventory.deletable():
+            self.inventory.delete(digest)
+
+    def settle(self, now_ms: int = 0) -> None:
+        for _ in range(70):
+            self.round(now_ms)
+
+
+@pytest.fixture
+def many(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Many:
+    for name in ("WANTED_MAX", "SURPLUS_MAX", "_SLICE"):
+        monkeypatch.setattr(inventory_module, name, 5)
+    return Many(tmp_path)
+
+
+def test_a_round_compares_a_slice_and_the_node_is_complete_after_the_last(many: Many) -> None:
+    many.show()
+    for digest in many.digests:
+        many.put(digest)
+    many.round()
+    assert many.inventory.complete_index == 0
+    many.settle()
+    assert (many.inventory.complete_index, many.inventory.is_walking) == (100, False)
+
+
+@pytest.mark.parametrize("by", ["snapshot", "entries"])
+def test_a_wiped_node_counts_all_missing_files_but_lists_few_at_a_time(many: Many, by: str) -> None:
+    if by == "entries":
+        many.round()
+    many.show()
+    many.settle()
+    missing, fetched = many.inventory.missing, 0
+    while missing.wanted:
+        assert len(missing.wanted) + missing.unlisted == 100 - fetched
+        for digest in list(missing.wanted):
+            assert many.inventory.complete_index == 0
+            fetched += 1
+            if fetched % 2:
+                missing.give_up(digest)
+            else:
+                many.put(digest)
+                many.inventory.arrived(digest)
+        assert many.inventory.complete_index == 0 or fetched == 100
+        many.settle()
+    assert (fetched, many.inventory.complete_index) == (100, 100)
+    assert set(missing.gone) == set(many.digests) - set(many.store.hashes())
+
+
+@pytest.mark.parametrize("changed_max", [3, 1_000])
+def test_very_many_removed_files_go_after_one_grace(many: Many, monkeypatch: pytest.MonkeyPatch, changed_max) -> None:
+    monkeypatch.setattr(files_state, "_CHANGED_MAX", changed_max)
+    many.show()
+    for digest in many.digests:
+        many.put(digest)
+    many.settle()
+    many.state.files.references.forget(b"a", 91)
+    assert len(many.state.files.changed or ()) <= changed_max
+    many.settle(5 * HOUR_MS)
+    many.settle(6 * HOUR_MS - 1)
+    assert len(many.store.hashes()) == 100
+    many.settle(6 * HOUR_MS)
+    assert set(many.store.hashes()) == set(many.digests[90:])
+
+
+def test_a_file_that_is_shown_again_among_very_many_changes_stays(many: Many, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(files_state, "_CHANGED_MAX", 3)
+    for digest in many.digests:
+        many.put(digest)
+    many.settle()
+    many.show()
+    many.settle(2 * HOUR_MS)
+    assert len(many.store.hashes()) == 100
 
 
 @pytest.mark.parametrize(

@@ -41,7 +41,7 @@ class Disk(set[str]):
     def has(self, digest: str) -> bool:
         return digest in self
 
-    def hashes(self) -> list[str]:
+    def each_hash(self) -> list[str]:
         return sorted(self)
 
 

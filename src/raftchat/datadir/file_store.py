@@ -14,7 +14,7 @@ import os
 import re
 import tempfile
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from typing import IO
 
 from raftchat.datadir.files import Buffer, free_bytes, sync_directory
@@ -53,6 +53,11 @@ class FileStore:
 
     def hashes(self) -> list[str]:
         return [name for name in _names(self.directory) if _DIGEST.fullmatch(name)]
+
+    def each_hash(self) -> Iterator[str]:
+        """Like `hashes`, without holding them all. Files that come or go meanwhile may be left out."""
+        with contextlib.suppress(FileNotFoundError), os.scandir(self.directory) as entries:
+            yield from (entry.name for entry in entries if _DIGEST.fullmatch(entry.name))
 
     def is_intact(self, digest: str, on_bytes: Callable[[int], None] = lambda count: None) -> bool:
         """Read a file from the disk, and compare it with its name."""

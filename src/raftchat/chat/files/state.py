@@ -40,6 +40,7 @@ if TYPE_CHECKING:
 
 AVATARS_MAX = 3_000
 """The list of all avatars has to fit into the queue of a WebSocket."""
+_CHANGED_MAX = 20_000
 
 
 def _looks_like_upload(key_size: int, body: bytes) -> bool:
@@ -53,13 +54,14 @@ class Files(TablePart):
     def __init__(self, journal: Journal, table: Table) -> None:
         super().__init__(journal, table)
         self.changed: set[str] | None = None
-        """If set, collects the files whose `kept_until_ms` may have changed."""
+        """If set, collects the files whose `kept_until_ms` may have changed. Too many of them unset it."""
         self.references = References(table, self._on_change)
         self.uploads = Uploads(self._on_change)
         self.pictures: dict[int, tuple[str, int]] = {}
         """Account ID or LOGO → digest and size."""
         self.pictures_revision = 0
         self._pictured: Counter[str] = Counter()
+        self._picture_sizes: dict[str, int] = {}
 
     def __bool__(self) -> bool:
         return bool(self.references or self.uploads or self.pictures)
@@ -67,6 +69,8 @@ class Files(TablePart):
     def _on_change(self, digest: str) -> None:
         if self.changed is not None:
             self.changed.add(digest)
+            if len(self.changed) > _CHANGED_MAX:
+                self.changed = None
 
     @property
     def logo(self) -> str | None:
@@ -74,12 +78,17 @@ class Files(TablePart):
 
     def picture_size(self, digest: str) -> int | None:
         """None unless the file is an avatar or the logo."""
-        return dict(self.pictures.values())[digest] if digest in self._pictured else None
+        return self._picture_sizes.get(digest)
 
     def shown(self) -> Iterator[str]:
         """The files of messages and pictures. One may come several times."""
         yield from self.references.digests()
         yield from self._pictured
+
+    def outside_messages(self) -> Iterator[str]:
+        """The files of pictures and unposted uploads."""
+        yield from self._pictured
+        yield from (digest for digest, _ in self.uploads.waiting)
 
     def kept_until_ms(self, digest: str) -> float:
         """The log time until which the bytes are needed: inf while they are shown, 0 if nothing refers to them."""
@@ -190,11 +199,14 @@ class Files(TablePart):
     def _set_picture(self, owner: int, picture: tuple[str, int] | None) -> None:
         self.pictures_revision += picture != self.pictures.get(owner)
         if (old := self.pictures.pop(owner, None)) is not None:
-            self._pictured -= Counter([old[0]])
+            self._pictured[old[0]] -= 1
+            if not self._pictured[old[0]]:
+                del self._pictured[old[0]], self._picture_sizes[old[0]]
             self._on_change(old[0])
         if picture is not None:
             self.pictures[owner] = picture
             self._pictured[picture[0]] += 1
+            self._picture_sizes[picture[0]] = picture[1]
             self._on_change(picture[0])
 
     def to_json(self) -> dict[str, Any]:

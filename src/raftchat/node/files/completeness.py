@@ -42,7 +42,7 @@ class Completeness:
         inventory = self._inventory
         if inventory.complete_index >= self._index:
             return ""
-        if count := len(inventory.missing.wanted):
+        if count := len(inventory.missing.wanted) + inventory.missing.unlisted:
             return f"it has {count} {'file' if count == 1 else 'files'} left to fetch"
         # After an ordinary start, nothing suggests that files are missing.
         return "" if self._incarnation is None else COMPARING

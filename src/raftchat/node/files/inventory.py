@@ -8,6 +8,9 @@ A file is deleted only when all of this holds:
   that is cut off or behind deletes nothing that a post has named meanwhile.
 
 Promises are in memory. After a start, every file counts as promised.
+
+Changes are followed at once. To compare everything, one *walk* goes through the state's rows and one through the
+directory, a slice at a time. A walk waits while its list of findings is full, so memory does not grow with the files.
 """
 
 from __future__ import annotations
@@ -17,21 +20,32 @@ from collections.abc import Iterable, Iterator
 from math import inf
 from typing import Protocol
 
+from raftchat.chat.files.state import Files
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
 from raftchat.node.files.missing import MissingFiles
+
+WANTED_MAX = 10_000
+SURPLUS_MAX = 30_000
+"""More than the unposted uploads. Walks fill the two lists up to these, and changes up to twice as much."""
+_SLICE = 250
+
+_Walk = Iterator[bool]
+"""Yields True after each file, and False while it waits."""
 
 
 class Store(Protocol):
     """The part of `FileStore` that is needed."""
 
     def has(self, digest: str) -> bool: ...
-    def hashes(self) -> Iterable[str]: ...
+    def each_hash(self) -> Iterable[str]: ...
     def remove(self, digest: str) -> None: ...
 
 
 class Inventory:
-    """`follow`, `deletable` and `delete` belong to the thread that applies entries. Any thread may call the others."""
+    """`follow`, `walk`, `deletable` and `delete` belong to the thread that applies entries, the others to any."""
+
+    _files: Files
 
     def __init__(self, config: Config, store: Store, now_ms: float) -> None:
         self.missing = MissingFiles()
@@ -51,6 +65,9 @@ class Inventory:
         self._unchecked: set[str] = set()
         self._confirmed: tuple[float, int] | None = None
         self._is_scarce = False
+        self._rows: _Walk | None = None
+        self._directory: _Walk | None = None
+        self._now_ms, self._log_ms = now_ms, 0
         self._lock = threading.Lock()
 
     @property
@@ -80,36 +97,108 @@ class Inventory:
         self._confirmed = self._confirmed or (asked_ms, index)
 
     def follow(self, state: ChatState, now_ms: float, wall_ms: int, *, scarce: bool, everything: bool = False) -> None:
-        """Look at the files that changed, or at `everything`. `scarce`: a nearly full disk ends the grace."""
-        files = state.files
-        if everything or files.changed is None:
-            self._unchecked.update(self._store.hashes(), files.shown(), (digest for digest, _ in files.uploads.waiting))
-        changed, files.changed = files.changed or set(), set()
+        """Look at the files that changed, and `walk` once. `everything` begins walks, unless they are under way.
+
+        `scarce`: a nearly full disk ends the grace.
+        """
+        files = self._files = state.files
+        self._now_ms, self._log_ms = now_ms, max(wall_ms, state.applied_time_ms)
+        changed, files.changed = files.changed, set()
+        if changed is None:
+            self._unchecked.update(self.surplus, self.missing.wanted.copy())
+            self._relist_missing()
+            self._relist_surplus()
+        elif everything:
+            self._rows = self._rows or self._walk_rows()
+            self._directory = self._directory or self._walk_directory(now_ms)
+        if changed is None or everything:
+            self._unchecked.update(files.outside_messages())
+        changed = changed or set()
         self._unchecked.update(changed)
         if scarce != self._is_scarce:
             self._is_scarce = scarce
             self.due_ms = min(map(self._due_ms, self.surplus), default=inf)
         while self._unchecked:
             digest = self._unchecked.pop()
-            needed_for_ms = files.kept_until_ms(digest) - max(wall_ms, state.applied_time_ms)
-            if needed_for_ms > 0 and not self.has(digest):
-                # A file that was damaged or removed may belong to any earlier entry.
-                self.missing.add(digest, (self.checked_index or 0) if digest in changed else 0)
-            else:
-                self.missing.discard(digest)
-            self._check_surplus(digest, needed_for_ms, now_ms)
+            # A file that was damaged or removed may belong to any earlier entry.
+            self._check(digest, (self.checked_index or 0) if digest in changed else 0, now_ms)
         self.checked_index = state.applied_index
         with self._lock:
             # A promise matters until a confirmation is newer than its end.
             self._promised = {
                 digest: end_ms for digest, end_ms in self._promised.items() if end_ms > now_ms or digest in self.surplus
             }
+        self.walk()
 
-    def _check_surplus(self, digest: str, needed_for_ms: float, now_ms: float) -> None:
+    @property
+    def is_walking(self) -> bool:
+        return bool(self._rows or self._directory)
+
+    def walk(self) -> bool:
+        """Compare the next slice, right after `follow`. Returns whether more can be done at once. Raises OSError."""
+        self._rows, rows_go_on = _advanced(self._rows)
+        try:
+            self._directory, directory_goes_on = _advanced(self._directory)
+        except OSError:
+            self._relist_surplus()
+            raise
+        return rows_go_on or directory_goes_on
+
+    def _relist_missing(self) -> None:
+        self.missing.is_whole = False
+        self._rows = self._walk_rows()
+
+    def _relist_surplus(self) -> None:
+        self._directory = self._walk_directory(self._now_ms)
+
+    def _walk_rows(self) -> _Walk:
+        """Finds the missing files of messages."""
+        missing, is_counted = self.missing, False
+        for digest in self._files.references.digests():
+            if not self.has(digest) and digest not in missing:
+                if len(missing.wanted) >= WANTED_MAX and not is_counted:
+                    missing.is_whole, missing.unlisted, is_counted = False, 1, True
+                    for later in self._files.references.digests(after=digest):
+                        missing.unlisted += not self.has(later) and later not in missing
+                        yield True
+                while len(missing.wanted) >= WANTED_MAX:
+                    yield False
+                self._check(digest, 0, self._now_ms)
+                missing.unlisted = max(0, missing.unlisted - 1)
+            yield True
+        missing.is_whole, missing.unlisted = True, 0
+        for digest in missing.gone:
+            self._check(digest, 0, self._now_ms)
+            yield True
+
+    def _walk_directory(self, began_ms: float) -> _Walk:
+        """Finds the files that nothing shows. One that is not listed yet has not been needed since `began_ms`."""
+        for digest in self._store.each_hash():
+            if digest in self.missing or self._files.kept_until_ms(digest) != inf:
+                while digest not in self.surplus and len(self.surplus) >= SURPLUS_MAX:
+                    yield False
+                self._check(digest, 0, began_ms)
+            yield True
+
+    def _check(self, digest: str, after_index: int, unneeded_ms: float) -> None:
+        """If it is missing, that matters `after_index`. If it is surplus, its grace began at `unneeded_ms`."""
+        needed_for_ms = self._files.kept_until_ms(digest) - self._log_ms
+        if needed_for_ms <= 0 or self.has(digest):
+            self.missing.discard(digest)
+        elif digest in self.missing or len(self.missing.wanted) < 2 * WANTED_MAX or digest not in self._files.references:
+            self.missing.add(digest, after_index)
+        else:
+            self._relist_missing()
         if needed_for_ms == inf or not self._store.has(digest):
             self.surplus.pop(digest, None)
-            return
-        expires_ms, grace_ms = self.surplus.get(digest, (now_ms, now_ms + self._grace_ms))
+        elif digest in self.surplus or len(self.surplus) < 2 * SURPLUS_MAX:
+            self._note_surplus(digest, needed_for_ms, unneeded_ms)
+        else:
+            self._relist_surplus()
+
+    def _note_surplus(self, digest: str, needed_for_ms: float, unneeded_ms: float) -> None:
+        now_ms = self._now_ms
+        expires_ms, grace_ms = self.surplus.get(digest, (now_ms, unneeded_ms + self._grace_ms))
         if needed_for_ms > 0:
             expires_ms = now_ms + needed_for_ms
         elif expires_ms > now_ms:  # It was posted and removed since the last look.
@@ -140,3 +229,11 @@ class Inventory:
                 self._store.remove(digest)
                 self.damaged.discard(digest)
                 del self.surplus[digest]
+
+
+def _advanced(walk: _Walk | None) -> tuple[_Walk | None, bool]:
+    """Takes a slice of steps. Returns the walk unless it has ended, and whether it can go on at once."""
+    for _ in range(_SLICE):
+        if not (goes_on := None if walk is None else next(walk, None)):
+            return None if goes_on is None else walk, False
+    return walk, True

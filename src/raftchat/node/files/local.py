@@ -27,6 +27,9 @@ _KEEP_WAIT_S = 0.4
 _CONFIRM_INTERVAL_MS = 1_000
 _DELETING_MAX_MS = 500
 """Time for deleting in one maintenance round."""
+_WALKING_MAX_MS = 50
+"""Time for comparing everything in one round."""
+_WALK_RETRY_MS = 1_000
 _NOT_OPENED = (errno.ENOENT, errno.EMFILE, errno.ENFILE, errno.ENOMEM, errno.EACCES)
 """These errors of a directory's flush come from opening it, and lose nothing."""
 
@@ -63,10 +66,12 @@ class LocalFiles:
         inventory = self.inventory
         index, missing = inventory.checked_index, inventory.missing
         arriving = sum(digest not in missing for digest in self.puller.fetching.copy())
+        is_whole = missing.is_whole
+        count = len(missing.wanted) + missing.unlisted + len(missing.gone) + arriving
         return {
             "Count": self._count,
             "Bytes": self._size_bytes,
-            "Missing": None if index is None else len(missing.wanted) + len(missing.gone) + arriving,
+            "Missing": count if index is not None and (count or is_whole) else None,
             "Gone": len(missing.gone),
             "Unused": len(inventory.surplus),
             "CheckedIndex": index or 0,
@@ -141,9 +146,11 @@ class LocalFiles:
         if scans := now_ms >= self._scan_ms:
             self._scan_ms = now_ms + config.file_scan_interval_ms
         shown = len(state.files.references), state.files.pictures_revision
-        is_news, self._shown = scans or state.files.changed or shown != self._shown, shown
+        is_news, self._shown = scans or state.files.changed != set() or shown != self._shown, shown
         wall_ms = time.time_ns() // 1_000_000
         inventory.follow(state, now_ms, wall_ms, scarce=self._is_scarce, everything=scans)
+        while (walks_on := inventory.walk()) and boot_ms() - now_ms < _WALKING_MAX_MS:
+            pass
         self._count, self._size_bytes = state.files.references.files, state.files.references.size_bytes
         self.puller.catch_up()
         # Storing a file sets the time by this node's clock, which may be behind the log's.
@@ -162,7 +169,8 @@ class LocalFiles:
             self._confirm_ms = now_ms + _CONFIRM_INTERVAL_MS
             self._confirm()
         look_ms = self._check_ms if inventory.surplus or self._has_temporary else inf
-        return min(self._scan_ms, look_ms, max(inventory.due_ms, self._confirm_ms))
+        walk_ms = now_ms if walks_on else now_ms + _WALK_RETRY_MS if inventory.is_walking else inf
+        return min(self._scan_ms, walk_ms, look_ms, max(inventory.due_ms, self._confirm_ms))
 
     def _pause(self) -> bool:
         time.sleep(STEP_BYTES / self._config.unlink_rate_max_bytes_per_s)

@@ -5,6 +5,8 @@ from __future__ import annotations
 import threading
 from collections import Counter
 
+from raftchat.node.files.digest_set import DigestSet
+
 
 class MissingFiles:
     """A file is either *wanted* or *gone*. Only wanted files make a node incomplete: nobody could send it the rest."""
@@ -12,8 +14,12 @@ class MissingFiles:
     def __init__(self) -> None:
         self.wanted: dict[str, int] = {}
         """Digest → an entry up to which the file was not needed, or was here."""
-        self.gone: set[str] = set()
+        self.gone = DigestSet()
         """Every other member has said that it has no intact copy either."""
+        self.is_whole = False
+        """Whether all missing files are listed. They are found slice by slice, and only so many at a time."""
+        self.unlisted = 0
+        """About how many more there are, as far as they are counted."""
         self._counts: Counter[int] = Counter()
         """Of the values of `wanted`: a wiped node lacks very many files, but since few different entries."""
         self._lock = threading.Lock()
@@ -43,7 +49,7 @@ class MissingFiles:
     def complete_index(self, checked_index: int) -> int:
         """The last entry up to which no file is wanted. `checked_index`: as of which the files were compared."""
         with self._lock:
-            return min(self._counts, default=checked_index)
+            return min(self._counts, default=checked_index) if self.is_whole else 0
 
     def _stop_wanting(self, digest: str) -> None:
         if (index := self.wanted.pop(digest, None)) is not None:

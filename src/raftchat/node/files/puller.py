@@ -90,7 +90,7 @@ class Puller:
         """Other threads change `digests` meanwhile."""
         retry_s = _RETRY_MIN_S
         while True:
-            for digest in list(digests):
+            for digest in list(digests) if isinstance(digests, dict) else digests:
                 if digest not in digests or self.fetch(digest).result() is Holding.STORED:
                     retry_s = _RETRY_MIN_S
                 elif digest in digests:
