@@ -1,7 +1,8 @@
 """Generates docs/reference.md from the code: `make reference`.
 
 Only the page's layout is defined here. The facts come from where they are declared: routes and parameters from their
-handlers (`@api.Route`), errors from `server/http/problems.py`, limits from `config.py`, options from `cli/`.
+handlers (`@api.Route`), errors from `server/http/problems.py`, limits from `config.py` and `state_limits.py`,
+options from `cli/`.
 """
 
 from __future__ import annotations
@@ -9,6 +10,7 @@ from __future__ import annotations
 import ast
 import inspect
 import re
+import runpy
 from collections import Counter
 from collections.abc import Iterable, Iterator
 from itertools import pairwise
@@ -347,6 +349,11 @@ def limits() -> Iterator[str]:
     for group, found in rows.items():
         yield f"### {group}"
         yield from table("limit", "value", "meaning", rows=found)
+    state = runpy.run_path(str(Path(__file__).with_name("state_limits.py")))
+    for heading, introduction, meanings in state["SECTIONS"]:
+        yield from (f"### {heading}", "", introduction)
+        listed = ([f"{state['value_of'](name):,}", meaning] for name, meaning in meanings.items())
+        yield from table("at most", "what", rows=listed)
 
 
 def value(name: str, number: Any) -> str:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import runpy
 import subprocess
 import sys
 
@@ -43,3 +44,11 @@ def test_a_files_content_is_described_as_bytes(generated: str) -> None:
     upload = generated.partition("POST /files`")[2].partition("\n#")[0]
     assert "bytes" in upload
     assert "date and time" not in upload
+
+
+def test_every_limit_of_the_state_is_on_the_page_or_declared_internal(generated: str) -> None:
+    limits = runpy.run_path(str(ROOT / "scripts" / "state_limits.py"))
+    listed = {name: meaning for _, _, section in limits["SECTIONS"] for name, meaning in section.items()}
+    assert limits["in_the_code"]() == listed.keys() | limits["INTERNAL"], "see scripts/state_limits.py"
+    for name, meaning in listed.items():
+        assert f"| {limits['value_of'](name):,} | {meaning} |" in generated

@@ -73,6 +73,7 @@ export class Stream {
   #stays;
   #marks;
   #socket = null;
+  #pictures = { Logo: null, Avatars: {} };
   #compact = null; // the latest socket whose node said that it takes read marks
   #started = false;
   #barred = false;
@@ -273,7 +274,13 @@ export class Stream {
     } else if (frame.Typing) {
       this.#tell("typing", frame.Typing.RoomName, frame.Typing.User);
     } else if (frame.Pictures) {
-      this.#tell("pictures", frame.Pictures);
+      this.#pictures = frame.Pictures;
+      this.#tell("pictures", this.#pictures);
+    } else if (frame.PicturesChanged) {
+      const all = Object.entries({ ...this.#pictures.Avatars, ...frame.PicturesChanged.Avatars });
+      const Avatars = Object.fromEntries(all.filter(([, hash]) => hash));
+      this.#pictures = { ...this.#pictures, Logo: frame.PicturesChanged.Logo, Avatars };
+      this.#tell("pictures", this.#pictures);
     } else if (frame.People) {
       this.#tell("people", frame.People);
     } else if (frame.Presence) {

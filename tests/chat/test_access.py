@@ -167,7 +167,7 @@ def test_retention_takes_the_room_and_leaves_its_members() -> None:
 
 
 def test_limits_hold_and_what_is_given_up_makes_room(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(access, "MADE_MAX", 2)
+    monkeypatch.setattr(access, "OLD_MADE_MAX", 2)
     monkeypatch.setattr(access, "ROOMS_MAX", 3)
     monkeypatch.setattr(access, "MEMBERS_MAX", 4)
     story = AttemptEvent()

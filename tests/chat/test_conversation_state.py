@@ -144,7 +144,7 @@ def test_limits(monkeypatch: pytest.MonkeyPatch) -> None:
     chat = Chat()
     first, second, (ann, bob, *_) = chat.post(b"a"), chat.post(b"a"), chat.people
     assert [chat.refusal(react(b"a", first, ann, each)) for each in EMOJI[:51]] == [None] * 50 + ["too_many_reactions"]
-    monkeypatch.setattr(store, "REACTIONS_PER_MESSAGE_MAX", 51)
+    monkeypatch.setattr(store, "OLD_REACTIONS_PER_MESSAGE_MAX", 51)
     assert [chat.refusal(react(b"a", first, bob, each)) for each in EMOJI[:2]] == [None, "too_many_reactions"]
     monkeypatch.setattr(store, "EMOJI_MAX", 50)
     assert chat.refusal(react(b"a", second, ann, "👍")) == "conversation_full"

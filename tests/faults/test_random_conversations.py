@@ -88,7 +88,7 @@ class Person:
             try:
                 await act(room, random.choice(known) if known else None)
             except (Refused, Unknown) as error:
-                if "no such message" not in str(error) and "pins, which is the limit" not in str(error):
+                if "no such message" not in str(error) and "limit of pins" not in str(error):
                     raise
             else:
                 self.done.acts[act.__name__] += 1

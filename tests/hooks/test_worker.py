@@ -138,7 +138,7 @@ def test_rights_and_limits(office: Office, monkeypatch: pytest.MonkeyPatch) -> N
     assert office.ask("PUT", "/hooks/outgoing", office.yan, {"Allowed": []}).status_code == 403
     public, private = (f"/rooms/{room}/hooks/{office.hook(room)['ID']}" for room in ("ops", NAME))
     assert office.hooks(NAME, office.bob) == []
-    monkeypatch.setattr(registry, "ROOM_HOOKS_MAX", 1)
+    monkeypatch.setattr(registry, "OLD_ROOM_HOOKS_MAX", 1)
     assert office.hook()["code"] == "too_many_hooks"
     tries = [(public, office.bob), (private, office.bob), (public, office.root), (private, office.zoe)]
     assert [office.ask("DELETE", *each).status_code for each in tries] == [403, 404, 204, 204]

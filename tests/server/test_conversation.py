@@ -153,7 +153,7 @@ def test_reactions_and_pins(talk: Talk, monkeypatch: pytest.MonkeyPatch) -> None
         {"Emoji": "#️⃣", "Count": 1, "Users": ["yan"]},
         {"Emoji": "👍", "Count": 2, "Users": ["zoe", "yan"]},
     ]
-    monkeypatch.setattr(store, "PINS_MAX", 1)
+    monkeypatch.setattr(store, "OLD_PINS_MAX", 1)
     for path in (f"hall/pins/{number}", f"hall/pins/{number}", f"vault/pins/{secret}"):
         assert talk.ask("PUT", f"/rooms/{path}", talk.yan).status_code == 204
     assert talk.get("hall/pins") == [talk.get("hall")[0] | {"Pinned": True}]

@@ -124,7 +124,7 @@ def test_the_people_of_a_direct_room_never_change(team: People) -> None:
 
 
 def test_refusals_and_limits(team: People, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(direct, "OPENED_MAX", 1)
+    monkeypatch.setattr(direct, "OLD_OPENED_MAX", 1)
     monkeypatch.setattr(topics, "TOPICS_MAX", 1)
     assert team.direct(team.zoe, "yan").is_success
     assert team.topic(team.zoe, "vault", topics.fitted("ü\n" * 999)).is_success

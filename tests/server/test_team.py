@@ -72,7 +72,7 @@ def test_only_a_new_account_uses_an_invite(door: Door) -> None:
 
 
 def test_an_invite_ends_with_its_time_or_its_creators_role(door: Door, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(team_part, "INVITES_MAX", 3)
+    monkeypatch.setattr(team_part, "OLD_INVITES_MAX", 3)
     bob = door.join("bob")
     door.ask("PUT", "/users/bob/role", door.ada, {"Role": "admin"})
     bobs, short = door.code(bob), door.code(ExpiresIn="1h")

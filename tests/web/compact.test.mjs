@@ -112,3 +112,12 @@ test("a page that was under way gets the differences that it lacks, and no older
   page(window, 5);
   assert.equal(users(window), undefined);
 });
+
+test("changes of the pictures are told as the whole list", () => {
+  const { world, chat } = connected();
+  const told = [];
+  chat.on("pictures", (pictures) => told.push(pictures));
+  world.socket.says({ Pictures: { Logo: null, Avatars: { ada: "1", bob: "2" }, MaxUpload: 9 } });
+  world.socket.says({ PicturesChanged: { Logo: "4", Avatars: { bob: null, cy: "3" } } });
+  assert.deepEqual(told.at(-1), { Logo: "4", Avatars: { ada: "1", cy: "3" }, MaxUpload: 9 });
+});

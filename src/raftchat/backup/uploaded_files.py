@@ -80,7 +80,7 @@ def restore_files(
     old, new = FileStore(source), FileStore(data_dir)
     shutil.rmtree(new.directory, ignore_errors=True)  # Of an earlier attempt.
     done_bytes, lost = 0, []
-    for digest in sorted(set(state.files.shown())):
+    for digest in state.files.shown():
         if not old.has(digest):
             lost.append(f"{old.path(digest)}: {MISSING}")
             continue

@@ -404,7 +404,7 @@ class _Verifier:
             if whole_index is not None:
                 reason = f"a restore ends at entry {whole_index}: {uploaded_files.LATE}"
                 self._report.warnings.append(Finding(store.directory, None, reason, "to keep them, copy files/ again"))
-        for digest in sorted(store.hashes()):
+        for digest in store.each_hash():
             with self._recording_errors(name := f"{file_store.DIRECTORY}/{digest}"):
                 if not store.is_intact(digest, self._count):
                     self._corrupt(name, None, uploaded_files.DAMAGED, FETCHED_AGAIN)

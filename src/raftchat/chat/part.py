@@ -95,6 +95,8 @@ class Part:
     unaffected_by: ClassVar[tuple[type, ...]] = ()
     kinds: ClassVar[dict[int, CommandKind]]
     handlers: ClassVar[dict[type, Handle[Any, Any]]]
+    has_old_limits = True
+    """Below feature level 3, the limits of version 0.2 hold: nodes that refused different commands would diverge."""
 
     def __init_subclass__(cls) -> None:
         if cls.__module__ == __name__:
@@ -110,6 +112,10 @@ class Part:
 
     def __init__(self, journal: Journal) -> None:
         self._journal = journal
+
+    def limit(self, present: int, *, old: int) -> int:
+        """The value in force of a limit that feature level 3 raises."""
+        return old if self.has_old_limits else present
 
     def messages(self) -> Iterable[tuple[int, bytes]]:
         """ID and room key of each message that it keeps something about. A restore tells it which are lost."""

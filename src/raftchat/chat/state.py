@@ -117,6 +117,7 @@ class ChatState:
 
     def follow_level(self) -> None:
         for part in self.parts():
+            part.has_old_limits = self.level < keyspaces.LEVEL
             if isinstance(part, TablePart) and self.level >= keyspaces.LEVEL:
                 part.end_limits()
 

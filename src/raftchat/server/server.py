@@ -270,7 +270,7 @@ class WorkerServer:
                 if isinstance(connection, HttpProtocol):
                     connection.expire(now_s)
             self._services.logins.sweep()
-            self._services.files.tick()
+            self._services.files.pictures.tick()
             self._services.directory.tick()
             self._services.presence.tick()
             self._send_counters()

@@ -24,7 +24,7 @@ from raftchat.table.table import Table
 
 Rest = tuple[object, ...]
 
-_OWN = frozenset({"revision", "_cached", "_expiries", "_journal", "_order", "refused_posts"})
+_OWN = frozenset({"revision", "_cached", "_expiries", "_journal", "has_old_limits", "_order", "refused_posts"})
 """What parts of the state keep for the process that they are in: it does not follow from the entries alone,
 or says again, with what has gone, what the sessions, or the changes, say."""
 
@@ -104,7 +104,7 @@ def rest_since(state: ChatState, before: Rest, now: Rest) -> Rest:
 
 def _part(state: ChatState, name: str) -> object:
     part = getattr(state, name)
-    if name == "files":  # Its hash table depends on the order of changes.
+    if name == "files":  # It also holds what its process follows.
         return (dumps(part.to_json()), part.references.files, part.references.size_bytes) if part else None
     if name == "policies":
         return part.cluster, part.cluster_was_set, dict(part.rooms)

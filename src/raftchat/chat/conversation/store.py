@@ -41,8 +41,8 @@ ROWS_MAX = 5_000_000
 """Below feature level 3. Beyond it, pins are refused, and replies are posted but join no thread."""
 ROWS_FOR_REACTIONS_MAX = 4_000_000
 """Reactions are refused earlier, so that they cannot use up the rows of threads."""
-REACTIONS_PER_MESSAGE_MAX = 2_000
-PINS_MAX = 100
+REACTIONS_PER_MESSAGE_MAX, OLD_REACTIONS_PER_MESSAGE_MAX = 20_000, 2_000
+PINS_MAX, OLD_PINS_MAX = 1_000, 100
 """Per room."""
 EMOJI_MAX = 20_000
 """Different ones in use. Unicode recommends about 4,000."""
@@ -202,10 +202,11 @@ class Conversation(TablePart):
         if not self._has_space(index):
             return "conversation_full"
         if toggle.emoji is None:
-            return "too_many_pins" if len(self.pins(key)) >= PINS_MAX else None
+            return "too_many_pins" if len(self.pins(key)) >= self.limit(PINS_MAX, old=OLD_PINS_MAX) else None
         reactions, tags = self.rows.reactions(self.rooms.get(key, 0), toggle.id)
         is_new = self._tags.get(toggle.emoji) not in tags
-        if reactions >= REACTIONS_PER_MESSAGE_MAX or len(tags) + is_new > EMOJI_PER_MESSAGE_MAX:
+        most = self.limit(REACTIONS_PER_MESSAGE_MAX, old=OLD_REACTIONS_PER_MESSAGE_MAX)
+        if reactions >= most or len(tags) + is_new > EMOJI_PER_MESSAGE_MAX:
             return "too_many_reactions"
         return "conversation_full" if self._is_limited and len(self.rows) >= ROWS_FOR_REACTIONS_MAX else None
 

@@ -39,7 +39,7 @@ if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
 AVATARS_MAX = 3_000
-"""The list of all avatars has to fit into the queue of a WebSocket."""
+"""Below feature level 3."""
 _CHANGED_MAX = 20_000
 
 
@@ -81,9 +81,9 @@ class Files(TablePart):
         return self._picture_sizes.get(digest)
 
     def shown(self) -> Iterator[str]:
-        """The files of messages and pictures. One may come several times."""
+        """The files of messages and pictures, each once."""
         yield from self.references.digests()
-        yield from self._pictured
+        yield from sorted(digest for digest in self._pictured if digest not in self.references)
 
     def outside_messages(self) -> Iterator[str]:
         """The files of pictures and unposted uploads."""
@@ -141,7 +141,8 @@ class Files(TablePart):
             return "token_invalid"
         if owner != LOGO and owner not in state.accounts.by_id:
             return "account_not_found"
-        if picture and owner != LOGO and owner not in self.pictures and len(self.pictures) >= AVATARS_MAX:
+        is_new = picture and owner != LOGO and owner not in self.pictures
+        if is_new and self.has_old_limits and len(self.pictures) >= AVATARS_MAX:
             return "too_many_files"
         self._set_picture(owner, picture)
         return None

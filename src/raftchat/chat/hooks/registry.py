@@ -48,9 +48,9 @@ from raftchat.chat.rooms.access import Access
 if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
-HOOKS_MAX = 5000
-OWN_HOOKS_MAX = 200
-ROOM_HOOKS_MAX = 50
+HOOKS_MAX, OLD_HOOKS_MAX = 50_000, 5_000
+OWN_HOOKS_MAX, OLD_OWN_HOOKS_MAX = 5_000, 200
+ROOM_HOOKS_MAX, OLD_ROOM_HOOKS_MAX = 500, 50
 OUTGOING_MAX = 200
 """In the cluster. Each has at most one connection open."""
 DELIVERIES_MAX = 20
@@ -157,10 +157,10 @@ class Hooks(Part):
         if url and target_of(url).origin not in self.allowed:
             return "address_not_allowed"
         if (
-            len(self.by_id) >= HOOKS_MAX
-            or len(self.of_room(key)) >= ROOM_HOOKS_MAX
+            len(self.by_id) >= self.limit(HOOKS_MAX, old=OLD_HOOKS_MAX)
+            or len(self.of_room(key)) >= self.limit(ROOM_HOOKS_MAX, old=OLD_ROOM_HOOKS_MAX)
             or (url and len(self.outgoing) >= OUTGOING_MAX)
-            or sum(hook.by == by for hook in self.by_id.values()) >= OWN_HOOKS_MAX
+            or sum(hook.by == by for hook in self.by_id.values()) >= self.limit(OWN_HOOKS_MAX, old=OLD_OWN_HOOKS_MAX)
         ):
             return "too_many_hooks"
         self._add(
@@ -174,7 +174,7 @@ class Hooks(Part):
             return "hook_not_found"
         if key in access.rooms and access.role(key, by) is None:
             return "room_private"
-        if hook.by != by and len(self.of_account(by)) >= OWN_HOOKS_MAX:
+        if hook.by != by and len(self.of_account(by)) >= self.limit(OWN_HOOKS_MAX, old=OLD_OWN_HOOKS_MAX):
             return "too_many_hooks"
         hook.by = by
         return None

@@ -45,10 +45,11 @@ if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
 ROOMS_MAX = 100_000
-MADE_MAX = 1_000
-"""Private rooms created by one account."""
+"""Private and direct rooms, below feature level 3."""
+MADE_MAX, OLD_MADE_MAX = 50_000, 1_000
+"""Private rooms created by one account. They take memory, so a program that runs wild has to be stopped."""
 MEMBERS_MAX = 1_000_000
-"""Of all rooms together."""
+"""Of all rooms together, below feature level 3."""
 ACTS_MAX = 1_000
 """Length of the owners' audit log. It is separate, so that owners cannot push out the administrators' records."""
 
@@ -182,15 +183,22 @@ class Access(Part):
             return None if requester.id in private.members else "room_private"
         if private is None and room is not None and not is_admin:
             return "room_in_use"
-        if self._made.get(requester.id, 0) >= MADE_MAX or (private is None and len(self.rooms) >= ROOMS_MAX):
+        if self._made.get(requester.id, 0) >= self.limit(MADE_MAX, old=OLD_MADE_MAX):
             return "too_many_private_rooms"
-        if self._members >= MEMBERS_MAX:
-            return "too_many_members"
+        if (refusal := self._why_no_space(key, 1)) is not None:
+            return refusal
         if private is not None:
             self._forget(key)
         self._add(key, PrivateRoom(requester.id, time_ms), {requester.id: Member(RoomRole.OWNER, time_ms)})
         self._journal.note(AccessChanged(key, (requester.id,), private is None and room is not None))
         return None
+
+    def _why_no_space(self, key: bytes, new_members: int) -> str | None:
+        if not self.has_old_limits:
+            return None
+        if key not in self.rooms and len(self.rooms) >= ROOMS_MAX:
+            return "too_many_private_rooms"
+        return "too_many_members" if self._members + new_members > MEMBERS_MAX else None
 
     def _open(self, key: bytes, room: Room | None) -> str | None:
         if room is not None and room.count:
@@ -212,8 +220,8 @@ class Access(Part):
             return "account_disabled"
         members = self.rooms[key].members
         before = members.get(target.id)
-        if before is None and self._members >= MEMBERS_MAX:
-            return "too_many_members"
+        if before is None and (refusal := self._why_no_space(key, 1)) is not None:
+            return refusal
         if role is not RoomRole.OWNER and not self._has_owner_without(key, target, accounts):
             return "last_owner"
         if before is None:
@@ -247,10 +255,8 @@ class Access(Part):
 
     def add_ownerless(self, key: bytes, accounts: tuple[int, ...], time_ms: int) -> str | None:
         """Make an unused or vacant room private for these members, without an owner. Returns why not, or None."""
-        if key not in self.rooms and len(self.rooms) >= ROOMS_MAX:
-            return "too_many_private_rooms"
-        if self._members + len(accounts) > MEMBERS_MAX:
-            return "too_many_members"
+        if (refusal := self._why_no_space(key, len(accounts))) is not None:
+            return refusal
         if key in self.rooms:
             self._forget(key)
         self._add(key, PrivateRoom(0, time_ms), dict.fromkeys(accounts, Member(RoomRole.MEMBER, time_ms)))

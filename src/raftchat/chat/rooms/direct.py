@@ -38,7 +38,7 @@ LEVEL = 2
 NOTES_LEVEL = 3
 """From this level on, a direct room may have one person, and holds their notes."""
 PEOPLE_MIN, PEOPLE_MAX = 1, 9
-OPENED_MAX = 2_000
+OPENED_MAX, OLD_OPENED_MAX = 50_000, 2_000
 """Direct rooms that one account opened. Those that others opened with it do not count."""
 
 People = tuple[int, ...]
@@ -121,7 +121,7 @@ class Directs(Part):
         opener = 0 if session is None else session[0]
         if name_in_use:
             return "room_in_use"
-        if opener and self._opened[opener] >= OPENED_MAX:
+        if opener and self._opened[opener] >= self.limit(OPENED_MAX, old=OLD_OPENED_MAX):
             return "too_many_private_rooms"
         if (refusal := access.add_ownerless(entry.key, people, entry.time_ms)) is None:
             self._add(entry.key, opener, people)

@@ -33,7 +33,7 @@ KIND_TOPIC = 31
 LEVEL = 2
 TOPIC_MAX_BYTES = 1_000
 TOPICS_MAX = 20_000
-"""Rooms that have a topic, or had one."""
+"""Rooms that have a topic, or had one, below feature level 3."""
 _CONTROL = re.compile("[\x00-\x1f\x7f-\x9f]+")
 
 
@@ -103,7 +103,7 @@ class Topics(Part):
         if state.room_settings.is_archived(key):
             return "room_archived"
         if text != self.text(key):
-            if key not in self._of and len(self._of) >= TOPICS_MAX:
+            if self.has_old_limits and key not in self._of and len(self._of) >= TOPICS_MAX:
                 return "too_many_topics"
             self._of[key] = _Topic(text, entry.index)
             self._journal.note(TopicChanged(key))

@@ -6,8 +6,10 @@ from typing import NamedTuple
 
 from raftchat.chat.accounts import Accounts
 
-INVITES_MAX = 1_000
-"""Expired and used-up invites stay until their place is needed, so that their links can say what happened."""
+INVITES_MAX, OLD_INVITES_MAX = 20_000, 1_000
+"""Valid at a time."""
+INVITES_KEPT = 1_000
+"""Among so many, expired and used-up invites stay, so that their links can say what happened."""
 
 
 class Invite(NamedTuple):

@@ -40,7 +40,7 @@ from raftchat.chat.team.commands import (
     SetUp,
     TeamAct,
 )
-from raftchat.chat.team.invite import INVITES_MAX, Invite
+from raftchat.chat.team.invite import INVITES_KEPT, INVITES_MAX, OLD_INVITES_MAX, Invite
 
 if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
@@ -168,11 +168,13 @@ def _invite(state: ChatState, entry: Entry, given: CreateInvite) -> str | None:
     invites, now_ms = state.team.invites, entry.time_ms
     if given.digest in invites:
         return "token_in_use"
-    if len(invites) >= INVITES_MAX:
+    most = state.team.limit(INVITES_MAX, old=OLD_INVITES_MAX)
+    if len(invites) >= min(most, INVITES_KEPT):
         ended = next((digest for digest, each in invites.items() if each.refusal(state.accounts, now_ms)), None)
-        if ended is None:
+        if ended is not None:
+            del invites[ended]
+        elif len(invites) >= most:
             return "too_many_invites"
-        del invites[ended]
     expires_ms = now_ms + given.lifetime_ms
     invites[given.digest] = Invite(entry.index, given.by, now_ms, expires_ms, given.uses, 0, given.rooms)
     # An administrator must not get into a private room without a trace.

@@ -185,7 +185,9 @@ class Inventory:
         needed_for_ms = self._files.kept_until_ms(digest) - self._log_ms
         if needed_for_ms <= 0 or self.has(digest):
             self.missing.discard(digest)
-        elif digest in self.missing or len(self.missing.wanted) < 2 * WANTED_MAX or digest not in self._files.references:
+        elif (
+            digest in self.missing or len(self.missing.wanted) < 2 * WANTED_MAX or digest not in self._files.references
+        ):
             self.missing.add(digest, after_index)
         else:
             self._relist_missing()

@@ -46,7 +46,7 @@ def _formats(config: Config) -> str:
 )
 async def _get_pictures(services: Services, request: Request) -> Response:
     await settle_read(services, request)
-    return json_response(services, services.files.pictures())
+    return json_response(services, services.files.pictures.body())
 
 
 @api.Route(

@@ -18,7 +18,7 @@ from raftchat.chat.account_commands import By
 from raftchat.chat.accounts import Account, Session
 from raftchat.chat.rooms import access_commands as commands
 from raftchat.chat.rooms import my_rooms
-from raftchat.chat.rooms.access import MADE_MAX, MEMBERS_MAX, ROOMS_MAX, Member
+from raftchat.chat.rooms.access import MADE_MAX, Member
 from raftchat.chat.rooms.access_commands import RoomRole
 from raftchat.server.access.administration import administrator, owner_only
 from raftchat.server.access.commits import commit_account_change
@@ -87,9 +87,8 @@ class RoomMember(Shape):
         '`"Private":false` is for owners and administrators, and works only while the room has no message (409'
         " `room_not_empty`).\n\n"
         "With `--auth open`, no room can be made private (403 `auth_open`). Rooms that are private already stay"
-        f" closed, and administrators can remove them. A cluster has at most {ROOMS_MAX:,} private rooms and"
-        f" {MEMBERS_MAX:,} members in them; one account can make {MADE_MAX:,} (409 `too_many_private_rooms`,"
-        " `too_many_members`). Retention changes neither members nor privacy."
+        f" closed, and administrators can remove them. One account can make {MADE_MAX:,} private rooms (409"
+        " `too_many_private_rooms`). Retention changes neither members nor privacy."
     ),
     body=api.json_body(Privacy),
     extra_slashes=True,

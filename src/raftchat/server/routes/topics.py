@@ -7,7 +7,7 @@ from typing import Annotated
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.chat.rooms.topics import TOPIC_MAX_BYTES, TOPICS_MAX
+from raftchat.chat.rooms.topics import TOPIC_MAX_BYTES
 from raftchat.server.access.identity import caller_of
 from raftchat.server.access.respond import json_response
 from raftchat.server.access.rights import require_room
@@ -52,8 +52,7 @@ async def _get_topic(services: Services, request: Request) -> Response:
     answers=api.answer(Topic, "Committed"),
     errors=(400, 401, 403, 404, 408, 409, 413, 415, 422, 429, 503, 507),
     description=(
-        "For every account that may post there. The topic ends with its room, or when a private room becomes"
-        f" public. At most {TOPICS_MAX:,} rooms have one or had one (409 `too_many_topics`)."
+        "For every account that may post there. The topic ends with its room, or when a private room becomes public."
     ),
     body=api.json_body(Topic),
 )

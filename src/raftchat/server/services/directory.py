@@ -20,7 +20,7 @@ from raftchat.server.services.applying.applied import Slice, Stage
 from raftchat.server.services.applying.replica import Replica
 from raftchat.server.services.fanout.hub import Sink, text_frame
 
-LISTED_MAX = 10_000
+LISTED_MAX = 50_000
 """The oldest accounts. Anybody may register, and each page holds the whole list."""
 _CHANGED_MAX = 200
 """Rows in a frame. For more, sockets are told to fetch the list, which is compressed."""

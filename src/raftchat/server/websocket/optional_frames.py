@@ -50,9 +50,9 @@ class OptionalFrames:
             self._watcher.rooms.add(key)
             self._watcher.woken.set()
 
-    def follow_pictures(self) -> None:
+    def follow_pictures(self, *, compact: bool) -> None:
         """Send the logo and the avatars, now and after each change."""
-        self._services.files.watch(self._socket)
+        self._services.files.pictures.watch(self._socket, compact=compact)
 
     def follow_team(self) -> None:
         """Send the team's name and whether it is closed, now and after each change."""
@@ -66,7 +66,7 @@ class OptionalFrames:
 
     def close(self) -> None:
         self._services.directory.unwatch(self._socket)
-        self._services.files.unwatch(self._socket)
+        self._services.files.pictures.unwatch(self._socket)
         self._services.team_frames.unwatch(self._socket)
         for task in (self._heartbeats, self._changes):
             if task is not None:

@@ -10,6 +10,7 @@ from raftchat.server.http import api
 from raftchat.server.http.api import Json
 from raftchat.server.http.problems import Problem
 from raftchat.server.services.ephemeral.presence import INTERVAL_S, NAMES_MAX
+from raftchat.server.services.pictures import FRAME_AVATARS_MAX
 from raftchat.server.services.services import Services
 from raftchat.server.services.sockets.account_frames import ACCOUNT_FRAMES
 from raftchat.server.services.sockets.reaction_frames import HOLD_MAX_S
@@ -112,7 +113,14 @@ def _node_frames(config: Config) -> dict[str, str]:
             " `Heartbeat`, the seconds, and `Ready`: whether the node has a leader and follows it. With `compact` it"
             ' has `"Compact":true`.'
         ),
-        '`{"Pictures":{…}}`': "With `pictures`: `GET /team/pictures`, at the start and within a second of a change.",
+        '`{"Pictures":{…}}`': (
+            "With `pictures`: `GET /team/pictures`, at the start and within a second of a change. It has at most"
+            f" {FRAME_AVATARS_MAX:,} avatars."
+        ),
+        '`{"PicturesChanged":{"Logo":…,"Avatars":{"ada":…}}}`': (
+            "With `pictures` and `compact`, instead of each `Pictures` but the first: the avatars that changed, or that"
+            " did not fit into it. `null`: the account has none."
+        ),
         '`{"People":{"Version":…,"AsOf":…,"Changed":[…],"Removed":[…]}}`': (
             "With `people`: within a second, the rows of `GET /team/people` that changed, and the names that left it,"
             " as of this index. Without these two, as at the start, fetch the list unless you have this `Version`."

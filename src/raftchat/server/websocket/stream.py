@@ -134,7 +134,7 @@ class Stream:
             )
             optional = cleanup.enter_context(closing(OptionalFrames(services, socket, options.rooms, history)))
             if options.pictures:
-                optional.follow_pictures()
+                optional.follow_pictures(compact=options.compact)
             if options.team:
                 optional.follow_team()
             if options.heartbeat_s is not None:

@@ -1,0 +1,121 @@
+"""What docs/reference.md says about each limit of the chat state. The values come from the code.
+
+A limit is named by its module in `raftchat.chat` and its constant. A test fails if one is in none of these lists.
+"""
+
+from __future__ import annotations
+
+import re
+from importlib import import_module
+from pathlib import Path
+
+import raftchat.chat
+
+REFUSING = {
+    "accounts.ACCOUNTS_MAX": "accounts",
+    "accounts.SESSIONS_MAX": "API tokens of one account; it has as many logins, and a further one ends another",
+    "bots.BOTS_MAX": "bots",
+    "bots.COMMANDS_MAX": "slash commands of one bot",
+    "team.invite.INVITES_MAX": "invites that are valid at a time",
+    "rooms.my_rooms.CREATED_MAX": "rooms that were created without a post",
+    "rooms.access.MADE_MAX": "private rooms that one account made",
+    "rooms.direct.OPENED_MAX": "direct rooms that one account opened",
+    "rooms.direct.PEOPLE_MAX": "people in a direct room",
+    "conversation.store.PINS_MAX": "pins in one room",
+    "conversation.store.REACTIONS_PER_MESSAGE_MAX": "reactions to one message",
+    "conversation._render.EMOJI_PER_MESSAGE_MAX": "different emoji on one message",
+    "conversation.store.EMOJI_MAX": "different emoji in use",
+    "conversation.mentions.MENTIONS_MAX": "mentions in one message; further ones stay plain text",
+    "files.attachments.ATTACHMENTS_MAX": "files of one message",
+    "files.uploads.WAITING_MAX": "uploads that are neither posted nor expired",
+    "hooks.registry.HOOKS_MAX": "hooks",
+    "hooks.registry.OWN_HOOKS_MAX": "hooks of one account",
+    "hooks.registry.ROOM_HOOKS_MAX": "hooks of one room",
+    "hooks.registry.OUTGOING_MAX": "outgoing hooks",
+    "addresses.ALLOWED_MAX": "addresses that outgoing hooks may call",
+}
+NEWEST = {
+    "accounts.AUDIT_MAX": "acts of administrators in the audit log",
+    "rooms.access.ACTS_MAX": "acts of owners of private rooms in the audit log",
+    "attention.push.OWN_DEVICES_MAX": "devices of one account that get pushes",
+    "hooks.registry.DELIVERIES_MAX": "deliveries in the log of one outgoing hook",
+    "bot_places.UNACKNOWLEDGED_MAX": "events that one bot has not acknowledged",
+    "bot_places.NOTES_MAX": "notes from which the events of all bots are made",
+    "bot_passes.PASSES_MAX": "short-lived URLs of all bots",
+    "files.tickets.TICKETS_MAX": "uploads through Slack's API that are not completed",
+}
+SIZES = {
+    "rooms.settings.TITLE_MAX_CHARACTERS": "characters of a room's title",
+    "rooms.topics.TOPIC_MAX_BYTES": "bytes of a topic",
+    "profile_texts.DISPLAY_NAME_MAX": "characters of a display name",
+    "profile_texts.TITLE_MAX": "characters of a person's title",
+    "profile_texts.STATUS_MAX": "characters of a status",
+    "profile_texts.EMAIL_MAX": "characters of an e-mail address",
+    "profile_texts.TIME_ZONE_MAX": "characters of a time zone",
+    "sign_on.SUBJECT_MAX_CHARACTERS": "characters of a person's ID at the provider of single sign-on",
+    "conversation.commands.EMOJI_SIZE_MAX_BYTES": "bytes of an emoji",
+    "files.attachments.NAME_MAX_BYTES": "bytes of a file's name",
+    "files.attachments.ALT_MAX_BYTES": "bytes of a picture's description",
+    "files.attachments.PIXELS_MAX": "pixels of a picture's width or height",
+    "addresses.URL_SIZE_MAX": "characters of an outgoing hook's URL",
+    "policy.POLICY_MAX": "milliseconds, bytes or items in a retention policy",
+}
+OLD = {
+    "edit_quotas.EDITS_MAX": "edits of one message; the edits and deletions of an account and of all have limits too",
+    "conversation.store.ROWS_MAX": "rows of reactions (one each), pins and replies (two each)",
+    "conversation.store.ROWS_FOR_REACTIONS_MAX": "such rows, for a new reaction",
+    "conversation.store.OLD_PINS_MAX": "pins in one room",
+    "conversation.store.OLD_REACTIONS_PER_MESSAGE_MAX": "reactions to one message",
+    "files.references.REFERENCES_MAX": "files and previews in messages",
+    "files.state.AVATARS_MAX": "avatars",
+    "rooms.my_rooms.RECORDS_MAX": "records of rooms, such as read marks",
+    "rooms.my_rooms.OWN_RECORDS_MAX": "such records of one account",
+    "rooms.access.ROOMS_MAX": "private and direct rooms",
+    "rooms.access.MEMBERS_MAX": "members in all of them",
+    "rooms.access.OLD_MADE_MAX": "private rooms that one account made",
+    "rooms.direct.OLD_OPENED_MAX": "direct rooms that one account opened",
+    "rooms.topics.TOPICS_MAX": "rooms that have a topic, or had one",
+    "team.invite.OLD_INVITES_MAX": "invites that are valid at a time",
+    "hooks.registry.OLD_HOOKS_MAX": "hooks",
+    "hooks.registry.OLD_OWN_HOOKS_MAX": "hooks of one account",
+    "hooks.registry.OLD_ROOM_HOOKS_MAX": "hooks of one room",
+}
+SECTIONS = [
+    (
+        "What a team can have",
+        "Messages, edits, deletions, reactions, replies, files, avatars, read marks, saved messages and the members of"
+        " rooms have no limit but disk and memory. `--post-rate` limits how fast one account adds them. These limits"
+        " count what exists at a time, so removing something makes room:",
+        REFUSING,
+    ),
+    ("Where the newest are kept", "These refuse nothing: a further one replaces the oldest.", NEWEST),
+    ("Sizes of values", "A larger value is refused.", SIZES),
+    (
+        "During an upgrade from version 0.2",
+        "The limits of version 0.2 hold until every member runs a newer one, and the feature level rises to 3.",
+        OLD,
+    ),
+]
+"""Heading, introduction and limits."""
+INTERNAL = {
+    "attempts.KEYS_MAX",
+    "attempts.FAMILIAR_MAX",
+    "files.uploads.POSTED_MAX",
+    "rooms.removed_rooms.NUMBERS_MAX",
+}
+"""They bound memory, and nobody is refused or loses anything at them. So do all whose name begins with `_`."""
+
+
+def value_of(limit: str) -> int:
+    module, _, name = limit.rpartition(".")
+    return int(getattr(import_module(f"raftchat.chat.{module}"), name))
+
+
+def in_the_code() -> set[str]:
+    """The public constants in `raftchat.chat` with `_MAX` in their name."""
+    root, found = Path(raftchat.chat.__file__).parent, set()
+    for path in (*root.rglob("*.py"), *root.rglob("*.pyx")):
+        module = ".".join(path.relative_to(root).with_suffix("").parts)
+        for names in re.findall(r"^([A-Z_][A-Z_0-9, ]*)(?::[^=\n]+)? = ", path.read_text("utf-8"), re.MULTILINE):
+            found |= {f"{module}.{name}" for name in names.split(", ") if "_MAX" in name and name[0] != "_"}
+    return found
