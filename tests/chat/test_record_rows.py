@@ -50,7 +50,11 @@ def check_lists_of_threads(state: ChatState, threads: Threads, after: int) -> No
     assert sorted(threads) == sorted((key, root) for key, _, root in rows(state, Space.THREADS_BY_END))
     assert pairs == {(account, key) for key, account in rows(state, Space.THREAD_ACCOUNTS_IN_ROOM)}
     assert pairs == {(account, key) for account in state.accounts.by_id for key in state.threads.rooms_of(account)}
-    assert pairs >= {row[:2] for row in rows(state, Space.THREADS_WITH_NEWS)}
+    with_news = {(account, key) for account in state.accounts.by_id for key in state.threads.rooms_with_news(account)}
+    assert pairs >= with_news == {row[:2] for row in rows(state, Space.THREADS_WITH_NEWS)}
+    for (key, _), (thread, _) in threads.items():
+        first_id = state.rooms[key].first_id
+        assert not 0 < first_id <= thread.last_shared or thread.last_shared <= state.threads.last_shared[key]
     for account, key in pairs:
         replied = [(root, threads[key, root][0]) for *pair, root in own if pair == [account, key]]
         replied = sorted((row for row in replied if row[1].last_reply > after), key=lambda row: -row[1].last_reply)

@@ -23,6 +23,7 @@ from raftchat.chat.feature_level import raise_level
 from raftchat.chat.files.commands import set_picture
 from raftchat.chat.files.tickets import NoteTicket
 from raftchat.chat.hooks.commands import create_hook
+from raftchat.chat.keyspaces import Space
 from raftchat.chat.policy import Policy
 from raftchat.chat.profiles import set_profile
 from raftchat.chat.purges import begin_purge
@@ -38,6 +39,7 @@ from raftchat.chat.sign_on import Import
 from raftchat.chat.state import ChatState
 from raftchat.chat.team import commands as team
 from raftchat.config import Config
+from raftchat.table.keyspace import Keyspace
 from tests.reference_log.log import Entry
 
 from .checkers.chat_state import run_of
@@ -87,6 +89,8 @@ COMMANDS += (
     react(b"kept", 1, 9, "👍"),
 )
 COMMANDS += (accounts.register("eve", "hash"), begin_purge(len(COMMANDS) + 1, By(9, "::1")))
+COMMANDS += (raise_level(3),)
+ONLY_ROWS = ["saved", "threads"]
 NO_BOTS = dict.fromkeys(("Bots", "BotPasses", "BotPlaces"))
 
 
@@ -96,7 +100,7 @@ def document_of(state: ChatState) -> Any:
 
 def decoded(document: Any, state: ChatState) -> ChatState:
     """With the rows of `state`."""
-    return ChatState.decode(b"".join((orjson.dumps(document), b"\n", *state.conversation.rows.pieces())))
+    return ChatState.decode(b"".join((orjson.dumps(document), b"\n", *state.table.packed(whole=True))))
 
 
 def full_state() -> ChatState:
@@ -129,7 +133,15 @@ def test_an_encoded_state_is_equal() -> None:
     assert digest(found) == digest(state)
     assert not differences(digest(found), digest(state))
     assert all(value for value in vars(state).values() if isinstance(value, int)), "it has something of everything"
-    assert all(digest(state).rest)
+    assert [name for name, held in zip(REST, digest(state).rest, strict=True) if not held] == ONLY_ROWS
+
+
+@pytest.mark.parametrize("space", [Space.CHANGE_OF_MESSAGE, Space.CONVERSATION, Space.THREAD, Space.SAVED_BY_ACCOUNT])
+def test_rows_that_are_left_out_are_seen(space: Space) -> None:
+    state = full_state()
+    found = state.copy()
+    Keyspace(found.table, space).cut()
+    assert differences(digest(found), digest(state)) == ["rows"]
 
 
 def test_a_digest_stays_what_it_was_while_the_state_goes_on() -> None:
@@ -148,7 +160,6 @@ def test_a_digest_stays_what_it_was_while_the_state_goes_on() -> None:
         "accounts",
         "changes",
         "access",
-        "saved",
         "bot_places",
     ]
 
@@ -156,10 +167,9 @@ def test_a_digest_stays_what_it_was_while_the_state_goes_on() -> None:
 @pytest.mark.parametrize(
     ("left_out", "differs"),
     [
-        ({"Changes": None}, ["rows", "changes"]),
+        ({"Changes": None}, ["changes"]),
         ({"Private": None, "Direct": None}, ["access", "directs"]),
-        ({"Conversation": None}, ["rows", "conversation"]),
-        ({"Saved": None}, ["saved"]),
+        ({"Conversation": None}, ["conversation"]),
         (NO_BOTS, ["accounts", "bots", "bot_passes", "bot_places"]),
         ({"BotPasses": None}, ["bot_passes"]),
         ({"BotPlaces": None}, ["bot_places"]),
@@ -167,20 +177,15 @@ def test_a_digest_stays_what_it_was_while_the_state_goes_on() -> None:
         ({"Topics": None}, ["topics"]),
         ({"Hooks": None}, ["hooks"]),
         (
-            dict.fromkeys(
-                ("Private", "Accounts", "MyRooms", "Direct", "Saved", "Profiles", "ResetLinks", "SignOn", "Threads")
-            )
-            | NO_BOTS,
+            dict.fromkeys(("Private", "Accounts", "MyRooms", "Direct", "Profiles", "ResetLinks", "SignOn")) | NO_BOTS,
             [
                 "accounts",
                 "access",
                 "my_rooms",
                 "directs",
-                "saved",
                 "profiles",
                 "reset_links",
                 "sign_on",
-                "threads",
                 "bots",
                 "bot_passes",
                 "bot_places",
@@ -190,8 +195,8 @@ def test_a_digest_stays_what_it_was_while_the_state_goes_on() -> None:
         ({"RemovedBelow": [0, 0]}, ["removed"]),
         ({"RoomPolicies": []}, ["policies"]),
         (
-            {"Rooms": [], "Changes": None, "Saved": None, "Threads": None},
-            ["totals", "rooms", "order", "rows", "changes", "saved", "threads"],
+            {"Rooms": [], "Changes": None},
+            ["totals", "rooms", "order", "changes"],
         ),
     ],
 )

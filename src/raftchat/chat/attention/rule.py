@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any
 from raftchat.chat.accounts import Account
 from raftchat.chat.attention.thread_rows import NO_PLACE
 from raftchat.chat.conversation.mentions import EVERYBODY
+from raftchat.chat.rooms.record_rows import Record
 
 if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
@@ -30,9 +31,11 @@ class Reason(StrEnum):
 
 def reason_for(state: ChatState, account: Account, key: bytes, message_id: int, fields: Fields) -> Reason | None:
     """Why a message is meant for the account; None if it is not."""
-    if message_id < account.id or fields["User"] == account.name or not may_hear(state, account, key):
+    if message_id < account.id or fields["User"] == account.name:
         return None
     record = state.my_rooms.record(account.id, key)
+    if not _may_hear(state, account, key, record):
+        return None
     place = state.threads.place(account.id, key, fields["Thread"]) if "Thread" in fields else NO_PLACE
     # A reply that stays in its thread reaches those who follow that. Whoever it mentions by name does.
     if "ThreadOnly" not in fields or place.follows(message_id):
@@ -48,8 +51,11 @@ def reason_for(state: ChatState, account: Account, key: bytes, message_id: int, 
 
 def may_hear(state: ChatState, account: Account, key: bytes) -> bool:
     """Whether anything of this room can be meant for the account."""
-    is_muted = state.my_rooms.record(account.id, key).notify == "nothing"
-    return not is_muted and not account.disabled and state.may_read(account.id, key)
+    return _may_hear(state, account, key, state.my_rooms.record(account.id, key))
+
+
+def _may_hear(state: ChatState, account: Account, key: bytes, record: Record) -> bool:
+    return record.notify != "nothing" and not account.disabled and state.may_read(account.id, key)
 
 
 def room_read_id(state: ChatState, account: int, key: bytes) -> int:

@@ -17,6 +17,7 @@ from raftchat.table.table import Table
 
 _AHEAD_MIN, _AHEAD_PER_AGE, _AHEAD_MAX = 256, 3, 1 << 20
 """In entries. They are not settings: nodes with different values would have different rows."""
+_BEYOND_ALL = 2**64 - 1
 
 
 class Place(NamedTuple):
@@ -68,6 +69,8 @@ class ThreadRows:
         """By an ID that retention has to pass before the thread can go. Only retention moves it on."""
         self._rooms = Keyspace(table, Space.THREAD_ROOMS_OF_ACCOUNT)
         self._accounts = Keyspace(table, Space.THREAD_ACCOUNTS_IN_ROOM)
+        self.last_shared: dict[bytes, int] = {}
+        """By room key: the highest `Thread.last_shared`. It spares most rooms of a list the look at their threads."""
 
     def __bool__(self) -> bool:
         return any(self._threads.scan())
@@ -90,6 +93,14 @@ class ThreadRows:
     def rooms_of(self, account: int) -> list[bytes]:
         """The rooms in whose threads the account has a place."""
         return [row[0] for row in self._rooms.scan(account)]
+
+    def rooms_with_news(self, account: int) -> set[bytes]:
+        """Those of `rooms_of` for which `news_after` may have something. Reads one row of each."""
+        keys, start = set[bytes](), tuple[bytes | int, ...]()
+        while row := next(self._news.scan(account, start=start), None):
+            keys.add(row[0])
+            start = row[0], _BEYOND_ALL
+        return keys
 
     def replied_after(self, account: int, key: bytes, index: int) -> Iterator[tuple[int, Thread]]:
         """The account's threads in a room with a reply above an ID, the latest first. Use it before any `await`."""
@@ -128,6 +139,8 @@ class ThreadRows:
             thread = thread._replace(listed_at=bound_ahead(root, thread.last_reply))
         if thread != old:
             self._threads.put((key, root), tuple(thread))
+        if thread.last_shared > self.last_shared.get(key, 0):
+            self.last_shared[key] = thread.last_shared
         if old is None:
             self._by_end.put((key, max(root, thread.last_reply), root))
         elif thread.listed_at != old.listed_at:
@@ -182,6 +195,8 @@ class ThreadRows:
             self._places.cut(key, root)
             self._threads.remove(key, root)
         self._by_end.cut(key, stop=(last_id + 1,))
+        if self.last_shared.get(key, 0) <= last_id:
+            self.last_shared.pop(key, None)
         for account in accounts:
             if not any(self._listed.scan(account, key, reverse=True)):
                 self._drop_lists(account, key)
@@ -191,6 +206,7 @@ class ThreadRows:
             self._drop_lists(account, key)
         for rows in (self._threads, self._places, self._by_end):
             rows.cut(key)
+        self.last_shared.pop(key, None)
 
     def _drop_others(self, key: bytes, members: Container[int]) -> None:
         for (account,) in self._accounts.scan(key):

@@ -6,7 +6,7 @@ first message need a command, `BeginThread`: that message is in the log, which n
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 import msgspec
@@ -26,6 +26,7 @@ from raftchat.chat.events import (
     RoomRemoved,
 )
 from raftchat.chat.journal import Journal
+from raftchat.chat.long_json import in_order
 from raftchat.chat.part import TablePart, command, on
 from raftchat.chat.rooms.my_rooms import RecordChanged
 from raftchat.chat.rooms.rooms import RichPost
@@ -82,6 +83,7 @@ def accounts_in(state: ChatState, message_id: int, fields: Mapping[str, Any]) ->
 
 
 class Threads(TablePart, ThreadRows):
+    member = "Threads"
     # A thread outlives its first message.
     unaffected_by = (MessageDeleted, RoomRemoved, Restored)
 
@@ -187,6 +189,14 @@ class Threads(TablePart, ThreadRows):
         if names := msgspec.convert(imported.line.get("FollowedBy", []), list[str]):
             accounts = [account for name in names if (account := imported.account_of(name)) is not None]
             imported.commands.append(BeginThread(imported.id, accounts).command(imported.key))
+
+    def summary(self) -> Iterator[tuple[str, int]]:
+        return ((key.decode(), self.last_shared[key]) for key in in_order(self.last_shared))
+
+    def load_summary(self, value: Any, state: ChatState) -> None:
+        self.last_shared = {name.encode(): reply for name, reply in msgspec.convert(value, list[tuple[str, int]])}
+        if not all(key in state.rooms for key in self.last_shared):
+            raise ValueError("not a chat state: threads of an unknown room")
 
 
 def _with_earlier_replies(state: ChatState, key: bytes, root: int, thread: Thread) -> Thread:

@@ -76,7 +76,7 @@ class UnreadCounts:
                     counted = tally(tail, floor - 1, last_id, name, account.id, UNREAD_MAX, EXAMINED_MAX)
                     unread = Unread._make(counted[:4])
                     if tail.floor <= floor or counted[4]:
-                        if not counted[4]:
+                        if state.threads.last_shared.get(key, 0) >= floor and not counted[4]:
                             unread = self._less_seen_in_threads(unread, account, key, tail, floor - 1)
                         break
                     tails.deepen(key, tail, floor)

@@ -142,17 +142,21 @@ class Inbox:
     def _offer_replies(self, candidates: Candidates) -> None:
         state, account = self._state, self._account.id
         threads, all_read = state.threads, state.read_before.of(account)
+        keys = threads.rooms_of(account)
+        if self._only_unread:
+            shared = {key for key in keys if (last := threads.last_shared.get(key)) and last > self._read_id(key)}
+            keys = [*shared | threads.rooms_with_news(account)]
 
         def threads_in(key: bytes) -> Iterator[tuple[int, bytes, int, Thread]]:
             if not self._only_unread:
                 found = threads.replied_after(account, key, 0)
-            elif (read_id := self._read_id(key)) < state.rooms[key].last_id:
-                found = threads.maybe_unread(account, key, read_id, all_read)
+            elif key in shared:
+                found = threads.maybe_unread(account, key, self._read_id(key), all_read)
             else:
-                found = threads.news_after(account, key, min(read_id, all_read))
+                found = threads.news_after(account, key, all_read)
             return ((-each.last_reply, key, root, each) for root, each in found)
 
-        for _, key, root, thread in heapq.merge(*map(threads_in, filter(self.hears, threads.rooms_of(account)))):
+        for _, key, root, thread in heapq.merge(*map(threads_in, filter(self.hears, keys))):
             if thread.last_reply <= candidates.floor:
                 return
             if root >= candidates.before:
