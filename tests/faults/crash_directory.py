@@ -149,7 +149,7 @@ class _Receiver(SnapshotReceiver):
             for s in newest.segments
         )
         size_bytes = (self._sender / "snapshots" / name).stat().st_size
-        manifest = Manifest(newest.index, newest.term, name, size_bytes, segments)
+        manifest = Manifest(newest.index, newest.term, name, size_bytes, segments, newest.tables)
         # Another connection: what was asked for on the one before is not answered here.
         self._asked.clear()
         self._receive_files(cast("Any", self), Frames(), manifest)

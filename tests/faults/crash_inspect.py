@@ -15,7 +15,7 @@ import pytest
 
 from raftchat import _log
 from raftchat.chat.apply import advance
-from raftchat.datadir import identity, snapshot
+from raftchat.datadir import identity, snapshot, table_files
 from raftchat.datadir.errors import StorageError
 from raftchat.datadir.file_store import FileStore
 from raftchat.datadir.hard_state import OsFile
@@ -71,6 +71,9 @@ def find(path: Path) -> Found | None:
     mine = identity.load(str(path))
     if mine is None:
         return None
+    # Opening would fall back to the older snapshot, or not look at it.
+    for name in _named_tables(path):
+        table_files.verify(str(path / name))
     opened = open_directory(small_config(segment_size_bytes=4096, record_size_max_bytes=2048), str(path))
     try:
         return _read(path, mine, opened)
@@ -79,6 +82,11 @@ def find(path: Path) -> Found | None:
         file = opened.hard_state_file._file
         assert isinstance(file, OsFile)
         file.close()
+
+
+def _named_tables(path: Path) -> set[str]:
+    paths = snapshot.paths(str(path / "snapshots"))
+    return {f"snapshots/{table.name}" for one in paths for table in snapshot.tables_of(one)}
 
 
 def _read(path: Path, mine: identity.Identity, opened: OpenDirectory) -> Found:
@@ -128,6 +136,7 @@ def _surplus(path: Path, log: _log.Log) -> list[str]:
     if (path / "snapshots").is_dir():
         snapshot.prune(str(path / "snapshots"))
         needed |= {f"snapshots/{os.path.basename(name)}" for name in snapshot.paths(str(path / "snapshots"))}
+        needed |= _named_tables(path)
     store = FileStore(path)
     for temporary in Path(store.incoming).glob("*"):
         os.utime(temporary, (0, 0))  # A new one is spared for some seconds.

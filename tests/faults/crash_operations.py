@@ -7,6 +7,7 @@ from tests.faults.crash_files import AddFile, Fetch, FetchMissing, KeepUnflushed
 from tests.faults.crash_kit import Operation
 from tests.faults.crash_log import Append, Cut, Mend, Roll
 from tests.faults.crash_maintenance import Compact, CompactAgain, Drop, Index, Snapshot
+from tests.faults.crash_tables import BackupTables, FlushAndMerge, ReceiveTables, RestoreTables
 
 ALL: dict[str, Operation] = {
     kind.name: kind()
@@ -25,6 +26,10 @@ ALL: dict[str, Operation] = {
         Receive,
         Restore,
         Backup,
+        FlushAndMerge,
+        ReceiveTables,
+        RestoreTables,
+        BackupTables,
         Upload,
         UploadBesidePosts,
         Fetch,

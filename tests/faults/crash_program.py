@@ -28,6 +28,7 @@ from raftchat._log import LogError
 from raftchat.console.exits import NodeFailed
 from raftchat.datadir.errors import StorageError
 from tests.faults.crash_operations import ALL
+from tests.faults.crash_tables import PLANTED
 
 DONE, REFUSED, BROKEN = 0, 10, 11
 NOWHERE = 0x7FFFFFFF
@@ -81,7 +82,7 @@ def work(channel: socket.socket, job: dict[str, Any]) -> int:
         skip(job["Call"], job["Skip"])
     os.getppid()  # Marks in the trace where it begins.
     try:
-        ALL[job["Operation"]].perform(
+        (ALL | PLANTED)[job["Operation"]].perform(
             Path(job["Root"]), lambda text: channel.sendall(orjson.dumps({"Said": text})), itertools.count(1 << 40)
         )
     except (OSError, StorageError, NodeFailed, LogError) as error:

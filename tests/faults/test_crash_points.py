@@ -25,6 +25,7 @@ from tests.faults.crash_inspect import Found, find
 from tests.faults.crash_kit import Operation
 from tests.faults.crash_operations import ALL
 from tests.faults.crash_program import DONE, REFUSED
+from tests.faults.crash_tables import PLANTED
 from tests.faults.crash_trace import KILL, REFUSE, Call, Run, Traced, changing
 from tests.faults.power_loss import Image, PowerLoss, image_of, put
 
@@ -34,7 +35,9 @@ pytestmark = [
 ]
 
 MEMORY = "/dev/shm" if Path("/dev/shm").is_dir() else None
-POINTS_MIN = {"append": 40, "compact": 15, "receive": 40, "restore": 30, "vote": 8}
+POINTS_MIN = {"append": 40, "compact": 15, "receive": 40, "restore": 30, "vote": 8, "flush and merge": 30}
+OPERATIONS = [pytest.param(name, marks=pytest.mark.deep if name.endswith(" tables") else ()) for name in ALL]
+"""Copies of the table's files take the same steps as those of other files."""
 
 
 @pytest.fixture(scope="module")
@@ -165,13 +168,8 @@ class Trial:
         assert not final.surplus, f"done again, nobody removes {final.surplus}"
 
 
-@pytest.mark.parametrize("name", ALL)
-def test_killed_and_without_power_at_each_call(
-    place: Path, killer: Traced, name: str, figure: Callable[[str], None]
-) -> None:
-    trial = Trial(ALL[name], place)
-    trial.record(killer)
-    calls, random = trial.whole.calls, Random(name)
+def crash_at_each_call(trial: Trial, killer: Traced) -> None:
+    calls, random = trial.whole.calls, Random(trial.operation.name)
     disk = PowerLoss(image_of(trial.whole.template))
     for number, call, run, image in trial.runs(killer):
         what = f"call {number}, {call.name} {' '.join(call.paths)}"
@@ -186,12 +184,38 @@ def test_killed_and_without_power_at_each_call(
     disk.look(trial.whole.final)
     for lost in disk.lost(random):
         trial.check("power lost when all was done", lost, trial.whole.said, torn=True)
+
+
+@pytest.mark.parametrize("name", OPERATIONS)
+def test_killed_and_without_power_at_each_call(
+    place: Path, killer: Traced, name: str, figure: Callable[[str], None]
+) -> None:
+    trial = Trial(ALL[name], place)
+    trial.record(killer)
+    crash_at_each_call(trial, killer)
+    calls = trial.whole.calls
     assert len(calls) >= POINTS_MIN.get(name, 5)
     figure(f"{name}: {len(calls)} crash points, {trial.checked} different directories opened")
     shutil.rmtree(trial.whole.template)
 
 
-@pytest.mark.parametrize("name", ALL)
+@pytest.mark.deep
+@pytest.mark.parametrize("name", PLANTED)
+def test_a_planted_bug_is_found(place: Path, killer: Traced, name: str, figure: Callable[[str], None]) -> None:
+    trial = Trial(PLANTED[name], place)
+    trial.record(killer)
+    with pytest.raises(AssertionError, match=r"(?s)(killed|power lost) .*\.table") as found:
+        crash_at_each_call(trial, killer)
+    figure(str(found.value)[:200])
+
+
+@pytest.mark.parametrize("name", PLANTED)
+def test_a_planted_bug_still_has_its_place(name: str) -> None:
+    with PLANTED[name].mutant.planted():
+        pass
+
+
+@pytest.mark.parametrize("name", OPERATIONS)
 def test_refused_at_each_call(place: Path, refuser: Traced, name: str) -> None:
     trial = Trial(ALL[name], place)
     trial.record(refuser)
