@@ -3,14 +3,19 @@
 from __future__ import annotations
 
 import asyncio
+import itertools
+from collections.abc import Callable
 
 import pytest
 
 from raftchat.config import FEATURE_LEVEL
+from raftchat.datadir import snapshot
 from tests import released
 from tests.faults.cluster import Cluster, Node, raft_chat, tell_the_same, wait_for
+from tests.faults.editors import Editor
 from tests.faults.load import Load
-from tests.faults.test_file_api import Person
+from tests.faults.test_catch_up import fill, leave_behind
+from tests.faults.test_file_api import Person, with_limits
 from tests.faults.test_private_rooms import account, asked
 
 pytestmark = [pytest.mark.process, pytest.mark.timeout(600)]
@@ -84,10 +89,88 @@ def test_upgraded_and_taken_back_a_node_at_a_time_nothing_is_lost(release: relea
 
     with Cluster(3, command=release.command()) as cluster:
         cluster.start()
-        load = asyncio.run(run(cluster))
+        editor = Editor(cluster.nodes, reacts=release.feature_level > 1)
+        with editor.running(pause_s=0.1):
+            load = asyncio.run(run(cluster))
+            editor.goes_on(2)
         wait_for("all have the new level", lambda: [level(node) for node in cluster] == [FEATURE_LEVEL] * 3, 30)
         tell_the_same(cluster.nodes)
+        editor.check(cluster[1])
         texts = [message["Message"] for room in load.rooms for message in cluster[1].history(room)]
         acknowledged = [post.text for post in load.history.posts if post.id]
         assert len(texts) == len(set(texts))
         assert set(acknowledged) <= set(texts)
+
+
+@pytest.mark.deep
+def test_no_edit_or_reaction_is_lost_on_the_way_into_the_table(
+    new_cluster: Callable[..., Cluster], figure: Callable[[str], None]
+) -> None:
+    cluster = new_cluster(3, "--segment-size", "512KiB", "--max-messages", "40", "--delete-grace", "0s")
+    for node in cluster:
+        change_version(node, released.LATEST.command())
+    first, second, last = cluster.start()
+    editor, numbers, zoe = Editor(cluster.nodes), itertools.count(), account(first, "zoe")
+    busy = asked(first, "POST", "/rooms/busy", zoe, {"Message": "0"}).json()["ID"]
+
+    def edit(node: Node, number: int) -> str:
+        answer = asked(node, "PATCH", f"/rooms/busy/messages/{busy}", zoe, {"Message": str(number)})
+        return "done" if answer.is_success else answer.json()["code"]
+
+    def snapshots(node: Node) -> list[str]:
+        return snapshot.paths(str(node.data_dir / "snapshots"))
+
+    def take_snapshots() -> None:
+        """Two more on each node, so that none from before is left."""
+        editor.goes_on(10)
+        index = first.get("/raft").json()["LastIndex"]
+
+        def taken() -> bool:
+            fill(first, 80, numbers)
+            return all(sum(snapshot.index_of(path) > index for path in snapshots(node)) >= 2 for node in cluster)
+
+        wait_for("two more snapshots", taken, 120, interval_s=0.3)
+
+    def upgrade(node: Node) -> None:
+        assert node.stop() == 0
+        change_version(node, raft_chat())
+        with_limits(node, table_memory_max_bytes=0)
+        node.start()
+        node.wait_ready()
+        editor.goes_on(10)
+
+    with editor.running():
+        assert [edit(first, number) for number in range(1, 61)] == ["done"] * 60
+        take_snapshots()
+        upgrade(first)
+        upgrade(second)
+        assert [edit(first, number) for number in range(61, 101)] == ["done"] * 40
+        # The old node gets its state from a new one.
+        assert last.stop() == 0
+        editor.goes_on(10)
+        leave_behind([first, second], numbers)
+        last.start()
+        last.wait_ready()
+        editor.goes_on(10)
+    editor.check(last)
+    assert "Installed the received snapshot" in last.output.read_text().rpartition("--- start ")[2]
+    assert [edit(node, 101) for node in cluster] == ["too_many_edits"] * 3
+    assert [level(node) for node in cluster] == [released.LATEST.feature_level] * 3
+    assert not list(cluster.directory.glob("*/snapshots/*.table"))
+
+    with editor.running():
+        upgrade(last)
+        wait_for("all have the new level", lambda: [level(node) for node in cluster] == [FEATURE_LEVEL] * 3, 30)
+        assert [edit(cluster[1 + number % 3], number) for number in range(101, 131)] == ["done"] * 30
+        take_snapshots()
+        editor.goes_on(10)
+    for node in cluster:
+        editor.check(node)
+        assert node.stop() == 0
+        assert snapshot.tables_of(snapshots(node)[0])
+        assert "Merged files of the table" in node.output.read_text()
+        node.start()
+        node.wait_ready()
+        editor.check(node)
+        assert node.texts("busy") == ["130"]
+    figure(f"{editor.steps} messages edited and reacted to during the upgrade")

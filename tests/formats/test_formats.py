@@ -17,7 +17,9 @@ from typing import Any
 import httpx2
 import pytest
 
-from tests.faults.cluster import Cluster, Node
+from raftchat.datadir import snapshot
+from tests.faults.cluster import Cluster, Node, wait_for
+from tests.faults.test_file_api import with_limits
 
 pytestmark = pytest.mark.process
 FORMATS = sorted(path.parent for path in Path(__file__).parent.glob("*/directory.tar.xz"))
@@ -68,3 +70,21 @@ def test_a_directory_of_an_earlier_version_opens_whole(new_cluster: Callable[...
     node.start()
     node.wait_ready()
     assert told(node) == {**expected, "new": [1, [[new, "tester", "hello", False]] * 2]}
+
+
+@pytest.mark.deep
+@pytest.mark.parametrize("made", FORMATS, ids=lambda path: path.name)
+def test_its_rows_move_into_files_of_the_table(new_cluster: Callable[..., Cluster], made: Path) -> None:
+    cluster = new_cluster(1, "--segment-size", "1MiB")
+    subprocess.run(["tar", "-xJf", made / "directory.tar.xz", "-C", cluster.directory], check=True)
+    with_limits(cluster[1], table_memory_max_bytes=0, table_changes_max=1, roll_interval_ms=100)
+    node = cluster.start()[1]
+    directory = str(node.data_dir / "snapshots")
+    wait_for("a snapshot with files", lambda: any(map(snapshot.tables_of, snapshot.paths(directory)[:1])), 60)
+    assert node.stop() == 0
+    node.start()
+    node.wait_ready()
+    assert told(node) == json.loads((made / "told.json").read_text())
+    if made.name != "1":
+        token = httpx2.post(f"{node.url}/login", json={"User": "bob", "Password": "battery staple"}).json()["Token"]
+        check_answers(node, token, json.loads((made / "answers.json").read_bytes()))
