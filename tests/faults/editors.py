@@ -17,8 +17,8 @@ from tests.faults.test_private_rooms import account
 from tests.plain import NO_TLS
 
 ROOM_MESSAGES = 25
-"""Then it goes on in a new room, so that retention may keep few."""
 EARLIER = 7
+"""How many steps ago the earlier message was posted."""
 
 
 class Editor:

@@ -14,6 +14,7 @@ from tests import released
 from tests.faults.cluster import Cluster, Node, raft_chat, tell_the_same, wait_for
 from tests.faults.editors import Editor
 from tests.faults.load import Load
+from tests.faults.retention_kit import put
 from tests.faults.test_catch_up import fill, leave_behind
 from tests.faults.test_file_api import Person, with_limits
 from tests.faults.test_private_rooms import account, asked
@@ -106,10 +107,14 @@ def test_upgraded_and_taken_back_a_node_at_a_time_nothing_is_lost(release: relea
 def test_no_edit_or_reaction_is_lost_on_the_way_into_the_table(
     new_cluster: Callable[..., Cluster], figure: Callable[[str], None]
 ) -> None:
-    cluster = new_cluster(3, "--segment-size", "512KiB", "--max-messages", "40", "--delete-grace", "0s")
+    cluster = new_cluster(3, "--segment-size", "512KiB", "--delete-grace", "0s")
     for node in cluster:
         change_version(node, released.LATEST.command())
     first, second, last = cluster.start()
+    for number in range(5):
+        # The rooms that `fill` posts to, so that segments are compacted.
+        first.must_post(f"room-{number}", "hello")
+        put(first, f"/rooms/room-{number}/retention", {"MaxMessages": 5})
     editor, numbers, zoe = Editor(cluster.nodes), itertools.count(), account(first, "zoe")
     busy = asked(first, "POST", "/rooms/busy", zoe, {"Message": "0"}).json()["ID"]
 

@@ -119,6 +119,7 @@ EXPECTED = (
     "table: snapshot refused by a full disk",
     "table: snapshot with files installed",
     "table: start from files",
+    "table: start from files and newer rows",
     "torn tail cut",
     "transfer aborted",
     "transfer begun",

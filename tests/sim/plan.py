@@ -144,7 +144,7 @@ def _with_small_tables(plan: Plan) -> Plan:
     random = stream(plan.seed, "plan/tables")
     config = replace(
         plan.config,
-        table_memory_max_bytes=random.choice((0, 0, 0, 200)),
+        table_memory_max_bytes=random.choice((0, 0, 300, 800)),
         table_changes_max=random.choice((4, 30)),
         table_merge_step_bytes=random.choice((1, 1024 * KIB)),
     )

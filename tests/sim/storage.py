@@ -72,7 +72,9 @@ class Storage:
             self._reached["snapshot with changed messages installed"] += bool(start.state.changes)
             self._reached["snapshot with private rooms installed"] += bool(start.state.access.rooms)
             self._reached["table: snapshot with files installed"] += bool(start.state.table.runs)
-        self._reached["table: start from files"] += bool(start.state.table.runs)
+        if start.state.table.runs:
+            self._reached["table: start from files"] += 1
+            self._reached["table: start from files and newer rows"] += bool(start.state.table.memory_bytes)
         taken = start.snapshots[-1] if start.snapshots else None
         index = taken.index if taken else 0
         self._hard = HardStateFile(SimSlotFile(self.disk, "hard-state", initial()))

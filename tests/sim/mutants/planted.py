@@ -318,6 +318,7 @@ _CHANGES = (
 
 _TABLES = "raftchat.maintenance.tables:Tables."
 _MAINTENANCE = "raftchat.maintenance.maintenance:Maintenance."
+_PIECES = "raftchat.chat.state:ChatState._pieces"
 
 _TABLE = (
     Mutant(
@@ -346,11 +347,8 @@ _TABLE = (
     Mutant(
         "snapshot-leaves-out-removals-in-memory",
         (
-            Edit(
-                "raftchat.chat.state:ChatState._pieces",
-                "self.table.packed(whole=whole) if has_table",
-                "(lambda t: (whole or t.use(()), t.packed(whole=whole))[1])(self.table.copy()) if has_table",
-            ),
+            Edit(_PIECES, "    yield dumps(document)", "    yield dumps(document)\n    table = self.table.copy()"),
+            Edit(_PIECES, "    rows = self.table.", "    table.use(table.runs if whole else ())\n    rows = table."),
         ),
     ),
 )
