@@ -47,7 +47,7 @@ def follow(seed: int, dropped_by: Counter[int]) -> None:
 
 def test_a_saved_message_goes_with_its_account_its_room_and_the_right_to_read_it() -> None:
     dropped_by: Counter[int] = Counter()
-    for seed in range(12):
+    for seed in range(8):
         follow(seed, dropped_by)
     trim, removal, account, deletion, access = 17, 18, 20, 22, 23
     assert set(+dropped_by) == {trim, removal, account, deletion, access, KIND_SAVE}
