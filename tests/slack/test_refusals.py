@@ -5,6 +5,7 @@ from __future__ import annotations
 import logging
 from pathlib import Path
 from random import Random
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
@@ -12,9 +13,11 @@ from slack_sdk import WebClient
 from slack_sdk.errors import SlackApiError
 
 from raftchat.chat.account_commands import LOOPBACK, By
+from raftchat.chat.files.attachments import ALT_MAX_BYTES
 from raftchat.chat.team.commands import set_closed
 from raftchat.server.slack import dispatch
 from raftchat.server.slack.calls import METHODS
+from raftchat.server.slack.upload_urls import upload_path
 from tests.server.test_login import bearer
 from tests.server.test_private_rooms import NAME
 from tests.slack.workspace import Workspace, error_of, running_workspace
@@ -111,6 +114,22 @@ def test_without_a_valid_token_nothing_works_whether_the_team_is_open_or_closed(
     assert space.client(space.zoe).auth_test()["user"] == "zoe"
     in_query = space.worker.client.get(f"/slack/api/auth.test?token={space.zoe}")
     assert in_query.json()["error"] == "not_authed"
+
+
+def test_an_upload_url_that_a_tokens_owner_has_signed_puts_nothing_unchecked_into_the_log(space: Workspace) -> None:
+    """The key is the token's hash, which its owner knows. A ticket without an ID would halt every node."""
+    session = space.state.bots.by_id[space.made.id].session
+    services = SimpleNamespace(replica=SimpleNamespace(log_time_ms=2 * space.worker.raft.time_ms))
+
+    def status(file_id: str = "FZ0000000001", name: str = "a", alt: str = "") -> int:
+        return space.worker.client.post(upload_path(services, session, file_id, name, alt), content=b"a").status_code
+
+    before = space.state.applied_index
+    assert [status(file_id) for file_id in ("", "FZ", "FZ" + "1" * 100)] == [404] * 3
+    assert [status(name=name) for name in ("", "..", "a\0", "a" * 1000)] == [404] * 4
+    assert status(alt="a" * (ALT_MAX_BYTES + 1)) == 404
+    assert space.state.applied_index == before
+    assert status() == 200
 
 
 def test_archived_and_announcement_rooms_and_others_messages_refuse_as_in_rest(space: Workspace) -> None:

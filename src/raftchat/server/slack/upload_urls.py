@@ -2,6 +2,8 @@
 
 Slack's clients send no token there. So a URL holds all that an upload needs, signed with the digest of the token that
 asked for it. Any node can check it, it leaves nothing behind if it is never used, and it ends with the token.
+
+The token's owner knows that digest too. So a signature proves who asks, but not that a node has checked the rest.
 """
 
 from __future__ import annotations
@@ -15,6 +17,8 @@ from starlette.requests import Request
 from starlette.responses import Response
 
 from raftchat.chat.accounts import Session
+from raftchat.chat.errors import Refused
+from raftchat.chat.files.attachments import ALT_MAX_BYTES, checked_name
 from raftchat.chat.files.tickets import NoteTicket
 from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.identity import SESSION, caller_of, is_current
@@ -26,7 +30,11 @@ from raftchat.server.files.receiving import declared_size
 from raftchat.server.http.body import closing_headers
 from raftchat.server.http.problems import Problem
 from raftchat.server.services.services import Services
+from raftchat.server.slack import ids
 
+TICKET = "FZ"
+"""The ID of a posted file never begins so."""
+_TICKET_BYTES = 8
 _LIFETIME_MS = 3_600_000
 
 
@@ -37,6 +45,20 @@ class _Grant(NamedTuple):
     file_id: str
     name: str
     alt: str
+
+    def is_valid(self) -> bool:
+        """Whether it may go into the log."""
+        try:
+            is_named = checked_name(self.name) == self.name
+        except Refused:
+            return False
+        number = ids.decoded(TICKET, self.file_id)
+        is_ticket = number is not None and number.bit_length() <= 8 * _TICKET_BYTES
+        return is_named and is_ticket and len(self.alt.encode()) <= ALT_MAX_BYTES
+
+
+def new_file_id(services: Services) -> str:
+    return ids.encoded(TICKET, int.from_bytes(services.random_bytes(_TICKET_BYTES)))
 
 
 def upload_path(services: Services, session: Session, file_id: str, name: str, alt: str) -> str:
@@ -71,9 +93,8 @@ def _granted(services: Services, secret: str) -> tuple[Session, _Grant] | None:
     session = None if account is None else account.sessions.get(grant.session)
     if session is None or not hmac.compare_digest(signature.encode(), _signature(session, encoded).encode()):
         return None
-    return (
-        (session, grant) if is_current(services, session) and grant.expires_ms > services.replica.log_time_ms else None
-    )
+    is_alive = is_current(services, session) and grant.expires_ms > services.replica.log_time_ms
+    return (session, grant) if is_alive and grant.is_valid() else None
 
 
 def _signature(session: Session, encoded: str) -> str:

@@ -22,11 +22,8 @@ from raftchat.server.slack.errors import SlackError, invalid_argument
 from raftchat.server.slack.markdown import markdown_in
 from raftchat.server.slack.methods.chat import destination, served_message, thread_members
 from raftchat.server.slack.shapes import Json
-from raftchat.server.slack.upload_urls import upload_path
+from raftchat.server.slack.upload_urls import TICKET, new_file_id, upload_path
 
-_TICKET = "FZ"
-"""The ID of a posted file never begins so."""
-_TICKET_BYTES = 8
 _CHANNELS_MAX = 100
 
 
@@ -44,7 +41,7 @@ async def _get_upload_url(call: Call) -> Json:
         raise Problem("file_too_large")
     require_upload_quota(services, uploader_of(services, call.session), size_bytes)
     await services.require_level(LEVEL)
-    file_id = ids.encoded(_TICKET, int.from_bytes(services.random_bytes(_TICKET_BYTES)))
+    file_id = new_file_id(services)
     return {"upload_url": call.base_url + upload_path(services, call.session, file_id, name, alt), "file_id": file_id}
 
 
@@ -80,7 +77,7 @@ async def _complete_upload(call: Call) -> Json:
 @method("files.info")
 async def _info(call: Call) -> Json:
     file_id = call.text("file", required=True)
-    file = _shown(call, file_id, *_upload(call, file_id)) if file_id.startswith(_TICKET) else _posted(call, file_id)
+    file = _shown(call, file_id, *_upload(call, file_id)) if file_id.startswith(TICKET) else _posted(call, file_id)
     return {"file": file, "comments": [], **next_cursor(None)}
 
 
