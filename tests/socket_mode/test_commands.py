@@ -126,6 +126,7 @@ def test_post_ephemeral_reaches_only_a_reader_of_a_room_that_the_bot_reads(offic
     assert post(private, "zoe") == "channel_not_found"
     office.let_in("robot")
     assert post(private, "bob") == "user_not_in_channel"
+    assert post(private, "yan", token=office.zoe) == "not_allowed_token_type", "REST has no unstored messages"
     ts = office.slack("chat.postMessage", channel=private, text="a thread")["ts"]
     with office.socket(office.zoe, "?ephemeral=true") as page:
         office.wait_subscribed(1)

@@ -15,6 +15,9 @@ from raftchat.server.slack.shapes import Json
 async def _post_ephemeral(call: Call) -> Json:
     services, user = call.services, call.text("user", required=True)
     room = await destination(call, call.text("channel", required=True))
+    if not call.session.account.is_bot:
+        # A person could write to anybody without a trace, also in a room for announcements.
+        raise SlackError("not_allowed_token_type", "Only a bot can send ephemeral messages.")
     if not (text := await markdown_in(call, room)):
         raise SlackError("no_text")
     if (person := ids.account_of(services.replica.state, user)) is None:
