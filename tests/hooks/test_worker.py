@@ -21,6 +21,8 @@ from raftchat.chat.rooms.direct import open_direct
 from raftchat.chat.state import ChatState
 from raftchat.client import Client
 from raftchat.server.outgoing import sender
+from raftchat.server.slack.shapes import time_ms_of
+from raftchat.server.views.slack_ts import ts_of
 from tests.cli.test_accounts import Operator
 from tests.hooks.receiver import Receiver
 from tests.server.support import running, wait_for
@@ -82,6 +84,18 @@ def test_json_and_forms_are_posted(office: Office) -> None:
     assert office.send(hook, text="ü" * 20_000)["Message"].endswith("ü\n… (shortened)")
     refused = [post(hook["URL"], content=body).json()["code"] for body in ("{}", "[]", "payload=")]
     assert refused == ["message_empty", "body_wrong_type", "invalid_json"]
+
+
+def test_thread_ts_may_be_the_ts_that_slacks_api_gives_a_message(office: Office) -> None:
+    def ts(post: dict[str, Any]) -> str:
+        return ts_of(post["ID"], time_ms_of(post["PostedAt"]))
+
+    hook = office.hook()
+    first = office.send(hook, text="alert")
+    assert office.send(hook, text="more", thread_ts=ts(first))["Thread"] == first["ID"]
+    assert office.ask("DELETE", f"/rooms/ops/messages/{first['ID']}", office.root).is_success
+    assert office.send(hook, text="resolved", thread_ts=ts(first))["Thread"] == first["ID"]
+    assert "ReplyTo" not in office.send(hook, text="not lost", thread_ts="1500000000.000100")
 
 
 def test_a_mention_in_an_attachment_counts_although_it_is_shown_as_a_quote(office: Office) -> None:

@@ -16,7 +16,7 @@ from raftchat.chat.state import ChatState
 from raftchat.server.slack import ids
 from raftchat.server.slack.emoji_names import emoji_name
 from raftchat.server.slack.mrkdwn import Names, to_mrkdwn
-from raftchat.server.slack.timestamps import ts_of
+from raftchat.server.views.slack_ts import ts_of
 
 USERS, CHANNELS = {"U1": "ann", "U2": "Bo Li", "U3": "a&b"}, {"C1": "hall", "C2": "dev-ops"}
 NAMES = Names({name: id for id, name in USERS.items()}.get, {name: id for id, name in CHANNELS.items()}.get)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import hmac
+import re
 from itertools import chain, count
 from typing import Any
 
@@ -34,10 +35,12 @@ from raftchat.server.http.idempotency import idempotency_key, key_parameter
 from raftchat.server.http.problems import Problem, refused_body
 from raftchat.server.http.query import whole_number
 from raftchat.server.services.services import Services
+from raftchat.server.views.slack_ts import parent_of
 
 HOOK_ID = api.path("id", api.INDEX | api.ID)
 
 _NAME_SIZE_MAX_BYTES = 100
+_SLACK_TS = re.compile(r"[0-9]{10}\.[0-9]{6}")
 _READ_MESSAGES = 8
 """So many messages' worth of a payload is read, since much of it is not text."""
 
@@ -79,7 +82,7 @@ async def _post_to_hook(services: Services, request: Request) -> Response:
     body = {
         "User": _author(services, string_of(payload.get("username")), hook.label),
         "Message": message.markdown,
-        "ReplyTo": whole_number(string_of(payload.get("thread_ts")).partition(".")[0]),
+        "ReplyTo": _parent(services, hook, string_of(payload.get("thread_ts"))),
     }
     await post_as_hook(services, hook.key, body, message.mentions, _hook_member(hook, payload), key)
     # Senders compare the body with exactly these two bytes.
@@ -107,6 +110,12 @@ def _read(body: bytes, config: Config) -> tuple[dict[str, Any], Converted]:
     markdown, mentions = converted(clipper.clipped(payload) if len(body) > config.body_size_max_bytes else payload)
     markdown = shortened(markdown.rstrip(), size_max_bytes, is_cut=clipper.has_cut)
     return payload, Converted(markdown, mentions[:size_max_bytes])
+
+
+def _parent(services: Services, hook: Hook, thread_ts: str) -> int | None:
+    """`thread_ts`: as Slack's API gives it, or an ID, which may have a fraction."""
+    parent = parent_of(services.replica, hook.key, thread_ts) if _SLACK_TS.fullmatch(thread_ts) else None
+    return parent or whole_number(thread_ts.partition(".")[0])
 
 
 def _author(services: Services, *candidates: str) -> str:
@@ -151,7 +160,7 @@ def _schemas(config: Config) -> Json:
         "username": "Missing: the hook's label. A name like an account's gets ` (hook)` appended.",
         "icon_emoji": "Becomes `Hook.Icon`.",
         "icon_url": "Becomes `Hook.IconURL`. The web client does not load it.",
-        "thread_ts": "The ID of the message to reply to.",
+        "thread_ts": "The message to reply to: its ID, or its `ts` from Slack's API.",
         "channel": "Ignored: a hook posts only to its room.",
     }
     properties = {name: {"description": text} for name, text in members.items()}

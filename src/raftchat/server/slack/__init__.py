@@ -6,7 +6,7 @@
 | `calls`, `errors` | what a method is given; Slack's names for our problems |
 | `methods/` | the methods, a module for each family |
 | `socket_mode/` | a bot's socket, with its events and slash commands |
-| `ids`, `timestamps` | Slack's IDs and `ts`, which are computed and never stored |
+| `ids` | Slack's IDs, which are computed and never stored, like a `ts` (`views/slack_ts.py`) |
 | `shapes`, `mrkdwn`, `emoji_names` | messages, files, texts and emoji as Slack sends them |
 
 The other direction, from mrkdwn and blocks to Markdown, is that of incoming hooks (`chat/hooks/`).

@@ -34,7 +34,7 @@ from raftchat.server.services.unread import TimeSlices
 from raftchat.server.slack import ids
 from raftchat.server.slack.errors import SlackError, invalid_argument
 from raftchat.server.slack.shapes import Json, Shapes
-from raftchat.server.slack.timestamps import message_of
+from raftchat.server.views.slack_ts import message_of
 
 T = TypeVar("T")
 Handler = Callable[["Call"], Awaitable[Json]]

@@ -1,7 +1,7 @@
 """Slack's IDs: a letter for the kind, then at least eight capitals or digits.
 
 An ID is a number or a name in base 36. So every node computes the same one, and leads it back without a table.
-Checks no rights. `timestamps.py` has the IDs of messages.
+Checks no rights. `views/slack_ts.py` has the IDs of messages.
 """
 
 from __future__ import annotations

@@ -13,7 +13,7 @@ from raftchat.server.services.services import Services
 from raftchat.server.slack import ids
 from raftchat.server.slack.emoji_names import emoji_name
 from raftchat.server.slack.mrkdwn import Names, escaped, to_mrkdwn
-from raftchat.server.slack.timestamps import message_ts, ts_of
+from raftchat.server.views.slack_ts import message_ts, ts_of
 
 Json = dict[str, Any]
 

@@ -6,7 +6,6 @@ import orjson
 
 from raftchat.server.actions.changing import delete, edit
 from raftchat.server.actions.posting import post
-from raftchat.server.actions.reach import stored_message
 from raftchat.server.actions.rooms import open_direct
 from raftchat.server.http.idempotency import idempotency_key
 from raftchat.server.slack import ids
@@ -14,7 +13,7 @@ from raftchat.server.slack.calls import Call, method
 from raftchat.server.slack.errors import SlackError
 from raftchat.server.slack.markdown import markdown_in
 from raftchat.server.slack.shapes import Json
-from raftchat.server.slack.timestamps import message_of, message_ts
+from raftchat.server.views.slack_ts import message_ts, parent_of
 
 
 @method("chat.postMessage", writes=True)
@@ -64,12 +63,7 @@ def thread_members(call: Call, room: bytes) -> Json:
     """The members of a post that `thread_ts` and `reply_broadcast` stand for."""
     if not (ts := call.text("thread_ts")):
         return {}
-    replica = call.services.replica
-    parent = message_of(replica, room, ts)
-    if parent is not None and stored_message(call.services, room, parent) is None:
-        # A thread goes on without its first message.
-        parent = next(iter(replica.replies(room, parent)), None)
-    if parent is None:
+    if (parent := parent_of(call.services.replica, room, ts)) is None:
         raise SlackError("thread_not_found")
     return {"ReplyTo": parent, "ThreadOnly": not call.flag("reply_broadcast")}
 

@@ -13,8 +13,8 @@ from raftchat.server.slack.cursors import cursor_of, limit_of, next_cursor
 from raftchat.server.slack.errors import SlackError
 from raftchat.server.slack.methods.chat import served_message
 from raftchat.server.slack.shapes import Json
-from raftchat.server.slack.timestamps import first_from, message_of, message_ts, microseconds
 from raftchat.server.views.pages import PageRequest, Pages
+from raftchat.server.views.slack_ts import first_from, message_of, message_ts, microseconds
 
 _STEP = 20
 """Messages that are read from the log at once."""

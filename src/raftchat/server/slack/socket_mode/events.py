@@ -21,7 +21,7 @@ from raftchat.server.services.services import Services
 from raftchat.server.slack import ids
 from raftchat.server.slack.emoji_names import emoji_name
 from raftchat.server.slack.shapes import Json, Shapes
-from raftchat.server.slack.timestamps import message_ts, ts_of
+from raftchat.server.views.slack_ts import message_ts, ts_of
 
 _MENTION = 1
 """The slot of a post's `app_mention`. Its `message` has slot 0."""

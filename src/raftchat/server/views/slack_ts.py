@@ -53,6 +53,14 @@ def message_of(replica: Replica, room: bytes, ts: str) -> int | None:
     return message_id if (_posted_ms(replica, room, message_id) or 0) // _STEP_MS == step else None
 
 
+def parent_of(replica: Replica, room: bytes, thread_ts: str) -> int | None:
+    """A live message to reply to in that thread, which goes on without its first one. Raises the log's read errors."""
+    first = message_of(replica, room, thread_ts)
+    if first is None or replica.stored_fields(room, first) is not None:
+        return first
+    return next(iter(replica.replies(room, first)), None)
+
+
 def first_from(replica: Replica, room: bytes, ts: str, *, with_itself: bool) -> int:
     """The first ID of the room from `ts` on, which may be a message's or any other time."""
     message_id = message_of(replica, room, ts)
