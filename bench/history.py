@@ -104,7 +104,7 @@ def make(
 
 
 @functools.cache
-def _vocabulary() -> tuple[list[str], list[float]]:
+def vocabulary() -> tuple[list[str], list[float]]:
     """Made-up words and their cumulative weights by Zipf's law: random letters would make the search index huge."""
     rng = random.Random(0)
     words = ["".join(rng.choices("abcdefghijklmnopqrstuvwxyz", k=rng.randint(2, 9))) for _ in range(WORDS)]
@@ -114,7 +114,7 @@ def _vocabulary() -> tuple[list[str], list[float]]:
 def _record(rng: random.Random, room: str, size_bytes: int, config: Config) -> bytes:
     user = f"user-{rng.randrange(500):03}"
     empty = len(post_value({"User": user, "Message": "x"}, config)) - 1
-    size, (words, weights) = max(1, size_bytes - empty), _vocabulary()
+    size, (words, weights) = max(1, size_bytes - empty), vocabulary()
     text = " ".join(rng.choices(words, cum_weights=weights, k=size // 3 + 1))[:size].ljust(size)
     return _log.pack(_log.KIND_POST, room.encode(), post_value({"User": user, "Message": f"{text[:-1]}."}, config))
 

@@ -235,13 +235,14 @@ def open_store(
     config: Config | None = None,
     clock: Clock | None = None,
     keys: Callable[[int], Sequence[memoryview]] = lambda last_index: (),
+    urls: Sequence[str] = URLS,
 ) -> Store:
     """Make or open it, as a node would."""
     config = config or small_config()
     clock = clock or Clock()
     data_dir = str(path)
-    if ownership.examine(data_dir, 1, URLS) is None:
-        ownership.bootstrap(data_dir, 1, URLS)
+    if ownership.examine(data_dir, 1, urls) is None:
+        ownership.bootstrap(data_dir, 1, urls)
     opened = open_directory(config, data_dir)
     owner = LogOwner(opened, clock)
     stopping = threading.Event()

@@ -1,0 +1,171 @@
+"""Builds a node's data directory from the records of `team.py`.
+
+    python -m bench.decade.build FOLDER --shifts 10000
+
+The records go into a real log, and the node's own maintenance applies them, writes snapshots, merges and compacts, on a
+simulated clock. Only the last days run with the default settings. Before, the grace period is months, or the build would
+repeat each day's full merge 3,650 times.
+"""
+
+from __future__ import annotations
+
+import dataclasses
+import json
+import os
+import shutil
+import time
+from dataclasses import dataclass, field
+from pathlib import Path
+
+import click
+
+from bench.decade import team
+from bench.decade.team import DAY_MS, SHIFT_MS, Shown, Team
+from raftchat.config import MIB, Config
+from raftchat.datadir import ownership
+from raftchat.datadir.file_store import FileStore
+from raftchat.search.indexer import Extent, Indexer
+from tests.faults.cluster import HOST, free_port
+from tests.maintenance.store_kit import Clock, Store, open_store
+
+_UNTHROTTLED = {"compaction_rate_max_bytes_per_s": 1 << 40, "unlink_rate_max_bytes_per_s": 1 << 40}
+_EARLY = Config(delete_grace_ms=90 * DAY_MS, table_changes_max=1 << 21, table_merge_step_bytes=256 * MIB, **_UNTHROTTLED)
+_LATE = Config(**_UNTHROTTLED)
+_LATE_SHIFTS = 4
+_LATE_ROUND_MS = 600_000
+_SAMPLED_SHIFTS, _SAMPLES_PER_SHIFT = 100, 30
+_PROGRESS_INTERVAL_S = 20
+_BYTES_PER_SHIFT = 1_500_000
+
+
+@dataclass
+class History:
+    """What a measurement has to know of a directory. It is kept beside it."""
+
+    folder: Path
+    shifts: int
+    peer_url: str
+    progress_id: int = 0
+    last_index: int = 0
+    samples: list[Shown] = field(default_factory=list)
+    removed_rooms: list[str] = field(default_factory=list)
+    deleted_people: list[int] = field(default_factory=list)
+    """These two are changed by measurements."""
+
+    @property
+    def data_dir(self) -> Path:
+        return self.folder / "raft-chat-1"
+
+    def save(self) -> None:
+        (self.folder / "history.json").write_text(json.dumps(dataclasses.asdict(self) | {"folder": None}))
+
+
+def history_in(folder: Path, shifts: int) -> History:
+    """The one that an earlier run has completed there, or a new one."""
+    if (saved := folder / "history.json").exists():
+        return History(**json.loads(saved.read_text()) | {"folder": folder})
+    history = History(folder, shifts, f"http://{HOST}:{free_port()}")
+    shutil.rmtree(history.data_dir, ignore_errors=True)
+    history.data_dir.mkdir(parents=True)
+    assert shutil.disk_usage(folder).free > shifts * _BYTES_PER_SHIFT, f"{shifts * _BYTES_PER_SHIFT:,} bytes are needed"
+    _Builder(history).run()
+    history.save()
+    return history
+
+
+class _Builder:
+    def __init__(self, history: History) -> None:
+        self._history = history
+        ownership.bootstrap(str(history.data_dir), 1, [history.peer_url])
+        self._files = FileStore(history.data_dir)
+        self._files.create()
+        self._team = Team(history.shifts, self._store_file)
+        self._clock = Clock()
+        self._clock.wall_offset_ms = round(time.time() * 1000 - history.shifts * SHIFT_MS - self._clock.now_ms)
+        self._store = self._open(_EARLY)
+        self._told_s = self._began_s = time.monotonic()
+
+    def _open(self, config: Config) -> Store:
+        return open_store(self._history.data_dir, config, self._clock, urls=[self._history.peer_url])
+
+    def _store_file(self, digest: str, content: bytes) -> None:
+        fd = os.open(self._files.path(digest), os.O_WRONLY | os.O_CREAT, 0o600)
+        os.write(fd, content)
+        os.close(fd)
+
+    def run(self) -> None:
+        history = self._history
+        self._apply(self._team.founding(self._store.opened.log.last_index + 1))
+        for shift in range(1, history.shifts + 1):
+            if shift == max(1, history.shifts - _LATE_SHIFTS + 1):
+                self._store.close()
+                self._store = self._open(_LATE)
+            records, shown = self._team.shift(self._store.opened.log.last_index + 1)
+            if shift == 1 or shift % max(1, history.shifts // _SAMPLED_SHIFTS) == 0:
+                history.samples += shown[:: len(shown) // _SAMPLES_PER_SHIFT]
+            self._pass_time(SHIFT_MS)
+            self._apply(records)
+            self._tell(f"shift {shift:,}")
+        self._check_counts()
+        self._index_for_search()
+        history.progress_id, history.last_index = self._team.progress_id, self._store.state.applied_index
+        self._store.close()
+        self._tell("done", now=True)
+
+    def _apply(self, records: bytes) -> None:
+        store = self._store
+        first, last = store.opened.log.append(records, store.owner.term, self._clock.wall_ms())
+        store.owner.commit_index = last
+        store.upkeep.round()
+        assert not any(refusals := list(map(store.state.refusal, range(first, last + 1)))), set(refusals)
+        assert not store.upkeep.counters.failures
+
+    def _pass_time(self, span_ms: int) -> None:
+        """With the default settings, maintenance does all that falls due meanwhile."""
+        clock, upkeep = self._clock, self._store.upkeep
+        end_ms = clock.now_ms + span_ms
+        while self._store.config is _LATE and clock.now_ms < end_ms:
+            upkeep.round()
+            wait_ms = min(max(upkeep.due_ms - clock.now_ms, _LATE.store_interval_ms), _LATE_ROUND_MS)
+            clock.now_ms = min(end_ms, clock.now_ms + wait_ms)
+            self._tell("the last days")
+        clock.now_ms = end_ms
+
+    def _check_counts(self) -> None:
+        """Edits and marks beyond a limit would be dropped without a refusal."""
+        state, shifts = self._store.state, self._history.shifts
+        assert state.rooms.message_count == shifts * team.MESSAGES + 1
+        assert state.changes.count_between(1, state.applied_index) == shifts * (team.EDITS - 1) + 1
+        assert len(state.conversation.rows) == shifts * (team.REACTIONS + 2 * team.REPLIES)
+        assert state.files.references.files == shifts * team.FILES
+        records = sum(1 for account in state.accounts.by_id for _ in state.my_rooms.of(account))
+        assert records == shifts * team.RECORDS + team.ACCOUNTS
+
+    def _index_for_search(self) -> None:
+        self._store.owner.commit()
+        view, indexer = self._store.owner.view(), Indexer(_LATE)
+        extent = Extent(view.segments, view.commit_index, view.active_used_bytes)
+        while indexer.step(extent):
+            self._tell("indexing for search")
+
+    def _tell(self, what: str, *, now: bool = False) -> None:
+        if now or time.monotonic() - self._told_s >= _PROGRESS_INTERVAL_S:
+            self._told_s, state = time.monotonic(), self._store.state
+            print(
+                f"{self._history.shifts:,} shifts, {what}: {state.rooms.message_count:,} messages, "
+                f"a table of {sum(run.size_bytes for run in state.table.runs) / MIB:,.0f} MiB, "
+                f"{self._told_s - self._began_s:,.0f} s, {time.process_time():,.0f} s of CPU",
+                flush=True,
+            )
+
+
+@click.command()
+@click.argument("folder", type=click.Path(path_type=Path))
+@click.option("--shifts", type=int, default=team.SHIFTS, show_default=True, help="The default is ten years.")
+def main(folder: Path, shifts: int) -> None:
+    """Build a history in FOLDER, unless it has one."""
+    history_in(folder.resolve(), shifts)
+
+
+if __name__ == "__main__":
+    main()
