@@ -32,7 +32,7 @@ _UNTHROTTLED = {"compaction_rate_max_bytes_per_s": 1 << 40, "unlink_rate_max_byt
 _EARLY = Config(delete_grace_ms=90 * DAY_MS, table_changes_max=1 << 21, table_merge_step_bytes=256 * MIB, **_UNTHROTTLED)
 _LATE = Config(**_UNTHROTTLED)
 _LATE_SHIFTS = 4
-_LATE_ROUND_MS = 600_000
+_LATE_ROUND_MS = 1_200_000
 _SAMPLED_SHIFTS, _SAMPLES_PER_SHIFT = 100, 30
 _PROGRESS_INTERVAL_S = 20
 _BYTES_PER_SHIFT = 1_500_000
@@ -126,7 +126,7 @@ class _Builder:
         end_ms = clock.now_ms + span_ms
         while self._store.config is _LATE and clock.now_ms < end_ms:
             upkeep.round()
-            wait_ms = min(max(upkeep.due_ms - clock.now_ms, _LATE.store_interval_ms), _LATE_ROUND_MS)
+            wait_ms = _LATE.store_interval_ms if upkeep.due_ms <= clock.now_ms else _LATE_ROUND_MS
             clock.now_ms = min(end_ms, clock.now_ms + wait_ms)
             self._tell("the last days")
         clock.now_ms = end_ms

@@ -45,10 +45,10 @@ DIRECT, REPLIES, FILES, MENTIONS = 200, 400, 100, 40
 THREADS = 100
 EDITS, EDITS_BY_BOT = 200, 10
 """One of the bot's is always of the same message."""
-REACTIONS, REACTED = 1_000, 400
+REACTIONS = 1_000
 RECORDS = 100
 
-EMOJI = "👍🎉👀✅🙏😂🔥🚀💯👏🤔😍"
+EMOJI = tuple("👍🎉👀✅🙏😂🔥🚀💯👏🤔😍")
 _TEXTS = 50_000
 
 Shown = dict[str, Any]
@@ -135,7 +135,7 @@ class Team:
         self._share_files()
         self._reply(posts[-THREADS:])
         self._edit(posts[: EDITS - 1])
-        self._react(self._random.sample(posts, REACTED))
+        self._react(posts[::3])
         self._mark()
         return b"".join(self._records), list(self._shown.values())
 
@@ -206,11 +206,12 @@ class Team:
                 self._shown[number] |= {"Message": text, "Edited": True}
 
     def _react(self, posts: list[tuple[bytes, int, int]]) -> None:
-        people = self._random.sample(range(BOT + 1, ACCOUNTS), REACTIONS)
+        sessions, first = self._sessions, self._random.randrange(BOT + 1, ACCOUNTS - REACTIONS)
+        people = range(first, first + REACTIONS)
         for (key, number, _), person in zip(self._random.choices(posts, k=REACTIONS), people, strict=True):
             account, emoji = self._accounts[person], EMOJI[(number + person % 2) % len(EMOJI)]
-            value = {"ID": number, "By": account, "On": True, "Emoji": emoji}
-            self._add(KIND_REACTION, key, orjson.dumps(value | {"Session": (account, self._sessions[person])}))
+            value = {"ID": number, "By": account, "On": True, "Emoji": emoji, "Session": (account, sessions[person])}
+            self._add(KIND_REACTION, key, orjson.dumps(value))
             shown = self._shown[number]
             shown["Reactions"] = shown.get("Reactions", 0) + 1
 
