@@ -230,7 +230,9 @@ class Accounts(Part):
     def named(self, name: str) -> Account | None:
         """The account of that name, ignoring case. Confusable names do not match. `name` may be any text."""
         account = self._folded(name)
-        return account if account is not None and names.looks(account.name) == names.looks(name) else None
+        if account is None or account.name == name:
+            return account
+        return account if names.looks(account.name) == names.looks(name) else None
 
     def _folded(self, name: str) -> Account | None:
         """Like `named`, but confusable letters of other scripts match too."""

@@ -205,7 +205,7 @@ class BotPlaces(Part):
 
     def _note(self, state: ChatState, index: int, time_ms: int, what: What, key: bytes, *about: Any) -> None:
         """`about`: message, account and emoji."""
-        if not (bots := tuple(bot for bot in self.by_bot if is_in_room(state, bot, key))):
+        if not self.by_bot or not (bots := tuple(bot for bot in self.by_bot if is_in_room(state, bot, key))):
             return
         notes = self._notes
         number = max(index * SLOTS, notes[-1].number + 1 if notes else 0)

@@ -75,7 +75,11 @@ def _not_a_string(name: str, body: dict[str, Any]) -> Refused:
 
 def members_of(decoded: Members) -> dict[str, Any]:
     """Those of `MEMBERS` that a decoded post or edit has, in order, unless they are empty or of the wrong type."""
-    return {name: decoded[name] for name, kind in MEMBERS.items() if type(decoded.get(name)) is kind and decoded[name]}
+    return {
+        name: member
+        for name, kind in MEMBERS.items()
+        if name in decoded and type(member := decoded[name]) is kind and member
+    }
 
 
 def members_in(value: bytes) -> dict[str, Any]:

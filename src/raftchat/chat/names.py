@@ -49,7 +49,7 @@ _VARIANTS = re.compile("[\ufe00-\ufe0f]")
 _TOGETHER = ({"LATIN", "CJK", "HIRAGANA", "KATAKANA"}, {"LATIN", "CJK", "BOPOMOFO"}, {"LATIN", "CJK", "HANGUL"})
 
 
-@lru_cache(maxsize=4096)
+@lru_cache(maxsize=8192)
 def skeletons(name: str) -> tuple[str, ...]:
     """The name's one or two skeletons, in lower case, with white space trimmed and collapsed.
 

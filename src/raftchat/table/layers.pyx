@@ -57,21 +57,34 @@ cdef class Layer:
         read_entry(at.data, at.slot, self.stamp_bytes, &at.entry)
         return 0
 
+    cdef bint begins_above(self, Py_ssize_t page, const uint8_t *key, int size) except -1:
+        cdef Entry entry
+        read_entry(self.page(page), 0, self.stamp_bytes, &entry)
+        return compare(entry.key, entry.key_size, key, size) > 0
+
     cdef int find(self, Position *at, const uint8_t *key, int size) except -1:
         """Go to the last entry whose key is not above this one."""
         cdef Py_ssize_t low = 0, high = self.pages, middle, page
         cdef const uint8_t *data
         cdef Entry entry
+        # A command looks up near keys several times, and new keys mostly follow all others of their keyspace.
+        cdef Py_ssize_t *recent = &self.recent[key[0] if size else 0]
+        page = recent[0]
+        if page < high and not self.begins_above(page, key, size):
+            if page + 1 == high or self.begins_above(page + 1, key, size):
+                low = high = page + 1
+        elif page == 0:
+            high = 0
+        # Otherwise all pages are searched, because the first steps of that are in the processor's cache.
         while low < high:
             middle = (low + high) // 2
-            read_entry(self.page(middle), 0, self.stamp_bytes, &entry)
-            if compare(entry.key, entry.key_size, key, size) <= 0:
-                low = middle + 1
-            else:
+            if self.begins_above(middle, key, size):
                 high = middle
+            else:
+                low = middle + 1
+        recent[0] = page = max(0, low - 1)
         if not low:
             return self.move(at, -1, 0)
-        page = low - 1
         data = self.page(page)
         low, high = 1, count_of(data)
         while low < high:
@@ -236,6 +249,10 @@ cdef class Memory(Layer):
         return <const uint8_t *>PyBytes_AS_STRING(self.leaves[number])
 
     cdef int replace(self, Py_ssize_t start, Py_ssize_t stop, list leaves) except -1:
+        if stop == start + 1 <= self.pages and len(leaves) == 1:
+            self.size_bytes += len(<bytes>leaves[0]) - len(<bytes>self.leaves[start])
+            self.leaves[start] = leaves[0]
+            return 0
         for leaf in self.leaves[start:stop]:
             self.size_bytes -= len(<bytes>leaf)
         for leaf in leaves:

@@ -43,3 +43,4 @@ cdef class Rows:
 
     cdef int add(self, uint64_t tag, Py_ssize_t count) except -1
     cdef Reader reader(self)
+    cdef int _restamp(self, uint64_t room, uint64_t message, uint64_t before, uint64_t after) except -1

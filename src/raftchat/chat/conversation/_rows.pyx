@@ -8,6 +8,7 @@ from libc.stdint cimport uint8_t
 from libc.string cimport memcmp
 
 from raftchat.table.keyspace cimport Packed, add_end, add_number, take_number
+from raftchat.table.page cimport Entry
 from raftchat.table.table cimport Table
 
 import array
@@ -68,6 +69,13 @@ def _steps(Rows rows, tuple prefix, tuple start, tuple stop):
     while reader.has_row:
         yield reader
         _let_threads_run()
+
+
+cdef void _pack(Packed *key, Keyspace keyspace, uint64_t first, uint64_t second, uint64_t third) noexcept:
+    key.data[0], key.size = keyspace.number, 1
+    add_number(key, first)
+    add_number(key, second)
+    add_number(key, third)
 
 
 cdef void _let_threads_run() noexcept:
@@ -209,10 +217,16 @@ cdef class Rows:
 
     # Changing
 
-    def put(self, room, message, tag, other, stamp):
-        before = self.stamp(room, message) if stamp else 0
-        self.add(tag, not self.has(room, message, tag, other))
-        self.rows.put((room, message, tag, other), (stamp,))
+    def put(self, uint64_t room, uint64_t message, uint64_t tag, uint64_t other, uint64_t stamp):
+        cdef uint64_t before = self.stamp(room, message) if stamp else 0
+        cdef Packed key, value
+        cdef Entry found
+        _pack(&key, self.rows, room, message, tag)
+        add_number(&key, other)
+        value.size = 0
+        add_number(&value, stamp)
+        self.add(tag, not self.rows.table.get(key.data, key.size, &found))
+        self.rows.table.put(key.data, key.size, value.data, value.size)
         if stamp > before:
             self._restamp(room, message, before, stamp)
 
@@ -243,12 +257,15 @@ cdef class Rows:
                 self._restamp(room, message, newest, 0)
         self.rows.cut(room, start=(start,), stop=bound)
 
-    def _restamp(self, room, message, before, after):
-        if before != after:
-            if before:
-                self.by_stamp.remove(before, message, room)
-            if after:
-                self.by_stamp.put((after, message, room))
+    cdef int _restamp(self, uint64_t room, uint64_t message, uint64_t before, uint64_t after) except -1:
+        cdef Packed key
+        if before and before != after:
+            _pack(&key, self.by_stamp, before, message, room)
+            self.by_stamp.table.remove(key.data, key.size)
+        if after and before != after:
+            _pack(&key, self.by_stamp, after, message, room)
+            self.by_stamp.table.put(key.data, key.size, key.data, 0)
+        return 0
 
     # Snapshots below feature level 3
 

@@ -174,7 +174,7 @@ class Conversation(TablePart):
             return "room_archived"
         if self.is_done(entry.key, toggle):
             return None
-        refusal = self.toggle(entry.key, toggle, entry.index)
+        refusal = self._change(entry.key, toggle, entry.index)
         if refusal is None and toggle.emoji is not None and toggle.by:
             changed, user = Changed(2 * entry.index, toggle.id, entry.key), state.accounts.by_id[toggle.by].name
             self._journal.note(Reacted(changed, toggle.emoji, toggle.by, user, toggle.on))
@@ -183,8 +183,9 @@ class Conversation(TablePart):
 
     def toggle(self, key: bytes, toggle: Toggle, index: int) -> str | None:
         """Apply a reaction or pin of a live message. Returns the code of the limit that prevents it, if any."""
-        if self.is_done(key, toggle):
-            return None
+        return None if self.is_done(key, toggle) else self._change(key, toggle, index)
+
+    def _change(self, key: bytes, toggle: Toggle, index: int) -> str | None:
         if toggle.on and (refusal := self._refusal(key, toggle, index)) is not None:
             return refusal
         tag, other = (PINNED, 0) if toggle.emoji is None else (self._tag(toggle.emoji), toggle.by)
