@@ -3,13 +3,14 @@
     python -m bench.decade.build FOLDER --shifts 10000
 
 The records go into a real log, and the node's own maintenance applies them, writes snapshots, merges and compacts, on a
-simulated clock. Only the last days run with the default settings. Before, the grace period is months, or the build would
-repeat each day's full merge 3,650 times.
+simulated clock. Only the last days run with the default settings. Before, the grace period is months, or the build
+would repeat each day's full merge 3,650 times.
 """
 
 from __future__ import annotations
 
 import dataclasses
+import gc
 import json
 import os
 import shutil
@@ -29,7 +30,9 @@ from tests.faults.cluster import HOST, free_port
 from tests.maintenance.store_kit import Clock, Store, open_store
 
 _UNTHROTTLED = {"compaction_rate_max_bytes_per_s": 1 << 40, "unlink_rate_max_bytes_per_s": 1 << 40}
-_EARLY = Config(delete_grace_ms=90 * DAY_MS, table_changes_max=1 << 21, table_merge_step_bytes=256 * MIB, **_UNTHROTTLED)
+_EARLY = Config(
+    delete_grace_ms=90 * DAY_MS, table_changes_max=1 << 21, table_merge_step_bytes=256 * MIB, **_UNTHROTTLED
+)
 _LATE = Config(**_UNTHROTTLED)
 _LATE_SHIFTS = 4
 _LATE_ROUND_MS = 1_200_000
@@ -164,6 +167,7 @@ class _Builder:
 @click.option("--shifts", type=int, default=team.SHIFTS, show_default=True, help="The default is ten years.")
 def main(folder: Path, shifts: int) -> None:
     """Build a history in FOLDER, unless it has one."""
+    gc.set_threshold(_LATE.gc_threshold_objects)
     history_in(folder.resolve(), shifts)
 
 

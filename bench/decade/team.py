@@ -1,6 +1,6 @@
 """What a made-up team of 5,000 writes, as the records that workers would propose. It knows no log and no clock.
 
-The unit is a *shift*, a 10,000th of a decade. All shifts have the same mix, so a short history is as dense as a long one.
+The unit is a *shift*, a 10,000th of a decade. All have the same mix, so a short history is as dense as a long one.
 """
 
 from __future__ import annotations
