@@ -16,6 +16,7 @@ from raftchat.chat.rooms.direct import open_direct
 from raftchat.chat.rooms.my_rooms import LEVEL, Mark, create_room, set_marks
 from raftchat.chat.rooms.record_rows import NOTIFY
 from raftchat.chat.rooms.topics import set_topic
+from raftchat.chat.saved import save
 from tests.reference_log.log import pack
 
 from .client import Client
@@ -62,6 +63,10 @@ class RoomClient(Client):
         if all(node.maintenance.state.level >= settings.LEVEL for node in simulation.up()):
             batch.append(Post(len(self.tries) + 1, record=pack(*self._setting())))
             self.tries.append(batch[-1])
+            if messages := [post for post in simulation.clients.posts[-6:] if post.outcome == "ok"]:
+                message, account = random.choice(messages), random.choice(simulation.account_client.accounts)
+                batch.append(Post(len(self.tries) + 1, record=pack(*save(message.room, message.index, account))))
+                self.tries.append(batch[-1])
         self._send(self._somebody(), batch)
         self._wait(batch, self._act)
 

@@ -248,11 +248,13 @@ _ALL = (
 )
 
 _REWRITE = "raftchat.maintenance.reclaim:Reclaim._rewrite"
+_PIECES = "raftchat.chat.state:ChatState._pieces"
 
 
 def _left_out(member: str) -> tuple[Edit, ...]:
     return (
         Edit("raftchat.chat.part:Part.members", "if self.member and", f"if self.member not in ('', '{member}') and"),
+        Edit(_PIECES, "elif part and", f"elif part.member != '{member}' and part and"),
     )
 
 
@@ -318,7 +320,6 @@ _CHANGES = (
 
 _TABLES = "raftchat.maintenance.tables:Tables."
 _MAINTENANCE = "raftchat.maintenance.maintenance:Maintenance."
-_PIECES = "raftchat.chat.state:ChatState._pieces"
 
 _TABLE = (
     Mutant(
