@@ -95,7 +95,7 @@ MAY_IMPORT = {
     },
     "cli": {
         *("node", "supervisor", "backup", "datadir", "peers", "ipc", "chat", "certificates", "_log", "console"),
-        *("import_export", "text_files", "client"),
+        *("import_export", "text_files", "client", "table"),
     },
     "__main__": {"cli"},
     "__init__": set(),

@@ -67,7 +67,7 @@ class Busy(DataDir):
 def restore(copy: Path, target: Path, *flags: str) -> tuple[ChatState, str]:
     result = invoke("restore", str(copy), "--data-dir", str(target), *flags)
     assert result.exit_code == 0, result.output
-    return ChatState.decode(snapshot.load(snapshot.paths(str(target / "snapshots"))[1]).state), result.output
+    return ChatState.decode(*snapshot.load_state(snapshot.paths(str(target / "snapshots"))[1])), result.output
 
 
 def lacking(state: ChatState, directory: Path) -> set[str]:

@@ -28,6 +28,6 @@ def test_snapshots_may_all_be_newer_than_the_log_that_was_read(tmp_path: Path) -
                 directory.seal()
             snapshot.prune(str(directory.path / "snapshots"))
 
-    report = verify(str(directory.path), on_progress, lambda state: first_message(ChatState.decode(state)))
+    report = verify(str(directory.path), on_progress, lambda *state: first_message(ChatState.decode(*state)))
     assert went_on
     assert report.corrupt == []

@@ -113,8 +113,8 @@ def with_header(data, offset, changed):
 
 def test_newer_foreign_and_corrupt_are_told_apart():
     data = snapshots.encode(SNAPSHOT)
-    with pytest.raises(NewerFormat, match="written by a newer version of raft-chat \\(format 4\\)"):
-        snapshots.decode(with_header(data, 0, b"\4"), PATH)
+    with pytest.raises(NewerFormat, match="written by a newer version of raft-chat \\(format 5\\)"):
+        snapshots.decode(with_header(data, 0, b"\5"), PATH)
     with pytest.raises(NewerFormat):
         snapshots.decode(with_header(data + b"of another shape", 0, b"\7"), "renamed")
     with pytest.raises(CorruptFile):

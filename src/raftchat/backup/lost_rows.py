@@ -82,7 +82,8 @@ class LostRows:
         state, old = self._state, Rows(self._old)
         rows, floors = state.conversation.rows, state.rooms.floors()
         floor_of = {room: floors.get(key, 0) for key, room in state.conversation.rooms.items()}
-        before, rows.count = rows.count, 0
+        before = len(rows)
+        rows.load_counts({})
         for room, message, tag, other, stamp in self._rows(Space.CONVERSATION):
             if tag == PINNED:
                 is_whole = old.has(room, other, PINNED, message)
@@ -92,7 +93,7 @@ class LostRows:
                 is_whole = tag != REPLY or old.has(room, other, THREAD, message)
             if is_whole:
                 rows.put(room, message, tag, other, stamp)
-        return before - rows.count
+        return before - len(rows)
 
     def _mend_files(self) -> int:
         files = self._state.files
