@@ -43,11 +43,18 @@ async def catch_up(chat: Client, emoji: str | None) -> None:
         position = {"Before": page["Before"]}
 
 
+async def check_login(answer: httpx2.Response) -> None:
+    """The MCP client would only say that the server returned an error."""
+    if answer.status_code == 401:
+        raise ValueError("the token is unknown, expired or revoked")
+
+
 async def connect(url: str, emoji: str | None) -> int:
     code = 0
+    headers = {"Authorization": f"Bearer {token()}"}
     try:
         async with (
-            httpx2.AsyncClient(headers={"Authorization": f"Bearer {token()}"}, timeout=30) as http,
+            httpx2.AsyncClient(headers=headers, timeout=30, event_hooks={"response": [check_login]}) as http,
             Client(streamable_http_client(f"{url.rstrip('/')}/mcp", http_client=http)) as chat,
         ):
             await catch_up(chat, emoji)

@@ -39,7 +39,8 @@ def json_line(value: object) -> str:
 def token() -> str | None:
     """The token from RAFTCHAT_TOKEN, else from the file that RAFTCHAT_TOKEN_FILE names. None: a guest."""
     path = os.environ.get("RAFTCHAT_TOKEN_FILE")
-    return os.environ.get("RAFTCHAT_TOKEN") or (text_files.read(path) if path else None)
+    found = os.environ.get("RAFTCHAT_TOKEN") or (text_files.read(path) if path else None)
+    return found and found.strip()
 
 
 def guest(name: str) -> str | None:

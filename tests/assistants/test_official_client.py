@@ -6,6 +6,7 @@ import asyncio
 import contextlib
 import itertools
 from collections.abc import AsyncIterator, Callable, Sequence
+from pathlib import Path
 from typing import Any
 
 import httpx2
@@ -123,14 +124,17 @@ def test_any_node_answers_any_request_and_a_key_outlives_the_leader(new_cluster:
 
 
 @pytest.mark.deep
-def test_the_example_prints_the_inbox_and_reacts(new_cluster: Callable[..., Cluster]) -> None:
+def test_the_example_prints_the_inbox_and_reacts(new_cluster: Callable[..., Cluster], tmp_path: Path) -> None:
     node = new_cluster(1).start()[1]
     token, read_only = tokens_of(node)
     node.must_post("ops", "@zoe, look")
-    told = finish("assistant.py", "--url", node.url, RAFTCHAT_TOKEN=read_only).stdout
+    token_file = tmp_path / "assistant.token"
+    token_file.write_text(f"{read_only}\n")  # as `token create --out` writes it
+    told = finish("assistant.py", "--url", node.url, RAFTCHAT_TOKEN_FILE=str(token_file)).stdout
     assert told == "Tools: list_rooms read_room read_thread search inbox\n[ops] tester: @zoe, look\n"
     reacting = ("assistant.py", "--url", node.url, "--react", "eyes")
     assert "token_read_only" in finish(*reacting, code=1, RAFTCHAT_TOKEN=read_only).stderr
-    assert len(finish(*reacting, code=1, RAFTCHAT_TOKEN="wrong").stderr.splitlines()) == 1
+    refusal = finish(*reacting, code=1, RAFTCHAT_TOKEN="wrong").stderr
+    assert refusal == f"{node.url}: the token is unknown, expired or revoked\n"
     finish(*reacting, RAFTCHAT_TOKEN=token)
     assert node.history("ops")[0]["Reactions"] == [{"Emoji": "👀", "Count": 1, "Users": ["zoe"]}]
