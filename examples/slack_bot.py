@@ -1,6 +1,6 @@
 """A bot on Slack's Bolt: answers a mention in its thread, and rolls dice for /roll. Nothing in it knows raft-chat.
 
-pip install slack-bolt; set SLACK_API_URL, SLACK_BOT_TOKEN and SLACK_APP_TOKEN (docs/programs.md); python slack_bot.py
+It needs slack-bolt 1.31 or later, and SLACK_API_URL, SLACK_BOT_TOKEN and SLACK_APP_TOKEN: see docs/programs.md.
 """
 
 from random import randint

@@ -173,7 +173,8 @@ export class BotsPage {
       <div class="form">
         <p class="help" id="bot-tokens-about">
           Copy them now: they are shown only once, and do not expire. A program that is written with Slack's Bolt needs
-          these three variables. The first token also works with this chat's own API.
+          these three variables, and at least Bolt 1.31 for Python or 5.2 for JavaScript. The first token also works
+          with this chat's own API.
         </p>
         <textarea id="bot-tokens-value" aria-label="Variables" rows="8" readonly spellcheck="false" dir="ltr"
           .value=${variables}></textarea>

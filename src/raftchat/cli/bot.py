@@ -73,7 +73,8 @@ def _variables(url: str, answer: Any, address: str | None) -> str:
 def create(url: str, name: str, commands: tuple[str, ...], address: str | None, out: str | None) -> None:
     """Create the bot NAME, and print its three variables.
 
-    A program that is written with Slack's Bolt needs all three. SLACK_BOT_TOKEN also works as RAFTCHAT_TOKEN.
+    A program that is written with Slack's Bolt needs all three. Bolt reads SLACK_API_URL from version 1.31 for Python
+    and 5.2 for JavaScript; an older one calls slack.com. SLACK_BOT_TOKEN also works as RAFTCHAT_TOKEN.
     """
     check_out(out)
     with api.exit_on_error():

@@ -110,8 +110,8 @@ taken, another node's directory, a newer format, a permission), 4 corrupt data, 
     "hosts",
     type=Hosts(),
     default="127.0.0.1",
-    help="Addresses of the HTTP API, separated by commas; 0.0.0.0 or :: for all. Creating the first administrator "
-    "needs a loopback address: 10.0.0.1,127.0.0.1.",
+    help="Addresses of the HTTP API, separated by commas; 0.0.0.0 or :: for all. Commands that administer "
+    "without a token need a loopback address among them: 10.0.0.1,127.0.0.1.",
 )
 @option(
     "--tls-cert",

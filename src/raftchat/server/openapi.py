@@ -240,8 +240,8 @@ _SECURITY = {
         "type": "http",
         "scheme": "bearer",
         "description": (
-            "The token begins with `rct_`. It is that of `POST /login`, or an API token, and it has priority over the"
-            " cookie.\n\n"
+            "The token is that of `POST /login` or an API token, which begin with `rct_`, or a bot's, which begins with"
+            " `xoxb-`. It has priority over the cookie.\n\n"
             "An unknown, expired or revoked token is refused with 401 `token_invalid` on every route. All nodes refuse"
             " a revoked token within a second. A node that is cut off learns of the revocation later, and until then"
             " answers only reads with `consistency=local`. A request is not carried out if its token ends before the"
