@@ -14,10 +14,15 @@ from random import Random
 import httpx2
 import pytest
 
+from raftchat import _log
 from raftchat.backup.copies import Copy
+from raftchat.chat.account_commands import register
 from raftchat.chat.apply import advance
+from raftchat.chat.conversation.commands import react
+from raftchat.chat.feature_level import raise_level
 from raftchat.chat.state import ChatState
 from raftchat.datadir import snapshot
+from tests.backup.data_dir import DataDir
 from tests.faults.cluster import Cluster, Node, command, raft_chat, wait_for
 from tests.faults.test_file_api import with_limits
 from tests.faults.test_private_rooms import account, asked
@@ -244,5 +249,34 @@ def test_a_full_disk_is_emptied(new_cluster: Callable[..., Cluster]) -> None:
             talker.until("merges again", lambda: merges(node) > before)
             assert shown(node) == talker.history[-1]
             command("verify", node.data_dir)
+        finally:
+            node.kill()
+
+
+def test_a_disk_that_the_table_has_filled_is_emptied(new_cluster: Callable[..., Cluster], tmp_path: Path) -> None:
+    """The removed room has few and short messages, but 2 MiB of reactions."""
+    made = DataDir(tmp_path / "made", segment_size_bytes=16 << 20)
+    made.log.append(_log.pack(*raise_level(3)), made.term, 1)
+    accounts = [made.log.append(_log.pack(*register(f"u{n}", "x")), made.term, 1)[0] for n in range(50)]
+    made.post("liked", 2500, size=1)
+    for number in made.posts["liked"]:
+        records = (_log.pack(*react(b"liked", number, each, "👍")) for each in accounts)
+        made.log.append(b"".join(records), made.term, made.log.last_time_ms)
+    made.sync()
+    made.close()
+    cluster = merging(new_cluster(1), "1h")
+    node = cluster[1]
+    with mounted(node.data_dir, 6 << 20):
+        try:
+            options = "--data-dir", node.data_dir, "--cluster", cluster.peers[0], "--segment-size", "260KiB"
+            command("restore", made.path, *options)
+            cluster.start()
+            assert named(node)[0].stat().st_size > 3 << 19
+            fill_all(cluster)
+            kept = len(node.history("general"))
+            assert asked(node, "DELETE", "/rooms/liked").is_success
+            for _ in range(40):
+                wait_for("a post", lambda: node.post("after", TEXT).status_code == 201, 60, 0.2)
+            assert len(node.history("general")) == kept
         finally:
             node.kill()

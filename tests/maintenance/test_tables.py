@@ -141,6 +141,7 @@ def test_no_merge_begins_without_space_and_it_follows_once_there_is_some(
     assert len(store.state.table.runs) == 1
 
 
+@pytest.mark.deep
 def test_damage_postpones_merges_and_compaction_and_is_not_blamed_on_a_segment(
     tmp_path: Path, caplog: pytest.LogCaptureFixture
 ) -> None:

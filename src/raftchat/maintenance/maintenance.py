@@ -126,9 +126,8 @@ class Maintenance:
         began_ms = self._clock.monotonic_ms()
         view = self._owner.view()
         # First, so that a new segment does not take what is left of ballast released to start on a full disk.
-        self._ballast.round(
-            view, reclaimable_bytes=self._reclaim.reclaimable_bytes, snapshot_bytes=self._snapshot_bytes
-        )
+        reclaimable_bytes = max(self._reclaim.reclaimable_bytes, self._tables.reclaimable_bytes)
+        self._ballast.round(view, reclaimable_bytes=reclaimable_bytes, snapshot_bytes=self._snapshot_bytes)
         self._prepare(view)
         self._follow(view.segments)
         # Index before applying, so that the reader need not track each post in memory.
@@ -149,7 +148,7 @@ class Maintenance:
         with self._retries.reading_table("leftovers"):
             self._leftovers.round(view, self.state)
         self._tables.round(self.state.table, scarce=scarce)
-        self._reclaim.applied(0, 0, self._tables.take_request())
+        self._reclaim.applied(0, self._tables.take_freed_bytes(), self._tables.take_request())
         scarce |= self._ballast.lacks_space
         self._reclaim.round(
             view,
@@ -246,6 +245,8 @@ class Maintenance:
                 self._membership = entry.value
             changed = state.changes.count_between(first_index, stop)
             removed_bytes = before + self._source.post_bytes - state.rooms.size_bytes + changed
+            if removed_bytes:
+                self._tables.note_removal()
             self._reclaim.applied(self._source.post_bytes, removed_bytes, self._source.erasing)
             self.counters.applied_index, self.counters.live_bytes = state.applied_index, state.rooms.size_bytes
             self._clock.pause()

@@ -3,7 +3,7 @@
 Few changes travel in the snapshot itself. More become a file. Files are merged when the newer ones together reach a
 third of an older one, so there are few, and each row is rewritten a logarithmic number of times. A merge advances in
 steps over many rounds, and the next snapshot names its result. No snapshot waits for either: what is not in a file is
-in the snapshot.
+in the snapshot. On a disk without space for a merge, only one that frees much is made (`table_gain.py`).
 """
 
 from __future__ import annotations
@@ -21,6 +21,7 @@ from raftchat.datadir import table_files
 from raftchat.maintenance.interfaces import Clock, Counters, Files, TableWriter
 from raftchat.maintenance.retry_tracker import RetryTracker
 from raftchat.maintenance.sweep import period_ms
+from raftchat.maintenance.table_gain import TableGain
 from raftchat.table.layers import Run
 from raftchat.table.table import RUNS_MAX, Table
 
@@ -40,6 +41,8 @@ class _Merge:
     left_bytes: int
     """At most this much is still to be written."""
     began_ms: float
+    gain_bytes: int = 0
+    """What it was measured to free. Then it goes on although the disk is full."""
 
 
 def merge_start(sizes_bytes: Sequence[int]) -> int | None:
@@ -63,7 +66,25 @@ class Tables:
         """Files, `Table.writes` and `Table.hides_rows`, which takes a walk."""
         self._flushes_removals = False
         self._needs_snapshots = False
+        self._gain = TableGain(config, clock)
+        self._shrunk_bytes: int | None = None
+        """The measured result of a merge that would free much, and has not begun."""
+        self._freed_bytes = 0
         self.due_ms = inf
+
+    def note_removal(self) -> None:
+        """Messages were removed, and their rows with them."""
+        self._gain.is_outdated = True
+
+    def take_freed_bytes(self) -> int:
+        """The space that new snapshots help to free, as found since the last call."""
+        freed_bytes, self._freed_bytes = self._freed_bytes, 0
+        return freed_bytes
+
+    @property
+    def reclaimable_bytes(self) -> int:
+        """What the running merge will free on a full disk."""
+        return 0 if self._merge is None else self._merge.gain_bytes
 
     def is_overdue(self, state: ChatState) -> bool:
         """Whether so much has changed that a snapshot should not wait for a full segment."""
@@ -103,16 +124,18 @@ class Tables:
         table.check_again()
         self.due_ms = inf
         if scarce:
-            self._abandon()
+            if not self.reclaimable_bytes:
+                self._abandon()
             self._look_again(table)
-        elif self._retries.may_try("merge"):
+        if self._retries.may_try("merge"):
             try:
                 with self._retries.attempt("merge") as tried:
-                    self._advance(table)
+                    self._advance(table, scarce=scarce)
                 if not tried.done:
                     self._abandon()
             except CorruptLog as error:
                 self._abandon()
+                self._gain.abandon()
                 self._damaged.add(error.path)
                 self._counters.failures += 1
                 log.error("A file of the table is damaged, and is no longer merged: %s", table_files.explained(error))
@@ -123,13 +146,13 @@ class Tables:
 
     def _look_again(self, table: Table) -> None:
         if table.runs:
-            self.due_ms = self._clock.monotonic_ms() + self._config.store_retry_ms
+            self.due_ms = min(self.due_ms, self._clock.monotonic_ms() + self._config.store_retry_ms)
 
-    def _advance(self, table: Table) -> None:
-        merge = self._merge or self._begin(table)
+    def _advance(self, table: Table, *, scarce: bool) -> None:
+        merge = self._merge or (None if scarce else self._begin(table)) or self._begin_shrinking(table, scarce=scarce)
         if merge is None:
             return
-        if not self._has_space(merge.left_bytes):
+        if not merge.gain_bytes and not self._has_space(merge.left_bytes):
             self._abandon()
             self._look_again(table)
             return
@@ -145,6 +168,7 @@ class Tables:
         runs, made, self._merge = table.runs, merge.writer.finish(), None
         table.use((*runs[: merge.start], made, *runs[merge.stop :]))
         self._needs_snapshots |= not merge.start
+        self._freed_bytes += merge.gain_bytes
         self._counters.table_merges += 1
         log.info(
             "Merged files of the table",
@@ -162,11 +186,38 @@ class Tables:
         start = 0 if not first and self._is_purge_due(table) else merge_start([run.size_bytes for run in runs[first:]])
         if start is None:
             return None
-        start, newest = first + start, runs[-1]
+        start += first
         size_bytes = sum(run.size_bytes for run in runs[start:])
         if not self._has_space(size_bytes):
             self._look_again(table)
             return None
+        return self._open(table, start, size_bytes)
+
+    def _begin_shrinking(self, table: Table, *, scarce: bool) -> _Merge | None:
+        """Merge all files without space for all of them, if that frees at least a segment and a quarter of them."""
+        size_bytes, segment_bytes = sum(run.size_bytes for run in table.runs), self._config.segment_size_bytes
+        if size_bytes <= segment_bytes or self._damaged or (not scarce and self._has_space(size_bytes)):
+            self._gain.abandon()
+            self._shrunk_bytes = None
+            return None
+        if (measured_bytes := self._gain.step(table)) is not None:
+            self._shrunk_bytes = None
+            if size_bytes - measured_bytes >= max(segment_bytes, size_bytes // 4):
+                self._shrunk_bytes, self._flushes_removals = measured_bytes, table.memory_bytes > 0
+                self._freed_bytes += size_bytes - measured_bytes
+        self.due_ms = min(self.due_ms, self._gain.due_ms)
+        if self._shrunk_bytes is None or self._flushes_removals:
+            return None
+        if self._files.free_bytes() < self._shrunk_bytes + segment_bytes:
+            self._look_again(table)
+            return None
+        self._gain.abandon()
+        merge, self._shrunk_bytes = self._open(table, 0, self._shrunk_bytes), None
+        merge.gain_bytes = max(1, size_bytes - merge.left_bytes)
+        return merge
+
+    def _open(self, table: Table, start: int, size_bytes: int) -> _Merge:
+        runs, newest = table.runs, table.runs[-1]
         pieces = table.file(start, len(runs), newest.last_index, newest.time_ms)
         writer = self._files.begin_table(newest.last_index, "merged")
         self._merge = _Merge(start, len(runs), pieces, writer, size_bytes, self._clock.monotonic_ms())
@@ -198,5 +249,6 @@ class Tables:
 
     def _abandon(self) -> None:
         if self._merge is not None:
+            self._gain.is_outdated |= self._merge.gain_bytes > 0
             self._merge.writer.discard()
             self._merge = None
