@@ -16,13 +16,15 @@ import pytest
 
 from raftchat import _log
 from raftchat.backup.copies import Copy
+from raftchat.backup.directory_writer import NewCluster
+from raftchat.backup.restore import restore
 from raftchat.chat.account_commands import register
 from raftchat.chat.apply import advance
 from raftchat.chat.conversation.commands import react
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.state import ChatState
 from raftchat.datadir import snapshot
-from tests.backup.data_dir import DataDir
+from tests.backup.data_dir import DataDir, new_segment_id
 from tests.faults.cluster import Cluster, Node, command, raft_chat, wait_for
 from tests.faults.test_file_api import with_limits
 from tests.faults.test_private_rooms import account, asked
@@ -268,15 +270,16 @@ def test_a_disk_that_the_table_has_filled_is_emptied(new_cluster: Callable[..., 
     node = cluster[1]
     with mounted(node.data_dir, 6 << 20):
         try:
-            options = "--data-dir", node.data_dir, "--cluster", cluster.peers[0], "--segment-size", "260KiB"
-            command("restore", made.path, *options)
+            new = NewCluster(1, cluster.peers, lambda old: old + 1, new_segment_id, 260 << 10)
+            restore(str(made.path), str(node.data_dir), new)
             cluster.start()
             assert named(node)[0].stat().st_size > 3 << 19
             fill_all(cluster)
             kept = len(node.history("general"))
             assert asked(node, "DELETE", "/rooms/liked").is_success
-            for _ in range(40):
+            for _ in range(15):
                 wait_for("a post", lambda: node.post("after", TEXT).status_code == 201, 60, 0.2)
+            assert node.metrics()["raftchat_store_table_bytes"] < 100_000
             assert len(node.history("general")) == kept
         finally:
             node.kill()

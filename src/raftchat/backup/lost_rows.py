@@ -80,10 +80,9 @@ class LostRows:
     def _mend_conversation(self) -> int:
         """A pin and a reply have two rows each, and need both."""
         state, old = self._state, Rows(self._old)
-        rows, floors = state.conversation.rows, state.rooms.floors()
+        before, floors = len(state.conversation.rows), state.rooms.floors()
+        rows = state.conversation.rows = Rows(state.table)
         floor_of = {room: floors.get(key, 0) for key, room in state.conversation.rooms.items()}
-        before = len(rows)
-        rows.load_counts({})
         for room, message, tag, other, stamp in self._rows(Space.CONVERSATION):
             if tag == PINNED:
                 is_whole = old.has(room, other, PINNED, message)
