@@ -28,6 +28,8 @@ from raftchat.table.table import RUNS_MAX, Table
 log = logging.getLogger(__name__)
 
 RATIO = 3
+_PADDING_BYTES = 8192
+"""A file's header and its last page. Freeing these is not worth a merge on a full disk."""
 _PURGE_PERCENT = 85
 """Of the sweep's period. The rest is for the snapshot that moves the last removals into a file, and for the merge."""
 
@@ -202,7 +204,7 @@ class Tables:
             return None
         if (measured_bytes := self._gain.step(table)) is not None:
             self._shrunk_bytes = None
-            if size_bytes - measured_bytes >= max(segment_bytes, size_bytes // 4):
+            if size_bytes - measured_bytes - len(table.runs) * _PADDING_BYTES >= max(segment_bytes, size_bytes // 4):
                 self._shrunk_bytes, self._flushes_removals = measured_bytes, table.memory_bytes > 0
                 self._freed_bytes += size_bytes - measured_bytes
         self.due_ms = min(self.due_ms, self._gain.due_ms)
