@@ -5,6 +5,7 @@ from __future__ import annotations
 import errno
 import io
 import os
+import struct
 from contextlib import closing
 from cProfile import Profile
 from hashlib import sha256
@@ -17,6 +18,7 @@ import pytest
 from raftchat.chat.files import state as files_state
 from raftchat.chat.files.references import References
 from raftchat.chat.files.uploads import Upload
+from raftchat.chat.keyspaces import Space
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
 from raftchat.datadir.file_store import FileStore, NewFile
@@ -26,6 +28,7 @@ from raftchat.node.files.inventory import Inventory
 from raftchat.node.files.local import LocalFiles
 from raftchat.node.files.majority import Majority
 from raftchat.node.files.membership_rules import why_not_leave
+from raftchat.table.layers import Run
 from raftchat.table.table import Table
 
 HOUR_MS = 3_600_000
@@ -63,6 +66,24 @@ def test_references_agree_with_a_list() -> None:
         assert list(references.digests()) == sorted({row[2] for row in model})
         assert (references.size_bytes, references.bytes_in(key)) == (size_of(b"a", b"b"), size_of(key))
         assert (len(references), references.files) == (len(model), len({row[2] for row in model}))
+
+
+def test_a_lower_limit_leaves_one_range_for_the_next_scan_to_pass_and_not_a_mark_for_each_message() -> None:
+    """With such marks, lowering `MaxFileBytes` took quadratic time, on every node at once."""
+    table = Table()
+    references, table.index = References(table), 1
+    for number in range(1, 201):
+        references.add(b"%d" % (number % 3), number, f"{number:064x}", 10)
+    table.adopt([Run(b"".join(table.file(0, 1, 1, 0)), "some.table", 1)], 1)
+    table.index = 2
+    references.limit_all(10)
+    assert list(references.messages()) == [(200, b"2")]
+    data, spaces = b"".join(table.packed(whole=False)), []
+    while data:
+        key_size, value_size = struct.unpack_from("<HH", data)
+        spaces.append(data[4])
+        data = data[4 + (key_size & 0x7FFF) + value_size :]
+    assert spaces.count(Space.MESSAGES_WITH_FILES) == 1
 
 
 def test_a_reference_does_not_visit_every_room_of_its_file() -> None:

@@ -112,8 +112,9 @@ class References:
         """Drop the references of the oldest messages until all files fit."""
         while self.size_bytes > max_bytes and (oldest := next(self._by_age.scan(), None)):
             message_id, key = oldest
+            # One range, or the next scan would step over each removed row. First, as a cut of no rows does nothing.
+            self._by_age.cut(stop=(message_id + 1,))
             self.forget(key, message_id + 1)
-            self._by_age.cut(stop=oldest)  # Or the next scan would step over each removed row.
 
     def _remove(self, key: bytes, start: int, stop: int) -> None:
         before, room_bytes = self._totals(key)
@@ -123,11 +124,11 @@ class References:
             if not position:
                 self._by_age.remove(message_id, key)
             self._uses.remove(raw, key, message_id)
-            # From the end, because the removed rows gather at the beginning.
-            if is_last := not any(self._uses.scan(raw, reverse=True)):
-                self._count_file(raw, size_bytes, -1)
-            if is_last or not any(self._uses.scan(raw, key, reverse=True)):
+            # A scan steps over removed rows. They gather at the beginning of a room, and fill removed rooms.
+            if not any(self._uses.scan(raw, key, reverse=True)):
                 room_bytes -= size_bytes
+                if not any(self._uses.scan(raw, reverse=True)):
+                    self._count_file(raw, size_bytes, -1)
         if count == before:
             return
         self._count -= before - count
