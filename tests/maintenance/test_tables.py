@@ -113,6 +113,37 @@ def test_removed_rows_leave_the_disk_within_24_grace_periods(tmp_path: Path, qui
     assert (counters.table_merges, counters.snapshots) == done, "then it rests"
 
 
+def test_removed_rows_leave_an_idle_node_s_disk_after_their_file_could_not_be_written_for_a_while(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def fail(writer: table_files.Writer, data: bytes) -> None:
+        raise OSError(errno.EIO, os.strerror(errno.EIO))
+
+    store = upgraded(tmp_path, table_memory_max_bytes=0, delete_grace_ms=60_000, roll_interval_ms=1000)
+    talk(store, 1, "a-secret-room")
+    store.rounds(10, ms=30_000)
+    assert any(b"a-secret-room" in file.read_bytes() for file in files(store))
+    with monkeypatch.context() as patch:
+        patch.setattr(table_files.Writer, "write", fail)
+        store.owner.append(_log.pack(*remove_room(b"a-secret-room")))
+        store.rounds(50, ms=30_000)
+    store.rounds(30, ms=30_000)
+    assert not any(b"a-secret-room" in file.read_bytes() for file in files(store))
+
+
+def test_many_rows_from_before_level_3_leave_memory_soon_after_its_rise(tmp_path: Path) -> None:
+    config = small_config(
+        table_memory_max_bytes=0, table_changes_max=30, delete_grace_ms=10**7, segment_size_bytes=1 << 20
+    )
+    store = open_store(tmp_path, config)
+    talk(store, 3)
+    store.rounds(8, ms=5000)
+    store.owner.append(_log.pack(*raise_level(3)))
+    store.rounds(4, ms=5000)
+    assert store.state.table.runs
+    assert store.state.table.memory_bytes == 0
+
+
 def test_a_snapshot_does_not_wait_for_a_file_that_cannot_be_written(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

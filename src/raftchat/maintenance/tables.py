@@ -63,7 +63,7 @@ class Tables:
         self._damaged: set[str] = set()
         """Paths. Neither these files nor older ones are merged."""
         self._writes = 0
-        """`Table.writes` at the last snapshot."""
+        """`Table.writes` at the last snapshot that could have files."""
         self._looked: tuple[tuple[Run, ...], int, bool] = (), 0, False
         """Files, `Table.writes` and `Table.hides_rows`, which takes a walk."""
         self._flushes_removals = False
@@ -105,8 +105,12 @@ class Tables:
     def flush(self, state: ChatState) -> None:
         """Call it before a snapshot is taken."""
         table, index = state.table, state.applied_index
-        runs, self._writes = table.runs, table.writes
+        runs = table.runs
         is_due = table.memory_bytes > (0 if self._flushes_removals else self._config.table_memory_max_bytes)
+        # If the file cannot be written, `_is_purge_due` asks for further snapshots.
+        self._flushes_removals = False
+        if state.level >= keyspaces.LEVEL:
+            self._writes = table.writes
         if is_due and state.level >= keyspaces.LEVEL and len(runs) < RUNS_MAX and self._retries.may_try("table"):
             with self._retries.attempt("table"):
                 writer = self._files.begin_table(index, "new")
@@ -118,7 +122,6 @@ class Tables:
                 except BaseException:
                     writer.discard()
                     raise
-                self._flushes_removals = False
         table.adopt(runs, index)
 
     def round(self, table: Table, *, scarce: bool) -> None:
