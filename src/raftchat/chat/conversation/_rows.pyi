@@ -52,8 +52,8 @@ class Rows:
     def reactions_by(self, account: int) -> list[tuple[int, int, int]]:
         """Room, message and tag of each. Reads all rows."""
 
-    def replies_to(self, room: int, root: int) -> list[int]:
-        """The messages that name this thread, ascending. Reads all later rows of the room."""
+    def replies_to(self, room: int, root: int, last_id: int) -> list[int]:
+        """The messages up to `last_id` that name this thread, ascending. Reads all rows of the room in between."""
 
     def changed(
         self, after_stamp: int, after_message: int, limit: int, wanted: Callable[[int], bool], look_max: int = ...

@@ -197,16 +197,16 @@ cdef class Rows:
             yield from found
 
     def reactions_by(self, uint64_t account):
-        return self._naming(account, FIRST_EMOJI, ANY, (), ())
+        return self._naming(account, FIRST_EMOJI, ANY, (), (), ())
 
-    def replies_to(self, room, uint64_t root):
-        return [message for _, message, _ in self._naming(root, THREAD, THREAD, (room,), (root,))]
+    def replies_to(self, room, uint64_t root, last_id):
+        return [message for _, message, _ in self._naming(root, THREAD, THREAD, (room,), (root,), (last_id + 1,))]
 
-    def _naming(self, uint64_t other, uint64_t first_tag, uint64_t last_tag, tuple prefix, tuple start):
+    def _naming(self, uint64_t other, uint64_t first_tag, uint64_t last_tag, tuple prefix, tuple start, tuple stop):
         cdef Reader reader
         cdef int _
         found = []
-        for reader in _steps(self, prefix, start, ()):
+        for reader in _steps(self, prefix, start, stop):
             for _ in range(STEP_ROWS):
                 if not reader.has_row:
                     break

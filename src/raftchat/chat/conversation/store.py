@@ -130,10 +130,10 @@ class Conversation(TablePart):
         """IDs, ascending."""
         return self.rows.others(self.rooms.get(key, 0), root, REPLY)
 
-    def replies_to_expired(self, key: bytes, root: int) -> Sequence[int]:
-        """Like `replies`, for a first message that retention has removed with all its rows."""
+    def replies_to_expired(self, key: bytes, root: int, last_id: int) -> Sequence[int]:
+        """Like `replies`, for a first message that retention has removed with its rows. Searches up to `last_id`."""
         room = self.rooms.get(key)
-        return () if room is None else self.rows.replies_to(room, root)
+        return () if room is None else self.rows.replies_to(room, root, last_id)
 
     def root_of(self, key: bytes, message_id: int) -> int:
         """The first message of the thread that a reply is in. Any other message is its own."""

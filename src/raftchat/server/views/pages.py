@@ -126,7 +126,7 @@ class Pages:
         root = conversation.root_of(key, message_id) if message_id >= room.floor else message_id
         if root < room.floor:
             if message_id < room.floor or not conversation.replies(key, message_id):
-                return conversation.replies_to_expired(key, root)
+                return replica.replies(key, root)
             root = message_id  # It began a thread of its own, before `LATE_REPLIES_LEVEL`.
         replies = conversation.replies(key, root)
         return replies if replica.stored_fields(key, root) is None else [root, *replies]

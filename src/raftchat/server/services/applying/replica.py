@@ -318,7 +318,11 @@ class Replica:
         room, conversation = self.state.room(key), self.state.conversation
         if room is None or root > room.last_id:
             return ()
-        return conversation.replies(key, root) if root >= room.floor else conversation.replies_to_expired(key, root)
+        if root >= room.floor:
+            return conversation.replies(key, root)
+        # Only a thread without a reply since feature level 3 does not know its end.
+        thread = self.state.threads.get(key, root)
+        return conversation.replies_to_expired(key, root, (thread and thread.last_reply) or room.last_id)
 
     def stored_fields(self, key: bytes, message_id: int) -> dict[str, Any] | None:
         """A message's stored members after its last edit; None if the room has no such live message.
