@@ -16,7 +16,7 @@ from raftchat.client import SyncClient
 from tests.client.test_examples import finish
 from tests.faults.cluster import Cluster, Node, wait_for
 
-pytestmark = pytest.mark.process
+pytestmark = [pytest.mark.process, pytest.mark.deep]
 
 PASSWORD = "correct horse battery"
 HANDSHAKES = {"legacy": "2025-11-25", "auto": "2026-07-28"}
@@ -99,7 +99,6 @@ def test_the_official_client_lists_and_calls_every_tool_by_both_handshakes(new_c
     assert not asyncio.run(post(tokens_of(node, "yan")[0], "other")).structured_content["Repeated"]
 
 
-@pytest.mark.deep
 def test_any_node_answers_any_request_and_a_key_outlives_the_leader(new_cluster: Callable[..., Cluster]) -> None:
     cluster = new_cluster(3).start()
     nodes, leader = list(cluster), cluster.leader()
@@ -123,7 +122,6 @@ def test_any_node_answers_any_request_and_a_key_outlives_the_leader(new_cluster:
     assert asyncio.run(post([leader], read_only, "auto")).content[0].text.startswith("token_read_only")
 
 
-@pytest.mark.deep
 def test_the_example_prints_the_inbox_and_reacts(new_cluster: Callable[..., Cluster], tmp_path: Path) -> None:
     node = new_cluster(1).start()[1]
     token, read_only = tokens_of(node)
