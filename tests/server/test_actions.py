@@ -16,7 +16,9 @@ import pytest
 from websockets.sync.client import ClientConnection, connect
 
 from raftchat.chat.feature_level import raise_level
+from raftchat.chat.rooms.my_rooms import CreateRoom
 from raftchat.server.access.caller import Caller, Place
+from raftchat.server.access.commits import commit_change
 from raftchat.server.actions import posting
 from raftchat.server.actions.changing import delete, edit
 from raftchat.server.actions.login import log_in
@@ -190,3 +192,12 @@ def test_a_caller_is_the_operator_only_if_its_driver_says_so(team: Team) -> None
 
     play(team, scenario)
     assert team.ask("GET", f"/rooms/{NAME}", team.zoe).json() == []
+
+
+def test_a_command_that_no_node_could_parse_is_never_proposed(tmp_path: Path) -> None:
+    with running(tmp_path, config=FAST) as worker:
+        before = worker.server._services.replica.applied_index
+        committing = commit_change(worker.server._services, CreateRoom().command(key=b""))
+        with pytest.raises(ValueError, match="room"):
+            asyncio.run_coroutine_threadsafe(committing, worker.call(asyncio.get_running_loop)).result(10)
+        assert worker.server._services.replica.applied_index == before

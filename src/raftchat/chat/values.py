@@ -98,3 +98,19 @@ def _acts(shape: type[Value]) -> dict[str, Any]:
     if config.tag_field is None:
         return {}
     return {tag: act for each in shape.__subclasses__() for tag, act in _acts(each).items()} or {str(config.tag): shape}
+
+
+def check(command: Command) -> None:
+    """Raises ValueError if the command's kind is a `Value`, and it cannot be parsed."""
+    if (shape := _shapes().get(command.kind)) is not None:
+        shape.parse(command)
+
+
+@cache
+def _shapes() -> dict[int, type[Value]]:
+    """By kind. All parts are imported before the first command is made."""
+
+    def below(base: type[Value]) -> list[type[Value]]:
+        return [shape for each in base.__subclasses__() for shape in ([each] if "kind" in vars(each) else below(each))]
+
+    return {shape.kind: shape for shape in below(Value)}

@@ -6,6 +6,7 @@ import asyncio
 from collections.abc import Callable
 from typing import TypeVar
 
+from raftchat.chat import values
 from raftchat.chat.account_commands import bind_to_session
 from raftchat.chat.accounts import Session
 from raftchat.chat.commands import Command
@@ -37,6 +38,8 @@ def outcome_of(
 
 async def commit_change(services: Services, command: Command, on_commit: _OnCommit = None) -> Posted:
     """Commit a command. On return this worker has applied it. Raises Problem as a post does, or `upgrade_pending`."""
+    # If a route has missed a check, its request fails. Once committed, the command would halt every node.
+    values.check(command)
     await services.require_level(COMMANDS[command.kind].since_level)
     outcome = await outcome_of(services.link.propose_alone, services.pack(*command), on_commit)
     if isinstance(outcome, Failure):
