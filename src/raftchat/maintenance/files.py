@@ -149,7 +149,11 @@ class StoreFiles:
         return snapshots.write(self._snapshots_directory, snapshot)
 
     def kept(self, path: str) -> SnapshotReferences:
-        return references_of(ChatState.decode(*snapshots.load_state(path)))
+        state = ChatState.decode(*snapshots.load_state(path))
+        references = references_of(state)
+        # Only the garbage collector frees a state. Until then, its mappings would keep deleted files on the disk.
+        state.table.use(())
+        return references
 
     def drop_incoming(self, commit_index: int) -> bool:
         return incoming.drop_stale(self._data_dir, commit_index)

@@ -172,6 +172,7 @@ class Tables:
                 return
         runs, made, self._merge = table.runs, merge.writer.finish(), None
         table.use((*runs[: merge.start], made, *runs[merge.stop :]))
+        self._looked = (), 0, False  # A file keeps its disk space for as long as it is mapped.
         self._needs_snapshots |= not merge.start
         self._freed_bytes += merge.gain_bytes
         self._counters.table_merges += 1
