@@ -7,6 +7,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from raftchat.chat import pagination
+from raftchat.chat.change_rows import Change
 from raftchat.chat.pagination import Page
 from raftchat.chat.rooms.room import Room
 
@@ -171,6 +172,9 @@ class Deleted:
 
     def __init__(self, ids):
         self.is_deleted = frozenset(ids).__contains__
+
+    def among(self, key, ids):
+        return {number: Change(key, number, True) for number in ids if self.is_deleted(number)}
 
 
 @given(
