@@ -92,6 +92,11 @@ FULL = {
         ("bench/bench_history.py",),
         {"RAFTCHAT_BENCH_MESSAGES": 100_000_000, "RAFTCHAT_BENCH_ROOMS": 10_000},
     ),
+    "decade": Full(
+        "ten years of 5,000 people, with edits, reactions, threads and files (15 GB of disk): nothing runs out",
+        ("bench/bench_decade.py",),
+        {"DECADE_PERCENT": 100},
+    ),
     "failover": Full(
         "100 leaders killed: how long until the next post goes through",
         (

@@ -1,0 +1,302 @@
+"""Ten years of a team of 5,000 on a real node: nothing is refused, and start, memory, pages and snapshots stay cheap.
+
+DECADE_PERCENT is the share of that history to build. DECADE_FOLDER keeps the histories there for the next run. Each
+test changes them a little. `make bench` skips this file; `make full FULL=decade` runs it.
+"""
+
+from __future__ import annotations
+
+import json
+import os
+import re
+import statistics
+import time
+from collections.abc import Callable, Iterator
+from functools import partial
+from pathlib import Path
+from random import Random
+from typing import Any
+
+import pytest
+from websockets.sync.client import connect
+
+from bench.decade import team
+from bench.decade.build import History, history_in
+from bench.decade.probe import PATIENCE_S, Running, node_on, running, start
+from bench.decade.team import ADMIN, BOT, room_name
+from raftchat.config import MIB, Config
+from tests.faults.cluster import Cluster, wait_for
+from tests.faults.steady_load import Sent, Steady, median_s, share_s
+
+SHIFTS = team.SHIFTS * int(os.environ.get("DECADE_PERCENT", "1")) // 100
+YOUNG_SHIFTS = 10
+READER = 2
+ROUNDS = 7
+PAGES = 100
+"""In each round."""
+
+pytestmark = pytest.mark.timeout(6 * 3600)
+
+Tell = Callable[[str], None]
+
+
+@pytest.fixture(scope="module")
+def folder(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    return Path(os.environ.get("DECADE_FOLDER") or tmp_path_factory.mktemp("decade")).resolve()
+
+
+@pytest.fixture
+def built(folder: Path, capsys: pytest.CaptureFixture[str]) -> Callable[[int], History]:
+    def build(shifts: int) -> History:
+        with capsys.disabled():
+            return history_in(folder / str(shifts), shifts)
+
+    return build
+
+
+@pytest.fixture
+def old(built: Callable[[int], History]) -> History:
+    return built(SHIFTS)
+
+
+@pytest.fixture
+def node(old: History) -> Iterator[Running]:
+    with running(old) as found:
+        yield found
+
+
+@pytest.fixture
+def tell(capsys: pytest.CaptureFixture[str]) -> Tell:
+    def show(line: str) -> None:
+        with capsys.disabled():
+            print(f"\n{line}", flush=True)
+
+    return show
+
+
+def test_a_start_takes_at_most_twice_an_empty_nodes(old: History, tell: Tell) -> None:
+    with Cluster(1) as cluster:
+        nodes = cluster[1], node_on(old)
+        took: list[list[tuple[float, float]]] = [[], []]
+        try:
+            for _ in range(ROUNDS):
+                for node, times in zip(nodes, took, strict=True):
+                    times.append(start(node))
+                    assert node.stop() == 0
+        finally:
+            nodes[1].kill()
+    (empty_s, empty_cpu_s), (old_s, old_cpu_s) = (map(statistics.median, zip(*times, strict=True)) for times in took)
+    tell(f"start: {old_s:.2f} s, {old_cpu_s:.2f} s of CPU; an empty node: {empty_s:.2f} s, {empty_cpu_s:.2f} s of CPU")
+    assert old_s <= 2 * empty_s
+
+
+def samples(history: History) -> list[team.Shown]:
+    return [sample for sample in history.samples if sample["Room"] not in history.removed_rooms]
+
+
+def test_pages_show_what_was_written(node: Running) -> None:
+    deleted = len(node.history.deleted_people)
+    for sample in samples(node.history):
+        (message,) = node.get(READER, f"/rooms/{sample['Room']}", after=sample["ID"] - 1, limit=1)
+        for member in ("ID", "User", "Message", "Thread", "Replies"):
+            assert message.get(member) == sample.get(member), (sample, message)
+        assert ("EditedAt" in message) == ("Edited" in sample), (sample, message)
+        reactions = sum(reaction["Count"] for reaction in message.get("Reactions", ()))
+        assert 0 <= sample.get("Reactions", 0) - reactions <= deleted, (sample, message)
+        assert [file["Hash"] for file in message.get("Files", ())] == sample.get("Files", [])
+        for digest in sample.get("Files", ()):
+            assert node.send(READER, "GET", f"/files/{digest}/notes.txt").text.startswith("Notes ")
+
+
+def change_everything(node: Running, person: int) -> None:
+    """Seven changes, each of which once had a quota for life. Fails unless the node takes and shows them."""
+    room, text = f"/rooms/{room_name(0)}", f"Changed at {time.time_ns()}"
+    progress = f"{room}/messages/{node.history.progress_id}"
+    node.send(BOT, "PATCH", progress, json={"Message": text})
+    assert node.get(person, progress)["Message"] == text
+    file = node.send(BOT, "POST", "/files", params={"name": "new.txt"}, content=text.encode()).json()["Hash"]
+    root = node.send(BOT, "POST", room, json={"Message": "A draft", "Files": [file]}).json()["ID"]
+    node.send(BOT, "PATCH", f"{room}/messages/{root}", json={"Message": text})
+    node.send(person, "PUT", f"{room}/messages/{root}/reactions/👍")
+    reply = node.send(person, "POST", room, json={"Message": "A reply", "ReplyTo": root}).json()["ID"]
+    mark = node.send(person, "PUT", f"/me/rooms/{room_name(0)}", json={"ReadID": reply, "Starred": True}).json()
+    assert mark["ReadID"] == reply
+    shown = node.get(person, room, limit=2)[0]
+    assert (shown["Message"], shown["Replies"], shown["Files"][0]["Hash"]) == (text, 1, file)
+    assert shown["Reactions"] == [{"Emoji": "👍", "Count": 1, "Users": [team.name_of(person)]}]
+
+
+def test_nothing_is_refused(node: Running) -> None:
+    change_everything(node, READER)
+    fresh = f"/me/rooms/fresh-{time.time_ns()}"
+    node.send(READER, "PUT", fresh.removeprefix("/me"))
+    assert node.send(READER + 1, "PUT", fresh, json={"Starred": True}).json()["Starred"]
+
+
+def page_requests(node: Running, random: Random, *, newest: bool) -> list[tuple[str, int]]:
+    """Path and `before` of full pages of the busiest rooms. No two are alike, so the worker has none in its cache."""
+    history, requests = node.history, []
+    rooms = [name for name in map(room_name, range(team.ROOMS_MIN)) if name not in history.removed_rooms]
+    for _ in range(PAGES):
+        first = history.last_index - (history.last_index - history.progress_id) * 3 // 4
+        before = history.last_index - random.randrange(1000) if newest else random.randrange(first, history.last_index)
+        requests.append((f"/rooms/{random.choice(rooms[1:])}", before))
+    return requests
+
+
+def read_pages(node: Running, requests: list[tuple[str, int]], shift: int = 0) -> None:
+    for path, before in requests:
+        page = node.send(READER, "GET", path, params={"before": before + shift}).content
+        assert page.count(b'"PostedAt"') == Config().page_limit_default
+
+
+@pytest.mark.parametrize("newest", [True, False], ids=["newest", "any age"])
+def test_a_page_costs_at_most_half_more_than_a_young_clusters(
+    node: Running, built: Callable[[int], History], tell: Tell, newest: bool
+) -> None:
+    """The first reading of a page also maps its part of the files, which a young cluster has long done."""
+    with running(built(YOUNG_SHIFTS)) as young:
+        first_s: dict[Running, list[float]] = {node: [], young: []}
+        again_s: dict[Running, list[float]] = {node: [], young: []}
+        random = Random(1)
+        for _ in range(ROUNDS):
+            for each in (node, young):
+                requests = page_requests(each, random, newest=newest)
+                first_s[each].append(each.cost_s(partial(read_pages, each, requests)) / PAGES)
+                again_s[each].append(each.cost_s(partial(read_pages, each, requests, 1001)) / PAGES)
+    first, again, young_s = map(statistics.median, (first_s[node], again_s[node], again_s[young]))
+    tell(
+        f"a page, {'newest' if newest else 'of any age'}: {again * 1e6:.0f} µs of CPU, {first * 1e6:.0f} µs the first "
+        f"time; a young cluster's: {young_s * 1e6:.0f} µs"
+    )
+    assert again <= 1.5 * young_s
+
+
+def test_own_memory_does_not_grow_with_the_history(old: History, built: Callable[[int], History], tell: Tell) -> None:
+    """The most that is seen during the checks after a start, and while people read, search and write."""
+    peaks = []
+    for history in (old, built(SHIFTS // 10)):
+        with running(history) as node:
+            seen = [node.own_memory_bytes()]
+            for person in range(READER, READER + 20):
+                change_everything(node, person)
+                read_pages(node, page_requests(node, Random(person), newest=False)[:20])
+                for path in ("/me/rooms", "/me/inbox", "/search?q=has:file"):
+                    node.send(person, "GET", path)
+                seen.append(node.own_memory_bytes())
+            node.wait_idle()
+            seen.append(node.own_memory_bytes())
+            peaks.append({name: max(each[name] for each in seen) for name in node.pids})
+    whole, tenth = peaks
+    tell(", ".join(f"{name}: {whole[name] / MIB:.0f} MiB (a tenth: {tenth[name] / MIB:.0f})" for name in whole))
+    assert all(whole[name] <= min(128 * MIB, 1.5 * tenth[name]) for name in whole)
+
+
+def test_costs_of_reading(node: Running, tell: Tell) -> None:
+    people = range(100, 100 + ROUNDS)
+    words = " ".join(samples(node.history)[0]["Message"].split()[-2:])
+    for what, path, params in (
+        ("the list of rooms", "/me/rooms", {"limit": 10_000}),
+        ("the inbox", "/me/inbox", {}),
+        ("the inbox's count", "/me/inbox/count", {}),
+        ("a search for two words", "/search", {"q": words}),
+        ("a search without results", "/search", {"q": "nothinglikethis"}),
+    ):
+        costs = [[node.cost_s(partial(node.get, each, path, **params)) for each in people] for _ in range(2)]
+        first_s, again_s = map(statistics.median, costs)
+        tell(f"{what}: {again_s * 1e3:.1f} ms of CPU, {first_s * 1e3:.1f} ms the first time")
+    assert node.get(READER, "/search", q=words)
+    assert node.get(people[0], "/me/inbox")
+
+
+def test_a_stream_resumes_with_conversation_frames(node: Running, tell: Tell) -> None:
+    """After the last shift, which is about nine hours."""
+    history = node.history
+    since = history.last_index - (history.last_index - history.progress_id) // history.shifts
+    last = node.send(READER, "POST", f"/rooms/{room_name(0)}", json={"Message": "The last"}).json()["ID"]
+    frames: list[dict[str, Any]] = []
+
+    def resume() -> None:
+        url = f"{node.node.url.replace('http', 'ws')}/ws?conversation=true&since={since}"
+        with connect(url, additional_headers={"Authorization": f"Bearer {team.token_of(READER)}"}) as socket:
+            while not frames or frames[-1].get("Post", {}).get("ID") != last:
+                frames.append(json.loads(socket.recv(PATIENCE_S)))
+
+    cost_s, changed = node.cost_s(resume), sum("Changed" in frame for frame in frames)
+    tell(f"a resume with {len(frames):,} frames, {changed:,} of them Changed: {cost_s * 1e3:.0f} ms of CPU")
+    assert changed > team.THREADS
+
+
+def force_snapshot(node: Running) -> None:
+    """Fill the active segment."""
+    before, text = node.store()["SnapshotIndex"], "x" * Config().message_size_max_bytes
+    while node.store()["SnapshotIndex"] == before:
+        for _ in range(100):
+            node.send(ADMIN, "POST", "/rooms/filler", json={"Message": text})
+    node.wait_idle()
+
+
+def test_a_snapshot_after_1000_changes_writes_at_most_16_mib(node: Running, tell: Tell) -> None:
+    """The changes are spread over the whole history. New files of the table count, also merged ones."""
+    folder = node.history.data_dir / "snapshots"
+    force_snapshot(node)
+    before, random = set(folder.iterdir()), Random()
+    for sample in random.choices(samples(node.history), k=430):
+        path, person = f"/rooms/{sample['Room']}/messages/{sample['ID']}/reactions/🦉", random.randrange(10, 100)
+        node.send(person, "PUT", path)
+        node.send(person, "DELETE", path)
+    for person in range(READER, READER + 20):
+        change_everything(node, person)
+    force_snapshot(node)
+    written_bytes = sum(path.stat().st_size for path in set(folder.iterdir()) - before)
+    node.send(ADMIN, "DELETE", "/rooms/filler")
+    tell(f"a snapshot after 1,000 changes: {written_bytes / MIB:.1f} MiB")
+    assert 0 < written_bytes <= 16 * MIB
+
+
+def latencies(posts: list[Sent]) -> str:
+    figures = median_s(posts), share_s(posts, 0.99), share_s(posts, 1)
+    return "median {:.1f} ms, 99 % within {:.1f} ms, slowest {:.0f} ms".format(*(each * 1e3 for each in figures))
+
+
+def test_posts_go_on_during_a_full_merge(old: History, tell: Tell) -> None:
+    """With a short grace period, the daily merge of all files is due within two minutes."""
+    with running(old, "--delete-grace", "3s") as node:
+
+        def merges() -> list[int]:
+            """How many milliseconds each took."""
+            lines = node.node.output.read_text().rpartition("--- start ")[2].splitlines()
+            found = (re.search(r"Merged files.* size_bytes=(\d+).* took_ms=(\d+)", line) for line in lines)
+            return [int(each[2]) for each in found if each and int(each[1]) >= table_bytes]
+
+        change_everything(node, READER)
+        node.wait_idle()
+        table_bytes = node.store()["TableBytes"]
+        steady = Steady([node.node], 100, lambda number: "steady", 60)
+        with steady.running():
+            took_s = wait_for("a merge of all files", merges, PATIENCE_S, 0.2)[0] / 1000
+            began = time.monotonic() - took_s - 0.2
+            during = steady.since(began)
+            time.sleep(5)
+        after = steady.sent[-300:]
+    tell(f"a full merge of {table_bytes / MIB:,.0f} MiB: {took_s:.1f} s; posts: {latencies(during)}")
+    tell(f"posts afterwards: {latencies(after)}")
+
+
+def test_an_account_is_deleted_and_a_large_room_removed(node: Running, tell: Tell) -> None:
+    history = node.history
+    person, room = team.ACCOUNTS - 500 - len(history.deleted_people), room_name(1 + len(history.removed_rooms))
+    history.deleted_people.append(person)
+    history.removed_rooms.append(room)
+    history.save()
+    cost_s = node.cost_s(partial(node.send, ADMIN, "DELETE", f"/users/{team.name_of(person)}"))
+    tell(f"deleting an account: {cost_s:.2f} s of the worker's CPU")
+    (messages,) = (record["Messages"] for record in node.get(ADMIN, "/me/rooms", prefix=room))
+    cost_s = node.cost_s(partial(node.send, ADMIN, "DELETE", f"/rooms/{room}"))
+    node.wait_idle()
+    tell(
+        f"removing a room of {messages:,} messages: {cost_s:.2f} s of the worker's CPU; own memory then: "
+        f"{max(node.own_memory_bytes().values()) / MIB:.0f} MiB at most"
+    )
+    assert node.get(ADMIN, f"/rooms/{room}") == []
+    change_everything(node, READER)
