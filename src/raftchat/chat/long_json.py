@@ -1,13 +1,14 @@
-"""Encodes large JSON documents in slices. A single call would hold the GIL, and block other threads, for too long."""
+"""Encodes and decodes large JSON documents in slices. A single call would hold the GIL for too long."""
 
 from __future__ import annotations
 
 import heapq
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping
 from itertools import groupby, islice
 from types import GeneratorType
 from typing import Any, TypeVar
 
+import msgspec
 import orjson
 
 T = TypeVar("T", int, bytes)
@@ -60,3 +61,28 @@ def in_order(values: Iterable[T]) -> Iterator[T]:
     """Like `sorted`, but sorts in slices."""
     rest = iter(values)
     return heapq.merge(*iter(lambda: sorted(islice(rest, SLICE)), []))
+
+
+class LongObject(Mapping[str, Any]):
+    """A JSON object whose members are parsed each time they are asked for. Raises ValueError on malformed input.
+
+    Parsed at once, a large team's state takes more memory than its parts do, and the process would keep that memory.
+    """
+
+    def __init__(self, text: bytes | memoryview) -> None:
+        try:
+            self._members = msgspec.json.decode(text, type=dict[str, msgspec.Raw])
+        except (msgspec.DecodeError, RecursionError) as error:
+            raise ValueError(f"not a chat state: {error}") from error
+
+    def __getitem__(self, name: str) -> Any:
+        return orjson.loads(memoryview(self._members[name]))
+
+    def __contains__(self, name: object) -> bool:
+        return name in self._members
+
+    def __iter__(self) -> Iterator[str]:
+        return iter(self._members)
+
+    def __len__(self) -> int:
+        return len(self._members)

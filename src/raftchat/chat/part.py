@@ -20,7 +20,7 @@ large state would outlive its use.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Mapping
 from typing import TYPE_CHECKING, Any, ClassVar, NamedTuple, TypeVar
 
 from raftchat.chat.entries import Entry
@@ -142,7 +142,7 @@ class Part:
         """Bytes that follow the JSON below feature level 3. Only one part can have any."""
         return ()
 
-    def load_members(self, document: dict[str, Any], rows: memoryview, state: ChatState) -> None:
+    def load_members(self, document: Mapping[str, Any], rows: memoryview, state: ChatState) -> None:
         """The inverse of `members` and `packed_rows`. Raises like `load`."""
         if self.member in document:
             self.load(document[self.member], state)

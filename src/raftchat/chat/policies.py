@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any, NamedTuple
 
@@ -87,7 +88,7 @@ class Policies(Part):
             ),
         }
 
-    def load_members(self, document: dict[str, Any], rows: memoryview, state: ChatState) -> None:
+    def load_members(self, document: Mapping[str, Any], rows: memoryview, state: ChatState) -> None:
         cluster = document["ClusterPolicy"]
         self.cluster = None if cluster is None else Policy.from_json(cluster, cluster=True)
         self.cluster_was_set = _true_or_false(document["ClusterPolicyWasSet"])

@@ -7,11 +7,10 @@ module lists the parts, and runs them in that order: for events, and for snapsho
 from __future__ import annotations
 
 import inspect
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from typing import Any
 
 import msgspec
-import orjson
 import xxhash
 
 from raftchat.chat import keyspaces
@@ -31,7 +30,7 @@ from raftchat.chat.files.tickets import Tickets
 from raftchat.chat.hooks.registry import Hooks
 from raftchat.chat.journal import Journal
 from raftchat.chat.leftovers import Leftovers
-from raftchat.chat.long_json import dumps
+from raftchat.chat.long_json import LongObject, dumps
 from raftchat.chat.message_edits import Changes
 from raftchat.chat.part import Handle, Part, TablePart
 from raftchat.chat.policies import Policies
@@ -192,21 +191,24 @@ class ChatState:
             yield piece if number else b"\n" + piece
 
     @classmethod
-    def decode(cls, data: bytes, runs: Sequence[Run] = ()) -> ChatState:
-        """The inverse of `encode`. `runs`: the table's files. Raises NewerState, or ValueError on malformed input."""
+    def decode(cls, data: bytes, runs: Sequence[Run] = (), *, only_rooms: bool = False) -> ChatState:
+        """The inverse of `encode`. `runs`: the table's files. Raises NewerState, or ValueError on malformed input.
+
+        With `only_rooms`, just `rooms` and the table's rows are sure to be loaded.
+        """
         end = data.find(b"}\n") + 1 or len(data)
-        document, state = orjson.loads(data[:end]), cls()
-        if type(document) is not dict or type(version := document.get("Version")) is not int:
+        document, state = LongObject(memoryview(data)[:end]), cls()
+        if type(version := document.get("Version")) is not int:
             raise ValueError("not a chat state")
         if version > VERSION:
             raise NewerState(version)
         try:
-            state._load(document, memoryview(data)[end + 1 :], runs)
+            state._load(document, memoryview(data)[end + 1 :], runs, only_rooms)
         except (KeyError, TypeError, AttributeError, OverflowError, msgspec.ValidationError) as error:
             raise ValueError(f"not a chat state: {error!r}") from error
         return state
 
-    def _load(self, document: dict[str, Any], rows: memoryview, runs: Sequence[Run]) -> None:
+    def _load(self, document: Mapping[str, Any], rows: memoryview, runs: Sequence[Run], only_rooms: bool) -> None:
         self.applied_index, self.applied_time_ms = numbers = document["AppliedIndex"], document["AppliedTime"]
         if any(type(number) is not int or number < 0 for number in numbers):
             raise ValueError("not a chat state: an index or a time is no number")
@@ -216,7 +218,7 @@ class ChatState:
         if has_table := document["Version"] >= _VERSION_WITH_TABLE:
             self.table.use(runs)
             self.table.load(rows)
-        for part in self.parts():
+        for part in (self.rooms, self.feature_level) if only_rooms and has_table else self.parts():
             if not (has_table and isinstance(part, TablePart)):
                 part.load_members(document, rows, self)
             elif part.member in document:

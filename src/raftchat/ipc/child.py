@@ -102,6 +102,7 @@ def read_child_config() -> ChildConfig:
             raise SystemExit(2)
         line += chunk
     child = ChildConfig.from_json(bytes(line))
+    gc.set_threshold(child.config.gc_threshold_objects)  # Before a snapshot is loaded, which makes many objects.
     logs.set_node_id(child.node_id)
     spawn.die_with_parent(child.parent_pid)
     threading.Thread(target=_die_at_end_of_stdin, name="stdin", daemon=True).start()

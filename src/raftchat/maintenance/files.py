@@ -149,7 +149,7 @@ class StoreFiles:
         return snapshots.write(self._snapshots_directory, snapshot)
 
     def kept(self, path: str) -> SnapshotReferences:
-        state = ChatState.decode(*snapshots.load_state(path))
+        state = ChatState.decode(*snapshots.load_state(path), only_rooms=True)
         references = references_of(state)
         # Only the garbage collector frees a state. Until then, its mappings would keep deleted files on the disk.
         state.table.use(())

@@ -278,7 +278,6 @@ class RaftProcess:
         # Exclude long-lived objects from future garbage collections.
         gc.collect()
         gc.freeze()
-        gc.set_threshold(self._config.gc_threshold_objects)
         self._turns.wake()
         self._maintenance.start()
         existing = ExistingCluster(self._opened.identity, lambda url: fetch(url, self._child.node_id, self._security))

@@ -57,7 +57,6 @@ async def _run(child: ChildConfig) -> int:
     # All objects so far are permanent, so the garbage collector need not scan them again.
     gc.collect()
     gc.freeze()
-    gc.set_threshold(child.config.gc_threshold_objects)
     await server.serve(http, ipc, child.settings.get("url", "") if child.number == 1 else "")
     error = server.error
     if error is None:

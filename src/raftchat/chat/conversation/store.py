@@ -6,7 +6,7 @@ resumes finds the messages that changed. The limits are not settings: nodes with
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import partial
 from itertools import count
 from typing import TYPE_CHECKING, Any, NamedTuple
@@ -334,7 +334,7 @@ class Conversation(TablePart):
     def packed_rows(self) -> Iterable[bytes]:
         return self.rows.pieces()
 
-    def load_members(self, document: dict[str, Any], rows: memoryview, state: ChatState) -> None:
+    def load_members(self, document: Mapping[str, Any], rows: memoryview, state: ChatState) -> None:
         if self.member in document:
             self.rows.load(rows)
             self._load_names(document[self.member])

@@ -11,8 +11,11 @@ from __future__ import annotations
 
 from collections import deque
 from collections.abc import Iterable, Mapping
+from functools import lru_cache
 from operator import itemgetter
 from typing import TYPE_CHECKING, Any, NamedTuple
+
+import msgspec
 
 from raftchat.chat.accounts import Account, Accounts, AuditRecord
 from raftchat.chat.entries import Entry
@@ -40,6 +43,7 @@ from raftchat.chat.rooms.access_commands import (
     SetMember,
 )
 from raftchat.chat.rooms.room import Room
+from raftchat.chat.values import Natural
 
 if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
@@ -52,6 +56,8 @@ MEMBERS_MAX = 1_000_000
 """Of all rooms together, below feature level 3."""
 ACTS_MAX = 1_000
 """Length of the owners' audit log. It is separate, so that owners cannot push out the administrators' records."""
+
+_STORED_ROOMS = list[tuple[str, Natural, Natural, list[tuple[Natural, RoomRole, Natural]]]]
 
 
 class Member(NamedTuple):
@@ -327,13 +333,13 @@ class Access(Part):
         }
 
     def load(self, value: Any, state: ChatState) -> None:
-        for name, maker, made_ms, members in value["Rooms"]:
-            key = name.encode()
-            given = {account: Member(RoomRole(role), since_ms) for account, role, since_ms in members}
-            numbers = (maker, made_ms, *given, *(member.since_ms for member in given.values()))
-            if not key or key in self.rooms or any(type(number) is not int or number < 0 for number in numbers):
+        accounts = state.accounts.by_id.keys()
+        member_of = lru_cache(maxsize=16)(Member)  # Those who joined together share one.
+        for name, maker, made_ms, members in msgspec.convert(value["Rooms"], _STORED_ROOMS):
+            given = {account: member_of(role, since_ms) for account, role, since_ms in members}
+            if not (key := name.encode()) or key in self.rooms:
                 raise ValueError(f"not a chat state: private room {name!r} is invalid")
-            if not given.keys() <= state.accounts.by_id.keys() or len(given) != len(members):
+            if not given.keys() <= accounts or len(given) != len(members):
                 raise ValueError(f"not a chat state: private room {name!r} has unknown or duplicate members")
             self._add(key, PrivateRoom(maker, made_ms), given)
         self.acts.extend(AuditRecord(*record) for record in value["Acts"])

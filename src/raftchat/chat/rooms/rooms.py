@@ -205,7 +205,7 @@ class Rooms(Part, dict[bytes, Room]):
         )
         return {self.member: rows}
 
-    def load_members(self, document: dict[str, Any], rows: memoryview, state: ChatState) -> None:
+    def load_members(self, document: Mapping[str, Any], rows: memoryview, state: ChatState) -> None:
         for name, floor, *numbers in document[self.member]:
             key = name.encode()
             room = self[key] = Room(name, floor)
