@@ -8,7 +8,6 @@ from __future__ import annotations
 
 import json
 import os
-import re
 import statistics
 import time
 from collections.abc import Callable, Iterator
@@ -28,7 +27,7 @@ from raftchat.config import MIB, Config
 from tests.faults.cluster import Cluster, wait_for
 from tests.faults.steady_load import Sent, Steady, median_s, share_s
 
-SHIFTS = team.SHIFTS * int(os.environ.get("DECADE_PERCENT", "1")) // 100
+SHIFTS = round(team.SHIFTS * float(os.environ.get("DECADE_PERCENT", "1")) / 100)
 YOUNG_SHIFTS = 10
 READER = 2
 ROUNDS = 7
@@ -114,7 +113,7 @@ def change_everything(node: Running, person: int) -> None:
     progress = f"{room}/messages/{node.history.progress_id}"
     node.send(BOT, "PATCH", progress, json={"Message": text})
     assert node.get(person, progress)["Message"] == text
-    file = node.send(BOT, "POST", "/files", params={"name": "new.txt"}, content=text.encode()).json()["Hash"]
+    file = node.send(BOT, "POST", "/files", params={"name": "new.txt"}, content=text.encode()).json()["File"]["Hash"]
     root = node.send(BOT, "POST", room, json={"Message": "A draft", "Files": [file]}).json()["ID"]
     node.send(BOT, "PATCH", f"{room}/messages/{root}", json={"Message": text})
     node.send(person, "PUT", f"{room}/messages/{root}/reactions/👍")
@@ -210,9 +209,8 @@ def test_costs_of_reading(node: Running, tell: Tell) -> None:
 
 
 def test_a_stream_resumes_with_conversation_frames(node: Running, tell: Tell) -> None:
-    """After the last shift, which is about nine hours."""
-    history = node.history
-    since = history.last_index - (history.last_index - history.progress_id) // history.shifts
+    """From the last message of the history on. Edits and reactions follow it."""
+    since = node.history.last_index - team.EDITS - team.REACTIONS - team.RECORDS
     last = node.send(READER, "POST", f"/rooms/{room_name(0)}", json={"Message": "The last"}).json()["ID"]
     frames: list[dict[str, Any]] = []
 
@@ -224,7 +222,7 @@ def test_a_stream_resumes_with_conversation_frames(node: Running, tell: Tell) ->
 
     cost_s, changed = node.cost_s(resume), sum("Changed" in frame for frame in frames)
     tell(f"a resume with {len(frames):,} frames, {changed:,} of them Changed: {cost_s * 1e3:.0f} ms of CPU")
-    assert changed > team.THREADS
+    assert changed > team.REACTIONS // 10
 
 
 def force_snapshot(node: Running) -> None:
@@ -266,8 +264,8 @@ def test_posts_go_on_during_a_full_merge(old: History, tell: Tell) -> None:
         def merges() -> list[int]:
             """How many milliseconds each took."""
             lines = node.node.output.read_text().rpartition("--- start ")[2].splitlines()
-            found = (re.search(r"Merged files.* size_bytes=(\d+).* took_ms=(\d+)", line) for line in lines)
-            return [int(each[2]) for each in found if each and int(each[1]) >= table_bytes]
+            found = (json.loads(line) for line in lines if "Merged files of the table" in line)
+            return [each["took_ms"] for each in found if each["size_bytes"] >= table_bytes]
 
         change_everything(node, READER)
         node.wait_idle()

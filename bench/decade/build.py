@@ -103,10 +103,10 @@ class _Builder:
             if shift == max(1, history.shifts - _LATE_SHIFTS + 1):
                 self._store.close()
                 self._store = self._open(_LATE)
+            self._pass_time(SHIFT_MS)  # First, because maintenance may append entries.
             records, shown = self._team.shift(self._store.opened.log.last_index + 1)
             if shift == 1 or shift % max(1, history.shifts // _SAMPLED_SHIFTS) == 0:
                 history.samples += shown[:: len(shown) // _SAMPLES_PER_SHIFT]
-            self._pass_time(SHIFT_MS)
             self._apply(records)
             self._tell(f"shift {shift:,}")
         self._check_counts()
