@@ -38,8 +38,11 @@ class Team(House):
         self.ask("GET", "/rooms")
 
     def say(self, room: str, *texts: str, user: str = "guest") -> int:
-        self.worker.call(lambda: self.worker.raft.post(room, *texts, user=user))
-        return self.worker.raft.committed
+        def post() -> int:
+            self.worker.raft.post(room, *texts, user=user)
+            return self.worker.raft.committed  # A moment later, the worker may have committed something of its own.
+
+        return self.worker.call(post)
 
     def set(self, path: str, **change: Any) -> httpx2.Response:
         return self.ask("PUT", f"/me/rooms/{path}", self.yan, change)

@@ -41,9 +41,9 @@ TAKEN: dict[type, str] = {
     """,
     WebSocketsSansIOProtocol: """
         client close_sent close_timer conn connection_lost curr_msg_data_type data_received disconnected frames
-        handle_close handle_connect handle_cont handle_parser_exception handshake_complete handshake_initiated
-        keepalive_timeout loop pause_writing queue read_paused resume_writing scope send send_receive_event_to_app
-        shutdown stop_keepalive transport writable
+        handle_close handle_connect handle_cont handle_parser_exception handle_pong handshake_complete
+        handshake_initiated keepalive_timeout loop pause_writing queue read_paused resume_writing scope send
+        send_receive_event_to_app shutdown stop_keepalive transport writable
     """,
 }
 BUILT_ON = {

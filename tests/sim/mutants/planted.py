@@ -324,7 +324,7 @@ _MAINTENANCE = "raftchat.maintenance.maintenance:Maintenance."
 _TABLE = (
     Mutant(
         "merge-drops-removals-above-the-oldest-file",
-        (Edit(_TABLES + "_begin", "table.file(start, len(runs),", "Table(runs[start:]).file(0, len(runs) - start,"),),
+        (Edit(_TABLES + "_open", "table.file(start, len(runs),", "Table(runs[start:]).file(0, len(runs) - start,"),),
     ),
     Mutant(
         "merge-forgets-files-flushed-meanwhile",
@@ -333,8 +333,8 @@ _TABLE = (
     Mutant(
         "merged-file-claims-newer-changes",  # Whoever adopts it frees changes that no file has.
         (
-            Edit(_TABLES + "_begin", "len(runs), newest.last_index,", "len(runs), table.index,"),
-            Edit(_TABLES + "_begin", "begin_table(newest.last_index,", "begin_table(table.index,"),
+            Edit(_TABLES + "_open", "len(runs), newest.last_index,", "len(runs), table.index,"),
+            Edit(_TABLES + "_open", "begin_table(newest.last_index,", "begin_table(table.index,"),
         ),
     ),
     Mutant(
