@@ -128,7 +128,7 @@ def change_everything(node: Running, person: int) -> None:
 def test_nothing_is_refused(node: Running) -> None:
     change_everything(node, READER)
     fresh = f"/me/rooms/fresh-{time.time_ns()}"
-    node.send(READER, "PUT", fresh.removeprefix("/me"))
+    node.send(READER, "PUT", fresh.removeprefix("/me"), json={"Create": True})
     assert node.send(READER + 1, "PUT", fresh, json={"Starred": True}).json()["Starred"]
 
 
@@ -171,22 +171,22 @@ def test_a_page_costs_at_most_half_more_than_a_young_clusters(
     assert again <= 1.5 * young_s
 
 
-def test_own_memory_does_not_grow_with_the_history(old: History, built: Callable[[int], History], tell: Tell) -> None:
-    """The most that is seen during the checks after a start, and while people read, search and write."""
-    peaks = []
-    for history in (old, built(SHIFTS // 10)):
-        with running(history) as node:
-            seen = [node.own_memory_bytes()]
-            for person in range(READER, READER + 20):
-                change_everything(node, person)
-                read_pages(node, page_requests(node, Random(person), newest=False)[:20])
-                for path in ("/me/rooms", "/me/inbox", "/search?q=has:file"):
-                    node.send(person, "GET", path)
-                seen.append(node.own_memory_bytes())
-            node.wait_idle()
+def most_memory_bytes(history: History) -> dict[str, int]:
+    """By process: the most that is seen while people read, search and write, and during the checks after a start."""
+    with running(history) as node:
+        seen = [node.own_memory_bytes()]
+        for person in range(READER, READER + 20):
+            change_everything(node, person)
+            read_pages(node, page_requests(node, Random(person), newest=False)[:20])
+            for path in ("/me/rooms", "/me/inbox", "/search?q=has:file"):
+                node.send(person, "GET", path)
             seen.append(node.own_memory_bytes())
-            peaks.append({name: max(each[name] for each in seen) for name in node.pids})
-    whole, tenth = peaks
+        node.wait_idle(lambda: seen.append(node.own_memory_bytes()))
+    return {name: max(each[name] for each in seen) for name in node.pids}
+
+
+def test_own_memory_does_not_grow_with_the_history(old: History, built: Callable[[int], History], tell: Tell) -> None:
+    whole, tenth = most_memory_bytes(old), most_memory_bytes(built(SHIFTS // 10))
     tell(", ".join(f"{name}: {whole[name] / MIB:.0f} MiB (a tenth: {tenth[name] / MIB:.0f})" for name in whole))
     assert all(whole[name] <= min(128 * MIB, 1.5 * tenth[name]) for name in whole)
 
@@ -265,14 +265,15 @@ def test_posts_go_on_during_a_full_merge(old: History, tell: Tell) -> None:
             """How many milliseconds each took."""
             lines = node.node.output.read_text().rpartition("--- start ")[2].splitlines()
             found = (json.loads(line) for line in lines if "Merged files of the table" in line)
-            return [each["took_ms"] for each in found if each["size_bytes"] >= table_bytes]
+            return [each["took_ms"] for each in found if each["size_bytes"] >= 0.9 * table_bytes]
 
-        change_everything(node, READER)
-        node.wait_idle()
-        table_bytes = node.store()["TableBytes"]
+        table_bytes = wait_for("the table's size", lambda: node.store()["TableBytes"], PATIENCE_S)
         steady = Steady([node.node], 100, lambda number: "steady", 60)
         with steady.running():
-            took_s = wait_for("a merge of all files", merges, PATIENCE_S, 0.2)[0] / 1000
+            wait_for("posts", lambda: steady.sent, PATIENCE_S)
+            earlier = len(merges())
+            change_everything(node, READER)
+            took_s = wait_for("a merge of all files", lambda: merges()[earlier:], PATIENCE_S, 0.2)[0] / 1000
             began = time.monotonic() - took_s - 0.2
             during = steady.since(began)
             time.sleep(5)

@@ -77,12 +77,13 @@ class Running:
         work()
         return cpu_s(self.pids["worker"]) - before_s
 
-    def wait_idle(self) -> None:
-        """Until the Raft process uses next to no CPU time for a second."""
+    def wait_idle(self, each_second: Callable[[], object] = lambda: None) -> None:
+        """Until the Raft process uses next to no CPU time for a second. After a start, it first compares all files."""
 
         def is_idle() -> bool:
             before_s = cpu_s(self.pids["raft"])
             time.sleep(1)
+            each_second()
             return cpu_s(self.pids["raft"]) - before_s < 0.01
 
         wait_for("maintenance has nothing to do", is_idle, PATIENCE_S)

@@ -10,6 +10,7 @@ from pathlib import Path
 import pytest
 
 from raftchat import _log
+from raftchat.chat.account_commands import register
 from raftchat.chat.commands import remove_room
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.state import ChatState
@@ -198,3 +199,15 @@ def test_damage_postpones_merges_and_compaction_and_is_not_blamed_on_a_segment(
         "The compaction waits, as the table is damaged",
     ]
     assert all(damaged.name in error and "restore" in error for error in errors)
+
+
+def test_the_references_of_a_snapshot_are_loaded_without_its_accounts(tmp_path: Path) -> None:
+    store = upgraded(tmp_path)
+    store.owner.append(_log.pack(*register("zoe", "hash")))
+    talk(store, 3)
+    path, whole = store.owner.taken[-1].path, newest(store)
+    kept = store.files.kept(path)
+    assert kept.floors == whole.rooms.floors() != {}
+    assert list(kept.changes.all()) == list(whole.changes.all()) != []
+    assert whole.accounts.by_id
+    assert not ChatState.decode(*snapshot.load_state(path), only_rooms=True).accounts.by_id
