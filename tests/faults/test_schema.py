@@ -56,6 +56,7 @@ CANNOT_BE_SAID = {
     "name_invisible_character",
     "invite_missing",  # one of Setup and Invite is needed
     "invite_wrong_type",
+    "commands_invalid",  # which characters are lower-case letters
     "target_invalid",  # URLs and words of hooks
     "target_missing",
     "word_invalid",

@@ -37,6 +37,7 @@ _Commands = Annotated[list[str], Meta(max_length=COMMANDS_MAX)]
 _COMMANDS = Rule(
     f"Its slash commands. {COMMAND_RULE} Only one bot can have each (409 `command_taken`).",
     check=lambda commands, config: checked_commands(commands),
+    schema={"items": {"type": "string", "pattern": "^/[^ /A-Z]{1,32}$"}},
 )
 
 
