@@ -40,7 +40,7 @@ NEWEST = {
     "attention.push.OWN_DEVICES_MAX": "devices of one account that get pushes",
     "hooks.registry.DELIVERIES_MAX": "deliveries in the log of one outgoing hook",
     "bot_places.UNACKNOWLEDGED_MAX": "events that one bot has not acknowledged",
-    "bot_places.NOTES_MAX": "notes from which the events of all bots are made",
+    "bot_places.NOTES_MAX": "reactions, joins and deletions that wait for bots that are away",
     "bot_passes.PASSES_MAX": "short-lived URLs of all bots",
     "files.tickets.TICKETS_MAX": "uploads through Slack's API that are not completed",
 }
