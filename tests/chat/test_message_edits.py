@@ -146,6 +146,16 @@ def test_it_is_forgotten_with_the_message() -> None:
     assert orjson.loads(state.encode())["Version"] == 1
 
 
+def test_a_refused_post_is_posted_anew_after_its_room_was_removed_but_a_deleted_one_is_not() -> None:
+    state = ChatState()
+    say(state, raise_level(3))
+    refused, deleted = posted(state, b"r", 2)
+    state.changes.void(state.room(b"r"), b"r", refused)
+    say(state, delete_message(b"r", deleted, ANNA))
+    say(state, remove_room(b"r"))
+    assert [state.removed_rooms.had(b"r", number) for number in (refused, deleted)] == [True, False]
+
+
 def changed(state: ChatState, command: Command) -> bool:
     return state.changes.message_changed_by(say(state, command)) is not None
 

@@ -66,8 +66,9 @@ class Changes(TablePart, ChangeRows):
         return self._deleted.get(key, 0)
 
     def deleted_ids(self, key: bytes) -> list[int]:
-        """The IDs of the messages that `deleted_in` counts."""
-        return [number for number, change in self.of_room(key) if change.deleted] if self.deleted_in(key) else []
+        """The IDs of the room's messages that somebody deleted. A refused post is none: it may be sent again."""
+        changes = self.of_room(key) if self.deleted_in(key) else ()
+        return [number for number, change in changes if change.deleted and change.entry != number]
 
     def change_refusal(self, state: ChatState, key: bytes, change: MessageChange) -> str | None:
         """Why a change of an existing message would have no effect."""
