@@ -234,3 +234,23 @@ def test_a_malformed_post_is_one_unread_message(worker: Worker, value: bytes) ->
         assert await story.counts.count(yan, b"hall", 0, NoPauses()) == Unread(2)
 
     run(worker, tell())
+
+
+def test_lists_of_a_few_more_rooms_than_fit_still_find_most_tails(
+    worker: Worker, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    keys, read, real = [b"room-%d" % number for number in range(44)], [], tails.Tails._read
+    monkeypatch.setattr(tails, "ROWS_MAX", 40 * (tails._EMPTY_TAIL_ROWS + 1))
+    monkeypatch.setattr(tails, "randrange", random.Random(1).randrange)
+    monkeypatch.setattr(tails.Tails, "_read", lambda *given: read.append(given) or real(*given))
+
+    async def tell() -> None:
+        story = Story(worker)
+        yan = await story.account("yan")
+        await story.commit(*(Command(KIND_POST, key, encode_post("zoe", "x")) for key in keys))
+        for _ in range(3):
+            read.clear()
+            assert [(await story.counts.count(yan, key, 0, NoPauses())).messages for key in keys] == [1] * 44
+        assert len(read) < 22
+
+    run(worker, tell())

@@ -29,6 +29,7 @@ from raftchat.maintenance.files import StoreFiles, used_bytes
 from raftchat.maintenance.interfaces import Counters, InitialState, LogView, Segment, Stopping, StoredSnapshot
 from raftchat.maintenance.io_throttle import FlushTimes
 from raftchat.maintenance.maintenance import Maintenance
+from raftchat.node import heap
 from raftchat.node.catch_up import better_below
 from raftchat.node.driver import Driver
 from raftchat.node.idempotency_keys import KeyTable
@@ -348,9 +349,12 @@ class MaintenanceThread:
 
     def _run(self) -> None:
         try:
+            counters, done = self._maintenance.counters, None
             while not self._stopping.is_set():
                 self._wake.clear()
                 self._maintenance.round()
+                if done != (done := (counters.snapshots, counters.compactions, counters.table_merges)):
+                    heap.trim()
                 files_due_ms = self.keep_files(self._maintenance.state)
                 self._indexer.wake()  # The round may have sealed or compacted a segment.
                 if self._stopping.wait(self._config.store_interval_ms / 1000):

@@ -12,6 +12,8 @@ from array import array
 from bisect import bisect_left, bisect_right
 from collections.abc import Sequence
 from functools import lru_cache
+from itertools import islice
+from random import randrange
 from typing import Any
 
 import orjson
@@ -113,7 +115,6 @@ class Tails:
     def __init__(self, replica: Replica) -> None:
         self._replica = replica
         self._by_key: dict[bytes, Tail] = {}
-        """The oldest first."""
         self.rows = 0
         replica.subscribe(self._note_changes, Stage.FIRST)
 
@@ -157,6 +158,8 @@ class Tails:
             except Exception as error:
                 _log_damage(number, error)
                 tail.put(number, _UNKNOWN, ())
+        if not tail.changed:
+            tail.changed = set()  # A set never shrinks.
         self._resized(key, tail, size)
 
     def _read(self, key: bytes, room: Room, floor: int, last_id: int) -> Tail:
@@ -190,7 +193,8 @@ class Tails:
         if self._by_key.get(key) is tail:  # A count may go on with a tail that was dropped.
             self.rows += tail.size - old_size
             while self.rows > ROWS_MAX:
-                self._drop(next(iter(self._by_key)))
+                # Not the oldest: lists go through their rooms in one order, and would find none of them again.
+                self._drop(next(islice(self._by_key, randrange(len(self._by_key)), None)))
 
     def _drop(self, key: bytes) -> None:
         if (tail := self._by_key.pop(key, None)) is not None:
