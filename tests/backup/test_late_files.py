@@ -13,6 +13,7 @@ from pathlib import Path
 import pytest
 
 from raftchat import _log
+from raftchat.backup.late_files import original_changed_ms
 from raftchat.backup.verify import verify
 from raftchat.chat.commands import KIND_POST, Command, delete_message
 from raftchat.chat.feature_level import raise_level
@@ -117,7 +118,7 @@ def test_a_restore_ends_before_the_first_late_file(tmp_path: Path, late: Callabl
 def test_a_file_that_the_node_lacked_costs_no_message(tmp_path: Path) -> None:
     node = Busy(tmp_path / "node")
     node.share(b"lost long ago")
-    node.post("a", 1000)  # A second passes.
+    node.post("a", 40)
     node.list_files()
     index = node.share(b"late")
     state, output = restore(node.copied(tmp_path), tmp_path / "new")
@@ -177,9 +178,9 @@ def test_all_members_end_at_one_entry_although_a_copy_lost_its_times(tmp_path: P
     assert first.cluster_id == second.cluster_id
 
 
-def test_a_file_is_late_although_rsync_left_its_own_time_of_that_second(tmp_path: Path) -> None:
-    node = Busy(tmp_path / "node")
-    index = late_post(node)
-    copy = node.copied(tmp_path)
-    os.utime(FileStore(copy).directory, ns=((EPOCH_MS + 900) * 1_000_000,) * 2)
-    assert restore(copy, tmp_path / "new")[0].applied_index == index - 1
+def test_a_time_that_rsync_left_alone_counts_from_the_start_of_its_second(tmp_path: Path) -> None:
+    store = FileStore(tmp_path)
+    os.mkdir(store.directory)
+    assert original_changed_ms(store) == store.changed_ms() // 1000 * 1000
+    os.utime(store.directory, ns=((EPOCH_MS + 900) * 1_000_000,) * 2)
+    assert original_changed_ms(store) == EPOCH_MS + 900

@@ -11,6 +11,7 @@ look late. Since a mistake would cost messages, a late entry must also be no old
 
 from __future__ import annotations
 
+import os
 from collections.abc import Iterable
 from contextlib import suppress
 
@@ -32,11 +33,10 @@ _COPY_TIME_MAX_MS = Config().delete_grace_ms
 def last_whole_index(copy: Copy, last_state: ChatState) -> int | None:
     """The entry before the first one whose file came too late; None if there is none. Raises as reading a log does."""
     store = FileStore(copy.directory)
-    changed_ms = store.changed_ms()
+    changed_ms = original_changed_ms(store)
     if not copy.is_copy or changed_ms is None or last_state.level < LEVEL:
         return None
-    # rsync compares whole seconds, so it may leave a later time of the same second on the copy.
-    listed_ms = max(changed_ms - changed_ms % 1000, last_state.applied_time_ms - _COPY_TIME_MAX_MS)
+    listed_ms = max(changed_ms, last_state.applied_time_ms - _COPY_TIME_MAX_MS)
     chosen = None
     for chosen in copy.candidates():
         if chosen.snapshot is None or chosen.snapshot.time_ms < listed_ms or _is_whole(chosen.snapshot_path, store):
@@ -50,6 +50,18 @@ def last_whole_index(copy: Copy, last_state: ChatState) -> int | None:
             if entry.time_ms >= listed_ms and not all(map(store.has, _files_of(entry))):
                 return index - 1
     return None
+
+
+def original_changed_ms(store: FileStore) -> int | None:
+    """The earliest that `changed_ms` may have been in the original of this copy.
+
+    rsync compares whole seconds, and leaves a time alone that lies in the original's second. A time that no tool has
+    set equals the directory's status time.
+    """
+    if (changed_ms := store.changed_ms()) is None:
+        return None
+    status = os.stat(store.directory)
+    return changed_ms - changed_ms % 1000 if status.st_mtime_ns == status.st_ctime_ns else changed_ms
 
 
 def _is_whole(snapshot_path: str, store: FileStore) -> bool:
