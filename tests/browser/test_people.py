@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 
 import pytest
-from playwright.sync_api import Page, expect
+from playwright.sync_api import Page, Route, expect
 
 from tests.browser import axe
 from tests.browser.conftest import (
@@ -79,6 +79,31 @@ def test_two_people_talk_by_keyboard_and_by_touch(new_context: NewContext, node:
         press(ada, "Enter")
     press(ada, "Enter")
     expect(ada).to_have_url(grace.url)
+
+
+def test_names_that_are_entered_before_the_server_answers_are_not_lost(new_context: NewContext, node: Node) -> None:
+    for user in ("Ada", "Grace", "Linus"):
+        register(node, user)
+    page, held = new_context().pages[0], list[Route]()
+    log_in(page, node, "Ada")
+
+    def type_ahead(*keys: str) -> None:
+        page.route(re.compile(r"/me/people\?.*contains="), lambda route: held.append(route))
+        page.press("#to-direct", "Enter")
+        expect(page.locator("#direct-name")).to_be_focused()
+        press(page, *keys)
+        wait_for("a request for people", lambda: page.title() and held, 20)
+        page.route(re.compile(r"/me/people\?"), lambda route: route.continue_())
+        while held:
+            held.pop().continue_()
+
+    type_ahead(*"Li", "Enter", *"Gr", "Enter", "Enter")
+    expect(page.locator("#title")).to_have_text("Grace, Linus")
+    type_ahead(*"Zoe", "Enter", *"Gr", "Enter", "Enter")
+    expect(page.get_by_role("button", name="Remove Grace")).to_be_visible()
+    expect(page.locator("#direct-status")).to_have_text("Nobody found for “Zoe”.")
+    press(page, "Enter")
+    expect(page.locator("#title")).to_have_text("Grace")
 
 
 def test_one_of_two_devices_notifies(new_context: NewContext, node: Node) -> None:

@@ -30,7 +30,9 @@ export class DirectDialog {
   #dialog;
   #text = "";
   #found = null; // [{ User }], once there is an answer
+  #foundFor = null; // the text that it answers
   #chosen = new Set();
+  #adding = null; // while entered names are looked up: a promise of what went wrong, or of ""
   #problem = "";
   #load = coalesced(() => this.#ask());
 
@@ -42,20 +44,27 @@ export class DirectDialog {
   }
 
   show() {
-    this.#chosen.clear();
-    this.#found = null;
+    this.#chosen = new Set();
+    this.#found = this.#foundFor = this.#adding = null;
     this.#type("");
     this.#dialog.showModal();
   }
 
-  get #names() {
-    const names = matching(this.#found ?? [], this.#text).map(({ User }) => User);
+  #names(found, text) {
+    const names = matching(found, text).map(({ User }) => User);
     return names.filter((name) => name !== this.#app.store.name).sort((a, b) => byName(shownName(a), shownName(b)));
   }
 
+  #best(found, text) {
+    const names = this.#names(found, text).filter((name) => !this.#chosen.has(name));
+    return names.find((name) => people.rank(name, text) <= 1) ?? names[0];
+  }
+
   async #ask() {
+    const text = this.#text;
     try {
-      this.#found = await this.#app.accounts.people(cleanName(this.#text));
+      this.#found = await this.#app.accounts.people(cleanName(text));
+      this.#foundFor = text;
     } catch (problem) {
       this.#problem = errorText(problem);
     }
@@ -78,14 +87,32 @@ export class DirectDialog {
     if (event.key === "Backspace" && !this.#text && this.#chosen.size) this.#toggle([...this.#chosen].at(-1));
     if (event.key !== "Enter" || !this.#text || isComposed(event)) return;
     event.preventDefault();
-    const names = this.#names.filter((name) => !this.#chosen.has(name));
-    const best = names.find((name) => people.rank(name, this.#text) <= 1) ?? names[0];
+    if (this.#adding || this.#text !== this.#foundFor) return this.#addLater(this.#text);
+    const best = this.#best(this.#found, this.#text);
     if (best) this.#toggle(best);
+  }
+
+  // The list belongs to an earlier text, and may lack this person. The field is free for the next name meanwhile.
+  async #addLater(text) {
+    const [chosen, earlier] = [this.#chosen, this.#adding];
+    const add = async () => {
+      const problem = await earlier;
+      const best = this.#best(await this.#app.accounts.people(cleanName(text)), text);
+      if (best && chosen.size < OTHERS_MAX) chosen.add(best);
+      return problem || (best ? "" : `Nobody found for “${text}”.`);
+    };
+    const adding = (this.#adding = add().catch(errorText));
+    this.#type("");
+    const problem = await adding;
+    if (adding === this.#adding) [this.#adding, this.#problem] = [null, problem];
+    if (this.#dialog.open) this.#draw();
   }
 
   async #submit(event) {
     event.preventDefault();
-    await this.#open([...this.#chosen]);
+    const chosen = this.#chosen;
+    const problem = await this.#adding;
+    if (!problem && chosen === this.#chosen && this.#dialog.open) await this.#open([...chosen]);
   }
 
   async #open(users) {
@@ -101,7 +128,7 @@ export class DirectDialog {
 
   #draw() {
     const { store, find } = this.#app;
-    const [names, chosen] = [this.#names, this.#chosen];
+    const [names, chosen] = [this.#names(this.#found ?? [], this.#text), this.#chosen];
     const row = (name) => html`<li><label>
       ${presenceAvatar(store, name)}<span class="name" dir="auto">${nameView(name)}</span>
       <small>${store.online.has(name) && " online"}</small>
