@@ -373,3 +373,28 @@ def test_a_failed_flush_of_the_directory_is_final(node: Node, tmp_path: Path, mo
     with pytest.raises(OSError, match="Input/output"):
         local.keep([node.digest], 0)
     assert len(failures) == 1
+
+
+def test_a_damaged_page_of_references_is_logged_once_and_new_files_are_still_fetched(
+    node: Node, tmp_path: Path, caplog: pytest.LogCaptureFixture
+) -> None:
+    table, references = node.state.table, node.state.files.references
+    table.index = 1
+    for number in range(1, 2001):
+        references.add(b"a", number, f"{number:064x}", 5)
+    data = bytearray(b"".join(table.file(0, 1, 1, 0)))
+    data[data.rindex((300).to_bytes(32))] ^= 1
+    table.adopt([Run(bytes(data), "some.table", 1)], 1)
+    table.index, node.state.files.changed = 2, None
+    local = alone(tmp_path)
+    for _ in range(20):
+        local.round(node.state)
+    references.add(b"a", 3000, new := 64 * "f", 5)
+    node.state.files.changed = {new, unknown := f"{300:064x}"}
+    local.inventory.surplus[unknown] = 0, 0
+    for _ in range(2):
+        local.round(node.state)
+    assert new in local.inventory.missing
+    assert unknown not in local.inventory.surplus
+    assert not local.inventory.missing.is_whole
+    assert sum("the table is damaged" in message for message in caplog.messages) == 1

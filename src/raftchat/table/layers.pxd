@@ -17,6 +17,7 @@ cdef class Layer:
     cdef Py_ssize_t recent[256]         # by the first byte of a key: the page that was last found for one
 
     cdef const uint8_t *page(self, Py_ssize_t number) except NULL
+    cdef bint is_checked(self, Py_ssize_t number) noexcept
     cdef bint begins_above(self, Py_ssize_t page, const uint8_t *key, int size) except -1
     cdef int move(self, Position *at, Py_ssize_t page, int slot) except -1
     cdef int step(self, Position *at, int by) except -1

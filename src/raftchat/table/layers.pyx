@@ -40,6 +40,10 @@ cdef class Layer:
     cdef const uint8_t *page(self, Py_ssize_t number) except NULL:
         raise NotImplementedError
 
+    cdef bint is_checked(self, Py_ssize_t number) noexcept:
+        """Whether the page exists, and is known to be intact."""
+        return number < self.pages
+
     cdef int move(self, Position *at, Py_ssize_t page, int slot) except -1:
         """Go to a slot of a page. -1 is its last one."""
         at.page, at.slot, at.data = page, 0, NULL
@@ -70,11 +74,13 @@ cdef class Layer:
         # A command looks up near keys several times, and new keys mostly follow all others of their keyspace.
         cdef Py_ssize_t *recent = &self.recent[key[0] if size else 0]
         page = recent[0]
-        if page < high and not self.begins_above(page, key, size):
-            if page + 1 == high or self.begins_above(page + 1, key, size):
-                low = high = page + 1
-        elif page == 0:
-            high = 0
+        # A guess must not run into the damage of a page that the key does not need.
+        if self.is_checked(page):
+            if not self.begins_above(page, key, size):
+                if page + 1 == high or (self.is_checked(page + 1) and self.begins_above(page + 1, key, size)):
+                    low = high = page + 1
+            elif page == 0:
+                high = 0
         # Otherwise all pages are searched, because the first steps of that are in the processor's cache.
         while low < high:
             middle = (low + high) // 2
@@ -159,6 +165,9 @@ cdef class Run(Layer):
         for number in range(max(1, start_bytes // PAGE_BYTES), min(stop_bytes // PAGE_BYTES, self.pages + 1)):
             self.checked[(number - 1) >> 3] = 0
             self.page(number - 1)
+
+    cdef bint is_checked(self, Py_ssize_t number) noexcept:
+        return number < self.pages and (<uint8_t *><char *>self.checked)[number >> 3] & 1 << (number & 7) != 0
 
     cdef const uint8_t *page(self, Py_ssize_t number) except NULL:
         cdef const uint8_t *data = &self.data[0] + (number + 1) * PAGE_BYTES

@@ -20,6 +20,7 @@ from collections.abc import Iterable, Iterator
 from math import inf
 from typing import Protocol
 
+from raftchat._log import CorruptLog
 from raftchat.chat.files.state import Files
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
@@ -136,6 +137,7 @@ class Inventory:
 
     def walk(self) -> bool:
         """Compare the next slice, right after `follow`. Returns whether more can be done at once. Raises OSError."""
+        # A walk that raises has ended. After damage to the table, only `everything` begins the next.
         self._rows, rows_go_on = _advanced(self._rows)
         try:
             self._directory, directory_goes_on = _advanced(self._directory)
@@ -182,7 +184,13 @@ class Inventory:
 
     def _check(self, digest: str, after_index: int, unneeded_ms: float) -> None:
         """If it is missing, that matters `after_index`. If it is surplus, its grace began at `unneeded_ms`."""
-        needed_for_ms = self._files.kept_until_ms(digest) - self._log_ms
+        try:
+            needed_for_ms = self._files.kept_until_ms(digest) - self._log_ms
+        except CorruptLog:
+            # Nobody can tell whether the file is needed.
+            self.surplus.pop(digest, None)
+            self.missing.is_whole &= self.has(digest)
+            raise
         if needed_for_ms <= 0 or self.has(digest):
             self.missing.discard(digest)
         elif (

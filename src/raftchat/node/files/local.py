@@ -11,8 +11,10 @@ from concurrent.futures import wait
 from math import inf
 from typing import IO, Any
 
+from raftchat._log import CorruptLog
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
+from raftchat.datadir import table_files
 from raftchat.datadir.deallocation import STEP_BYTES, freed_in_steps
 from raftchat.datadir.file_store import FileStore
 from raftchat.ipc.file_requests import Holding
@@ -57,6 +59,7 @@ class LocalFiles:
         self._flushing = threading.Lock()
         self._count = self._size_bytes = 0
         self._shown = 0, 0
+        self._damaged_tables: set[str] = set()
         self._scan_ms = self._check_ms = self._confirm_ms = self._retry_ms = -inf
         self._is_scarce = self._has_temporary = False
 
@@ -139,6 +142,11 @@ class LocalFiles:
             except OSError as error:
                 log.warning("Cannot clean up files: %s", error)
                 self._retry_ms = now_ms + self._config.store_retry_ms
+            except CorruptLog as error:
+                if error.path not in self._damaged_tables:
+                    self._damaged_tables.add(error.path)
+                    log.error("Not all files are checked, as the table is damaged: %s", table_files.explained(error))
+                return now_ms  # The step that met the damage is not repeated.
         return self._retry_ms
 
     def _round(self, state: ChatState, now_ms: float) -> float:
