@@ -17,7 +17,7 @@ REFUSING = {
     "bots.BOTS_MAX": "bots",
     "bots.COMMANDS_MAX": "slash commands of one bot",
     "team.invite.INVITES_MAX": "invites that are valid at a time",
-    "rooms.my_rooms.CREATED_MAX": "rooms that were created without a post",
+    "rooms.my_rooms.CREATED_MAX": "public rooms that were created on the page or with `Create`",
     "rooms.access.MADE_MAX": "private rooms that one account made",
     "rooms.direct.OPENED_MAX": "direct rooms that one account opened",
     "rooms.direct.PEOPLE_MAX": "people in a direct room",
@@ -84,8 +84,8 @@ SECTIONS = [
     (
         "What a team can have",
         "Messages, edits, deletions, reactions, replies, files, avatars, read marks, saved messages and the members of"
-        " rooms have no limit but disk and memory. `--post-rate` limits how fast one account adds them. These limits"
-        " count what exists at a time, so removing something makes room:",
+        " rooms have no limit but disk and memory. `--post-rate` limits how fast one account adds them, except for read"
+        " marks. These limits count what exists at a time, so removing something makes room:",
         REFUSING,
     ),
     ("Where the newest are kept", "These refuse nothing: a further one replaces the oldest.", NEWEST),

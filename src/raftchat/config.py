@@ -162,6 +162,8 @@ class Config:
     """The leader applies the retention policies this often. At least `store_interval_ms`."""
     retention_rooms_max: int = 1_000
     """Rooms that one decision of retention changes. The next decision has the rest."""
+    retention_messages_max: int = 50_000
+    """Messages that one decision removes, once the table has files. Requests wait while their rows are removed."""
     clock_leap_max_ms: int = 60_000
     """A wall clock that differs by more than this from the machine's monotonic clock is not trusted."""
     clock_settle_ms: int = 600_000

@@ -5,6 +5,7 @@ from __future__ import annotations
 import errno
 import math
 import os
+from itertools import pairwise
 from pathlib import Path
 
 import pytest
@@ -13,11 +14,13 @@ from raftchat import _log
 from raftchat.chat.account_commands import register
 from raftchat.chat.commands import remove_room
 from raftchat.chat.feature_level import raise_level
+from raftchat.chat.policy import Policy
 from raftchat.chat.state import ChatState
 from raftchat.datadir import snapshot, table_files
+from raftchat.maintenance import tables
 from raftchat.maintenance.tables import merge_start
 from tests.maintenance.store_kit import Store, open_store, small_config
-from tests.maintenance.test_maintenance import again
+from tests.maintenance.test_maintenance import again, set_policy
 from tests.maintenance.test_old_text import edit, say
 
 
@@ -211,3 +214,102 @@ def test_the_references_of_a_snapshot_are_loaded_without_its_accounts(tmp_path: 
     assert list(kept.changes.all()) == list(whole.changes.all()) != []
     assert whole.accounts.by_id
     assert not ChatState.decode(*snapshot.load_state(path), only_rooms=True).accounts.by_id
+
+
+def with_secret(store: Store) -> set[str]:
+    return {file.name for file in files(store) if b"a-secret-room" in file.read_bytes()}
+
+
+def test_removed_rows_leave_an_idle_node_that_restarts_between_the_two_snapshots_after_their_merge(
+    tmp_path: Path,
+) -> None:
+    store = upgraded(tmp_path, table_memory_max_bytes=2000, delete_grace_ms=60_000, roll_interval_ms=1000)
+    talk(store, 8, "a-secret-room")
+    talk(store, 4)
+    store.owner.append(_log.pack(*remove_room(b"a-secret-room")))
+    while with_secret(store) & {table.name for table in snapshot.tables_of(store.owner.taken[-1].path)}:
+        store.rounds(1, ms=15_000)
+    assert with_secret(store)
+    store = again(store)
+    store.rounds(16, ms=15_000)
+    assert not with_secret(store)
+
+
+def test_removed_rows_leave_the_disk_in_time_after_the_clock_was_a_year_ahead(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def append_without_going_back_in_time(records: bytes) -> tuple[int, int]:
+        indexes = owner.log.append(records, owner.term, owner.log.last_time_ms)
+        owner.commit()
+        return indexes
+
+    store = upgraded(tmp_path, table_memory_max_bytes=2000, delete_grace_ms=60_000, roll_interval_ms=1000)
+    owner, year_ms = store.owner, 365 * 86_400_000
+    store.clock.wall_offset_ms += year_ms
+    talk(store, 1, "a-secret-room")
+    talk(store, 8)
+    assert with_secret(store)
+    store.clock.wall_offset_ms -= year_ms
+    monkeypatch.setattr(owner, "append", append_without_going_back_in_time)
+    owner.append(_log.pack(*remove_room(b"a-secret-room")))
+    store.rounds(24 * 12, ms=5000)
+    assert not with_secret(store)
+
+
+def test_small_files_are_merged_while_there_is_no_space_to_merge_the_largest(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
+) -> None:
+    store, room = upgraded(tmp_path, ballast_segments=0, table_merge_step_bytes=1 << 20), "r" * 100
+    for _ in range(600):
+        edit(store, say(store, "old", room), "new", room)
+    store.owner.roll()
+    store.rounds(6, ms=100)
+    size_bytes = store.upkeep.counters.table_bytes
+    monkeypatch.setattr(store.files, "free_bytes", lambda: size_bytes)
+    talk(store, 60, room)
+    assert len(store.state.table.runs) <= 6
+    assert store.state.table.memory_bytes == 0
+    assert sum("too little free space to merge" in message for message in caplog.messages) == 1
+
+
+def test_expiring_edits_have_their_segment_rewritten_only_once_in_a_sweep_period(tmp_path: Path) -> None:
+    store = upgraded(tmp_path, delete_grace_ms=60_000, roll_interval_ms=1000, segment_size_bytes=1 << 17)
+    for _ in range(40):
+        edit(store, say(store, "old"), "new")
+        store.post("kept", 10)
+    set_policy(store, Policy(max_messages=40), b"r")
+    store.owner.roll()
+    store.rounds(60, ms=30_000)
+    before = store.opened.log.segments()[0].revision
+    for _ in range(20):
+        say(store, "pushes the oldest out")
+        store.rounds(6, ms=10_000)
+    assert store.opened.log.segments()[0].revision == before + 1
+
+
+@pytest.mark.parametrize(("policy", "left"), [(Policy(max_messages=7), 7), (Policy(max_rooms=1), 30)])
+def test_retention_removes_messages_with_rows_in_steps(tmp_path: Path, policy: Policy, left: int) -> None:
+    store = upgraded(tmp_path, retention_messages_max=8)
+    for room in "abcd":
+        talk(store, 1, room)
+    talk(store, 6)
+    counts = [store.state.rooms.message_count]
+    set_policy(store, policy)
+    for _ in range(20):
+        store.rounds(1, ms=5000)
+        counts.append(store.state.rooms.message_count)
+    assert max(before - after for before, after in pairwise(counts)) <= 8
+    assert counts[-1] == left == len(list(store.state.changes.of_room(b"r")))
+
+
+def test_retention_waits_for_a_snapshot_while_its_removals_fill_memory(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    store = upgraded(tmp_path, retention_messages_max=8, table_changes_max=10, roll_interval_ms=60_000)
+    talk(store, 8)
+    monkeypatch.setattr(tables, "CROWDED_BYTES", 0)
+    set_policy(store, Policy(max_messages=1))
+    store.rounds(10, ms=1000)
+    assert store.state.rooms.message_count == 40 - 8
+    store.rounds(30, ms=60_000)
+    assert store.state.rooms.message_count == 1

@@ -67,7 +67,7 @@ class Plan:
     unreadable: dict[bytes, Exception] = field(default_factory=dict)
     """Read errors by skipped room. The empty key stands for the cluster's limits."""
     more: bool = False
-    """More than `rooms_max` rooms are due: plan again once this plan is applied."""
+    """More is due than `rooms_max` or `messages_max` allow: plan again once this plan is applied."""
 
     @property
     def messages(self) -> int:
@@ -98,6 +98,7 @@ def plan(
     rooms: Mapping[bytes, Policy],
     record_size_max_bytes: int,
     rooms_max: int | None = None,
+    messages_max: int | None = None,
     look_at_all: bool = False,
     faults: tuple[type[Exception], ...] = (),
 ) -> Plan:
@@ -109,12 +110,13 @@ def plan(
 
     At most `rooms_max` rooms are examined in detail and changed. The cluster's limits depend on what all rooms lose by
     their own, so they wait if more rooms than that are due. With `look_at_all` they do not wait: the remaining rooms
-    are measured too, at some µs each, and trimmed by a later plan.
+    are measured too, at some µs each, and trimmed by a later plan. So are the messages beyond `messages_max`, except
+    that a room which is removed whole may have more.
 
     Raises the log's read errors except `faults`. Rooms with those are skipped and listed in `unreadable`.
     """
     planner = _Planner(state, source, now_ms, cluster or Policy(), rooms, record_size_max_bytes, rooms_max, faults)
-    return planner.plan(look_at_all=look_at_all)
+    return planner.plan(look_at_all=look_at_all, messages_max=messages_max)
 
 
 class _Cut(NamedTuple):
@@ -164,7 +166,7 @@ class _Planner:
         """The totals that remain after these removals."""
         self._plan = Plan()
 
-    def plan(self, *, look_at_all: bool) -> Plan:
+    def plan(self, *, look_at_all: bool, messages_max: int | None) -> Plan:
         self._remove_rooms(self._empty_rooms())
         self._remove_rooms(self._rooms_beyond_max())
         # The backlog of whole rooms does not keep growing, so the cluster's limits can wait for it.
@@ -174,6 +176,8 @@ class _Planner:
             self._look_at_waiting()
         if look_at_all or not self._plan.more:
             self._cut_oldest()
+        if messages_max is not None:
+            self._shorten(messages_max)
         self._write()
         return self._plan
 
@@ -354,6 +358,21 @@ class _Planner:
             return None
         self._messages, self._bytes = self._messages - trim.messages, self._bytes - trim.bytes
         return trim
+
+    def _shorten(self, left: int) -> None:
+        """Leave all but `left` of the planned messages to later plans."""
+        for number, (key, room) in enumerate(list(self._removed.items())):
+            if number and room.count > max(0, left):
+                del self._removed[key]
+                self._plan.more = True
+            left -= room.count
+        for key, cut in list(self._cuts.items()):
+            if cut.messages > left:
+                del self._cuts[key]
+                self._plan.more = True
+                if left > 0:
+                    self._cut(key, _Limits(messages=left))
+            left -= cut.messages
 
     # Building the commands
 

@@ -13,7 +13,10 @@ class SnapshotReferences(NamedTuple):
     """For each room the lowest index that a message of it can have."""
     changes: ChangeRows
     """As they were at the snapshot. They name the entries that hold the text of a message."""
+    oldest_table: int | None
+    """The ID of the table's oldest file. It changes when a merge drops the rows that were removed."""
 
 
 def references_of(state: ChatState) -> SnapshotReferences:
-    return SnapshotReferences(state.rooms.floors(), ChangeRows(state.table.copy()))
+    table = state.table
+    return SnapshotReferences(state.rooms.floors(), ChangeRows(table.copy()), table.runs[0].id if table.runs else None)

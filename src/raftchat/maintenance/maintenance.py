@@ -144,7 +144,7 @@ class Maintenance:
         self._drop_incoming(INDEX_MAX if full else view.commit_index)
         self._feature_level.round(view, self.state)
         self.counters.level = self.state.level
-        self._retention.round(view, self.state)
+        self._retention.round(view, self.state, crowded=not scarce and self._tables.is_crowded(self.state))
         with self._retries.reading_table("leftovers"):
             self._leftovers.round(view, self.state)
         self._tables.round(self.state.table, scarce=scarce)

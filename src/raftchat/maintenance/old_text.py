@@ -7,7 +7,7 @@ edits changes. Results are kept only in memory, so each changed message is check
 from __future__ import annotations
 
 from bisect import bisect_right
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from typing import Protocol
 
 from raftchat.chat.change_rows import ChangeRows
@@ -36,15 +36,24 @@ def bytes_of(source: Source, indexes: Sequence[int]) -> int:
     return sum(size + -size % 8 for size in sizes)
 
 
+def _outdated(before: ChangeRows, before_index: int, changes: ChangeRows, index: int) -> Iterator[int]:
+    """The entries whose text a change has replaced in between. What retention removed is left to `sweep.py`."""
+    for number in changes.messages_changed_between(before_index + 1, index):
+        if number <= before_index:
+            yield number
+            if (earlier := before.of(number)) is not None:
+                yield earlier.entry
+
+
 class OldTextFinder:
     def __init__(self, files: Files, pause: Callable[[], None]) -> None:
         self._files = files
         self._pause = pause
-        self._clean: dict[tuple[int, int], int] = {}
-        """Segment (sequence, revision) without old text → how many of its entries were a message's last change."""
+        self._clean: set[tuple[int, int]] = set()
+        """(sequence, revision) of the segments without old text."""
         self._due: set[tuple[int, int]] = set()
-        self._index = 0
-        """`_clean` holds for the changes up to here."""
+        self._checked: tuple[ChangeRows, int] | None = None
+        """The changes for which `_clean` holds, and the entry as of which they are."""
 
     def is_due(self, name: tuple[int, int]) -> bool:
         """Whether the segment of that sequence and revision is to be rewritten."""
@@ -53,29 +62,21 @@ class OldTextFinder:
     def check(self, segments: Sequence[Segment], changes: ChangeRows, index: int) -> None:
         """Check these segments (oldest first) against the changes as of entry `index`. Raises `Unreadable`."""
         names = {(segment.sequence, segment.revision): segment for segment in segments}
-        self._clean = {name: count for name, count in self._clean.items() if name in names}
         self._due &= names.keys()
-        if index != self._index and self._clean:
-            self._doubt(segments, changes, index)
-        self._index = index
+        clean, self._clean = self._clean & names.keys(), set()  # If the rows are damaged, no result stays.
+        before, self._checked = self._checked, (changes, index)
+        if clean and before is not None and before[1] != index:
+            bases, in_order = [segment.base_index for segment in segments], list(names)
+            outdated = _outdated(*before, changes, index)
+            clean -= {in_order[bisect_right(bases, entry) - 1] for entry in outdated if entry >= bases[0]}
+        self._clean = clean
         for name, segment in names.items():
             if name not in self._clean and name not in self._due:
                 if self._has_old_text(segment, changes):
                     self._due.add(name)
                 else:
-                    self._clean[name] = changes.count_between(segment.base_index, segment.last_index)
+                    self._clean.add(name)
                 self._pause()
-
-    def _doubt(self, segments: Sequence[Segment], changes: ChangeRows, index: int) -> None:
-        """Forget the results of the segments with a message that changed since, or with an edit that was superseded."""
-        bases = [segment.base_index for segment in segments]
-        touched = {
-            bisect_right(bases, number) - 1 for number in changes.messages_changed_between(self._index + 1, index)
-        }
-        for at, segment in enumerate(segments):
-            count = self._clean.get(name := (segment.sequence, segment.revision))
-            if at in touched or (count and count != changes.count_between(segment.base_index, segment.last_index)):
-                self._clean.pop(name, None)
 
     def _has_old_text(self, segment: Segment, changes: ChangeRows) -> bool:
         bounds = segment.base_index, segment.last_index

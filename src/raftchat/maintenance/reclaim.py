@@ -179,6 +179,8 @@ class Reclaim:
                     ):
                         # The amount is unknown. An extra snapshot is better than a gigabyte that is never reclaimed.
                         self._older.removed_bytes += self._worth_bytes
+                    elif older.kept.oldest_table not in (None, newest.kept.oldest_table):
+                        self._older.erasing += 1
                     else:
                         between = [one for one in view.segments[:-1] if older.index < one.last_index <= newest.index]
                         self._older.erasing += self._sweep.may_erase_in([one for one in between if not one.revision])

@@ -91,7 +91,8 @@ class Retention:
         """When the next plan is due; inf: no timer is needed."""
         return self._next_ms if self._leads and self._in_flight is None else inf
 
-    def round(self, view: LogView, state: ChatState) -> None:
+    def round(self, view: LogView, state: ChatState, *, crowded: bool = False) -> None:
+        """`crowded`: see `Tables.is_crowded`. Each removed row is a change."""
         self._leads = view.leads
         if not view.leads:
             self._time.stop_leading()
@@ -104,7 +105,7 @@ class Retention:
         if not view.leads or self._in_flight is not None or self._clock.monotonic_ms() < self._next_ms:
             return
         self._next_ms = self._clock.monotonic_ms() + self._config.retention_interval_ms
-        commands, more = self._commands(state)
+        commands, more = ([], False) if crowded else self._commands(state)
         if not commands:
             self._end_session(state, view.term)
         elif self._propose(commands, view.term):
@@ -176,6 +177,7 @@ class Retention:
             rooms=policies.rooms,
             record_size_max_bytes=self._config.record_size_max_bytes,
             rooms_max=self._config.retention_rooms_max,
+            messages_max=self._config.retention_messages_max if state.table.runs else None,
             look_at_all=look_at_all,
             faults=self._faults,
         )

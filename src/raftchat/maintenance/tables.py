@@ -16,7 +16,7 @@ from math import inf
 from raftchat._log import CorruptLog
 from raftchat.chat import keyspaces
 from raftchat.chat.state import ChatState
-from raftchat.config import Config
+from raftchat.config import MIB, Config
 from raftchat.datadir import table_files
 from raftchat.maintenance.interfaces import Clock, Counters, Files, TableWriter
 from raftchat.maintenance.retry_tracker import RetryTracker
@@ -28,6 +28,7 @@ from raftchat.table.table import RUNS_MAX, Table
 log = logging.getLogger(__name__)
 
 RATIO = 3
+CROWDED_BYTES = 16 * MIB
 _PADDING_BYTES = 8192
 """A file's header and its last page. Freeing these is not worth a merge on a full disk."""
 _PURGE_PERCENT = 85
@@ -47,9 +48,10 @@ class _Merge:
     """What it was measured to free. Then it goes on although the disk is full."""
 
 
-def merge_start(sizes_bytes: Sequence[int]) -> int | None:
-    """The position of the oldest file to merge with all newer ones. None: no merge is due."""
-    return next((at for at, size in enumerate(sizes_bytes) if size <= RATIO * sum(sizes_bytes[at + 1 :])), None)
+def merge_start(sizes_bytes: Sequence[int], first: int = 0) -> int | None:
+    """The position of the oldest file from `first` on to merge with all newer ones. None: no merge is due."""
+    positions = range(first, len(sizes_bytes))
+    return next((at for at in positions if sizes_bytes[at] <= RATIO * sum(sizes_bytes[at + 1 :])), None)
 
 
 class Tables:
@@ -68,6 +70,10 @@ class Tables:
         """Files, `Table.writes` and `Table.hides_rows`, which takes a walk."""
         self._flushes_removals = False
         self._needs_snapshots = False
+        self._oldest_since = "", 0.0
+        """The path of the oldest file, and when this process first saw it."""
+        self._lacks_space = False
+        """A merge had no space, and none of all files was made since."""
         self._gain = TableGain(config, clock)
         self._shrunk_bytes: int | None = None
         """The measured result of a merge that would free much, and has not begun."""
@@ -91,6 +97,10 @@ class Tables:
     def is_overdue(self, state: ChatState) -> bool:
         """Whether so much has changed that a snapshot should not wait for a full segment."""
         return state.level >= keyspaces.LEVEL and state.table.writes - self._writes >= self._config.table_changes_max
+
+    def is_crowded(self, state: ChatState) -> bool:
+        """Whether changes that can wait should do so until the next snapshot has emptied the memory."""
+        return self.is_overdue(state) and state.table.memory_bytes > CROWDED_BYTES
 
     def take_request(self) -> bool:
         """Whether removed rows have begun to wait for snapshots, since the last call."""
@@ -173,7 +183,8 @@ class Tables:
         runs, made, self._merge = table.runs, merge.writer.finish(), None
         table.use((*runs[: merge.start], made, *runs[merge.stop :]))
         self._looked = (), 0, False  # A file keeps its disk space for as long as it is mapped.
-        self._needs_snapshots |= not merge.start
+        if not merge.start:
+            self._needs_snapshots, self._lacks_space = True, False
         self._freed_bytes += merge.gain_bytes
         self._counters.table_merges += 1
         log.info(
@@ -189,15 +200,19 @@ class Tables:
     def _begin(self, table: Table) -> _Merge | None:
         runs = table.runs
         first = max((at + 1 for at, run in enumerate(runs) if run.path in self._damaged), default=0)
-        start = 0 if not first and self._is_purge_due(table) else merge_start([run.size_bytes for run in runs[first:]])
-        if start is None:
-            return None
-        start += first
-        size_bytes = sum(run.size_bytes for run in runs[start:])
-        if not self._has_space(size_bytes):
+        sizes_bytes = [run.size_bytes for run in runs]
+        start = 0 if not first and self._is_purge_due(table) else merge_start(sizes_bytes, first)
+        # Newer files are merged meanwhile. With too many files, changes would stay in memory.
+        while start is not None and not self._has_space(sum(sizes_bytes[start:])):
+            if not self._lacks_space:
+                self._lacks_space = True
+                log.warning(
+                    "The disk has too little free space to merge the table's files, so removed rows stay on it",
+                    extra={"size_bytes": sum(sizes_bytes[start:]), "free_bytes": self._files.free_bytes()},
+                )
             self._look_again(table)
-            return None
-        return self._open(table, start, size_bytes)
+            start = merge_start(sizes_bytes, start + 1)
+        return None if start is None else self._open(table, start, sum(sizes_bytes[start:]))
 
     def _begin_shrinking(self, table: Table, *, scarce: bool) -> _Merge | None:
         """Merge all files without space for all of them, if that frees at least a segment and a quarter of them."""
@@ -233,16 +248,21 @@ class Tables:
         """Whether to merge all files now. A removed row stays in its file until then, so this is its deadline."""
         if not table.runs:
             return False
+        oldest, now_ms = table.runs[0], self._clock.monotonic_ms()
+        if self._oldest_since[0] != oldest.path:
+            self._oldest_since = oldest.path, now_ms
         if self._looked[0] != table.runs or (self._looked[1] != table.writes and not self._looked[2]):
             self._looked = table.runs, table.writes, table.hides_rows
         if not self._looked[2]:
             return False
-        wait_ms = table.runs[0].time_ms + period_ms(self._config) * _PURGE_PERCENT // 100 - self._clock.wall_ms()
-        if wait_ms > 0:
-            self.due_ms = self._clock.monotonic_ms() + wait_ms
+        # After a clock ran ahead, log time lies in the future and stands still.
+        age_ms = max(self._clock.wall_ms() - oldest.time_ms, now_ms - self._oldest_since[1])
+        age_max_ms = period_ms(self._config) * _PURGE_PERCENT // 100
+        if age_ms < age_max_ms:
+            self.due_ms = now_ms + age_max_ms - age_ms
             return False
         # The merged file is as old as its newest part, and that part must be recent.
-        is_recent = table.runs[-1].time_ms - table.runs[0].time_ms >= period_ms(self._config) * _PURGE_PERCENT // 100
+        is_recent = table.runs[-1].time_ms >= min(oldest.time_ms + age_max_ms, self._clock.wall_ms())
         if len(table.runs) > 1 and (is_recent or not table.memory_bytes):
             return True
         if not self._flushes_removals:
