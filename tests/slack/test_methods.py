@@ -34,12 +34,14 @@ def _in(member: str, members: str) -> str:
 
 REQUIRED = {
     "auth.test": "url team user team_id user_id bot_id",
+    "apps.connections.open": "url",
     "team.info": "team.{id,name,domain,icon}",
     "bots.info": "bot.{id,name,app_id,user_id,deleted,updated,icons}",
     "users.info": _in("user", _USER),
     "users.list": f"{_in('members', _USER)} {_CURSOR}",
     "chat.postMessage": f"channel ts {_in('message', _MESSAGE)}",
     "chat.update": f"channel ts text message.edited.{{user,ts}} {_in('message', _MESSAGE)}",
+    "chat.postEphemeral": "message_ts",
     "chat.delete": "channel ts",
     "conversations.list": f"{_in('channels', _CHANNEL)} {_CURSOR}",
     "conversations.info": _in("channel", _CHANNEL),
@@ -60,7 +62,6 @@ REQUIRED = {
 }
 """What programs read from each answer. Slack's generated types call every member of an answer optional."""
 _PACKAGES = (("api", "web-api"), ("types", "types"))
-OF_SOCKET_MODE = {"apps.connections.open", "chat.postEphemeral"}
 
 
 @pytest.fixture(scope="module")
@@ -73,12 +74,14 @@ def answers(tmp_path_factory: pytest.TempPathFactory) -> Iterator[dict[str, Any]
             return found[name]
 
         call("bots.info", bot=call("auth.test")["bot_id"])
+        call("apps.connections.open", app_token=each.made.app_token)
         call("team.info")
         call("users.list")
         call("users.info", user=each.user("zoe"))
         call("conversations.join", channel=hall)
         ts = call("chat.postMessage", channel=hall, text="hello")["ts"]
         call("chat.update", channel=hall, ts=ts, text="hello again")
+        call("chat.postEphemeral", channel=hall, user=each.user("zoe"), text="only for you")
         call("reactions.add", channel=hall, timestamp=ts, name="tada")
         call("pins.add", channel=hall, timestamp=ts)
         ticket = call("files.getUploadURLExternal", filename="a.txt", length=2)
@@ -109,7 +112,7 @@ def has(value: Any, path: list[str]) -> bool:
 
 
 def test_every_method_answers_with_the_members_that_programs_read(answers: dict[str, Any]) -> None:
-    assert answers.keys() == REQUIRED.keys() == METHODS.keys() - OF_SOCKET_MODE
+    assert answers.keys() == REQUIRED.keys() == METHODS.keys()
     lacking = [(name, path) for name, paths in REQUIRED.items() for path in paths.split()]
     assert not [(name, path) for name, path in lacking if not has(answers[name], path.split("."))]
     me = answers["auth.test"]

@@ -267,3 +267,11 @@ def test_an_unknown_method_is_logged_once_and_only_so_many_are(
         ("views.open", "robot"),
         ("views.publish", "robot"),
     ]
+
+
+def test_a_list_of_words_takes_only_strings(space: Workspace) -> None:
+    body, headers = '{"types":' + "[" * 1020 + "]" * 1020 + "}", {"Content-Type": "application/json"}
+    answer = space.worker.client.post(
+        "/slack/api/conversations.list", content=body, headers=space.made.headers | headers
+    )
+    assert answer.json()["error"] == "invalid_arguments"

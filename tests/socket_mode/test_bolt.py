@@ -72,6 +72,26 @@ def test_a_bolt_program_serves_a_command_answers_reacts_uploads_and_edits(three_
         assert "EditedAt" in said(str(EDITS))
 
 
+def test_a_program_that_acknowledges_after_its_listeners_loses_no_backlog_when_it_is_killed(
+    new_cluster: Callable[..., Cluster], tmp_path: Path
+) -> None:
+    def handled() -> set[str]:
+        return set(record.read_text().split())
+
+    url, texts = new_cluster(1).start()[1].url, set(map(str, range(200)))
+    (record := tmp_path / "texts").touch()
+    with team_of(url) as zoe:
+        program = HERE / "slow_bot.py", url, make_bot(zoe, "robot", "/ping"), record
+        with bolt(*program):
+            use_when_connected(zoe, "hall", "/ping")
+        assert all(zoe.post("/rooms/hall", json={"Message": text}).is_success for text in texts)
+    with bolt(*program):
+        wait_for("a part of the backlog", lambda: len(handled()) >= 30, 60)
+    assert handled() < texts
+    with bolt(*program):
+        wait_for("the rest", lambda: handled() == texts, 60)
+
+
 def test_a_second_socket_takes_over_when_the_first_ones_node_is_killed(three_nodes: Cluster) -> None:
     """Each URL is given by one node, and used at another."""
 

@@ -146,3 +146,22 @@ def test_the_python_client_uses_a_command_and_gets_the_answer(office: Office) ->
 
     with office.connect() as bot:
         assert asyncio.run(ask()) == Ephemeral("hall", "robot", "now", None)
+
+
+def test_an_answer_that_also_deletes_the_original_is_posted(office: Office) -> None:
+    with office.connect() as socket:
+        use(office)
+        socket.ack(envelope := socket.next())
+        for answer in ({}, {"text": "Done", "response_type": "in_channel"}):
+            url = envelope["payload"]["response_url"]
+            assert office.worker.client.post(url, json=answer | {"delete_original": True}).text == "ok"
+    assert office.texts(office.zoe, "hall") == ["Done"]
+
+
+def test_the_person_is_told_if_the_room_refuses_the_bots_answer(office: Office) -> None:
+    assert office.ask("PUT", "/rooms/hall/settings", office.admin, {"Announcements": True}).is_success
+    with office.connect() as socket, office.socket(office.zoe, "?ephemeral=true") as page:
+        office.wait_subscribed(1)
+        assert use(office).status_code == 202
+        socket.ack(socket.next(), text="6", response_type="in_channel")
+        assert shown(page)["Text"].startswith("The answer to `/deploy` was refused: `restricted_action")

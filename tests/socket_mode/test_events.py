@@ -188,6 +188,8 @@ def test_events_older_than_a_day_do_not_come(office: Office) -> None:
 
 
 def test_a_bot_gets_only_the_rooms_that_it_is_in_when_the_event_is_sent(office: Office) -> None:
+    office.create("other", office.zoe)
+    assert office.slack("conversations.leave", channel=ids.channel_id(office.state, b"other"))["ok"]
     office.begin()
     office.write("before it was added", NAME)
     office.let_in("robot")
@@ -291,3 +293,34 @@ def test_notes_for_an_absent_bot_are_bounded_and_go_with_their_room_or_a_restore
     assert not copy.bot_places.members() | copy.bot_passes.members()
     assert office.ask("DELETE", "/rooms/hall", office.admin).is_success
     assert not emoji()
+
+
+def test_a_bot_that_has_joined_or_left_a_room_is_still_in_later_public_rooms(office: Office) -> None:
+    office.create("noisy", office.zoe)
+    assert office.slack("conversations.leave", channel=ids.channel_id(office.state, b"noisy"))["ok"]
+    office.begin()
+    office.write("unwanted", "noisy")
+    office.write("wanted", "later")
+    office.write("end")
+    with office.connect() as socket:
+        assert gists(socket.until("end")) == ["message wanted"]
+
+
+def test_joining_by_a_request_to_create_the_room_is_an_event_and_brings_nothing_older(office: Office) -> None:
+    assert office.slack("conversations.leave", channel=office.hall)["ok"]
+    office.begin()
+    office.write("before")
+    assert office.create("hall", office.bot.token).is_success
+    office.write("end")
+    with office.connect() as socket:
+        assert gists(socket.until("end")) == ["member_joined_channel"]
+
+
+def test_a_bot_that_greets_a_guest_by_id_mentions_nobody(office: Office) -> None:
+    with office.connect() as socket:
+        for name, shown in (("all", r"\@all"), ("ada x", r"\@ada x"), ("x @zoe", r"\@x \@zoe")):
+            assert office.ask("POST", "/rooms/hall", "", {"User": name, "Message": "hi"}).is_success
+            office.slack("chat.postMessage", channel=office.hall, text=f"Hello, <@{event_of(socket.next())['user']}>")
+            assert event_of(socket.next())["text"] == f"Hello, @{name}"
+            (greeting,) = office.ask("GET", "/rooms/hall?limit=1", office.zoe).json()
+            assert (greeting["Message"], greeting.get("Mentions")) == (f"Hello, {shown}", None)

@@ -50,6 +50,10 @@ _TYPED_ALL = re.compile(r"@(?=all(?![^\W_]))", re.IGNORECASE)
 _EVERYBODY = {"here": "here", "channel": "all", "everyone": "all", "group": "all", "all": "all"}
 
 
+class GuestName(str):
+    """A name in `Reading.users` that mentions nobody. A guest may be called "all"."""
+
+
 @dataclass
 class Reading:
     """What is known, and what was found, while one message is read."""
@@ -181,6 +185,8 @@ def reference(target: str, label: str, reading: Reading) -> str:
     if sign == "#":
         return sign + (string_of(reading.channels.get(name)) or silenced(unescaped(label)).removeprefix(sign) or name)
     if sign == "@":
+        if isinstance(guest := reading.users.get(name), GuestName):
+            return "".join(f"\\@{literal(part)}" for part in string_of(guest).split("@"))
         return _mention(string_of(reading.users.get(name)) or unescaped(label) or name, reading)
     if sign != "!":
         # A label that repeats the URL is no markup, whatever stars it has.

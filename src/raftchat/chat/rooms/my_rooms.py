@@ -103,6 +103,7 @@ def _looks_like_marks(key_size: int, body: bytes) -> bool:
     return not key_size and (body.startswith(b'[{"') or body.endswith(b"}]"))
 
 
+_AFTER_ALL_ROOMS = 2**63 - 1
 _JOINED, _NOT_JOINED = Record(joined=True), Record()
 
 
@@ -123,7 +124,10 @@ class MarkedBack(NamedTuple):
 
 
 class MyRooms(TablePart, RecordRows):
-    """An account has joined every room that is older than its first record, until it leaves it."""
+    """An account has joined every room that is older than its first record, until it leaves it.
+
+    A bot has joined the later ones too: its program does not browse rooms, and nobody can add it to a public one.
+    """
 
     member = "MyRooms"
     version = 5
@@ -133,7 +137,7 @@ class MyRooms(TablePart, RecordRows):
         TablePart.__init__(self, journal, table)
         RecordRows.__init__(self, table)
         self.first_record: dict[int, int] = {}
-        """By account ID: the index of the entry that made its first record."""
+        """By account ID: the index of the entry that made its first record, or `_AFTER_ALL_ROOMS` for a bot."""
         self.appeared: dict[bytes, int] = {}
         """By room key: the index at which the room appeared. Rooms that are older than all records are left out."""
         self.created: dict[bytes, int] = {}
@@ -173,6 +177,8 @@ class MyRooms(TablePart, RecordRows):
             if sees and not state.accounts.session_ended((mark.account, mark.session), entry.time_ms):
                 room = state.room(key)
                 has_joined = self.apply(entry.index, mark, 0 if room is None else room.last_id)
+                if mark.account in state.bots.by_id:
+                    self.first_record[mark.account] = _AFTER_ALL_ROOMS
                 if has_joined and key not in state.access.rooms:
                     state.tell(Joined(key, mark.account, entry))
                 if mark.back and mark.read_id is not None and room is not None:
@@ -193,6 +199,7 @@ class MyRooms(TablePart, RecordRows):
         self._create(key, entry.time_ms)
         if session is not None and not self.record(session[0], key).joined:
             self.apply(entry.index, Mark(*session, key.decode(), joined=True), 0)
+            state.tell(Joined(key, session[0], entry))
         return None
 
     def _may_create(self, state: ChatState, key: bytes) -> bool:

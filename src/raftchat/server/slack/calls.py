@@ -139,7 +139,9 @@ class Call:
     def words(self, name: str) -> list[str]:
         """A list with commas."""
         value = self.arguments.get(name)
-        words = map(str, value) if isinstance(value, list) else self.text(name).split(",")
+        words = value if isinstance(value, list) else self.text(name).split(",")
+        if not all(isinstance(word, str) for word in words):
+            raise invalid_argument(f"must provide strings [json-pointer:/{name}]")
         return [word.strip() for word in words if word.strip()]
 
     async def room(self, name: str = "channel") -> bytes:

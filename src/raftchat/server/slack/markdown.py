@@ -8,6 +8,7 @@ import re
 import orjson
 
 from raftchat.chat.bot_places import is_in_room
+from raftchat.chat.hooks.mrkdwn import GuestName
 from raftchat.chat.hooks.slack import markdown_of
 from raftchat.server.slack import ids
 from raftchat.server.slack.calls import Call
@@ -49,7 +50,9 @@ async def markdown_in(call: Call, room: bytes, text_name: str = "text") -> str:
 def _user_name(call: Call, room: bytes, user: str) -> str | None:
     state, session = call.services.replica.state, call.session
     if (account := ids.account_of(state, user)) is None:
-        return ids.stranger_of(user)
+        # With `--auth open`, the owners of accounts have such IDs too.
+        name = ids.stranger_of(user)
+        return name if name is None or call.services.auth == "open" else GuestName(name)
     # A token for certain rooms may not list the team, so it must not learn the names by trying IDs.
     is_known = session.rooms is None or (is_in_room(state, account.id, room) and not account.disabled)
     return account.name if is_known else None

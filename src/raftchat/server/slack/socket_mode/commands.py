@@ -83,9 +83,11 @@ class Commands:
             notice = f"`{use.command}` got no answer in time. It may or may not have run."
             services.ephemeral_messages.send(given.person, room, session.account.name, notice, given.thread)
         except (Problem, SlackError) as error:
-            # An acknowledgement gets no answer, so only the log can tell.
+            # An acknowledgement gets no answer, so the bot cannot be told.
             if (name := name_of(error) if isinstance(error, Problem) else error.name) != "no_text":
                 log.warning("A bot's answer to a command was refused", extra={"bot": session.account.name, "why": name})
+                notice = f"The answer to `{use.command}` was refused: `{name}`."
+                services.ephemeral_messages.send(given.person, room, session.account.name, notice, given.thread)
         finally:
             del self._waiting[given.bot, envelope]
 
@@ -136,10 +138,10 @@ async def _reply(services: Services, scope: Scope, secret: str, payload: Json) -
     given, session = _reply_pass(services, secret)
     writer, room = admit(services, Caller(session, scope.get("client"))), given.room.encode()
     call = Call(services, scope, "", writer, payload)
-    if call.flag("delete_original"):
-        return  # An ephemeral message cannot be taken back.
     await call.reach(room)
     if not (text := await markdown_in(call, room)):
+        if call.flag("delete_original"):
+            return  # An ephemeral message cannot be taken back.
         raise SlackError("no_text")
     thread = thread_members(call, room) or ({"ReplyTo": given.thread, "ThreadOnly": True} if given.thread else {})
     if call.text("response_type") == "in_channel":
