@@ -147,6 +147,7 @@ def _with_small_tables(plan: Plan) -> Plan:
         table_memory_max_bytes=random.choice((0, 0, 300, 800)),
         table_changes_max=random.choice((4, 30)),
         table_merge_step_bytes=random.choice((1, 1024 * KIB)),
+        retention_messages_max=10,
     )
     plan = replace(plan, config=config, upgrade_us=int(plan.heal_us * random.choice((0, 0, 0, 0.3, 0.7))))
     if plan.seed % 10 in _BUSY_TABLES:

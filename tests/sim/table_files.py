@@ -73,11 +73,11 @@ def merges_at_random(seed: int) -> Iterator[None]:
     """
     random = stream(seed, "merges")
 
-    def merge_start(sizes_bytes: Sequence[int]) -> int | None:
-        count = len(sizes_bytes)
+    def merge_start(sizes_bytes: Sequence[int], first: int) -> int | None:
+        count = len(sizes_bytes) - first
         if count < 2 or random.random() > (0.05 if count == 2 else 0.4):
             return None
-        return max(random.randrange(count - 1), random.randrange(count - 1))
+        return first + max(random.randrange(count - 1), random.randrange(count - 1))
 
     with mock.patch.object(tables, "merge_start", merge_start):
         yield
