@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import contextlib
 import fcntl
+import json
 import os
 import random
 import shutil
@@ -392,3 +393,9 @@ def tell_the_same(nodes: Sequence[Node]) -> None:
         return all(told(node) == before for node in nodes[1:]) and told(nodes[0]) == before
 
     wait_for("all tell the same", same, 60, interval_s=0.5)
+
+
+def with_limits(node: Node, **limits: int) -> None:
+    """From its next start on, the node has these values for fields of `Config` that no option sets."""
+    runner = Path(__file__).with_name("run_with_limits.py")
+    node.command = [sys.executable, "-P", str(runner), json.dumps(limits), *node.command[1:]]

@@ -22,7 +22,7 @@ import pytest
 from websockets.sync.client import connect
 
 from raftchat.client import Client
-from tests.faults.cluster import HOST, Cluster, Node, wait_for
+from tests.faults.cluster import HOST, Cluster, Node, wait_for, with_limits
 from tests.faults.test_private_rooms import PASSWORD, account
 from tests.plain import NO_TLS
 from tests.repository import ROOT
@@ -32,16 +32,6 @@ pytestmark = pytest.mark.process
 
 PNG = b"\x89PNG\r\n\x1a\n"
 UPLOAD_MAX_BYTES = 40 << 20
-
-
-def with_limits(node: Node, **limits: int) -> None:
-    node.command = [
-        sys.executable,
-        "-P",
-        str(ROOT / "tests/faults/run_with_limits.py"),
-        json.dumps(limits),
-        *node.command[1:],
-    ]
 
 
 def path_of(data: bytes, name: str = "a") -> str:

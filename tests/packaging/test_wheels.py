@@ -84,7 +84,7 @@ def emulated_python(tmp_path: Path) -> Path:
         *(sys.executable, "-m", "pip", "install", "--target", prefix / "lib/python3.11/site-packages"),
         *(f"--platform=manylinux_2_{minor}_{FOREIGN}" for minor in range(17, 29)),
         *("--python-version=3.11", "--only-binary=:all:", wheel, "pytest", "pytest-timeout", "hypothesis"),
-        *("httpx2", "psutil"),
+        *("psutil", "trustme"),
     )
     script = prefix / "bin/emulated"
     script.write_text(f'#!/bin/sh\nexec qemu-{FOREIGN}-static -L {root} -0 {script} {prefix}/bin/python3.11 "$@"\n')
