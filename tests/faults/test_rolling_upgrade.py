@@ -136,6 +136,11 @@ def test_no_edit_or_reaction_is_lost_on_the_way_into_the_table(
 
         wait_for("two more snapshots", taken, 120, interval_s=0.3)
 
+    def have_merged() -> bool:
+        """The larger the first file is, the more snapshots that takes."""
+        take_snapshots()
+        return all("Merged files of the table" in node.output.read_text() for node in cluster)
+
     def upgrade(node: Node) -> None:
         assert node.stop() == 0
         change_version(node, raft_chat())
@@ -167,13 +172,12 @@ def test_no_edit_or_reaction_is_lost_on_the_way_into_the_table(
         upgrade(last)
         wait_for("all have the new level", lambda: [level(node) for node in cluster] == [FEATURE_LEVEL] * 3, 30)
         assert [edit(cluster[1 + number % 3], number) for number in range(101, 131)] == ["done"] * 30
-        take_snapshots()
+        wait_for("a merge on each node", have_merged, 120)
         editor.goes_on(10)
     for node in cluster:
         editor.check(node)
         assert node.stop() == 0
         assert snapshot.tables_of(snapshots(node)[0])
-        assert "Merged files of the table" in node.output.read_text()
         node.start()
         node.wait_ready()
         editor.check(node)

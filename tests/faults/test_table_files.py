@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import gc
 import shutil
 import subprocess
 import threading
@@ -271,6 +272,7 @@ def test_a_disk_that_the_table_has_filled_is_emptied(new_cluster: Callable[..., 
         try:
             new = NewCluster(1, cluster.peers, lambda old: old + 1, new_segment_id, 260 << 10)
             restore(str(made.path), str(node.data_dir), new)
+            gc.collect()  # Otherwise this process keeps the table mapped, and its space on the disk.
             cluster.start()
             assert named(node)[0].stat().st_size > 3 << 19
             fill_all(cluster)
