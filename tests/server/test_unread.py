@@ -254,3 +254,16 @@ def test_lists_of_a_few_more_rooms_than_fit_still_find_most_tails(
         assert len(read) < 22
 
     run(worker, tell())
+
+
+def test_a_few_messages_that_do_not_count_add_few_rows_to_a_tail(worker: Worker) -> None:
+    async def tell() -> None:
+        story = Story(worker)
+        account = await story.account("yan")
+        await story.commit(
+            *[Command(KIND_POST, b"hall", encode_post(name, "x")) for name in ("yan", *"abcdefghi")] * 300
+        )
+        assert await story.counts.count(account, b"hall", 0, NoPauses()) == story.scan(account, b"hall", 0)
+        assert story.counts.tails.rows < 1300
+
+    run(worker, tell())

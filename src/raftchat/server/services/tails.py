@@ -33,6 +33,8 @@ _EMPTY_TAIL_ROWS = 64
 """What a tail takes besides its rows."""
 _STEP_POSTS, _STEP_BYTES, _STEP_CHANGES = 1024, 512 * 1024, 64
 """Each takes up to about a millisecond."""
+_SPARE_POSTS = 64
+"""Not every post counts, and the next account skips others."""
 _UNKNOWN = 2
 """In place of an author: the message is damaged, and unread for everybody."""
 
@@ -129,23 +131,23 @@ class Tails:
         if tail is not None and tail.room is room:
             if tail.last_id == room.last_id:
                 return tail
-            newer = self._read(key, room, max(room.floor, tail.last_id + 1), room.last_id)
+            newer = self._read(key, room, max(room.floor, tail.last_id + 1), room.last_id, _STEP_POSTS)
             if newer.floor == tail.last_id + 1:
                 size = tail.size
                 tail.append(newer)
                 self._resized(key, tail, size)
                 return tail
         else:
-            newer = self._read(key, room, floor, room.last_id)
+            newer = self._read(key, room, floor, room.last_id, _STEP_POSTS)
         self._drop(key)
         self._by_key[key] = newer
         self._resized(key, newer, 0)
         return newer
 
-    def deepen(self, key: bytes, tail: Tail, floor: int) -> None:
-        """Add older posts, down to `floor` at most."""
-        size = tail.size
-        tail.prepend(self._read(key, tail.room, floor, tail.floor - 1))
+    def deepen(self, key: bytes, tail: Tail, floor: int, wanted: int) -> None:
+        """Add about `wanted` older posts, down to `floor` at most."""
+        size, posts = tail.size, min(_STEP_POSTS, wanted + _SPARE_POSTS)
+        tail.prepend(self._read(key, tail.room, floor, tail.floor - 1, posts))
         self._resized(key, tail, size)
 
     def revise(self, key: bytes, tail: Tail) -> None:
@@ -162,8 +164,8 @@ class Tails:
             tail.changed = set()  # A set never shrinks.
         self._resized(key, tail, size)
 
-    def _read(self, key: bytes, room: Room, floor: int, last_id: int) -> Tail:
-        floor, ids, authors, others = self._replica.reader.authors(key, last_id + 1, _STEP_POSTS, floor, _STEP_BYTES)
+    def _read(self, key: bytes, room: Room, floor: int, last_id: int, posts: int) -> Tail:
+        floor, ids, authors, others = self._replica.reader.authors(key, last_id + 1, posts, floor, _STEP_BYTES)
         tail = Tail(room, floor, last_id, ids, authors)
         at = 0
         for number, value in others:

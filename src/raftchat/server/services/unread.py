@@ -79,7 +79,7 @@ class UnreadCounts:
                         if state.threads.last_shared.get(key, 0) >= floor and not counted[4]:
                             unread = self._less_seen_in_threads(unread, account, key, tail, floor - 1)
                         break
-                    tails.deepen(key, tail, floor)
+                    tails.deepen(key, tail, floor, UNREAD_MAX - unread.messages)
             except Exception as error:
                 log.error("Unread messages cannot be counted: %s", error, extra={"error": type(error).__name__})
                 return unread._replace(messages=max(1, unread.messages))
