@@ -33,6 +33,7 @@ from raftchat.ipc.child import ChildConfig, read_child_config
 from raftchat.ipc.frames import Hello
 from raftchat.maintenance.io_throttle import FlushTimes, transfer_throttle
 from raftchat.maintenance.slow_disk import SlowDisk
+from raftchat.node import heap
 from raftchat.node.catch_up import CatchUp, FailedTransfers, MemberDiskSpace, SnapshotFetcher
 from raftchat.node.disk import Disk
 from raftchat.node.driver import Driver
@@ -467,6 +468,7 @@ def now_ms() -> float:
 
 def main() -> None:
     child = read_child_config()
+    heap.return_large_blocks()
     signal.signal(signal.SIGTERM, signal.SIG_IGN)
     signal.signal(signal.SIGHUP, signal.SIG_IGN)
     # Shorten the time for which the maintenance thread can keep the GIL from the event loop.

@@ -9,6 +9,7 @@ The limits below are not settings: nodes with different values would diverge.
 
 from __future__ import annotations
 
+from bisect import bisect_left, insort
 from collections import deque
 from collections.abc import Iterable, Mapping
 from functools import lru_cache
@@ -99,7 +100,8 @@ class Access(Part):
         """By room key. All other rooms are public."""
         self.acts: deque[AuditRecord] = deque(maxlen=ACTS_MAX)
         """The owners' audit log."""
-        self._of: dict[int, set[bytes]] = {}
+        self._of: dict[int, list[bytes]] = {}
+        """By account ID, sorted. A set takes four times the memory."""
         self._made: dict[int, int] = {}
         self._members = 0
 
@@ -232,7 +234,7 @@ class Access(Part):
             return "last_owner"
         if before is None:
             self._members += 1
-            self._of.setdefault(target.id, set()).add(key)
+            insort(self._of.setdefault(target.id, []), key)
         members[target.id] = Member(role, time_ms if before is None else before.since_ms)
         self._journal.note(AccessChanged(key, (target.id,)))
         return None
@@ -307,7 +309,7 @@ class Access(Part):
         self._made[private.maker] = self._made.get(private.maker, 0) + 1
         self._members += len(members)
         for account in members:
-            self._of.setdefault(account, set()).add(key)
+            insort(self._of.setdefault(account, []), key)
 
     def _forget(self, key: bytes) -> tuple[int, ...]:
         """Drop a private room and return its former members."""
@@ -321,8 +323,9 @@ class Access(Part):
 
     def _leave(self, key: bytes, account: int) -> None:
         self._members -= 1
-        self._of[account].discard(key)
-        if not self._of[account]:
+        keys = self._of[account]
+        del keys[bisect_left(keys, key)]
+        if not keys:
             del self._of[account]
 
     def to_json(self) -> dict[str, Any]:
@@ -333,13 +336,13 @@ class Access(Part):
         }
 
     def load(self, value: Any, state: ChatState) -> None:
-        accounts = state.accounts.by_id.keys()
+        shared = {id: id for id in state.accounts.by_id}  # A number from JSON is an object of its own.
         member_of = lru_cache(maxsize=16)(Member)  # Those who joined together share one.
         for name, maker, made_ms, members in msgspec.convert(value["Rooms"], _STORED_ROOMS):
-            given = {account: member_of(role, since_ms) for account, role, since_ms in members}
-            if not (key := name.encode()) or key in self.rooms:
+            given = {shared[id]: member_of(role, since_ms) for id, role, since_ms in members if id in shared}
+            if not (key := state.rooms.shared_key(name)) or key in self.rooms:
                 raise ValueError(f"not a chat state: private room {name!r} is invalid")
-            if not given.keys() <= accounts or len(given) != len(members):
+            if len(given) != len(members):
                 raise ValueError(f"not a chat state: private room {name!r} has unknown or duplicate members")
             self._add(key, PrivateRoom(maker, made_ms), given)
         self.acts.extend(AuditRecord(*record) for record in value["Acts"])

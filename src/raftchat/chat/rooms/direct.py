@@ -141,8 +141,9 @@ class Directs(Part):
         return ((key.decode(), self._openers[key], self.people[key]) for key in in_order(self.people))
 
     def load(self, value: Any, state: ChatState) -> None:
+        shared = {id: id for id in state.accounts.by_id}
         for name, opener, given in value:
-            key, people = name.encode(), _people(given)
+            key, people = state.rooms.shared_key(name), tuple(map(shared.get, _people(given), given))
             if key not in state.access.rooms or key in self.people or people in self._keys or type(opener) is not int:
                 raise ValueError(f"not a chat state: direct room {name!r} is invalid")
-            self._add(key, opener, people)
+            self._add(key, shared.get(opener, opener), people)

@@ -343,9 +343,9 @@ class MyRooms(TablePart, RecordRows):
             if account not in state.accounts.by_id or account in self.first_record:
                 raise ValueError("not a chat state: records of an unknown or duplicate account")
             self.first_record[account] = first_record
-        self.appeared = {name.encode(): index for name, index in value["Appeared"]}
+        self.appeared = {state.rooms.shared_key(name): index for name, index in value["Appeared"]}
         for name, time_ms in value["Created"]:
-            self._create(name.encode(), time_ms)
+            self._create(state.rooms.shared_key(name), time_ms)
         numbers = (*self.first_record.values(), *self.appeared.values(), *self.created.values())
         if any(type(number) is not int or number < 0 for number in numbers):
             raise ValueError("not a chat state: an index or a time is no number")

@@ -67,6 +67,11 @@ class Rooms(Part, dict[bytes, Room]):
         """For each room the lowest index that a message of it can have."""
         return {key: room.floor for key, room in self.items()}
 
+    def shared_key(self, name: str) -> bytes:
+        """A name's key, as the object that is kept here if there is one. Other parts then need no memory for it."""
+        at = bisect.bisect_left(self._keys, key := name.encode())
+        return self._keys[at] if self._keys[at : at + 1] == [key] else key
+
     def keys_without(self, left_out: Container[bytes]) -> list[bytes]:
         """Sorted."""
         return list(filterfalse(left_out.__contains__, self._keys))
