@@ -18,6 +18,11 @@ import os
 
 from raftchat.log.header import CorruptLog
 
+cdef extern from *:
+    void __builtin_prefetch(const void *address) noexcept nogil
+
+cdef size_t CACHE_LINE_BYTES = 64
+cdef size_t PREFETCH_MAX_BYTES = 8192             # a step of usual messages
 cdef size_t PROGRESS_BYTES = 8 * 1024 * 1024
 cdef size_t PAGE_BYTES = 4096
 cdef size_t WRITE_AHEAD_BYTES = 256 * 1024
@@ -233,8 +238,8 @@ cdef class Segment:
         return self.offset_of(max(index, self.base_index))
 
     cdef size_t _seek_compacted(self, uint64_t index) except 0:
-        cdef size_t low = 0, high = (self.records + SPARSE - 1) // SPARSE, middle, offset, begin, size
-        cdef uint64_t found = 0
+        cdef size_t low = 0, high = (self.records + SPARSE - 1) // SPARSE, middle, offset, begin, size, line
+        cdef uint64_t found = 0, below = 0, above = 0, probed
         self.walk(self.last_index)
         # The last step at or below the index is at `low` - 1.
         while low < high:
@@ -242,13 +247,20 @@ cdef class Segment:
             offset = <size_t>self.sparse[middle] << 3
             if self.step_above(offset, self.base_index - 1) == 0:
                 raise self.first_fault(self.last_index)
-            if (<const Record *>(self.data + offset)).index <= index:
-                low = middle + 1
+            probed = (<const Record *>(self.data + offset)).index
+            if probed <= index:
+                low, below = middle + 1, probed
             else:
-                high = middle
+                high, above = middle, probed
         offset = <size_t>self.sparse[low - 1] << 3 if low else self.start
         if self.near_index <= index and self.near_offset > offset:
             offset = self.near_offset
+        elif below and above:
+            # Each header leads to the next, so the walk would wait for memory at every record.
+            size = min((<size_t>self.sparse[low] << 3) - offset, PREFETCH_MAX_BYTES)
+            size = min(size * (index - below) // (above - below) + size // 8, self.size - offset)
+            for line in range(size // CACHE_LINE_BYTES):
+                __builtin_prefetch(self.data + offset + line * CACHE_LINE_BYTES)
         begin = offset
         while offset < self.size:
             size = self.step_above(offset, 0)

@@ -128,7 +128,7 @@ class Replica:
         self._post_subscribers: list[tuple[Stage, Subscriber]] = []
         self.subscribe(lambda _: self._decide(), Stage.ANSWERS, posts_too=True)
         # Names never change, and IDs are not used again.
-        self._name_of = lru_cache(maxsize=4096)(lambda account: name_json(self.state, account))
+        self._name_of = lru_cache(maxsize=8192)(lambda account: name_json(self.state, account))
 
     @property
     def log_time_ms(self) -> float:
