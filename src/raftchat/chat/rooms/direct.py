@@ -143,7 +143,7 @@ class Directs(Part):
     def load(self, value: Any, state: ChatState) -> None:
         shared = {id: id for id in state.accounts.by_id}
         for name, opener, given in value:
-            key, people = state.rooms.shared_key(name), tuple(map(shared.get, _people(given), given))
+            key, people = state.rooms.shared_key(name), tuple(shared.get(id, id) for id in _people(given))
             if key not in state.access.rooms or key in self.people or people in self._keys or type(opener) is not int:
                 raise ValueError(f"not a chat state: direct room {name!r} is invalid")
             self._add(key, shared.get(opener, opener), people)
