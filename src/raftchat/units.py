@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-import time
+from datetime import UTC, datetime
 from decimal import Decimal
 from functools import lru_cache
 from ipaddress import IPv6Address
@@ -81,7 +81,7 @@ def _parse(text: str, units: dict[str, int], default_unit: str, what: str) -> in
 
 @lru_cache(maxsize=16)
 def _second(seconds: int) -> bytes:
-    return b"%04d-%02d-%02dT%02d:%02d:%02d" % time.gmtime(seconds)[:6]
+    return datetime.fromtimestamp(seconds, UTC).isoformat()[:19].encode()
 
 
 def rfc3339(time_ms: int) -> bytes:
