@@ -55,9 +55,13 @@ def _parameters(config: Config) -> list[Json]:
         ),
         api.flag("team", "`true`: also `Team`."),
         api.flag("me", "`true`: also `MyRoom` and `Account`, once logged in."),
-        *(api.flag(flag, f"`true`: also `{each.member}`, once logged in.") for flag, each in ACCOUNT_FRAMES.items()),
+        *(
+            api.flag(flag, f"`true`: also `{each.member}`, once logged in.")
+            for flag, each in ACCOUNT_FRAMES.items()
+            if flag != "settings"
+        ),
         api.flag("pictures", "`true`: also `Pictures`."),
-        api.flag("settings", "`true`: also `Settings`."),
+        api.flag("settings", "`true`: also `Settings` of rooms and, once logged in, of the account."),
         api.flag("people", "`true`: also `People`, once logged in with a token that is not limited to rooms."),
         api.flag("conversation", "`true`: also `Changed`."),
         api.flag(
