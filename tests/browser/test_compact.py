@@ -22,7 +22,7 @@ def test_the_page_marks_over_the_socket_and_by_request_at_an_older_node(
     cluster = new_cluster(3)
     new, *older = cluster.nodes
     for node in older:
-        node.command = [*released.LATEST.command(), *node.command[1:]]
+        node.command = [*released.SECOND.command(), *node.command[1:]]
     for node in cluster:
         node.command = [*node.command, "--public-urls", ",".join(each.url for each in cluster)]
     cluster.start()

@@ -238,7 +238,7 @@ def test_beside_released_nodes_a_threads_reply_is_an_ordinary_one(
     cluster = new_cluster(3)
     new, *older = cluster.nodes
     for node in older:
-        node.command = [*released.LATEST.command(), *node.command[1:]]
+        node.command = [*released.SECOND.command(), *node.command[1:]]
     for node in cluster:
         node.command = [*node.command, "--public-urls", ",".join(each.url for each in cluster)]
     cluster.start()

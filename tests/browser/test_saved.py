@@ -182,7 +182,7 @@ def test_with_older_nodes_the_page_works_and_says_that_saving_needs_the_upgrade(
     cluster = new_cluster(3)
     new, *older = cluster.nodes
     for node in older:
-        node.command = [*released.LATEST.command(), *node.command[1:]]
+        node.command = [*released.SECOND.command(), *node.command[1:]]
     for node in cluster:
         node.command = [*node.command, "--public-urls", ",".join(each.url for each in cluster)]
     cluster.start()

@@ -53,7 +53,7 @@ def test_a_bot_survives_a_failover_and_needs_new_tokens_after_a_restore(new_clus
 
 def test_no_bot_is_created_while_an_older_node_is_a_member(new_cluster: Callable[..., Cluster]) -> None:
     new, older = cluster = new_cluster(2, "--workers", "1")
-    older.command = [*released.LATEST.command(), *older.command[1:]]
+    older.command = [*released.SECOND.command(), *older.command[1:]]
     cluster.start()
     answer = httpx2.post(f"{new.url}/team/bots", json={"Name": "robot"}, timeout=30)
     assert (answer.status_code, answer.json()["code"]) == (409, "upgrade_pending")

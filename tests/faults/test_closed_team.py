@@ -79,7 +79,7 @@ def test_setup_waits_for_the_last_node_of_the_release(new_cluster: Callable[...,
     cluster = new_cluster(3)
     new, old = cluster[1], cluster[3]
     arguments = old.command[len(raft_chat()) :]
-    old.command = [*released.LATEST.command(), *arguments]
+    old.command = [*released.SECOND.command(), *arguments]
     for node in cluster:
         node.start()
     wish = setup(new, Closed=True)

@@ -109,7 +109,7 @@ def test_no_edit_or_reaction_is_lost_on_the_way_into_the_table(
 ) -> None:
     cluster = new_cluster(3, "--segment-size", "512KiB", "--delete-grace", "0s")
     for node in cluster:
-        change_version(node, released.LATEST.command())
+        change_version(node, released.SECOND.command())
     first, second, last = cluster.start()
     for number in range(5):
         # The rooms that `fill` posts to, so that segments are compacted.
@@ -165,7 +165,7 @@ def test_no_edit_or_reaction_is_lost_on_the_way_into_the_table(
     editor.check(last)
     assert "Installed the received snapshot" in last.output.read_text().rpartition("--- start ")[2]
     assert [edit(node, 101) for node in cluster] == ["too_many_edits"] * 3
-    assert [level(node) for node in cluster] == [released.LATEST.feature_level] * 3
+    assert [level(node) for node in cluster] == [released.SECOND.feature_level] * 3
     assert not list(cluster.directory.glob("*/snapshots/*.table"))
 
     with editor.running():
