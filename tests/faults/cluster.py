@@ -45,10 +45,11 @@ def raft_chat() -> list[str]:
     return [str(script)]
 
 
-def command(*arguments: object) -> None:
-    """Run a subcommand. Raises AssertionError with what it said unless it ends with exit code 0."""
+def command(*arguments: object) -> str:
+    """Run a subcommand, and return its output. Raises AssertionError with what it said unless it ends with exit code 0."""
     done = subprocess.run([*raft_chat(), *map(str, arguments)], capture_output=True, text=True, timeout=60)
     assert done.returncode == 0, f"{arguments}: {done.returncode}\n{done.stdout}\n{done.stderr}"
+    return done.stdout
 
 
 def new_key(directory: Path, name: str = "cluster.key") -> str:
@@ -128,6 +129,11 @@ class Node:
     @property
     def output(self) -> Path:
         return self.directory / f"node-{self.id}.log"
+
+    def set_option(self, name: str, value: str) -> None:
+        """Replace the value of an option, from the next start on."""
+        at = self.command.index(name) + 1
+        self.command = [*self.command[:at], value, *self.command[at + 1 :]]
 
     def start(self, *prefix: str) -> None:
         """Start it as `command`, under `prefix` if there is one (a tracer)."""
@@ -329,9 +335,21 @@ class Cluster:
         wait_for("the feature level is settled", lambda: all(map(Node.level_settled, self.nodes)), START_TIMEOUT_S)
         return self
 
+    def new_peer_url(self) -> str:
+        return f"http://{HOST}:{free_port()}"
+
+    def grow(self, count: int) -> None:
+        """Add and start so many nodes, and wait until they vote."""
+        for _ in range(count):
+            node = self.new_node()
+            command("member", "add", node.id, self.peers[-1], "--url", self[1].url)
+            node.start()
+            node.wait_ready()
+        command("status", "--wait", "--url", self[1].url)
+
     def new_node(self, *flags: str) -> Node:
         """One more, to be added and then started with `--join`: its `--cluster` list ends with itself."""
-        self.peers.append(f"http://{HOST}:{free_port()}")
+        self.peers.append(self.new_peer_url())
         number, port = len(self.peers), free_port()
         command = ["--id", str(number), "--cluster", ",".join(self.peers), "--port", str(port), "--join", *flags]
         self.nodes.append(Node(number, [*raft_chat(), *command], f"http://{HOST}:{port}", self.directory))

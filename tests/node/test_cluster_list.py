@@ -19,7 +19,7 @@ ONE, THREE = [A], [A, B, C]
 
 
 def settled(tmp_path: Path, mine: Identity, members: Membership, given: list[str]) -> Identity:
-    return ClusterList(given, mine.member_id, str(tmp_path)).settle(mine, members)
+    return ClusterList(given, mine.member_id, str(tmp_path)).settle(mine, members, 7, recovering=False)
 
 
 def refused(tmp_path: Path, mine: Identity, members: Membership, given: list[str]) -> str:

@@ -106,7 +106,8 @@ class Receiver:
         """What is lost on the way is sent again: only a cut, or the other side's end, breaks a connection."""
         links, here, there = self._simulation.network.links, self._node.id, self.sender
         sender = self._simulation.nodes[there]
-        return sender.up and not sender.paused and not (links[here, there].cuts or links[there, here].cuts)
+        is_cut = links[here, there].cuts or links[there, here].cuts
+        return self._node.connected(there) and not sender.paused and not is_cut
 
     def _break(self) -> None:
         if self._manifest is not None:

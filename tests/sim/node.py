@@ -43,6 +43,7 @@ class SimNode:
 
     def __init__(self, simulation: Simulation, node_id: int, clock: NodeClock) -> None:
         self.id = node_id
+        self.url = f"http://node-{node_id}"
         self.clock = clock
         self.up = False
         self.paused = self._deaf = False
@@ -85,6 +86,7 @@ class SimNode:
         if self._trace.readable:
             torn = ", a torn tail was cut" if storage.log.recovery and storage.log.recovery.torn else ""
             self.say(f"starts: {storage.recovered_hard_state}, log to {view.last_index}{torn}")
+        self.refresh()
         self.wake()
 
     def _recover(self) -> None:
@@ -131,6 +133,7 @@ class SimNode:
             request=stream(plan.seed, f"requests/{self.id}/{self.life}").getrandbits(62),
             keys=self.keys,
             incarnations=storage,
+            own_url=self.url if self._simulation.moves else "",
         )
         self._disk_was = self.driver.disk_state
 
@@ -145,6 +148,7 @@ class SimNode:
             self.say("loses power" if power_lost else "is killed")
         for see in self._see.crashed:
             see(self, power_lost)
+        self.refresh()
 
     def machine_stops(self) -> None:
         """Power was lost in the middle of a disk operation."""
@@ -338,19 +342,27 @@ class SimNode:
         else:
             for see in self._see.sending:
                 see(self, to, message)
+            if not self.dials(to):
+                return False
             # Log bytes stay as they are on their way: the reference log hands out copies.
             network.send(self.id, to, message, rare=type(message) not in FREQUENT)
         return True
 
     def connected(self, peer: int) -> bool:
         """A cut is not noticed, a dead process is."""
-        return self._simulation.nodes[peer].up
+        return self._simulation.nodes[peer].up and self.dials(peer)
+
+    def dials(self, peer: int) -> bool:
+        """Whether it has the peer's present URL."""
+        moves = self._simulation.moves
+        return moves is None or (self.id, peer) in moves.connections
 
     def flush(self) -> None:
         """What was sent has left."""
 
     def refresh(self) -> None:
-        """Every node has a link to every other."""
+        if self._simulation.moves:
+            self._simulation.moves.refresh()
 
 
 def _checked(message: AppendEntries) -> AppendEntries:

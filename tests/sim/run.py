@@ -35,6 +35,7 @@ from .faults.full_disk import FullDisk
 from .faults.late_votes import LateVotes
 from .faults.lost_disk import LostDisk
 from .faults.members import Members
+from .faults.moves import Moves
 from .faults.noise import Noise
 from .faults.partition import Partition
 from .faults.pause import Pause
@@ -90,6 +91,7 @@ FAULTS: tuple[type[Fault], ...] = (
     Amnesia,
     DivergedLeader,
     ScarceDisk,
+    Moves,
 )
 
 

@@ -27,6 +27,7 @@ from .view import Committed
 if TYPE_CHECKING:
     from .checkers import Checker
     from .faults import Fault
+    from .faults.moves import Moves
 
 
 @dataclass(frozen=True, slots=True)
@@ -58,6 +59,8 @@ class Simulation:
             ordered=network_random.random() < 0.4,
         )
         self.membership = Membership({node: f"http://node-{node}" for node in range(1, plan.voters + 1)})
+        self.moves: Moves | None = None
+        """None: URLs play no part, and every node has a link to every other."""
         self.faulty = True
         """Faults may happen; false once healed."""
         self._restarts = p.stream(seed, "restarts")
@@ -67,7 +70,7 @@ class Simulation:
             clock = NodeClock(self.scheduler, clocks.randrange(10**9), 1_700_000_000_000 + clocks.randrange(10**6))
             self.nodes[node_id] = SimNode(self, node_id, clock)
             self.network.attach(node_id, self.nodes[node_id].receive)
-        self.network.on_broken(self._connection_broke)
+        self.network.on_broken(self.connection_broke)
         self.clients = Clients(self, p.stream(seed, "clients"))
         self.editor = Editor(self, p.stream(seed, "editor"))
         self.account_client = AccountClient(self, p.stream(seed, "owner"))
@@ -104,7 +107,7 @@ class Simulation:
         if self.trace.readable:
             self.trace.say(self.scheduler.now_us, 0, text)
 
-    def _connection_broke(self, source: int, target: int) -> None:
+    def connection_broke(self, source: int, target: int) -> None:
         self.nodes[source].connection_broke(target)
         self.nodes[target].connection_broke(source)
 

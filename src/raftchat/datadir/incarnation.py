@@ -39,6 +39,8 @@ MAKES_ROOM = "its log has to make room for a snapshot"
 MADE_ROOM = "its log made room for a snapshot"
 LOOKS_COPIED = (COPIED, UNREADABLE, MISSING)
 """The reasons for recovery that an operator may override with `trust`."""
+BEGAN_EMPTY = (NEW, JOINED, MADE_ROOM)
+"""The reasons for recovery with which all of the log comes from other members."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -119,7 +119,10 @@ def _open(config: Config, data_dir: str) -> OpenDirectory:
         if own.recovering:
             drop_cut_off(log_directory(data_dir), first_message(start.state) or start.state.applied_index + 1)
         # A copy may lack committed entries. If there are other voters, they supply them.
-        catches_up = own.recovering and Membership.decode(start.membership).voters.keys() != {own_identity.member_id}
+        # A received snapshot may be from the time when this node was the only voter, so it does not tell.
+        catches_up = own.recovering in incarnation.BEGAN_EMPTY or (
+            own.recovering and Membership.decode(start.membership).voters.keys() != {own_identity.member_id}
+        )
         if catches_up and (useless := reconcile(log_directory(data_dir), snapshots_directory(data_dir))):
             log.warning(
                 "Files were copied at different times; the other members will replace those that do not match: %s",

@@ -87,7 +87,9 @@ class RaftProcess:
         self._tasks: set[asyncio.Task[None]] = set()
         opened = open_directory(self._config, child.data_dir)
         self._cluster_list = ClusterList(child.settings.get("cluster", ()), child.node_id, child.data_dir)
-        opened.identity = self._cluster_list.settle(opened.identity, opened.history[-1][1])
+        opened.identity = self._cluster_list.settle(
+            opened.identity, opened.history[-1][1], opened.log.last_index, recovering=bool(opened.life.recovering)
+        )
         self._opened: OpenDirectory = opened
         # Two logs implement the protocols of core and driver, each with its own batch type. mypy cannot express that.
         node_log = cast("NodeLog", opened.log)
@@ -174,6 +176,7 @@ class RaftProcess:
             members_at=removal.members_at,
             describe=removal.describe,
             is_new=lambda: self._raft.is_new,
+            joined_at=opened.identity.joined_at,
         )
         events = PeerEvents(self._received, self._broken, self._snapshot_asked, self._heard, removal.on_not_member)
         new_throttle = partial(transfer_throttle, self._config, self._flushes)

@@ -16,6 +16,7 @@ from typing import cast
 from raftchat.config import FEATURE_LEVEL_FIRST, Config
 from raftchat.ipc.frames import BadFrame, Buffer, FrameSplitter
 from raftchat.peers import handshake
+from raftchat.peers.address_book import Announcement
 from raftchat.peers.codec import HEADER_SIZE_BYTES, AnyMessage, ParseBatch, decode
 from raftchat.peers.handshake_messages import hung_up
 from raftchat.peers.key_proof import Mac
@@ -171,8 +172,7 @@ class Incoming(asyncio.Protocol):
         self.host = ""
         self.address = ""
         """The remote host with its port."""
-        self.guest_url = ""
-        """The peer's URL, if this node does not know it as a member."""
+        self.announcement: Announcement | None = None
         self.peer_is_new = False
         """The peer has no term and no entry yet."""
         self.peer_level = FEATURE_LEVEL_FIRST
@@ -243,7 +243,7 @@ class Incoming(asyncio.Protocol):
             case handshake.Welcome() as welcome:
                 self._timeout.cancel()
                 self.peer = welcome.peer
-                self.guest_url = welcome.guest_url
+                self.announcement = welcome.announcement
                 self.peer_is_new = welcome.is_new
                 self.peer_level = welcome.level
                 if welcome.session is not None:

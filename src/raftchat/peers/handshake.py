@@ -27,7 +27,7 @@ With a cluster key (`key_proof.py`) a challenge comes first. A client that fails
 
 A node that is in no configuration that may be in force here is refused. `Raft-Chat-Not-Member-At` gives the index of
 the membership entry. But if it knows a later configuration, this node is behind or new, and accepts it as a *guest*
-until its own log has caught up.
+until its own log has caught up. Until then, the URL in the request also overrides the log's (`address_book.py`).
 
 `GET /raft/cluster` without an upgrade returns the cluster's id and members (`cluster_info.py`). If the cluster has a
 key, this requires the proof too.
@@ -41,6 +41,7 @@ from collections.abc import Callable, Container
 
 import h11
 
+from raftchat.peers.address_book import Announcement
 from raftchat.peers.handshake_messages import (
     CHALLENGE,
     CLUSTER,
@@ -362,13 +363,12 @@ class Accepted:
         if target == RAFT and process and known_process and process != known_process:
             text = f"Node {sender} runs already, at its URL. Two were started with --id {sender}: stop the one refused."
             return self._refuse(409, text, "two processes")
-        guest_url = ""
-        if sender not in self._members():
-            members_at, theirs = self._members_at(), number(headers.get(b"raft-chat-members-at")) or 0
-            guest_url = headers.get(b"raft-chat-url", b"").decode("ascii", "replace")
-            if theirs <= members_at or not is_peer_url(guest_url):
-                text = f"Node {sender} is not a member of this cluster as of entry {members_at}."
-                return self._refuse(403, text, "no member", [(NOT_MEMBER_AT.decode(), str(members_at))])
+        members_at, theirs = self._members_at(), number(headers.get(b"raft-chat-members-at")) or 0
+        url = headers.get(b"raft-chat-url", b"").decode("ascii", "replace")
+        announcement = Announcement(url, theirs) if theirs > members_at and is_peer_url(url) else None
+        if sender not in self._members() and announcement is None:
+            text = f"Node {sender} is not a member of this cluster as of entry {members_at}."
+            return self._refuse(403, text, "no member", [(NOT_MEMBER_AT.decode(), str(members_at))])
         ours = raw(
             [
                 ("Connection", "Upgrade"),
@@ -387,7 +387,7 @@ class Accepted:
             reply or b"",
             bytes(self._http.trailing_data[0]),
             target,
-            guest_url,
+            announcement,
             headers.get(b"raft-chat-new") == b"1",
             level_of(headers),
             process,

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 from urllib.parse import urlsplit
 
 from raftchat.config import FEATURE_LEVEL, FEATURE_LEVEL_FIRST
+from raftchat.peers.address_book import Announcement
 from raftchat.peers.key_proof import Session, transcript
 
 if TYPE_CHECKING:
@@ -53,8 +54,8 @@ class Welcome:
     reply: bytes
     trailing: bytes
     target: str = RAFT
-    guest_url: str = ""
-    """The peer's URL, if this node does not know it as a member."""
+    announcement: Announcement | None = None
+    """The peer's URL, if the peer knows a later membership than this node."""
     is_new: bool = False
     """The peer has no term and no entry yet."""
     level: int = FEATURE_LEVEL_FIRST

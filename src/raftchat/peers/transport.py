@@ -20,6 +20,7 @@ from raftchat.console.logs import LogThrottle
 from raftchat.ipc.frames import Buffer
 from raftchat.maintenance.io_throttle import FlushTimes, IoThrottle, transfer_throttle
 from raftchat.peers import handshake
+from raftchat.peers.address_book import AddressBook
 from raftchat.peers.codec import AnyMessage, Forward, ParseBatch, Signal, encode
 from raftchat.peers.connection import BAD_FRAME, Incoming, Outgoing, addresses_of, connect, tune
 from raftchat.peers.dialler import Dialler
@@ -53,6 +54,8 @@ class LocalNode:
     """The answer to `GET /raft/cluster`."""
     is_new: Callable[[], bool] = lambda: False
     """Whether it has no term and no entry."""
+    joined_at: int = 0
+    """An index at which it is a member at `url`. Its own log may not reach that far yet."""
 
 
 @dataclass(slots=True)
@@ -93,8 +96,7 @@ class Peers:
         self._new_throttle = new_throttle or (lambda: transfer_throttle(config, FlushTimes()))
         self._security = security or PeerSecurity()
         self._process = random.getrandbits(59) | 1
-        self._guests: dict[int, str] = {}
-        """Nodes of the cluster that know of a later membership than this one: node id → URL."""
+        self._addresses = AddressBook(node.members, node.members_at)
         self._senders: set[SnapshotSender] = set()
         self._loop = asyncio.get_running_loop()
         self._servers: list[asyncio.Server] = []
@@ -127,9 +129,8 @@ class Peers:
 
     def refresh(self) -> None:
         """Follow the membership: dial new members, and disconnect those that have left or moved."""
-        known = self._node.members()
-        self._guests = {peer: url for peer, url in self._guests.items() if peer not in known and peer in self._incoming}
-        members = {peer: url for peer, url in {**self._guests, **known}.items() if peer != self._node.id}
+        self._addresses.retain(self._incoming)
+        members = {peer: url for peer, url in self._addresses.urls().items() if peer != self._node.id}
         for peer, dialler in list(self._diallers.items()):
             if members.get(peer) != dialler.url:
                 dialler.stop()
@@ -206,7 +207,7 @@ class Peers:
 
     def url(self, peer: int) -> str | None:
         """The URL of a member or guest, if known."""
-        return self._node.members().get(peer) or self._guests.get(peer)
+        return self._addresses.urls().get(peer)
 
     async def close(self) -> None:
         """Write what is queued, and hang up."""
@@ -279,12 +280,11 @@ class Peers:
         self._incoming[connection.peer] = connection
         if before is not None:
             before.abort()
-        if connection.guest_url:
-            log.info(
-                "A node that knows a later membership has connected",
-                extra={"peer": connection.peer, "url": connection.guest_url},
-            )
-            self._guests[connection.peer] = connection.guest_url
+        if (announcement := connection.announcement) is not None:
+            if announcement.url != self.url(connection.peer):
+                fields = {"peer": connection.peer, "url": announcement.url}
+                log.info("A node that knows a later membership has connected", extra=fields)
+            self._addresses.announce(connection.peer, announcement)
             self.refresh()
         # Even without an earlier connection: the peer may have dropped answers meanwhile.
         self._events.on_broken(connection.peer)
@@ -350,7 +350,7 @@ class Peers:
             peer,
             parts.netloc,
             url=self._node.url,
-            members_at=self._node.members_at(),
+            members_at=max(self._node.members_at(), self._node.joined_at),
             epoch=self._node.epoch,
             is_new=self._node.is_new(),
             keys=self._security.keys,

@@ -39,7 +39,8 @@ class Members(Fault):
         known = leaders[0].raft.membership if leaders else simulation.membership
         actions = (Action.REMOVE, Action.PROMOTE, Action.DEMOTE) if node in known else (Action.ADD,)
         action = random.choice(actions)
-        change = Change(action, node, f"http://node-{node}:1", random.random() < 0.2)
+        port = self._asked + 1 if simulation.moves else 1
+        change = Change(action, node, f"http://node-{node}:{port}", random.random() < 0.2)
         asked = leaders[0].id if leaders and random.random() < 0.8 else random.choice(nodes)
         self._asked += 1
         simulation.say(f"members: {change} asked of {asked}")

@@ -8,6 +8,16 @@ _RAFT = "raftchat.raft."
 
 _ALL = (
     Mutant(
+        "member-dialled-at-its-former-url",
+        (
+            Edit(
+                "raftchat.peers.address_book:AddressBook.urls",
+                "**self._members(), **newer",
+                "**newer, **self._members()",
+            ),
+        ),
+    ),
+    Mutant(
         "vote-not-durable",  # 3.8
         (
             Edit(

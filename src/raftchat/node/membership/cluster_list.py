@@ -25,21 +25,24 @@ class ClusterList:
         self._node_id = node_id
         self._data_dir = data_dir
 
-    def settle(self, identity: Identity, membership: Membership) -> Identity:
-        """Return the identity with which this node continues, stored durably. Raises NodeFailed."""
+    def settle(self, identity: Identity, membership: Membership, last_index: int, *, recovering: bool) -> Identity:
+        """Return the identity with which this node continues, stored durably. Raises NodeFailed.
+
+        A `recovering` node has other voters, even if the `membership` that it has received so far names none.
+        """
         node, given = self._node_id, self._given
         if not given:
             return identity
         url = given[node]
-        if membership.members.keys() == {node} and len(given) > 1 and given != identity.members:
+        if not recovering and membership.members.keys() == {node} and len(given) > 1 and given != identity.members:
             raise NodeFailed(CANNOT_START, _growth_advice(identity, url, given, self._data_dir))
         if url == identity.own_url:
             return identity
-        if membership.voters.keys() != {node}:
+        if recovering or membership.voters.keys() != {node}:
             raise NodeFailed(CANNOT_START, _move_advice(identity, membership, url, self._data_dir))
-        # The only voter may move. It announces the new URL to its learners.
+        # The only voter may move. It announces the new URL to its learners, as more recent than any entry.
         log.warning("%s belonged to a node at %s: from now on it is at %s", self._data_dir, identity.own_url, url)
-        settled = moved(identity, url)
+        settled = moved(identity, url, last_index + 1)
         with as_node_failure(self._data_dir):
             store(self._data_dir, settled)
         return settled

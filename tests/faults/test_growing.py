@@ -1,0 +1,57 @@
+"""Members that catch up through memberships of the past, in which nodes had other URLs or were alone."""
+
+from __future__ import annotations
+
+import json
+import shutil
+from collections.abc import Callable
+
+import pytest
+
+from tests.faults.cluster import Cluster, Node, command, wait_for
+
+pytestmark = pytest.mark.process
+
+
+@pytest.fixture
+def imported(new_cluster: Callable[..., Cluster]) -> Cluster:
+    """One node whose only snapshot has it at another URL."""
+    cluster = new_cluster(1, "--auth", "optional")
+    line = {"RoomName": "general", "PostedAt": "2024-01-01T10:00:00Z", "User": "ann", "Message": "old"}
+    (export := cluster.directory / "export.jsonl").write_text(json.dumps(line))
+    command("import", "jsonl", export, "--data-dir", cluster[1].data_dir, "--cluster", cluster.new_peer_url())
+    return cluster.start()
+
+
+def replace_disk(cluster: Cluster, node: Node) -> None:
+    assert node.stop() == 0
+    shutil.rmtree(node.data_dir)
+    node.set_option("--cluster", ",".join(cluster.peers))
+    node.start()
+    node.wait_ready()
+    wait_for("it has recovered", lambda: node.get("/raft").json()["Recovery"] is None, 60, 0.1)
+
+
+def test_imported_node_grows_and_its_disk_is_replaced(imported: Cluster) -> None:
+    """The snapshot that node 1 then installs has it as the only voter. It must not go on alone."""
+    imported.grow(2)
+    imported[3].must_post("general", "as three")
+    replace_disk(imported, imported[1])
+    imported[1].must_post("general", "recovered")
+    assert [node.texts("general") for node in imported] == [["old", "as three", "recovered"]] * 3
+
+
+def test_lagging_learner_follows_a_moved_leader_and_its_other_auth_is_named(imported: Cluster) -> None:
+    leader, learner = imported[1], imported.new_node("--auth", "open")
+    command("member", "add", 2, imported.peers[1], "--learner", "--url", leader.url)
+    learner.start()
+    learner.wait_ready()
+    assert learner.stop() == 0
+    leader.must_post("general", "missed")
+    assert leader.stop() == 0
+    learner.start()
+    leader.set_option("--cluster", imported.new_peer_url())
+    leader.start()
+    learner.wait_ready()
+    assert learner.texts("general") == ["old", "missed"]
+    wait_for("a note", lambda: "node 2 has --auth open" in command("status", "--url", leader.url), 60)
