@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from collections.abc import Mapping
 from datetime import UTC, datetime
 from decimal import Decimal
 from functools import lru_cache
@@ -42,6 +43,11 @@ def format_duration(duration_ms: int) -> str:
     """Exact, in the largest unit in which it is a whole number: `1h`."""
     size_ms, unit = max((size_ms, unit) for unit, size_ms in _DURATIONS_MS.items() if duration_ms % size_ms == 0)
     return f"{duration_ms // size_ms}{unit}"
+
+
+def format_cluster(members: Mapping[int, str]) -> str:
+    """Format the members as a value for --cluster."""
+    return ",".join(members.get(node, "") for node in range(1, max(members, default=0) + 1))
 
 
 def parse_peer_url(text: str) -> str:

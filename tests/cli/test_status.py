@@ -58,3 +58,17 @@ def test_waiting_ends_when_all_have_what_was_committed_although_posts_go_on() ->
         "node 3 is behind; files to fetch: 1"
     ]
     assert members.waits_for(with_files(90, Files=behind | {"CompleteIndex": 20})) == []
+
+
+def test_it_names_a_member_with_a_weaker_auth_and_one_that_lists_only_itself() -> None:
+    told = with_files(5)
+    for member in told["Members"]:
+        member |= {"URL": f"u{member['ID']}", "Options": {"Auth": "required", "Cluster": "u1,u2,u3"}}
+    del told["Members"][2]["Options"]  # An older version.
+    assert "--" not in table(told)
+    told["Members"][0]["Options"] = {"Auth": "optional", "Cluster": "u1"}
+    assert "node 1 has --auth optional, others have required: strangers" in table(told)
+    assert "node 1 has --auth optional, others have required; the closed team" in table(told | {"Closed": True})
+    assert table(told).endswith(
+        "node 1 would begin a new chat if it lost its directory. Start it with\n  --cluster u1,u2,u3"
+    )

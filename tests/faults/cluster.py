@@ -46,7 +46,7 @@ def raft_chat() -> list[str]:
 
 
 def command(*arguments: object) -> str:
-    """Run a subcommand, and return its output. Raises AssertionError with what it said unless it ends with exit code 0."""
+    """Run a subcommand, and return its output. Raises AssertionError with what it said if it fails."""
     done = subprocess.run([*raft_chat(), *map(str, arguments)], capture_output=True, text=True, timeout=60)
     assert done.returncode == 0, f"{arguments}: {done.returncode}\n{done.stdout}\n{done.stderr}"
     return done.stdout

@@ -16,7 +16,7 @@ pytestmark = pytest.mark.process
 @pytest.fixture
 def imported(new_cluster: Callable[..., Cluster]) -> Cluster:
     """One node whose only snapshot has it at another URL."""
-    cluster = new_cluster(1, "--auth", "optional")
+    cluster = new_cluster(1)
     line = {"RoomName": "general", "PostedAt": "2024-01-01T10:00:00Z", "User": "ann", "Message": "old"}
     (export := cluster.directory / "export.jsonl").write_text(json.dumps(line))
     command("import", "jsonl", export, "--data-dir", cluster[1].data_dir, "--cluster", cluster.new_peer_url())

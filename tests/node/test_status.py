@@ -33,6 +33,7 @@ def status_with(node: Node, store: Counters, sending: dict[int, tuple[int, int]]
         None,
         recovery,  # type: ignore[arg-type]
         {},
+        {},
         0,
         1000,
     )

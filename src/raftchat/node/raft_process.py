@@ -362,6 +362,7 @@ class RaftProcess:
             self._catch_up.status,
             self._recovery,
             self._files.status(),
+            {"Auth": self._config.auth, "Cluster": ",".join(self._child.settings.get("cluster", ()))},
             now_ms(),
             self._config.election_timeout_ms,
         )

@@ -14,6 +14,7 @@ from raftchat.console.exits import CANNOT_START, NodeFailed
 from raftchat.datadir.identity import Identity, moved, store
 from raftchat.datadir.ownership import as_node_failure
 from raftchat.raft import Membership
+from raftchat.units import format_cluster
 
 log = logging.getLogger(__name__)
 
@@ -57,11 +58,6 @@ class ClusterList:
             )
 
 
-def format_cluster(members: Mapping[int, str]) -> str:
-    """Format the members as a value for --cluster."""
-    return ",".join(members.get(node, "") for node in range(1, max(members, default=0) + 1))
-
-
 def _growth_advice(identity: Identity, url: str, given: Mapping[int, str], data_dir: str) -> str:
     others = {node: other for node, other in given.items() if node != identity.member_id}
     adds = "".join(f"\n  raft-chat member add {node} {other}" for node, other in others.items())
@@ -70,7 +66,8 @@ def _growth_advice(identity: Identity, url: str, given: Mapping[int, str], data_
     return (
         f"{data_dir} holds a cluster of one node, and --cluster names {len(given)}. For a cluster of {len(given)} that "
         f"has its messages, start this node with\n  --cluster {alone}\nand all else as it is, add the others to it on "
-        f"the same machine,{adds}\nand start them, each on its machine with an empty directory:{starts}\nFor a new "
+        f"the same machine,{adds}\nand start them, each on its machine, with the same --auth and an empty directory:"
+        f"{starts}\nFor a new "
         "cluster without its messages, start all nodes with an empty --data-dir"
     )
 

@@ -14,8 +14,8 @@ from raftchat.console.exits import NodeFailed
 from raftchat.console.logs import LogThrottle
 from raftchat.datadir.cluster_view import ClusterView
 from raftchat.datadir.identity import Identity, joined
-from raftchat.node.membership.cluster_list import format_cluster
 from raftchat.peers.cluster_info import how_to_add, require_no_conflict
+from raftchat.units import format_cluster
 
 log = logging.getLogger(__name__)
 

@@ -102,7 +102,7 @@ class Transfer(Shape):
 async def _status(services: Services, request: Request) -> Response:
     status = await _report(services, request)
     status.pop("Counters", None)
-    return json_response(services, status)
+    return json_response(services, status | {"Closed": services.replica.state.team.closed})
 
 
 @api.Route(
@@ -305,6 +305,11 @@ def _member_shape() -> Json:
             "Rounds": number | {"description": "Finished rounds of replication to a learner."},
             "Recovering": yes_no | {"description": "It is not complete: it lacks its log or its files."},
             "Files": _FILES | {"description": "Its uploaded files. Missing: it did not answer, or is of version 0.2."},
+            "Options": {
+                "type": "object",
+                "description": "Its `--auth` and `--cluster`. Missing: it did not answer, or is older than 0.4.",
+                "properties": {"Auth": {"type": "string"}, "Cluster": {"type": "string"}},
+            },
             "DiskFull": yes_no | {"description": "It has no space for posts; known to the leader."},
             "Waiting": {"type": "string", "description": "Why it cannot vote yet, or what it still has to fetch."},
             "Contradicts": {
@@ -351,6 +356,7 @@ def _status_shape() -> Json:
             ),
             "DiskFull": {"type": "boolean", "description": "This node has no space for posts."},
             "Members": {"type": "array", "items": api.ref("Member")},
+            "Closed": {"type": "boolean", "description": "The team is closed, which overrides each `--auth`."},
             "ClusterID": {"type": "string"},
             "Incarnation": {"type": "string", "description": "Random; changes when this node may have lost data."},
             "Recovery": {
