@@ -1,6 +1,6 @@
-"""Prints a random story of every kind of entry of feature level 2, with the state's hash and the refusal after each.
+"""Prints a random story of every kind of entry up to feature level 3, with the hash and the refusal after each.
 
-It uses only what release 0.2.0 has too, so that both versions can run it: `python -m tests.chat.random_story SEEDS`.
+It uses only what release 0.3.0 has too, so that both versions can run it: `python -m tests.chat.random_story SEEDS`.
 """
 
 from __future__ import annotations
@@ -10,27 +10,41 @@ from collections.abc import Iterator
 from random import Random
 
 from raftchat.chat import account_commands as accounts
-from raftchat.chat import commands
+from raftchat.chat import (
+    bot_passes,
+    bot_places,
+    bots,
+    commands,
+    leftovers,
+    profiles,
+    purges,
+    reset_links,
+    saved,
+    sign_on,
+)
 from raftchat.chat.account_commands import LOCAL_ADMIN, By, Role, SessionKind
 from raftchat.chat.apply import advance
+from raftchat.chat.attention import push, quiet, read_before, threads
 from raftchat.chat.commands import KIND_POST, Command, RoomTrim
 from raftchat.chat.conversation.commands import pin, react
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.files import commands as files
 from raftchat.chat.files.attachments import attachment
+from raftchat.chat.files.tickets import NoteTicket
 from raftchat.chat.hooks import commands as hooks
 from raftchat.chat.message import encode_post
 from raftchat.chat.policy import Policy
 from raftchat.chat.rooms import access_commands as access
 from raftchat.chat.rooms.direct import open_direct
 from raftchat.chat.rooms.my_rooms import Mark, create_room, set_marks
+from raftchat.chat.rooms.settings import ChangeSettings
 from raftchat.chat.rooms.topics import set_topic
 from raftchat.chat.state import ChatState
 from raftchat.chat.team import commands as team
 from raftchat.config import Config
 from tests.chat.memory_log import MemoryLog
 
-ENTRIES = 400
+ENTRIES = 600
 ROOMS = (b"a", b"b", "ü\u2028".encode(), b"dm")
 TEXT = 'a "quoted" \\ / \x7f ü \U0001f600'
 URL = "https://hooks.example.org"
@@ -41,12 +55,12 @@ class Story:
         self.random, self.log, self.state = Random(seed), MemoryLog(), ChatState()
 
     def lines(self) -> Iterator[str]:
-        level_at = self.random.randrange(20)
+        levels = {self.random.randrange(20): 2, self.random.randrange(20, ENTRIES // 2): 3}
         for number in range(ENTRIES):
-            command = raise_level(2, "setup") if number == level_at else self.next()
+            command = raise_level(levels[number], "setup") if number in levels else self.next()
             index = self.log.command(command)
             advance(self.state, self.log, index, index)
-            refusal = (self.state if hasattr(self.state, "refusal") else self.state.accounts).refusal(index)
+            refusal = self.state.refusal(index)
             if number % 50 == 0:
                 self.state = ChatState.decode(self.state.encode())
             yield f"{command.kind} {command.key!r} {command.value!r} {refusal} {self.state.state_hash()}"
@@ -57,7 +71,8 @@ class Story:
         self.by = By(pick((self.account, LOCAL_ADMIN)), "::1")
         own = state.accounts.by_id.get(self.account)
         self.session = pick([*own.sessions] or [1]) if own else 1
-        command = pick(pick((self._messages, self._messages, self._accounts, self._rooms, self._others))())
+        groups = [self._messages, self._messages, self._accounts, self._rooms, self._others]
+        command = pick(pick(groups + [self._people, self._attention, self._bots] * (state.level >= 3))())
         can_bind = command.kind in (20, 23, 26, 27, 28, 30, 31, 32, 33, 36, 39)
         if can_bind and self.random.random() < 0.3:
             return accounts.bind_to_session(command, self.account, self.session)
@@ -138,6 +153,54 @@ class Story:
             team.invite(code, 300, 2, [key.decode()], by),
             team.revoke(pick([invite.id for invite in state.team.invites.values()] or [1]), by),
             team.accept(code, f"u{self.random.randrange(12)}", "hash", "::1"),
+        ]
+
+    def _digest(self) -> str:
+        return self.random.randbytes(32).hex()
+
+    def _people(self) -> list[Command]:
+        pick, account, by = self.random.choice, self.account, self.by
+        code, login = pick("12"), reset_links.NewLogin(self._digest(), "browser", 200)
+        person = sign_on.Arrival(URL, pick("123"), "Name", "", self._digest(), login, "::1", pick((None, *Role)))
+        return [
+            profiles.SetProfile(account, title="ü").command(),
+            purges.begin_purge(self.other, by),
+            reset_links.create_link(self.other, code, self.state.applied_time_ms + 300, by),
+            reset_links.use_link(code, "hash", login, "::1"),
+            accounts.begin_session(self.other, self.random.randbytes(32), SessionKind.API, lifetime_ms=200, by=by),
+            sign_on.LogIn(person).command(),
+            sign_on.Continue(person, True, pick((True, False)), session=(account, self.session)).command(),
+            sign_on.unlink(account, by),
+            leftovers.forget_leftovers(self.state.applied_time_ms),
+        ]
+
+    def _attention(self) -> list[Command]:
+        pick, key, account = self.random.choice, self.key, self.account
+        message = pick([entry.index for entry in self.log.posts(key)][-6:] or [1])
+        return [
+            saved.save(key, message, account),
+            ChangeSettings(archived=self.random.random() < 0.2).command(key),
+            threads.mark_thread(key, message, account, pick((True, False)), None),
+            read_before.ReadAll(account, message).command(),
+            quiet.SetQuiet(account, paused_until_ms=5).command(),
+            push.SetKey("key").command(),
+            push.SetPolicy(self.by.account, on=pick((True, False))).command(),
+            push.AddDevice(
+                f"https://fcm.googleapis.com/{pick('123')}", "k", "s", URL, session=(account, self.session)
+            ).command(),
+            push.NoteProgress(self.log.last_index, []).command(),
+        ]
+
+    def _bots(self) -> list[Command]:
+        pick = self.random.choice
+        bot = pick([id for id, account in self.state.accounts.by_id.items() if account.is_bot] or [1])
+        ticket = pick("12") * 64
+        return [
+            bots.create_bot(f"bot{pick('12')}", [], bots.Tokens(self._digest(), self._digest()), self.by),
+            bots.ChangeBot(bot, disabled=self.random.random() < 0.2, by=self.by.account, address="::1").command(),
+            bot_passes.IssuePass(ticket, bot).command(),
+            bot_places.Connect(bot, ticket).command(),
+            NoteTicket(ticket, pick("123") * 64, "a.txt", session=(self.account, self.session)).command(),
         ]
 
 
