@@ -3,7 +3,8 @@
 `N/directory.tar.xz` was made by the first version that wrote data format N, `N/told.json` is what it told of each
 public room: the number of messages, the first one and the last three as ID, user, beginning of the text, and whether
 edited. From format 2 on, `N/answers.json` has its answers to the administrator bob, by path, and the secrets of a hook
-and an invite. Sample 2 has replies, reactions, pins and files both in its snapshot and after it.
+and an invite. Sample 2 has replies, reactions, pins and files both in its snapshot and after it. Sample 3 also has
+a compacted segment, a file of the table, bots, a device, reset links, and tokens that bob made for ann.
 """
 
 from __future__ import annotations
