@@ -10,6 +10,7 @@ import pytest
 import trustme
 from hypothesis import HealthCheck, settings
 
+from tests.aged.cluster import age
 from tests.faults.cluster import Cluster
 from tests.fresh import FRESH
 
@@ -41,7 +42,7 @@ def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool 
     marker, *others = config.getoption("markexpr").split(" ")
     if marker not in LANES or "or" in others or collection_path.suffix != ".py":
         return None
-    return f"pytest.mark.{marker}" not in collection_path.read_text() or None
+    return f"pytest.mark.{marker}" not in collection_path.read_text().replace("@also_aged", "pytest.mark.deep") or None
 
 
 @pytest.fixture(scope="session", autouse=True)
@@ -67,8 +68,8 @@ def new_cluster(request: pytest.FixtureRequest) -> Iterator[Callable[..., Cluste
 
 
 @pytest.fixture
-def three_nodes(new_cluster: Callable[..., Cluster]) -> Cluster:
-    return new_cluster(3).start()
+def three_nodes(new_cluster: Callable[..., Cluster], request: pytest.FixtureRequest) -> Cluster:
+    return age(new_cluster(1)) if getattr(request, "param", "new") == "aged" else new_cluster(3).start()
 
 
 @pytest.fixture

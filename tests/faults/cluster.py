@@ -338,14 +338,23 @@ class Cluster:
     def new_peer_url(self) -> str:
         return f"http://{HOST}:{free_port()}"
 
-    def grow(self, count: int) -> None:
-        """Add and start so many nodes, and wait until they vote."""
-        for _ in range(count):
-            node = self.new_node()
-            command("member", "add", node.id, self.peers[-1], "--url", self[1].url)
+    def add(self, *nodes: Node) -> None:
+        """Make them members, start them, and wait until they vote."""
+        for node in nodes:
+            command("member", "add", node.id, self.peers[node.id - 1], "--url", self[1].url)
             node.start()
+        for node in nodes:
             node.wait_ready()
         command("status", "--wait", "--url", self[1].url)
+
+    def replace_disk(self, node: Node) -> None:
+        """Restart it with an empty directory, and wait until it has everything again."""
+        assert node.stop() == 0
+        shutil.rmtree(node.data_dir)
+        node.set_option("--cluster", ",".join(self.peers))
+        node.start()
+        node.wait_ready()
+        command("status", "--wait", "--url", node.url)
 
     def new_node(self, *flags: str) -> Node:
         """One more, to be added and then started with `--join`: its `--cluster` list ends with itself."""

@@ -10,15 +10,18 @@ import pytest
 
 from raftchat.client import Refused, SyncClient
 from tests import released
+from tests.aged.cluster import also_aged
 from tests.faults.cluster import Cluster, command
 from tests.faults.test_private_rooms import PASSWORD
 
 pytestmark = [pytest.mark.process, pytest.mark.deep]
 
 
-def test_a_bot_survives_a_failover_and_needs_new_tokens_after_a_restore(new_cluster: Callable[..., Cluster]) -> None:
-    cluster = new_cluster(3, "--workers", "1").start()
-    leader, (one, other) = cluster.leader(), cluster.followers()
+@also_aged
+def test_a_bot_survives_a_failover_and_needs_new_tokens_after_a_restore(
+    three_nodes: Cluster, new_cluster: Callable[..., Cluster]
+) -> None:
+    leader, (one, other) = three_nodes.leader(), three_nodes.followers()
     with SyncClient(leader.url) as admin:
         admin.create_user("ada", PASSWORD, role="admin")
         admin.login("ada", PASSWORD)

@@ -3,12 +3,11 @@
 from __future__ import annotations
 
 import json
-import shutil
 from collections.abc import Callable
 
 import pytest
 
-from tests.faults.cluster import Cluster, Node, command, wait_for
+from tests.faults.cluster import Cluster, command, wait_for
 
 pytestmark = pytest.mark.process
 
@@ -23,20 +22,11 @@ def imported(new_cluster: Callable[..., Cluster]) -> Cluster:
     return cluster.start()
 
 
-def replace_disk(cluster: Cluster, node: Node) -> None:
-    assert node.stop() == 0
-    shutil.rmtree(node.data_dir)
-    node.set_option("--cluster", ",".join(cluster.peers))
-    node.start()
-    node.wait_ready()
-    wait_for("it has recovered", lambda: node.get("/raft").json()["Recovery"] is None, 60, 0.1)
-
-
 def test_imported_node_grows_and_its_disk_is_replaced(imported: Cluster) -> None:
     """The snapshot that node 1 then installs has it as the only voter. It must not go on alone."""
-    imported.grow(2)
+    imported.add(imported.new_node(), imported.new_node())
     imported[3].must_post("general", "as three")
-    replace_disk(imported, imported[1])
+    imported.replace_disk(imported[1])
     imported[1].must_post("general", "recovered")
     assert [node.texts("general") for node in imported] == [["old", "as three", "recovered"]] * 3
 

@@ -12,6 +12,7 @@ from urllib.parse import urlsplit
 import pytest
 
 from raftchat.server.outgoing.sender import PAUSE_MAX_S
+from tests.aged.cluster import also_aged
 from tests.faults.cluster import Cluster, Node, command, free_port, wait_for
 from tests.faults.test_private_rooms import asked
 from tests.hooks.receiver import Receiver
@@ -29,6 +30,7 @@ def hook_at(node: Node) -> dict[str, Any]:
     return asked(node, "GET", "/rooms/ops/hooks").json()[0]
 
 
+@also_aged
 def test_a_new_leader_repeats_under_the_same_id(three_nodes: Cluster) -> None:
     with Receiver() as receiver:
         send_to(three_nodes[1], receiver.url)
@@ -50,6 +52,7 @@ def test_a_new_leader_repeats_under_the_same_id(three_nodes: Cluster) -> None:
     assert len(pairs) == len({body for body, _ in pairs}) == len({name for _, name in pairs})
 
 
+@also_aged
 def test_a_new_leader_repeats_the_message_that_was_answered_with_500(three_nodes: Cluster) -> None:
     with Receiver() as receiver:
         send_to(three_nodes[1], receiver.url)

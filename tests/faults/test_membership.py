@@ -18,6 +18,7 @@ import pytest
 from websockets.sync.client import connect
 
 from raftchat.config import Config
+from tests.aged.cluster import also_aged
 from tests.faults.checker import check
 from tests.faults.cluster import HOST, Cluster, Node, free_port, raft_chat, tell_the_same, wait_for
 from tests.faults.frames import next_frame
@@ -118,9 +119,10 @@ def test_from_one_node_to_five_and_back_under_posts(new_cluster: Callable[..., C
     assert longest_s(grow_to_five_and_shrink(new_cluster(1).start())) <= on_a_slow_machine(2 * ELECTION_TIMEOUT_S)
 
 
-def test_a_removed_node_stays_away_and_comes_back_with_an_empty_directory(new_cluster: Callable[..., Cluster]) -> None:
+@also_aged
+def test_a_removed_node_stays_away_and_comes_back_with_an_empty_directory(three_nodes: Cluster) -> None:
     """It was down when it was removed: it finds out when it is started again, and no term moves (rows 5 and 19)."""
-    cluster = new_cluster(3).start()
+    cluster = three_nodes
     gone = cluster.followers()[0]
     others = [node for node in cluster if node is not gone]
     cluster[1].must_post("general", "before")

@@ -18,6 +18,7 @@ import pytest
 
 from raftchat.client import SyncClient
 from raftchat.server.push.backlog import UNREAD_FOR_S
+from tests.aged.cluster import also_aged
 from tests.faults.cluster import Cluster, Node, command, wait_for
 from tests.faults.test_private_rooms import PASSWORD, account
 from tests.push.service import Phone, PushService
@@ -96,9 +97,10 @@ def make_rooms(office: Office, people: list[Person]) -> list[str]:
 
 
 @pytest.mark.timeout(SECONDS + 400)
-def test_what_is_meant_is_pushed_and_nothing_else_while_leaders_are_killed(new_cluster: Callable[..., Cluster]) -> None:
+@also_aged
+def test_what_is_meant_is_pushed_and_nothing_else_while_leaders_are_killed(three_nodes: Cluster) -> None:
     print(f"Repeat with PUSH_SEED={SEED}")
-    cluster, choose = new_cluster(3, "--workers", "1").start(), random.Random(SEED)
+    cluster, choose = three_nodes, random.Random(SEED)
     people = [Person(name, account(cluster[1], name)) for name in (f"person{letter}" for letter in "abcdefghij")]
     # Pushes to somebody at a page wait. So what happens to a message meanwhile surely comes before its push.
     at_page, asleep, leavers = people[1:5], people[9], people[4:6]

@@ -11,6 +11,7 @@ from pathlib import Path
 import httpx2
 import pytest
 
+from tests.aged.cluster import also_aged
 from tests.bots import MadeBot, make_bot
 from tests.faults.cluster import Cluster, Node, command
 from tests.repository import ROOT
@@ -39,6 +40,7 @@ def bot_at(node: Node) -> MadeBot:
         return make_bot(http)
 
 
+@also_aged
 def test_each_step_of_an_upload_may_go_to_another_node_while_the_leader_dies(three_nodes: Cluster) -> None:
     leader, (one, other) = three_nodes.leader(), three_nodes.followers()
     bot, content = bot_at(leader), bytes(range(256)) * 20_000

@@ -17,6 +17,7 @@ import httpx2
 import pytest
 from websockets.sync.client import connect
 
+from tests.aged.cluster import also_aged
 from tests.bots import make_bot
 from tests.certificates import Authority
 from tests.deploy.programs import require, running
@@ -92,6 +93,7 @@ def test_a_program_that_acknowledges_after_its_listeners_loses_no_backlog_when_i
         wait_for("the rest", lambda: handled() == texts, 60)
 
 
+@also_aged
 def test_a_second_socket_takes_over_when_the_first_ones_node_is_killed(three_nodes: Cluster) -> None:
     """Each URL is given by one node, and used at another."""
 
