@@ -25,6 +25,7 @@ pytestmark = [
 ]
 MANUAL = Path(__file__).resolve().parents[2] / "docs" / "deploy.md"
 API = "http://127.0.0.1:12380"
+ACCOUNT = shlex.quote(json.dumps({"User": "operator", "Password": "correct horse"}))
 
 
 def recipe(heading: str, number: int = 1) -> str:
@@ -43,6 +44,7 @@ class Machines:
             self.home(name).mkdir()
             shutil.copy2(key, self.home(name) / "cluster.key")
         self._nodes: dict[int, subprocess.Popen[bytes]] = {}
+        self._curl = "curl -sfL"
 
     def home(self, machine: str) -> Path:
         return self._network.directory / machine
@@ -99,11 +101,21 @@ class Machines:
             assert process.wait(STOP_TIMEOUT_S) == 0
 
     def post(self, machine: str, text: str) -> None:
-        body = json.dumps({"Message": text, "User": "operator"})
-        self.run(machine, f"curl -sfL {API}/rooms/general -d {shlex.quote(body)}")
+        self.run(
+            machine,
+            f"{self._curl} {API}/rooms/general -d {shlex.quote(json.dumps({'Message': text, 'User': 'operator'}))}",
+        )
+
+    def log_in(self, machine: str) -> None:
+        token = json.loads(self.run(machine, f"curl -sf {API}/login -d {ACCOUNT}"))["Token"]
+        self._curl = f"curl -sfL -H 'Authorization: Bearer {token}'"
+
+    def require_closed(self, *machines: str) -> None:
+        for machine in machines:
+            assert json.loads(self.run(machine, f"curl -s {API}/rooms/general"))["status"] == 401
 
     def texts(self, machine: str) -> list[str]:
-        return [message["Message"] for message in json.loads(self.run(machine, f"curl -sfL {API}/rooms/general"))]
+        return [message["Message"] for message in json.loads(self.run(machine, f"{self._curl} {API}/rooms/general"))]
 
     def wait_voters(self, machine: str, **urls: str) -> None:
         """Until these are the voters and no one else is a member: `node3="delta:12379"`."""
@@ -135,20 +147,26 @@ def machines() -> Iterator[Machines]:
 def test_from_one_node_to_three_to_another_machine_and_to_other_addresses_for_all(machines: Machines) -> None:
     """Beginning with the node of the README's first example, which others cannot reach. No message is lost."""
     machines.run("alpha", "raft-chat --id 1 --cluster http://127.0.0.1:12379 --port 12380")
+    machines.run("alpha", f"curl -sf {API}/users -d {ACCOUNT}")
+    machines.log_in("alpha")
     machines.post("alpha", "alone")
 
-    machines.type(recipe("From one node to three"))
+    machines.type(recipe("From one node to three, without systemd"))
     machines.wait_voters("gamma", node1="alpha:12379", node2="beta:12379", node3="gamma:12379")
     machines.post("gamma", "as three")
     assert machines.texts("beta") == ["alone", "as three"]
+    machines.require_closed("alpha", "beta", "gamma")
 
     machines.type(recipe("Another host, address or port"))
     machines.wait_voters("beta", node1="alpha:12379", node2="beta:12379", node3="delta:12379")
     machines.post("delta", "from delta")
+    machines.require_closed("delta")
     assert machines.texts("alpha") == ["alone", "as three", "from delta"]
 
     machines.type(recipe("Another host, address or port", 2))
     machines.wait_voters("alpha", node1="alpha:22379")
+    machines.require_closed("alpha")
+    machines.log_in("alpha")
     assert machines.texts("alpha") == ["alone", "as three", "from delta"]
 
 

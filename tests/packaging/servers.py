@@ -49,6 +49,10 @@ class Server:
     def shut_down(self) -> None:
         self._cleanup.close()
 
+    def on_network(self, script: str) -> str:
+        """Run it with this machine's programs, at the server's address."""
+        return run(*self._on_network, "sh", "-c", script)
+
     def type(self, script: str) -> str:
         """Run it in root's shell. The test network leads nowhere, so what fetches packages uses this machine's."""
         fetches = "apt-get" in script or "pip install" in script

@@ -3,11 +3,14 @@
 from __future__ import annotations
 
 import contextlib
+import json
 import platform
 import re
 import shutil
 import time
+import zipfile
 from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
@@ -121,6 +124,50 @@ def test_the_manual_word_for_word(operator: Operator, figure: Callable[[str], No
     servers[1].type("raft-chat service install --port 12380")
     operator.wait_ready()
     figure(f"docs/deploy.md: {time.monotonic() - began_s:.0f} s with backups, monitoring, an upgrade and a restore")
+
+
+def test_an_imported_server_grows_to_three_closed_and_under_posts(operator: Operator) -> None:
+    first, visitor = operator.servers[1], operator.visitor
+    install, firewall, key, _, proxy, *_ = blocks("Three servers from nothing")
+    operator.follow(install)
+    first.type(blocks("One server")[0])
+    with zipfile.ZipFile(first.home / "export.zip", "w") as export:
+        export.writestr("users.json", json.dumps([{"id": "U1", "name": "alice", "is_admin": True}]))
+        export.writestr("channels.json", json.dumps([{"id": "C1", "name": "ops", "members": ["U1"]}]))
+        message = {"type": "message", "user": "U1", "text": "imported", "ts": "1400000000.000100"}
+        export.writestr("ops/2014-05-13.json", json.dumps([message]))
+    operator.follow(*blocks("Import on a server"))
+
+    def curl(number: int, path: str, options: str) -> str:
+        return operator.servers[number].on_network(
+            f"curl -s -m 20 --noproxy '*' http://127.0.0.1:12380{path} {options}"
+        )
+
+    def status(number: int, options: str = "") -> str:
+        return curl(number, "/rooms/ops", f"-o /dev/null -w '%{{http_code}}' {options} || true")
+
+    code, password = (first.home / "people.csv").read_text().strip().rpartition("/")[2], visitor.ACCOUNT["Password"]
+    token = json.loads(curl(1, "/login/reset", f"--json '{json.dumps({'Code': code, 'Password': password})}'"))["Token"]
+    announce, start = blocks("From one node to three")
+    announce = announce.replace("alice.token\n", f"alice.token --password-file - <<<'{password}'\n", 1)
+    texts, strangers_got = ["imported"], set[str]()
+    with ThreadPoolExecutor(1) as pool:
+        growing = pool.submit(operator.follow, firewall, key, announce, start)
+        while not growing.done():
+            texts.append(text := str(len(texts)))
+            post = f"--oauth2-bearer {token} -H 'Idempotency-Key: {text}' -d '{json.dumps({'Message': text})}'"
+            wait_for("a post", lambda post=post: status(1, post) in ("200", "201"), 90, 0.2)
+            strangers_got.update(map(status, NODES))
+            time.sleep(0.2)
+    assert growing.result().count(" voter ") == 2
+    assert "--" not in growing.result().rpartition("LAST CONTACT")[2], "no option is criticised"
+    assert strangers_got - {"000", "503"} == set(map(status, NODES)) == {"401"}
+    operator.follow(proxy)
+    first.shut_down()
+    wait_for("the others serve", lambda: visitor.ask(f"{URL}/login", visitor.ACCOUNT), 60, 0.5)
+    visitor.log_in(URL)
+    assert [each["Message"] for each in visitor.ask(f"{URL}/rooms/ops?limit=1000")] == texts
+    first.boot()
 
 
 def check_service(operator: Operator) -> None:
