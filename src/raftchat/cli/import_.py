@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import os
 import re
-import shlex
 from urllib.parse import urlsplit
 
 import click
@@ -14,15 +13,16 @@ from raftchat.cli import output
 from raftchat.cli.node_options import DEFAULT_PORT, check_new_cluster, data_dir_of, new_cluster_option, new_id_option
 from raftchat.cli.param_types import GivenPath, Number
 from raftchat.cli.settings import option
+from raftchat.cli.start_line import tell_start
 from raftchat.import_export.importing import FORMATS, PEOPLE, REPORT, Imported, Plan, import_exports
 
 EPILOG = """
 \b
 Examples:
   raft-chat import slack export.zip --download-files --people people.csv \\
-    --address https://chat.example.org \\
+    --closed --address https://chat.example.org \\
     --data-dir ./new --cluster http://127.0.0.1:12379
-  raft-chat import mattermost export.jsonl --passwords first.csv
+  raft-chat import mattermost export.jsonl --closed --passwords first.csv
 \b
 Add Slack's history to a team that runs raft-chat:
   raft-chat export team.jsonl --data-dir ./old
@@ -62,6 +62,7 @@ Exit codes: 0 done (what could not come along is listed), 1 done without the mes
     help="CSV of names and first passwords. Random ones are added for people who have none.",
 )
 @click.option("--download-files", is_flag=True, help="Fetch the files that a Slack export only links to.")
+@click.option("--closed", is_flag=True, help="Close the team: only accounts get in, whatever a node's --auth says.")
 def import_(
     sources: tuple[str, ...],
     node_id: int,
@@ -72,6 +73,7 @@ def import_(
     address: str | None,
     passwords: str | None,
     download_files: bool,
+    closed: bool,
 ) -> None:
     """Create the data directory for one node of a new cluster, with the original authors, times, threads, reactions and
     files.
@@ -84,7 +86,9 @@ def import_(
     if people and passwords and os.path.realpath(people) == os.path.realpath(passwords):
         raise click.UsageError("--people and --passwords name the same file")
     own = f"http://{urlsplit(cluster[node_id - 1]).netloc.rpartition(':')[0]}:{DEFAULT_PORT}"
-    plan = Plan(_pairs(sources), target, node_id, cluster, epoch, passwords, download_files, people, address or own)
+    plan = Plan(
+        _pairs(sources), target, node_id, cluster, epoch, passwords, download_files, people, address or own, closed
+    )
     with output.exit_on_error():
         made = import_exports(plan, output.progress, lambda found: output.echo(f"found:    {found}"))
     output.echo(f"imported: {made.counts}")
@@ -98,9 +102,9 @@ def import_(
         if files := " and ".join(filter(None, (people, passwords))):
             output.echo(f"copy {files} to the other nodes first")
         output.echo("other nodes: the same command with their --id must print the same cluster")
-    start = ["raft-chat", "--id", str(node_id), "--cluster", ",".join(cluster), "--data-dir", target]
-    output.echo(f"start it: {shlex.join(start)} --auth required --port PORT")
-    output.echo("  without --auth required, anybody who reaches it can read the public rooms")
+    tell_start(node_id, cluster, target, is_closed=made.is_closed)
+    if not made.is_closed:
+        output.echo("  or import with --closed")
     if made.without_room:
         raise click.ClickException(
             f"{made.without_room} messages were left out, because their rooms could not be made; {REPORT} says why. "

@@ -67,6 +67,8 @@ class Plan:
     """The path of the list of people. None: `PEOPLE` in the new directory."""
     address: str = ""
     """Of the web client, for the links in that list. Empty: there are none."""
+    closed: bool = False
+    """Close the team, also if no export says that it was closed."""
 
     @property
     def people_path(self) -> str:
@@ -85,6 +87,7 @@ class Imported(NamedTuple):
     identity: identity.Identity
     without_password: int
     admins: int
+    is_closed: bool
 
     @property
     def without_room(self) -> int:
@@ -150,7 +153,7 @@ def _import(plan: Plan, step: Step, on_found: Callable[[Counts], None], stack: E
     listed = len(state.my_rooms.created) + len(state.access.rooms)
     locked_out = sum(not (each.password_hash or each.disabled or each.is_bot) for each in state.accounts.by_id.values())
     counts = Counts(len(state.accounts), listed, state.rooms.message_count, len(store.hashes()))
-    return Imported(counts, losses, new, locked_out, state.accounts.admins)
+    return Imported(counts, losses, new, locked_out, state.accounts.admins, state.team.closed)
 
 
 def _sources(plan: Plan, archives: list[Archive]) -> list[_Source]:
@@ -238,7 +241,7 @@ def _write_log(
         history = History(new, roster, staging.parents(), lose)
         with step("Merging messages by time") as on_progress:
             history.add_all(_messages(staging, on_progress), may_overlap=not is_single)
-        roster.finish(retention=is_single)
+        roster.finish(retention=is_single, closed=plan.closed)
     identity.store(str(work), identity.bootstrap(1, plan.urls, new.digest.hexdigest()))
     return losses
 

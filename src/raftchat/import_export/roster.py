@@ -333,7 +333,7 @@ class Roster:
             self._log.commit(access_commands.set_member(key, account, RoomRole.MEMBER, _IMPORT))
             self._visitors.append((key, account))
 
-    def finish(self, *, retention: bool) -> None:
+    def finish(self, *, retention: bool, closed: bool) -> None:
         """Call it after the messages. All of them count as read."""
         log = self._log
         for key, id in self._visitors:
@@ -350,7 +350,7 @@ class Roster:
         team = next((team for _, team in self._staging.items(Team)), Team())
         if team.name:
             log.append(set_name(_readable(team.name), _IMPORT))
-        if any(each.closed for _, each in self._staging.items(Team)):
+        if closed or any(each.closed for _, each in self._staging.items(Team)):
             log.append(set_closed(_IMPORT, closed=True))
         self._set_picture(LOGO, team.logo)
         for name in dict.fromkeys(other.name for _, other in self._staging.items(Team)):
