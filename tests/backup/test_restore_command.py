@@ -2,15 +2,21 @@
 
 from __future__ import annotations
 
+import re
 from pathlib import Path
 
 import pytest
 
 from raftchat.chat.account_commands import LOCAL_ADMIN, By, Role, SessionKind, begin_session, register
+from raftchat.chat.attention.push import SetKey
+from raftchat.chat.bots import Tokens, create_bot
 from raftchat.chat.commands import set_retention
+from raftchat.chat.feature_level import raise_level
+from raftchat.chat.hooks.commands import create_hook
 from raftchat.chat.policy import Policy
+from raftchat.chat.reset_links import create_link
 from raftchat.chat.state import ChatState
-from raftchat.chat.team.commands import invite
+from raftchat.chat.team.commands import invite, set_closed
 from raftchat.datadir import snapshot
 from tests.backup.test_salvage import Node
 from tests.cli.test_offline_commands import invoke
@@ -57,3 +63,32 @@ def test_policies_are_restored_unless_no_retention_is_given(tmp_path: Path) -> N
         assert (state.policies.cluster, list(state.policies.rooms)) == (policy, [b"a"])
     for state in restored_states(node, tmp_path / "without", "--no-retention"):
         assert (state.policies.cluster, list(state.policies.rooms)) == (None, [])
+
+
+@pytest.mark.parametrize("closed", [False, True])
+def test_the_printed_command_lets_no_stranger_in(tmp_path: Path, closed: bool) -> None:
+    """A copy does not show that its nodes ran with `--auth required`."""
+    commands = raise_level(3), set_closed(By(LOCAL_ADMIN, "::1"), closed=closed)
+    node = Node(tmp_path / "node", lambda node: [node.say(each) for each in commands])
+    said = invoke("restore", str(node.path), "--data-dir", str(tmp_path / "new")).stdout
+    assert ("the team is closed" in said, "--auth required --port" in said) == (closed, not closed)
+    assert "ended" not in said
+
+
+def test_it_says_what_it_ended_and_turned_off(tmp_path: Path) -> None:
+    def end(node: Node) -> None:
+        node.say(raise_level(3))
+        ann = node.say(register("ann", "her hash", Role.ADMIN, By(LOCAL_ADMIN, "::1")))
+        for number, kind in enumerate([*SessionKind, SessionKind.LOGIN]):
+            node.say(begin_session(ann, bytes([number]) * 32, kind, lifetime_ms=DAY_MS))
+        node.say(create_bot("ci", [], Tokens("a" * 64, "b" * 64), By(ann, "::1")))
+        node.say(invite("code", DAY_MS, 0, [], By(ann, "::1")))
+        node.say(invite("expired", 1, 0, [], By(ann, "::1")))
+        node.say(create_link(ann, "code", 2**50, By(ann, "::1")))
+        node.say(create_hook(b"a", ann, "alerts", "c" * 64))
+        node.say(SetKey("key").command())
+
+    said = invoke("restore", str(Node(tmp_path / "node", end).path), "--data-dir", str(tmp_path / "new")).stdout
+    assert re.findall(r"^(?:ended|turned off): ([^;]*);", said, re.MULTILINE) == [
+        *("logins (2)", "API tokens (1)", "bots' tokens (1)", "invites (1)", "reset links (1)", "hooks (1)", "pushes")
+    ]

@@ -13,6 +13,7 @@ from dataclasses import dataclass
 from raftchat import _log
 from raftchat.backup.backup import OnProgress
 from raftchat.backup.copies import Copy, RecoveryCandidate
+from raftchat.backup.ended import ended_by_restore
 from raftchat.backup.lost_rows import LostRows
 from raftchat.backup.recount import recounted, replay
 from raftchat.backup.segment_repair import Gap
@@ -110,6 +111,8 @@ class DirectoryWriter:
         self._lost_keys = lost_keys
         self.lost_rows: list[str] = []
         """What was lost with these keys, for the user."""
+        self.ended: list[str] = []
+        """What the restore ended or turned off, for the user."""
         self.missing = 0
         """The number of the state's messages that the log lacks."""
         self._segment_size_bytes = cluster.segment_size_bytes or _segment_size_bytes(copy.log_directory)
@@ -189,6 +192,7 @@ class DirectoryWriter:
             raise StorageError(f"{self._copy.directory}: {error}; restore with that version of raft-chat") from error
         except ValueError as error:
             raise CandidateRejected(f"a snapshot cannot be read: {error}") from error
+        self.ended = list(ended_by_restore(state))
         state.tell(Restored(keeps_retention=self._cluster.retention, is_import=self._cluster.is_import))
         return state
 

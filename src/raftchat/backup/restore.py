@@ -53,6 +53,9 @@ class Restored:
     """Uploaded files that are missing or damaged in the copy."""
     left_out: int = 0
     """The number of entries at the end of the copy that were readable, and not taken."""
+    ended: list[str] = field(default_factory=list)
+    """What worked in the old cluster, and does not in the new one."""
+    is_closed: bool = False
 
 
 def restore(
@@ -239,4 +242,6 @@ class _Attempts:
             self._faults,
             lost,
             max(missing, 0),
+            ended=directory.ended,
+            is_closed=state.team.closed,
         )

@@ -14,6 +14,7 @@ from raftchat.cli import output
 from raftchat.cli.node_options import check_new_cluster, data_dir_of, new_cluster_option, new_id_option
 from raftchat.cli.param_types import GivenPath, Number
 from raftchat.cli.settings import option
+from raftchat.cli.start_line import tell_start
 from raftchat.datadir.segment_files import new_segment_id
 
 EPOCHS = 2**31
@@ -24,7 +25,7 @@ EPILOG = """
 A single node:
   raft-chat restore ./monday --data-dir ./new --cluster http://127.0.0.1:12379
   raft-chat --id 1 --cluster http://127.0.0.1:12379 --port 12380 \\
-    --data-dir ./new
+    --data-dir ./new --auth required
 \b
 Three nodes: restore each from the same copy, the second and third with the
 epoch that the first restore prints.
@@ -97,6 +98,8 @@ def restore(
         f"{target}: {made.messages} messages in {made.rooms} rooms, up to entry {made.last_index} "
         f"({made.ends_because}); cluster {made.identity.cluster_id}, epoch {made.identity.epoch}"
     )
+    for line in made.ended:
+        output.echo(line)
     urls = ",".join(cluster)
     flags = [flag for flag, given in (("--up-to-fault", up_to_fault), ("--no-retention", no_retention)) if given]
     if made.left_out or made.lost_files:
@@ -108,5 +111,6 @@ def restore(
             if other != node_id:
                 command = ["raft-chat", "restore", source, "--id", str(other), "--cluster", urls, *flags]
                 output.echo(f"node {other}: {shlex.join(command)} --epoch {made.identity.epoch}{place}")
-    start = ["raft-chat", "--id", str(node_id), "--cluster", urls, "--data-dir", target]
-    output.echo(f"start it: {shlex.join(start)} --port PORT")
+    tell_start(node_id, cluster, target, is_closed=made.is_closed)
+    output.echo("a copy has no options: add those of the old nodes, such as keys and sign-on")
+    output.echo("accounts are as in the copy: disable again whoever has left since")

@@ -1,0 +1,35 @@
+"""Describes what the event `Restored` ends or turns off, and how each thing comes back."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator
+
+from raftchat.chat.account_commands import SessionKind
+from raftchat.chat.state import ChatState
+
+
+def ended_by_restore(state: ChatState) -> Iterator[str]:
+    """Lines for the user. `state` is that of the copy, before the event. What had expired by then is not counted."""
+    now_ms = state.applied_time_ms
+    sessions = Counter(
+        "bot" if session.account.is_bot else session.kind
+        for session in state.accounts.sessions.values()
+        if session.expires_ms > now_ms
+    )
+    invites = sum(not invite.refusal(state.accounts, now_ms) for invite in state.team.invites.values())
+    links = sum(link.expires_ms > now_ms for link in state.reset_links.links.values())
+    for what, count, remedy in (
+        ("logins", sessions[SessionKind.LOGIN], "people log in again"),
+        ("API tokens", sessions[SessionKind.API], "replace them with `raft-chat token create`"),
+        ("bots' tokens", sessions["bot"], "replace them with `raft-chat bot new-tokens`"),
+        ("invites", invites, "replace them with `raft-chat invite create`"),
+        ("reset links", links, "replace them on the page Users"),
+        ("push subscriptions", len(state.push.devices), "each returns at its device's next login"),
+    ):
+        if count:
+            yield f"ended: {what} ({count}); {remedy}"
+    if state.hooks.by_id:
+        yield f"turned off: hooks ({len(state.hooks.by_id)}); `raft-chat hook outgoing --on` also starts incoming ones"
+    if state.push.is_on and state.push.key:
+        yield "turned off: pushes; turn them on under Pushes in the web client's menu"
