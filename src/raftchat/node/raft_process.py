@@ -42,6 +42,7 @@ from raftchat.node.event_logger import EventLogger
 from raftchat.node.files.completeness import Completeness
 from raftchat.node.files.members import Members
 from raftchat.node.files.service import FileService
+from raftchat.node.freshness import answer_backups
 from raftchat.node.idempotency_keys import KeyTable, follow_keys
 from raftchat.node.login_attempts import LoginLimiter
 from raftchat.node.maintenance_thread import LogOwnerProxy, MaintenanceThread, boot_ms
@@ -286,6 +287,7 @@ class RaftProcess:
         self._maintenance.start()
         existing = ExistingCluster(self._opened.identity, lambda url: fetch(url, self._child.node_id, self._security))
         self._spawn(existing.find(lambda: self._raft.is_new and self._recovery.may_be_new, self._restart))
+        self._spawn(answer_backups(self._child.data_dir, self._raft, self._driver, self._turns.wake))
         await self._stopped.wait()
 
     def _deadline_ms(self) -> float:
