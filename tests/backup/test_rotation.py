@@ -89,3 +89,19 @@ def test_a_damaged_backup_replaces_none(node: DataDir, folder: Path) -> None:
     assert done.returncode == 4
     assert b"the older ones stay" in done.stderr
     assert {path.name for path in folder.iterdir()} == {".lock", "2020-01-01T000000Z", "latest"}
+
+
+def test_a_latest_that_is_no_backup_stays(node: DataDir, folder: Path) -> None:
+    (folder / "latest/photos").mkdir(parents=True)
+    with pytest.raises(StorageError, match="move it away"):
+        add(node, folder, 1)
+    assert (folder / "latest/photos").exists()
+
+
+def test_only_the_newest_stale_backup_stays(node: DataDir, folder: Path) -> None:
+    add(node, folder, 1)
+    for day in (2, 3):
+        with rotation.staged(str(node.path), folder) as new:
+            backup(str(node.path), str(new))
+            rotation.set_aside(new, datetime(2020, 1, day, tzinfo=UTC))
+    assert sorted(path.name for path in folder.glob("2020*")) == ["2020-01-01T000000Z", "2020-01-03T000000Z-stale"]

@@ -15,36 +15,43 @@ from collections.abc import Iterable, Iterator
 from datetime import datetime, timedelta
 from pathlib import Path
 
+from raftchat.backup.backup import backup as make_backup
 from raftchat.backup.path_overlap import require_apart
 from raftchat.datadir import identity
 from raftchat.datadir.errors import StorageError
 from raftchat.datadir.file_store import FileStore
 from raftchat.datadir.files import make_directory_durably, sync_directory
+from raftchat.datadir.lock import is_complete_backup
 
 LATEST = "latest"
-"""A symbolic link to the newest backup."""
+"""The newest backup again, sharing its files. Of a symbolic link, restic, tar and rsync would save only the link."""
+_NEXT_LATEST = ".latest"
 INCOMPLETE = ".incomplete"
 _DATED = re.compile(r"\d{4}-\d\d-\d\dT\d{6}Z")
+_STALE = re.compile(rf"{_DATED.pattern}-stale")
 
 
 @contextlib.contextmanager
 def staged(source: str, folder: Path) -> Iterator[Path]:
-    """Lock the folder, and yield the path for the new backup. It is removed unless `rotate` is called in the block.
+    """Lock the folder, and yield the path for the new backup. It is removed unless it gets its name in the block.
 
     Raises StorageError, OSError.
     """
     require_apart(source, str(folder / INCOMPLETE))
+    latest = folder / LATEST
+    if latest.exists() and not latest.is_symlink() and not is_complete_backup(str(latest)):
+        raise StorageError(f"{latest} would be replaced, but it is no backup, or a node has run on it; move it away")
     make_directory_durably(str(folder))
     with open(folder / ".lock", "a") as lock:
         try:
             fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except BlockingIOError:
             raise StorageError(f"another backup is being made in {folder}") from None
-        shutil.rmtree(folder / INCOMPLETE, ignore_errors=True)
+        _remove(folder / INCOMPLETE, folder / _NEXT_LATEST)
         try:
             yield folder / INCOMPLETE
         finally:
-            shutil.rmtree(folder / INCOMPLETE, ignore_errors=True)
+            _remove(folder / INCOMPLETE, folder / _NEXT_LATEST)
 
 
 def rotate(new: Path, keep: int, now_utc: datetime, lacking: Iterable[str] = ()) -> tuple[Path, list[Path]]:
@@ -52,24 +59,54 @@ def rotate(new: Path, keep: int, now_utc: datetime, lacking: Iterable[str] = ())
 
     `lacking`: the digests of uploaded files that are not intact in it. For each, the newest backup that has it stays.
     """
-    folder, origin = new.parent, _origin(new)
-    # The new one is not among them, so it stays even if the clock was set back. Backups of another cluster stay, too:
-    # a single node that lost its directory begins an empty one, and must not rotate the real history away.
-    dated = [path for path in folder.iterdir() if _DATED.fullmatch(path.name) and not path.is_symlink()]
-    older = sorted((path for path in dated if _origin(path) == origin), reverse=True)
-    needed = {next((path for path in older if _has_intact(path, digest)), None) for digest in lacking}
-    removed = [path for path in older[keep - 1 :] if path not in needed]
-    while os.path.lexists(made := folder / f"{now_utc:%Y-%m-%dT%H%M%SZ}"):
-        now_utc += timedelta(seconds=1)
-    new.rename(made)
-    link = folder / f".{LATEST}"
-    link.unlink(missing_ok=True)
-    link.symlink_to(made.name)
-    link.replace(folder / LATEST)
+    folder, older, stale = new.parent, _others(new, _DATED), _others(new, _STALE)
+    needed = {next((path for path in older + stale if _has_intact(path, digest)), None) for digest in lacking}
+    removed = [path for path in older[keep - 1 :] + stale if path not in needed]
+    make_backup(str(new), str(folder / _NEXT_LATEST))
+    made = _name(new, now_utc)
+    with contextlib.suppress(FileNotFoundError):
+        (folder / LATEST).rename(new)
+    (folder / _NEXT_LATEST).rename(folder / LATEST)
     sync_directory(str(folder))
+    _remove(new)
     for path in removed:
         shutil.rmtree(path.rename(new))
     return made, removed
+
+
+def set_aside(new: Path, now_utc: datetime) -> tuple[Path, list[Path]]:
+    """Like `rotate`, for a backup that may be stale. It replaces only the previous stale one.
+
+    It is kept because it may be the best copy there is, if the other members are lost.
+    """
+    removed = _others(new, _STALE)
+    made = _name(new, now_utc, "-stale")
+    for path in removed:
+        shutil.rmtree(path.rename(new))
+    return made, removed
+
+
+def _others(new: Path, name: re.Pattern[str]) -> list[Path]:
+    """The backups that the new one may replace, newest first."""
+    # The new one is not among them, so it stays even if the clock was set back. Backups of another cluster stay, too:
+    # a single node that lost its directory begins an empty one, and must not rotate the real history away.
+    dated = [path for path in new.parent.iterdir() if name.fullmatch(path.name) and not path.is_symlink()]
+    return sorted((path for path in dated if _origin(path) == _origin(new)), reverse=True)
+
+
+def _name(new: Path, now_utc: datetime, suffix: str = "") -> Path:
+    while os.path.lexists(made := new.with_name(f"{now_utc:%Y-%m-%dT%H%M%SZ}{suffix}")):
+        now_utc += timedelta(seconds=1)
+    new.rename(made)
+    sync_directory(str(new.parent))
+    return made
+
+
+def _remove(*paths: Path) -> None:
+    for path in paths:
+        if path.is_symlink():  # Up to version 0.3, `latest` was one.
+            path.unlink()
+        shutil.rmtree(path, ignore_errors=True)
 
 
 def _has_intact(backup: Path, digest: str) -> bool:

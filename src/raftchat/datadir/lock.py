@@ -119,6 +119,11 @@ def _shows_copy(directory: str, content: bytes) -> bool:
     return copy_detection.is_different_file(before, fingerprint_of(os.path.join(directory, FILE_NAME))) is not False
 
 
+def is_complete_backup(directory: str) -> bool:
+    """Whether it is a finished backup on which no node has been started. Raises OSError."""
+    return _content(directory) == COMPLETE_BACKUP
+
+
 def mark_complete_backup(directory: str) -> None:
     """Mark the directory as a complete backup. Copies of it count as complete, too. Raises OSError."""
     write_durably(os.path.join(directory, FILE_NAME), COMPLETE_BACKUP)
