@@ -184,3 +184,13 @@ def test_a_time_that_rsync_left_alone_counts_from_the_start_of_its_second(tmp_pa
     assert original_changed_ms(store) == store.changed_ms() // 1000 * 1000
     os.utime(store.directory, ns=((EPOCH_MS + 900) * 1_000_000,) * 2)
     assert original_changed_ms(store) == EPOCH_MS + 900
+
+
+def test_an_export_ends_where_a_restore_does(tmp_path: Path) -> None:
+    node = Busy(tmp_path / "node")
+    node.share(b"late")
+    copy = node.copied(tmp_path)
+    result = invoke("export", str(tmp_path / "team.jsonl"), "--data-dir", str(copy))
+    assert result.exit_code == 0, result.output
+    assert f" {restore(copy, tmp_path / 'new')[0].rooms.message_count} messages" in result.stdout
+    assert "their files are not in it" in result.stderr

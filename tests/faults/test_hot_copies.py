@@ -19,6 +19,7 @@ from raftchat.backup.backup import backup
 from raftchat.backup.directory_writer import NewCluster
 from raftchat.backup.restore import restore
 from raftchat.backup.verify import verify
+from raftchat.import_export.exporting import export
 from tests.backup.data_dir import contents, new_segment_id
 from tests.faults.cluster import Cluster, Node, command, wait_for
 from tests.faults.hot_copy import Chatter, Expected, copy_in_disorder
@@ -40,6 +41,15 @@ def texts(directory: Path) -> dict[str, dict[int, str]]:
         room: {id: orjson.loads(b"{" + value + b"}")["Message"] for id, value in messages.items()}
         for room, messages in contents(directory).items()
     }
+
+
+def exported_texts(directory: Path, file: Path) -> dict[str, dict[int, str]]:
+    export(str(directory), str(file), lambda done, total: None)
+    found: dict[str, dict[int, str]] = {}
+    for line in map(orjson.loads, file.read_bytes().splitlines()):
+        if "RoomName" in line:
+            found.setdefault(line["RoomName"], {})[line["ID"]] = line["Message"]
+    return found
 
 
 @pytest.mark.timeout(260 + 4 * COPIES)
@@ -83,6 +93,7 @@ def test_each_copy_holds_what_was_acknowledged_before_it(
             cluster = NewCluster(1, ["http://127.0.0.1:9021"], lambda old: old + 1, new_segment_id, 260 * 1024)
             restore(str(copy), str(new), cluster)
             had_to_be_there += expected.check(texts(new), after)
+            expected.check(exported_texts(copy, tmp_path / f"{number}.jsonl"), after)
             snapshots += len(list((copy / "snapshots").glob("*.snapshot")))
             compacted += len(list((copy / "log").glob("*-0*-0*.log")))
             shutil.rmtree(copy)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import hashlib
 import heapq
+import logging
 import os
 import shutil
 from collections.abc import Iterator
@@ -15,7 +16,9 @@ import orjson
 
 from raftchat import _log
 from raftchat.backup.backup import OnProgress
-from raftchat.backup.copies import NO_CANDIDATE, Copy, RecoveryCandidate
+from raftchat.backup.copies import CLEAN_END, NO_CANDIDATE, Copy, RecoveryCandidate
+from raftchat.backup.late_files import shortened
+from raftchat.backup.uploaded_files import LATE, copied_files
 from raftchat.chat.apply import advance
 from raftchat.chat.errors import NewerState, UnknownKind
 from raftchat.chat.events import AccountExported, Exported, MessageExported, RoomExported, TeamExported
@@ -28,6 +31,8 @@ from raftchat.datadir.files import sync_directory
 from raftchat.import_export.jsonl import VERSION
 from raftchat.import_export.model import Counts
 from raftchat.import_export.passwords import private_opener
+
+log = logging.getLogger(__name__)
 
 _IDS_AT_ONCE = 256
 
@@ -47,11 +52,32 @@ def export(
         if os.path.lexists(path):
             raise StorageError(f"{path} exists; remove it, or choose another name")
     copy = Copy(data_dir)
-    candidate = next((candidate for candidate in copy.candidates() if not candidate.lost), None)
-    if candidate is None:
-        raise CorruptFile(data_dir, f"{NO_CANDIDATE}; `raft-chat verify` tells more")
+    failure: Exception | None = None
+    for candidate in _candidates(copy):
+        try:
+            written = _write(copy, candidate, destination, on_progress, seen_by)
+        except (CorruptFile, _log.LogError) as error:
+            failure = failure or error  # In a copy of a running node, a snapshot may be ahead of the log.
+            continue
+        if candidate.ends_because != CLEAN_END and copy.is_copy:
+            log.warning("The export ends at entry %d: %s", candidate.last_index, candidate.ends_because)
+        return written
+    raise failure or CorruptFile(data_dir, f"{NO_CANDIDATE}; `raft-chat verify` tells more")
+
+
+def _candidates(copy: Copy) -> Iterator[RecoveryCandidate]:
+    """The ways to read the copy without loss, in the order in which a restore tries them."""
+    if copy.is_copy and (index := copied_files(copy.directory).whole_index) is not None:
+        yield from filter(None, (shortened(copy, each, index, LATE) for each in copy.candidates() if not each.lost))
+    yield from (each for each in copy.candidates() if not each.lost)
+
+
+def _write(
+    copy: Copy, candidate: RecoveryCandidate, destination: str, on_progress: OnProgress, seen_by: str | None
+) -> tuple[Counts, list[str]]:
+    store = FileStore(copy.directory)
     with closing(_log.LogReader(copy.log_directory)) as reader:
-        writer = _Export(_state(candidate, reader), reader, FileStore(data_dir), files_folder(destination), seen_by)
+        writer = _Export(_state(candidate, reader), reader, store, files_folder(destination), seen_by)
         try:
             with open(destination + ".tmp", "wb", opener=private_opener) as file:
                 for line in writer.lines(on_progress):
