@@ -111,6 +111,9 @@ def test_the_backup_of_the_manual_can_be_restored(terminal: Terminal) -> None:
     page = DEPLOY.read_text().replace("/var/lib/raft-chat", "./raft-chat-1").replace("/var/backups", "./backups")
     said = [reader.follow(step) for step in steps(page, "Restore")]
     assert len(said) == 5
+    assert "login_required" in reader.follow("curl http://127.0.0.1:12380/rooms/general || true")
+    reader.stop("1")
+    reader.start(reader.nodes["1"][0].removesuffix(" --auth required"))
     assert '"hello"' in reader.follow("curl -L http://127.0.0.1:12380/rooms/general")
 
 
