@@ -109,6 +109,8 @@ class MessageExported(Exported):
 
     key: bytes
     id: int
+    thread: int
+    """The thread that it begins after an import: its own ID, or that of a first message which is gone."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -118,11 +120,15 @@ class MessageImported:
     key: bytes
     id: int
     """In the new log."""
+    thread: int
+    """The ID of its thread's first message, which may be its own."""
     line: dict[str, Any]
     """The members that the import does not know itself. They may be malformed."""
     account_of: Callable[[str], int | None]
     """By a name in the export."""
     commands: list[Command] = field(default_factory=list)
+    last_commands: list[Command] = field(default_factory=list)
+    """These follow all messages, so that no later message undoes them."""
 
 
 OF_EVERY_PART = (AccountDeleted, ReadersChanged, MessageDeleted, MessagesRemoved, RoomRemoved, Restored, Exported)

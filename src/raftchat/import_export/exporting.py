@@ -120,6 +120,8 @@ class _Export:
         public = (state.rooms.keys() | state.my_rooms.created.keys()) - state.access.rooms.keys()
         self._keys = sorted(public | {key for key in private if not state.access.is_vacant(key)})
         self._messages = 0
+        self._orphaned: set[int] = set()
+        """The threads so far whose first message is gone."""
         self._copied: set[str] = set()
         self.missing: list[str] = []
 
@@ -158,9 +160,23 @@ class _Export:
     def _message(self, key: bytes, id: int) -> dict[str, Any]:
         (post,) = orjson.loads(render_messages(self._state, self._reader, key, [id]))
         line = {"RoomName": key.decode(), **post}
-        self._state.tell(MessageExported(line, self._is_whole, self._copy, key, id))
+        names = {post["User"], *post.get("Mentions", ())}
+        # An import creates all accounts first, so their IDs no longer show that a name meant somebody else.
+        if later := [name for name in names if (account := self._state.accounts.named(name)) and account.id > id]:
+            line["Namesakes"] = sorted(later)
+        thread = self._thread_begun_by(key, id, post.get("Thread", id))
+        self._state.tell(MessageExported(line, self._is_whole, self._copy, key, id, thread))
         self._messages += 1
         return line
+
+    def _thread_begun_by(self, key: bytes, id: int, root: int) -> int:
+        """In an import, the first reply takes the place of a first message that is gone."""
+        if root == id or root in self._orphaned:
+            return id
+        if root >= self._state.rooms[key].floor and not self._state.changes.is_deleted(root):
+            return id
+        self._orphaned.add(root)
+        return root
 
     def _copy(self, digest: str, what: str) -> str:
         if digest not in self._copied:

@@ -31,11 +31,14 @@ class History:
         self._log, self._roster, self._parents, self._lose = log, roster, parents, lose
         self._threads: dict[Ref, dict[str, int]] = {}
         """For each parent that is written: the members of a reply to it."""
+        self._last_commands: list[Command] = []
 
     def add_all(self, messages: Iterable[tuple[int, Message]], *, may_overlap: bool) -> None:
         """Messages must come in order of time, each with the number of its export."""
         for copies in distinct(messages, self._place) if may_overlap else ([one] for one in messages):
             self._add(copies)
+        for command in self._last_commands:
+            self._log.append(command)
 
     def _place(self, source: int, message: Message) -> Hashable:
         account = self._roster.accounts.get((source, message.user))
@@ -57,6 +60,10 @@ class History:
         id = self._log.last_index + 1
         members: dict[str, Any] = {**self._thread(key, copies, id), "Hook": message.hook}
         members["Guest"] = message.guest
+        has_no_account = all(self._roster.is_without_account(*copy) for copy in copies)
+        if has_no_account and not message.guest and self._log.state.accounts.named(user):
+            members["Guest"] = True  # Or that account would be shown as its author, and could edit it.
+            self._lose("message of an account's namesake: now marked as a guest's", _where(key, message))
         members["ThreadOnly"] = "Thread" in members and all(copy.thread_only for _, copy in copies)
         members["Mentions"] = self._mentions(source, key, message)
         if message.edited_ms:  # Not as an edit, which would count against the author's quota.
@@ -77,13 +84,15 @@ class History:
             self._lose(f"pin: {refusal}", _where(key, message))
         for number, copy in copies:
             if copy.others:
-                self._add_others(MessageImported(key, id, copy.others, partial(self._account_of, number)), message)
+                thread, account_of = members.get("Thread", id), partial(self._account_of, number)
+                self._add_others(MessageImported(key, id, thread, copy.others, account_of), message)
 
     def _add_others(self, imported: MessageImported, message: Message) -> None:
         try:
             self._log.state.tell(imported)
         except MALFORMED as error:
             self._lose(UNREADABLE, f"{_where(imported.key, message)}: {error}")
+        self._last_commands += imported.last_commands
         for command in imported.commands:
             if refusal := self._log.commit(command):
                 self._lose(f"part of a message: {refusal}", _where(imported.key, message))

@@ -30,7 +30,7 @@ VERSION = 1
 _READ_HERE = frozenset(
     (
         *("RoomName", "Room", "ID", "PostedAt", "EditedAt", "User", "Message", "ReplyTo", "Thread", "Pinned", "Guest"),
-        *("Hook", "Mentions", "Reactions", "Files", "ThreadOnly"),
+        *("Hook", "Mentions", "Reactions", "Files", "ThreadOnly", "Namesakes"),
     )
 )
 _EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
@@ -67,6 +67,7 @@ class JsonlReader:
                 person.sign_on = [text(line["SignOn"][member]) for member in ("Issuer", "Subject")]
             if line.get("QuietFrom") or line.get("QuietTo"):
                 person.quiet_hours = [str(line.get(member)) for member in ("QuietFrom", "QuietTo")]
+            person.paused_until_ms = _ms(line["PausedUntil"]) if line.get("PausedUntil") else 0
             if "Bot" in line:
                 person.bot_commands = [text(name) for name in line["Bot"].get("Commands") or ()]
             yield person
@@ -104,6 +105,7 @@ def _room(line: dict[str, Any]) -> Iterator[Item]:
 def _with_settings(room: Room, line: dict[str, Any]) -> Room:
     room.title, room.is_notes = text(line.get("Title")), bool(line.get("Notes"))
     room.archived, room.announcements = bool(line.get("Archived")), bool(line.get("Announcements"))
+    room.has_deleted_members = bool(line.get("DeletedMembers"))
     return room
 
 
@@ -119,6 +121,8 @@ def _message(room: str, post: dict[str, Any], number: int) -> Message:
     message.edited_ms = _ms(post["EditedAt"]) if post.get("EditedAt") else 0
     message.pinned = bool(post.get("Pinned"))
     message.guest = bool(post.get("Guest"))
+    namesakes = {text(name) for name in post.get("Namesakes") or ()}
+    message.by_namesake = message.user in namesakes
     message.thread_only = bool(post.get("ThreadOnly"))
     if post.get("Hook") is not None:
         icon = text(post["Hook"].get("Icon"))
@@ -126,7 +130,7 @@ def _message(room: str, post: dict[str, Any], number: int) -> Message:
         if (url := text(post["Hook"].get("IconURL"))).startswith(("https://", "http://")):
             message.hook["IconURL"] = url[:URL_SIZE_MAX]
     if "ID" in post:
-        message.mentions = [text(name) for name in post.get("Mentions") or ()]
+        message.mentions = [text(name) for name in post.get("Mentions") or () if name not in namesakes]
     for reaction in post.get("Reactions") or ():
         message.reactions += [(text(reaction["Emoji"]), text(user)) for user in reaction["Users"]]
     message.files = [_file(one) for one in post.get("Files") or ()]
@@ -141,6 +145,6 @@ def _file(given: dict[str, Any]) -> dict[str, Any]:
 
 
 def _ms(stamp: str) -> int:
-    """A time without a zone is in UTC."""
+    """A time without a zone is in UTC. Raises OverflowError for one that UTC cannot show."""
     time = datetime.fromisoformat(stamp)
-    return (time.replace(tzinfo=time.tzinfo or UTC) - _EPOCH) // timedelta(milliseconds=1)
+    return (time.replace(tzinfo=time.tzinfo or UTC).astimezone(UTC) - _EPOCH) // timedelta(milliseconds=1)

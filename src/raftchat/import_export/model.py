@@ -54,6 +54,7 @@ class Person:
     """Their beginning and end, or nothing."""
     bot_commands: list[str] | None = None
     """The slash commands of a bot. None for a person."""
+    paused_until_ms: int = 0
 
 
 @dataclass(slots=True)
@@ -72,6 +73,7 @@ class Room:
     title: str = ""
     is_notes: bool = False
     """A direct room of one person with themselves."""
+    has_deleted_members: bool = False
 
 
 @dataclass(slots=True)
@@ -104,6 +106,8 @@ class Message:
     hook: dict[str, Any] | None = None
     """Set if a program wrote it."""
     guest: bool = False
+    by_namesake: bool = False
+    """The export's account of this name did not exist yet."""
     mentions: list[str] | None = None
     """None: they follow from the text."""
     reactions: list[tuple[str, str]] = field(default_factory=list)

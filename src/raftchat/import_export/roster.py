@@ -30,7 +30,7 @@ from raftchat.chat.rooms import access_commands, direct, my_rooms, settings, top
 from raftchat.chat.rooms.access_commands import RoomRole
 from raftchat.chat.team.commands import set_closed, set_name
 from raftchat.config import NAME_SIZE_MAX_BYTES
-from raftchat.import_export.model import NAMELESS_BOT, BadExport, Member, Person, Room, Team
+from raftchat.import_export.model import NAMELESS_BOT, BadExport, Member, Message, Person, Room, Team
 from raftchat.import_export.new_log import NewLog
 from raftchat.import_export.people_list import PeopleList
 from raftchat.import_export.staging import Staging
@@ -56,6 +56,8 @@ class Roster:
         self._marks: dict[tuple[int, bytes], Member] = {}
         self._sessions: dict[int, int] = {}
         self._visitors: list[tuple[bytes, int]] = []
+        self._own = {source for source, team in staging.items(Team) if not team.ref}
+        """The numbers of raft-chat's exports."""
         self._aliases = staging.aliases()
         self._nameless: set[str] = set()
         self._private: dict[tuple[str, frozenset[int]], list[tuple[int, str]]] = defaultdict(list)
@@ -82,6 +84,8 @@ class Roster:
                     self._add_sign_on(account, *person.sign_on)
                 if person.quiet_hours:
                     self._add_quiet_hours(account, *person.quiet_hours)
+                if person.paused_until_ms > self._state.quiet.of(account.id).paused_until_ms:
+                    self._log.commit(quiet.SetQuiet(account.id, paused_until_ms=person.paused_until_ms).command())
 
         # Bots of several exports are never merged, and a person keeps a name that a bot has too.
         for source, person in programs:
@@ -91,7 +95,7 @@ class Roster:
 
     def _add_quiet_hours(self, account: Account, begin: str, end: str) -> None:
         known = self._state.quiet.of(account.id)
-        if known == quiet.NEVER and all(re.fullmatch(quiet.TIME_OF_DAY, time) for time in (begin, end)):
+        if not known.quiet_from and all(re.fullmatch(quiet.TIME_OF_DAY, time) for time in (begin, end)):
             self._log.commit(quiet.SetQuiet(account.id, begin, end).command())
         elif known[:2] != (begin, end):
             self._lose("quiet hours: invalid, or the person has others", f"{account.name}: {begin} to {end}")
@@ -189,6 +193,10 @@ class Roster:
             self._authors[name, is_program] = found
         return found
 
+    def is_without_account(self, source: int, message: Message) -> bool:
+        """Whether the export shows that none of its accounts wrote the message."""
+        return message.by_namesake or (source in self._own and (source, message.user) not in self.accounts)
+
     def add_rooms(self) -> None:
         members: dict[tuple[int, str], dict[int, Member]] = defaultdict(dict)
         with_strangers = set()
@@ -206,7 +214,6 @@ class Roster:
         rooms.sort(key=lambda found: found[1].kind == "implied")
         used = dict.fromkeys(self._staging.rooms_with_messages())
         rooms += [(source, Room(ref, ref, "private")) for source, ref in used]
-        own = {source for source, team in self._staging.items(Team) if not team.ref}  # raft-chat's exports
         seen = set()
         for source, room in rooms:
             if (ref := (source, room.ref)) in seen:
@@ -227,7 +234,7 @@ class Roster:
             self._describe(key, room)
             self._note_settings(key, room)
             for id, member in members[ref].items():
-                member.joined &= not room.archived or source in own
+                member.joined &= not room.archived or source in self._own
                 self._marks.setdefault((id, key), member)
 
     def _last_author(self, source: int, room: Room) -> dict[int, Member]:
@@ -270,7 +277,7 @@ class Roster:
         wanted = _readable(room.name).replace("/", "-")
         wanted = "room" if wanted in (".", "..") else wanted
         is_direct = room.kind == "direct" and (1 if room.is_notes else 2) <= len(members) <= direct.PEOPLE_MAX
-        is_direct = is_direct and not has_strangers
+        is_direct = is_direct and not has_strangers and not room.has_deleted_members
         if is_direct and (existing := state.directs.key_of(members)) is not None:
             return existing, None
         if not is_public and not is_direct:

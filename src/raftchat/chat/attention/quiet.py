@@ -22,6 +22,7 @@ from raftchat.chat.journal import Journal
 from raftchat.chat.long_json import in_order
 from raftchat.chat.part import Part, command, on
 from raftchat.chat.values import Natural, Omittable, Positive, Requested
+from raftchat.units import rfc3339
 
 if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
@@ -118,6 +119,8 @@ class QuietTimes(Part):
         quiet = self.of(exported.account)
         if exported.is_whole and quiet.quiet_from and quiet.quiet_to:
             exported.line.update(QuietFrom=quiet.quiet_from, QuietTo=quiet.quiet_to)
+        if exported.is_whole and quiet.paused_until_ms > state.applied_time_ms:
+            exported.line["PausedUntil"] = rfc3339(quiet.paused_until_ms).decode()
 
     def to_json(self) -> Iterable[Any]:
         return ((account, *self._of[account]) for account in in_order(self._of))

@@ -174,21 +174,27 @@ class Threads(TablePart, ThreadRows):
 
     @on(MessageExported)
     def _export(self, state: ChatState, exported: MessageExported) -> None:
-        if exported.is_whole and (thread := self.get(exported.key, exported.id)) is not None:
-            places = self.places(exported.key, exported.id)
+        if exported.is_whole and (thread := self.get(exported.key, exported.thread)) is not None:
+            places = self.places(exported.key, exported.thread)
             following = {account for account, place in places.items() if place.following}
             if not thread.is_begun:  # As after an import. The next reply would make these follow.
                 author, mentioned = accounts_in(state, exported.id, exported.line)
                 undecided = (each for each in (author, *mentioned) if each and not places.get(each, NO_PLACE).since)
                 following.update(each for each in undecided if _may_follow(state, each, exported.key))
-            if following:
-                exported.line["FollowedBy"] = sorted(state.accounts.by_id[each].name for each in following)
+            left = {account for account, place in places.items() if place.since and not place.following}
+            for field, accounts in (("FollowedBy", following), ("UnfollowedBy", left)):
+                if accounts:
+                    exported.line[field] = sorted(state.accounts.by_id[each].name for each in accounts)
 
     @on(MessageImported)
     def _import(self, state: ChatState, imported: MessageImported) -> None:
-        if names := msgspec.convert(imported.line.get("FollowedBy", []), list[str]):
-            accounts = [account for name in names if (account := imported.account_of(name)) is not None]
-            imported.commands.append(BeginThread(imported.id, accounts).command(imported.key))
+        following, left = (
+            list(filter(None, map(imported.account_of, msgspec.convert(imported.line.get(field, []), list[str]))))
+            for field in ("FollowedBy", "UnfollowedBy")
+        )
+        if following:
+            imported.commands.append(BeginThread(imported.thread, following).command(imported.key))
+        imported.last_commands.extend(mark_thread(imported.key, imported.thread, each, False, None) for each in left)
 
     def summary(self) -> Iterator[tuple[str, int]]:
         return ((key.decode(), self.last_shared[key]) for key in in_order(self.last_shared))

@@ -136,6 +136,7 @@ class Directs(Part):
         if exported.key in self.people:
             exported.line["Kind"] = "direct"
             exported.line["Notes"] = self.is_notes(exported.key)
+            exported.line["DeletedMembers"] = sum(id not in state.accounts.by_id for id in self.people[exported.key])
 
     def to_json(self) -> Iterable[Any]:
         return ((key.decode(), self._openers[key], self.people[key]) for key in in_order(self.people))

@@ -306,7 +306,8 @@ class MyRooms(TablePart, RecordRows):
         private = state.access.rooms.get(exported.key)
         for account in private.members if private else state.accounts.by_id:
             name, own = state.accounts.by_id[account].name, self.record(account, exported.key)
-            if private or own.joined or own.starred:
+            # Whoever is not listed gets the defaults, by which only a bot has joined.
+            if private or own.joined or own.starred or own.notify != _NOT_JOINED.notify or account in state.bots.by_id:
                 members.setdefault(name, {"User": name}).update(
                     Joined=own.joined, Starred=own.starred, Notify=own.notify
                 )

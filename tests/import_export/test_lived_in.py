@@ -1,0 +1,152 @@
+"""A team that people have used goes through export and import, and the two states are compared.
+
+Comparing two exports cannot show what both leave out.
+"""
+
+from contextlib import closing
+from random import Random
+
+import pytest
+
+from raftchat.chat import account_commands, bots, feature_level
+from raftchat.chat.account_commands import LOCAL_ADMIN, By, SessionKind
+from raftchat.chat.attention.quiet import SetQuiet
+from raftchat.chat.attention.threads import BeginThread, accounts_in, mark_thread
+from raftchat.chat.commands import KIND_POST, Command, RoomTrim, delete_message, trim_json, trim_rooms
+from raftchat.chat.message import encode_post
+from raftchat.chat.rooms.direct import open_direct
+from raftchat.chat.rooms.my_rooms import Mark, set_marks
+from raftchat.chat.rooms.record_rows import NOTIFY
+from raftchat.chat.state import ChatState
+from raftchat.config import Config
+from raftchat.datadir import identity, snapshot
+from raftchat.import_export.new_log import NewLog
+from tests.import_export.support import Outcome, exported, lines, said, slack
+
+ADMIN = By(LOCAL_ADMIN, "::1")
+NAMES = ("ada", "bob", "cyd")
+
+
+class Team(NewLog):
+    def __init__(self, folder):
+        (folder / "old/log").mkdir(parents=True)
+        super().__init__(str(folder / "old/log"), Config(), 1_700_000_000_000)
+        identity.store(str(folder / "old"), identity.bootstrap(1, ["http://127.0.0.1:12379"]))
+        self.folder, self.ids, self.sessions = folder, {}, {}
+        self.do(feature_level.raise_level(feature_level.KNOWN))
+        for name in NAMES:
+            self.register(name)
+
+    def do(self, command):
+        self.time_ms += 1
+        assert self.commit(command) is None
+        return self.last_index
+
+    def register(self, name):
+        self.ids[name] = id = self.do(account_commands.register(name, "hash"))
+        self.sessions[name] = self.do(
+            account_commands.begin_session(id, id.to_bytes(32), SessionKind.API, lifetime_ms=10**9)
+        )
+
+    def post(self, name, room=b"a", **members):
+        return self.do(Command(KIND_POST, room, encode_post(name, str(self.last_index + 1), members)))
+
+    def mark(self, name, room, **chosen):
+        self.do(set_marks([Mark(self.ids[name], self.sessions[name], room.decode(), **chosen)]))
+
+    def moved(self):
+        out = Outcome(self.folder, ("jsonl", str(exported(self.folder / "old"))))
+        return out, ChatState.decode(*snapshot.load_state(snapshot.paths(str(self.folder / "data/snapshots"))[0]))
+
+
+@pytest.fixture
+def team(tmp_path):
+    with closing(Team(tmp_path)) as team:
+        yield team
+
+
+def choices(state):
+    return {
+        (account.name, key): (record.joined, record.starred, record.notify, state.quiet.of(account.id))
+        for account in state.accounts.by_id.values()
+        for key in sorted(state.rooms.keys())
+        if state.may_read(account.id, key) and (record := state.my_rooms.record(account.id, key))
+    }
+
+
+def followers(state, root):
+    return {state.accounts.by_id[id].name for id, place in state.threads.places(b"a", root).items() if place.following}
+
+
+def test_every_choice_about_a_room_stays(team):
+    random = Random(1)
+    team.ids["ci"] = team.sessions["ci"] = team.do(bots.create_bot("ci", [], bots.Tokens("a" * 64, "b" * 64), ADMIN))
+    for room in (b"%d" % number for number in range(60)):
+        team.post("ada", room)
+        for name in random.sample(sorted(team.ids), 3):
+            team.mark(
+                name, room, joined=random.random() < 0.5, starred=random.random() < 0.5, notify=random.choice(NOTIFY)
+            )
+    assert choices(team.moved()[1]) == choices(team.state)
+
+
+def test_a_pause_of_notifications_stays(team):
+    team.post("ada")
+    team.do(SetQuiet(team.ids["ada"], paused_until_ms=team.time_ms + 10**9).command())
+    assert choices(team.moved()[1]) == choices(team.state)
+
+
+@pytest.mark.parametrize("root_is_deleted", [False, True])
+def test_every_thread_keeps_its_followers(team, root_is_deleted):
+    random, roots = Random(2), []
+    for _ in range(40):
+        roots.append(root := team.post("ada"))
+        team.do(BeginThread(root, [team.ids["ada"]]).command(b"a"))
+        for _ in range(random.randint(1, 3)):
+            team.post(
+                random.choice(NAMES), ReplyTo=root, Thread=root, Mentions=random.sample(NAMES, random.randint(0, 1))
+            )
+            team.do(mark_thread(b"a", root, team.ids[random.choice(NAMES)], random.random() < 0.4, None))
+        if root_is_deleted:
+            team.do(delete_message(b"a", root, team.ids["ada"]))
+    out, state = team.moved()
+    new_roots = [message["ID"] for message in out.messages if "Thread" not in message]
+    assert [followers(state, root) for root in new_roots] == [followers(team.state, root) for root in roots]
+
+
+def test_a_thread_keeps_its_followers_when_retention_has_taken_its_first_message(team):
+    root = team.post("ada")
+    team.do(BeginThread(root, [team.ids["ada"]]).command(b"a"))
+    size_bytes = team.state.rooms[b"a"].bytes
+    reply = team.post("bob", ReplyTo=root, Thread=root)
+    team.do(trim_rooms([trim_json(RoomTrim(b"a", team.state.rooms[b"a"].floor, reply, 1, size_bytes, reply))]))
+    out, state = team.moved()
+    assert [followers(state, id) for id in out.column("ID")] == [{"ada", "bob"}]
+
+
+def test_a_namesake_gets_neither_messages_nor_mentions_of_a_deleted_account(team):
+    team.post("ada")
+    team.post("bob", Mentions=["ada", "cyd"])
+    team.do(account_commands.delete(team.ids["ada"], ADMIN))
+    team.register("ada")
+    team.post("ada", Mentions=["ada"])
+    out, state = team.moved()
+    ada, bob, cyd = (state.accounts.named(name).id for name in NAMES)
+    assert [accounts_in(state, each["ID"], each) for each in out.messages] == [(None, []), (bob, [cyd]), (ada, [ada])]
+    assert out.column("User") == ["ada", "bob", "ada"]
+    assert out.report.count("namesake") == 1
+
+
+def test_nor_does_a_namesake_in_another_export(tmp_path):
+    post = {"RoomName": "a", "PostedAt": "2020-01-01", "User": "zoe", "Message": "of a deleted account"}
+    own = lines(tmp_path / "own.jsonl", {"Export": 1}, {"Account": "ada"}, {"Room": "a"}, post)
+    assert Outcome(tmp_path, ("jsonl", own), slack(tmp_path, said(1, "hers"))).column("Guest") == [True, None]
+
+
+def test_a_group_with_a_deleted_person_stays_apart_from_the_smaller_group(team):
+    for room, names in ((b"dm-1", NAMES), (b"dm-2", NAMES[:2])):
+        team.do(open_direct(room, [team.ids[name] for name in names]))
+        team.post("ada", room)
+    team.mark("bob", b"dm-1", notify="nothing")
+    team.do(account_commands.delete(team.ids["cyd"], ADMIN))
+    assert choices(team.moved()[1]) == choices(team.state)
