@@ -51,7 +51,7 @@ def test_a_tool_that_follows_no_links_copies_latest(tmp_path: Path, line: str) -
 def test_the_manuals_recipe_for_restic(tmp_path: Path) -> None:
     section = MANUAL.read_text().partition("### Copies off the machine")[2].partition("\n##")[0]
     section = re.sub(r"sftp:\S+", "repository", section).replace("/var/backups/raft-chat", f"{tmp_path}/backups")
-    prepare, unit, fetch = re.findall(r"```\w+\n(.*?)```", section.replace("/root/", "./"), re.DOTALL)
+    prepare, unit, fetch = re.findall(r"```\w+\n(.*?)```", re.sub("/etc/|/var/cache/", "./", section), re.DOTALL)
     subprocess.run(["sh", "-ec", prepare.replace("apt-get", "true")], cwd=tmp_path, check=True)
     nightly = unit.replace("[Service]", "").replace("Environment=", "export ").replace("ExecStartPost=+", "")
     check(tmp_path, f"FOLDER={tmp_path}/backups; (\n{nightly}); rm -rf back\n{fetch}", f"back{tmp_path}/backups/latest")
