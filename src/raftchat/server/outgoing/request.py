@@ -13,7 +13,7 @@ import re
 import socket
 import ssl
 import threading
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from functools import cache
 from http.client import responses
@@ -47,6 +47,8 @@ class Answer(NamedTuple):
     error: str
     """For people. Empty if the receiver took the message."""
     retry_after_s: float = 0
+    headers: Mapping[str, str] = {}
+    """By their names in lower case."""
 
 
 class _Connection(NamedTuple):
@@ -217,10 +219,10 @@ async def _reason(connection: _Connection, target: Target) -> str:
 
 def _answer_of(response: h11.Response) -> Answer:
     status = response.status_code
+    headers = {name.decode(): value.decode("latin-1") for name, value in response.headers}
     if status // 100 == 2:
-        return Answer(status, "")
+        return Answer(status, "", headers=headers)
     error = f"The receiver answered {status} {responses.get(status, '')}".rstrip() + "."
     if status // 100 == 3:
         error += " Redirects are not followed."
-    headers = {name: value.decode("latin-1") for name, value in response.headers}
-    return Answer(status, error, retry_after_s(headers.get(b"retry-after"), headers.get(b"date")))
+    return Answer(status, error, retry_after_s(headers.get("retry-after"), headers.get("date")), headers)
