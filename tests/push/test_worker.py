@@ -4,9 +4,11 @@ from __future__ import annotations
 
 import time
 from collections.abc import Iterator
+from contextlib import closing, contextmanager
 from functools import partial
 from pathlib import Path
 from typing import Any
+from weakref import WeakSet
 
 import pytest
 
@@ -19,11 +21,20 @@ from raftchat.chat.state import ChatState
 from raftchat.server.outgoing import sender
 from raftchat.server.push import backlog, devices
 from tests.push.service import Phone, PushService
+from tests.server.manual_maintenance import ManualMaintenance
 from tests.server.support import FakeRaft, running, wait_for
 from tests.server.test_inbox import Office
 from tests.server.test_login import FAST
 from tests.server.test_posts import problem
 from tests.server.test_private_rooms import NAME
+
+BACKLOGS = WeakSet[backlog.Backlog]()
+
+
+class WatchedBacklog(backlog.Backlog):
+    def __init__(self, *arguments: Any) -> None:
+        super().__init__(*arguments)
+        BACKLOGS.add(self)
 
 
 class Away(Office):
@@ -48,6 +59,18 @@ class Away(Office):
         wait_for("the last push", lambda: "@yan last" in self.phone.texts)
         return self.phone.texts[:-1]
 
+    @contextmanager
+    def following(self) -> Iterator[None]:
+        """Another node leads meanwhile, and pushes nothing. Then this one begins as a new leader."""
+        self.worker.call(lambda: self.worker.raft.lead(2))
+        wait_for("it has dropped its backlog", lambda: not BACKLOGS)
+        yield
+        self.worker.call(self.worker.raft.lead)
+
+    def compact(self) -> None:
+        with closing(ManualMaintenance(self.worker.raft)) as maintenance:
+            self.worker.call(lambda: (maintenance.seal(), maintenance.compact()))
+
 
 @pytest.fixture
 def away(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Away]:
@@ -55,6 +78,8 @@ def away(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Away]:
     monkeypatch.setattr(FakeRaft, "append", lambda raft, records, _=0: append(raft, records, int(time.time() * 1000)))
     for module, name in (devices, "_IDLE_S"), (devices, "_SETTLE_S"), (sender, "_REPORT_INTERVAL_S"):
         monkeypatch.setattr(module, name, 0.02)
+    BACKLOGS.clear()
+    monkeypatch.setattr(devices, "Backlog", WatchedBacklog)
     with PushService() as service, PushService() as other, running(tmp_path, config=FAST) as worker:
         away = Away(worker)
         away.commit(raise_level(3), SetPolicy(LOCAL_ADMIN, allowed=[service.url, other.url]).command())
@@ -124,6 +149,18 @@ def test_a_new_leader_does_not_judge_again_a_message_that_was_for_nobody(
     entries = away.state.applied_index
     time.sleep(0.2)
     assert away.state.applied_index == entries, "an idle cluster writes nothing"
+
+
+def test_a_new_leader_pushes_what_lies_in_and_after_a_compacted_segment(away: Away) -> None:
+    direct = away.ask("POST", "/direct", away.zoe, {"Users": ["yan"]}).json()["Name"]
+    with away.following():
+        away.write(away.zoe, "direct", direct)
+        _, edited, deleted, _ = (away.write(away.zoe, text) for text in ("@yan old", "@yan tpyo", "@yan no", "plain"))
+        away.ask("PATCH", f"/rooms/a/messages/{edited}", away.zoe, {"Message": "@yan edited"})
+        away.ask("DELETE", f"/rooms/a/messages/{deleted}", away.zoe)
+        away.compact()
+        away.write(away.zoe, "@yan fresh")
+    assert away.texts_until_last() == ["direct", "@yan old", "@yan edited", "@yan fresh"]
 
 
 @pytest.mark.parametrize(("status", "is_repeated"), [(400, False), (429, True), (500, True)])

@@ -17,6 +17,7 @@ from raftchat.chat.attention.rule import Fields, Reason
 from raftchat.chat.attention.threads import accounts_in
 from raftchat.chat.commands import KIND_POST
 from raftchat.chat.conversation.mentions import EVERYBODY
+from raftchat.config import KIB
 from raftchat.search.find import index_at
 from raftchat.server.push.protocol import TTL_S
 from raftchat.server.services.services import Services
@@ -27,7 +28,7 @@ UNREAD_FOR_S = 60
 """While somebody uses a page, a message is pushed only if it stays unread for this long."""
 QUEUE_MAX = 100
 """Of one device. Beyond that, its oldest messages are not pushed: nobody reads so many notifications."""
-_STEP_ENTRIES = 4096
+_STEP_BYTES = 128 * KIB
 
 
 class Waiting(NamedTuple):
@@ -69,36 +70,29 @@ class Backlog:
 
     def read_on(self) -> Iterator[None]:
         """Read some more of the log. The state may change at each step."""
-        state = self._replica.state
-        last_index = min(state.applied_index, self.read_index + _STEP_ENTRIES)
-        try:
-            runs = self._replica.reader.scan(self.read_index + 1, last_index)
-        except IndexError:
-            runs = ()  # Retention has removed them.
-        posts = [
-            (number, run.key)
-            for run in runs
-            if run.kind == KIND_POST
-            for number in (
-                run.indexes if run.key in state.directs.people or state.my_rooms.any_hear_all(run.key) else run.rich
-            )
-        ]
-        for number, key in sorted(posts):
-            yield from self._consider(key, number)
-            self.read_index = number
-            yield
+        state, first_index = self._replica.state, self.read_index + 1
+        entries = self._replica.entries(first_index, state.applied_index, _STEP_BYTES)
+        last_index = entries[-1].index if entries else state.applied_index
+        posts = [entry for entry in entries if entry.kind == KIND_POST]
+        rooms = {post.key for post in posts}
+        loud = {key for key in rooms if key in state.directs.people or state.my_rooms.any_hear_all(key)}
+        edited = set(state.changes.ids_between(first_index, last_index))
+        for post in posts:
+            # Mentions and the thread stand before `User`, unless compaction has blanked the post.
+            if post.key in loud or post.index in edited or not post.value.startswith(b'"User"'):
+                yield from self._consider(Waiting(post.index, post.key, post.time_ms))
+                yield
         self.read_index = last_index
-        self.last_post = max((run.indexes[-1] for run in runs if run.kind == KIND_POST), default=self.last_post)
+        self.last_post = posts[-1].index if posts else self.last_post
 
-    def _consider(self, key: bytes, message_id: int) -> Iterator[None]:
-        state, replica = self._replica.state, self._replica
+    def _consider(self, waiting: Waiting) -> Iterator[None]:
+        state, key, message_id = self._replica.state, waiting.key, waiting.id
         if (fields := self._fields(key, message_id)) is None:
             return
         accounts = [each for each in set(self._audience(key, message_id, fields)) if each in state.push.of]
         if not accounts:
             return
         self.last_considered = message_id
-        waiting = Waiting(message_id, key, replica.reader.entries(message_id, message_id)[0].time_ms)
         for number in accounts:
             account = state.accounts.by_id.get(number)
             if account is not None and rule.should_ring(state, account, key, message_id, fields, waiting.time_ms):

@@ -78,7 +78,8 @@ class Devices(Kind[Device]):
         self._backlog, settled_s, reported_s, considered = backlog, 0.0, clock_s(), 0
         try:
             while self._is_pushing():
-                if backlog.read_index < self._replica.applied_index:
+                applied_index = self._replica.applied_index
+                if backlog.read_index < applied_index:
                     for _ in backlog.read_on():
                         await self._slices.pause_if_due()
                 pause_s = max(_SETTLE_S * (considered == backlog.last_considered), len(self._due) * _PER_DUE_S)
@@ -92,7 +93,7 @@ class Devices(Kind[Device]):
                 if clock_s() >= reported_s + _REPORT_S:
                     reported_s = clock_s()
                     await self._report_position(backlog)
-                await asyncio.sleep(0 if self._replica.applied_index - backlog.read_index > 1000 else _POLL_S)
+                await asyncio.sleep(0 if backlog.read_index < applied_index else _POLL_S)
         finally:
             self._backlog, self._due, self._chosen, self._badges = None, {}, {}, {}
 

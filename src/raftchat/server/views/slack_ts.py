@@ -13,7 +13,6 @@ from __future__ import annotations
 import re
 from bisect import bisect_left
 
-from raftchat.chat.commands import KIND_POST
 from raftchat.server.services.applying.replica import Replica
 
 _TS = re.compile(r"([0-9]{1,12})(?:\.([0-9]{0,20}))?")
@@ -91,8 +90,5 @@ def _posted_ms(replica: Replica, room: bytes, message_id: int) -> int | None:
     found = replica.state.room(room)
     if found is None or not max(1, found.floor) <= message_id <= found.last_id:
         return None
-    try:
-        entries = replica.reader.entries(message_id, message_id)
-    except IndexError:
-        return None
-    return entries[0].time_ms if entries and entries[0].kind == KIND_POST and entries[0].key == room else None
+    post = replica.post(message_id)
+    return post.time_ms if post is not None and post.key == room else None

@@ -305,6 +305,25 @@ class Replica:
 
     # From the routes
 
+    def entries(self, first_index: int, last_index: int, max_bytes: int) -> Sequence[Entry]:
+        """The first entries of a range that the log still has: at least one, unless it has none of them.
+
+        Whoever follows the log from a cursor reads it here. `reader.scan` refuses compacted segments. These have only
+        live posts and their last edits, and an edited post is blank in them, so take its text from `stored_fields`.
+        Raises the log's read errors.
+        """
+        try:
+            return self.reader.entries(first_index, last_index, max_bytes)
+        except IndexError:
+            # Retention has dropped the oldest segments.
+            begin = next((segment.base_index for segment in self.reader.mapped(last_index)), last_index + 1)
+            return self.reader.entries(max(first_index, begin), last_index, max_bytes)
+
+    def post(self, message_id: int) -> Entry | None:
+        """The record of a post, which may be deleted; None if the log has none. Raises the log's read errors."""
+        entries = self.entries(message_id, message_id, 0) if 0 < message_id <= self.applied_index else ()
+        return entries[0] if entries and entries[0].kind == KIND_POST else None
+
     def messages(self, key: bytes, ids: Sequence[int]) -> bytes:
         """A JSON array of these live messages of a room, as they are served. Raises the log's read errors."""
         return render_messages(self.state, self.reader, key, ids, self._name_of)
@@ -332,16 +351,13 @@ class Replica:
         room, change = self.state.room(key), self.state.changes.of(message_id)
         if room is None or not max(1, room.floor) <= message_id <= room.last_id or (change and change.deleted):
             return None
-        try:
-            entries = self.reader.entries(message_id, message_id)
-            if not entries or entries[0].kind != KIND_POST or entries[0].key != key:
-                return None
-            value = b"{%b}" % entries[0].value
-            if change is not None:
-                value = self.reader.entries(change.entry, change.entry)[0].value
-        except IndexError:
-            return None  # The ID is older than the log, so it is no message of this room.
-        return fields_of(orjson.loads(value))
+        if (post := self.post(message_id)) is None or post.key != key:
+            return None
+        if change is None:
+            return fields_of(orjson.loads(b"{%b}" % post.value))
+        # If compaction is ahead of this worker, it may have dropped the edit for a later change.
+        edits = self.entries(change.entry, change.entry, 0)
+        return fields_of(orjson.loads(edits[0].value)) if edits else None
 
     async def wait_applied(self, index: int) -> None:
         """Wait until `index` is applied and the replay has finished; before that, the state is empty or stale.

@@ -94,15 +94,12 @@ def _shown(call: Call, file_id: str, file: Attachment, ticket: Ticket) -> Json:
 
 
 def _posted(call: Call, file_id: str) -> Json:
-    replica = call.services.replica
     message_id, position = ids.file_of(file_id) or (0, 0)
-    try:
-        entries = replica.reader.entries(message_id, message_id) if 0 < message_id <= replica.applied_index else ()
-    except IndexError:
-        entries = ()  # The ID is older than the log.
-    served = served_message(call, entries[0].key, message_id) if entries else None
+    if (post := call.services.replica.post(message_id)) is None:
+        raise SlackError("file_not_found")
+    served = served_message(call, post.key, message_id)
     if served is None or position >= len(served.get("Files", ())):
         raise SlackError("file_not_found")
     if readable_file(call.services, call.session, served["Files"][position]["Hash"]) is None:
         raise SlackError("file_deleted")
-    return call.shapes.posted_file(entries[0].key, served, position)
+    return call.shapes.posted_file(post.key, served, position)

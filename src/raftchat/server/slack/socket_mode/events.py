@@ -7,7 +7,6 @@ bot at that moment: a message has its present text, and a deleted one, or an edi
 from __future__ import annotations
 
 from bisect import bisect_left
-from collections.abc import Sequence
 
 import orjson
 
@@ -45,7 +44,7 @@ class Events:
         replica = self._replica
 
         def is_recent(index: int) -> bool:
-            found = self._entries(index, replica.applied_index, 0)
+            found = replica.entries(index, replica.applied_index, 0)
             return not found or found[0].time_ms >= replica.log_time_ms - KEPT_MS
 
         return end_of(bisect_left(range(1, replica.applied_index + 1), True, key=is_recent))
@@ -53,7 +52,7 @@ class Events:
     def after(self, number: int) -> tuple[list[int], int]:
         """The next numbers that may be events of the bot, and the number up to which that list is complete."""
         state = self._replica.state
-        entries = self._entries((number + 1) // SLOTS, state.applied_index, _STEP_BYTES)
+        entries = self._replica.entries((number + 1) // SLOTS, state.applied_index, _STEP_BYTES)
         last = end_of(entries[-1].index if entries else state.applied_index)
         found = {note.number for note in state.bot_places.notes(number + 1, last) if self._bot in note.bots}
         texts = [entry for entry in entries if entry.kind in (KIND_POST, KIND_EDIT)]
@@ -69,7 +68,7 @@ class Events:
     def payload(self, number: int) -> Json | None:
         """None if the bot has no such event, or no longer."""
         replica, (index, slot) = self._replica, divmod(number, SLOTS)
-        entry = next(iter(self._entries(index, index, 0)), None)
+        entry = next(iter(replica.entries(index, index, 0)), None)
         if entry is not None and entry.key and not self._services.visibility.sees(self._session, entry.key):
             return None  # Before anything is rendered: other people's mentions come this far.
         if notes := replica.state.bot_places.notes(number, number):
@@ -111,15 +110,6 @@ class Events:
             return False
         joined_at = state.bot_places.by_bot[self._bot].joined.get(room.decode(), 0)
         return is_mention or (is_in_room(state, self._bot, room) and number >= joined_at)
-
-    def _entries(self, first_index: int, last_index: int, max_bytes: int) -> Sequence[Entry]:
-        """Those that the log still has."""
-        reader = self._replica.reader
-        try:
-            return reader.entries(first_index, last_index, max_bytes)
-        except IndexError:
-            begin = next((segment.base_index for segment in reader.mapped(last_index)), last_index + 1)
-            return reader.entries(begin, last_index, max_bytes) if first_index < begin <= last_index else ()
 
     def _served(self, room: bytes, message_id: int) -> Json | None:
         served = self._replica.message(room, message_id)
