@@ -19,7 +19,7 @@ from raftchat.chat.events import Restored
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.state import ChatState
 from raftchat.server.outgoing import sender
-from raftchat.server.push import backlog, devices
+from raftchat.server.push import backlog, devices, logins
 from tests.push.service import Phone, PushService
 from tests.server.manual_maintenance import ManualMaintenance
 from tests.server.support import FakeRaft, running, wait_for
@@ -76,7 +76,8 @@ class Away(Office):
 def away(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Away]:
     append = FakeRaft.append
     monkeypatch.setattr(FakeRaft, "append", lambda raft, records, _=0: append(raft, records, int(time.time() * 1000)))
-    for module, name in (devices, "_IDLE_S"), (devices, "_SETTLE_S"), (sender, "_REPORT_INTERVAL_S"):
+    pauses = (devices, "_IDLE_S"), (devices, "_SETTLE_S"), (logins, "_POLL_S"), (sender, "_REPORT_INTERVAL_S")
+    for module, name in pauses:
         monkeypatch.setattr(module, name, 0.02)
     BACKLOGS.clear()
     monkeypatch.setattr(devices, "Backlog", WatchedBacklog)
@@ -94,6 +95,7 @@ def test_a_mention_is_pushed_with_its_link_and_the_number_of_the_inbox(away: Awa
     (push,) = wait_for("a push", lambda: away.phone.pushes)
     link = f"https://chat.example.org/team/#/a%20b/{message}"
     shown = {"title": "zoe in #a b", "body": "@yan see the plan", "navigate": link, "tag": f"message-{message}"}
+    shown["data"] = {"fragment": f"#/a%20b/{message}"}  # Safari shows the push without the service worker.
     assert push == {"web_push": 8030, "notification": shown | {"app_badge": 1}, "app_badge": 1}
     wait_for("the log has it", lambda: away.devices()[0]["TriedAt"])
     assert away.phone.path not in away.ask("GET", "/me/devices", away.yan).text
@@ -163,7 +165,7 @@ def test_a_new_leader_pushes_what_lies_in_and_after_a_compacted_segment(away: Aw
     assert away.texts_until_last() == ["direct", "@yan old", "@yan edited", "@yan fresh"]
 
 
-@pytest.mark.parametrize(("status", "is_repeated"), [(400, False), (429, True), (500, True)])
+@pytest.mark.parametrize(("status", "is_repeated"), [(400, False), (406, True), (429, True), (500, True)])
 def test_a_refusal_is_told_by_its_reason_without_the_endpoint(
     away: Away, status: int, is_repeated: bool, monkeypatch: pytest.MonkeyPatch, caplog: pytest.LogCaptureFixture
 ) -> None:
@@ -218,6 +220,20 @@ def test_an_endpoint_has_one_account_and_ends_with_its_login(away: Away) -> None
     assert (away.texts_until_last(), away.service.got) == ([], [])
     wrong = away.ask("POST", "/me/devices", away.yan, body | {"keys": body["keys"] | {"p256dh": "B" + "A" * 86}})
     assert wrong.json()["code"] == "keys_invalid"
+
+
+def test_a_logged_out_device_leaves_the_state_while_pushes_are_off(away: Away) -> None:
+    away.commit(SetPolicy(LOCAL_ADMIN, on=False).command())
+    assert away.ask("POST", "/logout", away.yan).is_success
+    wait_for("its endpoint is gone", lambda: away.phone.path.encode() not in away.worker.call(away.state.encode))
+
+
+def test_a_page_at_another_node_leaves_its_device_with_the_login(away: Away) -> None:
+    """Its token for that node ends within hours."""
+    page = {"Cookie": f"raftchat={away.yan}", "Sec-Fetch-Site": "same-origin"}
+    token = away.worker.client.post("/me/page-token", headers=page).json()["Token"]
+    assert away.ask("POST", "/me/devices", token, away.phone.subscription).status_code == 201
+    assert [device["Current"] for device in away.devices() + away.devices(token)] == [True, True]
 
 
 def test_a_restored_cluster_keeps_its_key_and_is_silent(away: Away) -> None:

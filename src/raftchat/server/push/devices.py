@@ -10,7 +10,6 @@ import logging
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from http import HTTPStatus
-from itertools import islice
 
 from raftchat.chat.addresses import is_allowed, target_of
 from raftchat.chat.attention.push import Device, NoteProgress, Outcome
@@ -19,7 +18,7 @@ from raftchat.server.access.commits import commit_change
 from raftchat.server.http.problems import Problem
 from raftchat.server.outgoing.kind import Attempt, Kind, Report, Verdict
 from raftchat.server.outgoing.request import Answer, Headers
-from raftchat.server.push import notification
+from raftchat.server.push import logins, notification
 from raftchat.server.push.backlog import Backlog
 from raftchat.server.services.services import Services
 from raftchat.server.services.unread import TimeSlices
@@ -28,6 +27,8 @@ from raftchat.server.views.inbox import unread_count
 log = logging.getLogger(__name__)
 
 GONE = (HTTPStatus.NOT_FOUND, HTTPStatus.GONE)
+_MAY_PASS = (0, HTTPStatus.NOT_ACCEPTABLE, HTTPStatus.REQUEST_TIMEOUT, HTTPStatus.TOO_MANY_REQUESTS)
+"""Microsoft's service throttles with 406."""
 _POLL_S, _IDLE_S, _SETTLE_S, _REPORT_S, _FAILED_S = 0.05, 0.5, 0.5, 5, 30
 _PER_DUE_S = 0.001
 """Settling looks at all devices that wait, so it is done less often when thousands do."""
@@ -58,6 +59,9 @@ class Devices(Kind[Device]):
     # Finding what is due
 
     async def run(self, wake: Callable[[], None]) -> None:
+        await asyncio.gather(self._find_due(wake), logins.watch(self._services))
+
+    async def _find_due(self, wake: Callable[[], None]) -> None:
         while True:
             await asyncio.sleep(_IDLE_S)
             try:
@@ -98,13 +102,11 @@ class Devices(Kind[Device]):
             self._backlog, self._due, self._chosen, self._badges = None, {}, {}, {}
 
     async def _report_position(self, backlog: Backlog) -> None:
-        """Also removes the devices whose login has ended. An idle cluster writes nothing."""
+        """An idle cluster writes nothing."""
         state, cursor = self._replica.state, backlog.cursor
-        ended = islice(state.push.ended(state, int(self._replica.log_time_ms)), self.reports_max)
-        outcomes = [Outcome(device.id, 0, True, 0, "") for device in ended]
-        if outcomes or state.push.cursor < max(min(cursor, backlog.last_post), cursor - _UNREPORTED_MAX):
+        if state.push.cursor < max(min(cursor, backlog.last_post), cursor - _UNREPORTED_MAX):
             with suppress(Problem):  # It is reported next time.
-                await commit_change(self._services, NoteProgress(cursor, outcomes).command())
+                await commit_change(self._services, NoteProgress(cursor, []).command())
 
     # For the sender
 
@@ -158,10 +160,7 @@ class Devices(Kind[Device]):
             return Verdict.STOP
         counters.pushes_failed += 1
         self._warn(answer)
-        may_pass = (
-            answer.status in (0, HTTPStatus.REQUEST_TIMEOUT, HTTPStatus.TOO_MANY_REQUESTS) or answer.status >= 500
-        )
-        return Verdict.REPEAT if may_pass else Verdict.NEXT
+        return Verdict.REPEAT if answer.status in _MAY_PASS or answer.status >= 500 else Verdict.NEXT
 
     def _warn(self, answer: Answer) -> None:
         """Once a minute for each status: when a service fails, it fails for thousands."""

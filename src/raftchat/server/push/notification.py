@@ -35,17 +35,18 @@ def of_message(
     text = " ".join(text.split()) or ", ".join(file["Name"] for file in fields.get("Files", ()))
     body = text if len(text) <= _BODY_MAX else text[:_BODY_MAX] + "…"
     # A repeated push replaces the first by its tag, and so does the page's own notification.
-    link = f"{device.page}#/{quote(key, safe='')}/{message_id}"
-    return _declared(title, body, link, f"message-{message_id}", badge)
+    fragment = f"#/{quote(key, safe='')}/{message_id}"
+    # The page withdraws read notifications by `data`, and Safari runs no service worker that would add it.
+    return _declared(title, body, device.page + fragment, f"message-{message_id}", badge, data={"fragment": fragment})
 
 
 def of_test(state: ChatState, device: Device) -> bytes:
     return _declared(state.team.name or "raft-chat", "Notifications work on this device.", device.page, "test", None)
 
 
-def _declared(title: str, body: str, link: str, tag: str, badge: int | None) -> bytes:
+def _declared(title: str, body: str, link: str, tag: str, badge: int | None, **options: object) -> bytes:
     while True:
-        shown = {"title": title, "body": body, "navigate": link, "tag": tag}
+        shown = {"title": title, "body": body, "navigate": link, "tag": tag, **options}
         counted = {} if badge is None else {"app_badge": badge}
         # Safari 18 reads the number inside the notification; the standard has it outside.
         text = orjson.dumps({"web_push": 8030, "notification": shown | counted, **counted})

@@ -34,6 +34,7 @@ from raftchat.server.routes.team.push import ensure_key
 from raftchat.server.services.ephemeral.activity import LASTS_S
 from raftchat.server.services.link.pending import rfc3339
 from raftchat.server.services.services import Services
+from raftchat.server.services.web_sessions import login_of
 
 problems.declare("device_not_found", problems.Kind(404, False, "The account has no such device."))
 problems.declare(
@@ -106,10 +107,11 @@ class Activity(Shape):
 
 
 def _session(request: Request) -> Session:
+    """For the short-lived token that a page shows to other nodes, its login."""
     require_all_rooms(session := own_session(request))
     if session.account.is_bot:
         raise Problem("not_for_bots")
-    return session
+    return login_of(session) or session
 
 
 def _shown(session: Session, device: Device) -> DeviceShape:
