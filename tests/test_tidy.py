@@ -34,6 +34,8 @@ MAY_IMPORT = {
     "config": set(),
     "units": set(),
     "retry_after": set(),
+    "dialling": set(),
+    "url_handler": set(),
     "client": set(),
     "ipc": {"console"},
     "datadir": {"table", "_log", "log", "console", "text_files"},
@@ -72,7 +74,7 @@ MAY_IMPORT = {
         "server.web_bundle",
         "server.monitoring",
     },
-    "server.outgoing": {"chat", "server.http", "server.services", "server.access"},
+    "server.outgoing": {"chat", "certificates", "text_files", "server.http", "server.services", "server.access"},
     "server.oidc": BELOW_DRIVERS | {"server.outgoing", "text_files"},
     "server.push": {
         "chat",
@@ -100,7 +102,7 @@ MAY_IMPORT = {
     "__main__": {"cli"},
     "__init__": set(),
 }
-FOR_ALL = {"config", "units", "retry_after"}
+FOR_ALL = {"config", "units", "retry_after", "dialling", "url_handler"}
 NEVER_ASYNCIO = {"raft", "chat", "table", "log", "_log", "config", "units"}
 ENTRY_POINTS = {"raftchat", "raftchat.__main__", "raftchat.cli", "raftchat.client"}
 

@@ -13,6 +13,7 @@ from typing import Any
 from raftchat import text_files
 from raftchat.datadir.errors import StorageError
 from raftchat.datadir.files import memory_file
+from raftchat.dialling import client_context
 
 _SEQUENCE, _UTC_TIME, _GENERALIZED_TIME, _VERSION = 0x30, 0x17, 0x18, 0xA0
 _BEGIN, _KEY = "-----BEGIN CERTIFICATE-----", "PRIVATE KEY-----"
@@ -34,6 +35,18 @@ def renewed_server_context(cert: str, key: str, now: datetime) -> ssl.SSLContext
     """A server context from replaced files. Raises BadCertificate if the old certificate should stay in use."""
     context = server_context(cert, key)
     check_renewal(cert, "--tls-cert", now)
+    return context
+
+
+def outgoing_context(ca_file: str) -> ssl.SSLContext:
+    """A client context that trusts the system's authorities, and those of --ca-file if set. Raises BadCertificate."""
+    context = client_context()
+    if ca_file:
+        with pem_file("--ca-file", ca_file) as (file, _):
+            try:
+                context.load_verify_locations(cafile=file)
+            except OSError:
+                raise BadCertificate(f"--ca-file: {ca_file} holds no PEM certificate, or a damaged one") from None
     return context
 
 

@@ -393,6 +393,14 @@ class Config:
     """`http://host:port` of each node's HTTP API as browsers reach it. The web client fails over to these."""
     trusted_proxies: Sequence[str] = ()
     """Addresses and networks of the proxies whose `X-Forwarded-For` names the client."""
+    ca_file: str = ""
+    """The file of further authorities that calls to other servers trust."""
+    outgoing_proxy: str = ""
+    """The URL of the HTTP proxy for calls to public addresses. Empty: there is none."""
+    outgoing_proxy_login_file: str = ""
+    """The file with `user:password` for that proxy."""
+    outgoing_proxy_resolves: bool = False
+    """For HTTPS, that proxy gets names instead of checked addresses."""
 
     def __post_init__(self) -> None:
         # Timeouts that are not set derive from the election timeout.

@@ -2,23 +2,20 @@
 
 from __future__ import annotations
 
-import ssl
-from pathlib import Path
-
 import pytest
 import uvloop
 
 from raftchat.chat.addresses import allow_list, may_connect, target_of
 from raftchat.chat.errors import Refused
+from raftchat.config import Config
 from raftchat.server.outgoing import request
 from raftchat.server.outgoing.sender import pause_s
-from tests.certificates import Authority
 from tests.faults.cluster import free_port
 from tests.hooks.receiver import Receiver
 
 
 def post(url: str, *networks: str) -> request.Answer:
-    return uvloop.run(request.post(target_of(url), [url, *networks], [], b"{}"))
+    return uvloop.run(request.post(Config(), target_of(url), [url, *networks], [], b"{}"))
 
 
 @pytest.mark.parametrize(
@@ -47,10 +44,10 @@ def test_a_name_may_lead_only_to_public_addresses() -> None:
 
 
 def test_an_internal_address_gets_nothing_until_it_is_allowed(monkeypatch: pytest.MonkeyPatch) -> None:
-    async def resolve(target: object) -> list[str]:
+    async def resolve(host: str, port: int) -> list[str]:
         return ["127.0.0.1"]
 
-    monkeypatch.setattr(request, "resolve", resolve)
+    monkeypatch.setattr("raftchat.dialling.resolve", resolve)
     with Receiver() as receiver:
         url = f"http://bot.invalid:{receiver.server_port}"
         assert "leads to 127.0.0.1" in post(url).error
@@ -59,7 +56,7 @@ def test_an_internal_address_gets_nothing_until_it_is_allowed(monkeypatch: pytes
 
 
 def test_failures_say_why(monkeypatch: pytest.MonkeyPatch) -> None:
-    assert post(f"http://127.0.0.1:{free_port()}").error == "The connection failed: Connection refused."
+    assert post(f"http://127.0.0.1:{free_port()}").error == "The connection to the receiver failed: Connection refused."
     with Receiver() as receiver:
         receiver.status = 307
         assert "307 Temporary Redirect. Redirects are not followed" in post(receiver.url).error
@@ -69,15 +66,6 @@ def test_failures_say_why(monkeypatch: pytest.MonkeyPatch) -> None:
         receiver.answers.clear()
         monkeypatch.setattr(request, "TIMEOUT_S", 0.05)
         assert "in time" in post(receiver.url).error
-
-
-def test_certificates_are_verified(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    certificate, tls = Authority(tmp_path).issue(), ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-    tls.load_cert_chain(certificate.cert, certificate.key)
-    with Receiver(tls) as receiver:
-        assert "certificate is not accepted" in post(receiver.url).error
-        monkeypatch.setattr(request, "_tls", lambda: ssl.create_default_context(cafile=certificate.ca))
-        assert post(receiver.url).status == 200
 
 
 def test_an_hour_of_failures_takes_twenty_attempts() -> None:

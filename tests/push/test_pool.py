@@ -8,6 +8,7 @@ from contextlib import closing, suppress
 import uvloop
 
 from raftchat.chat.addresses import target_of
+from raftchat.config import Config
 from raftchat.server.outgoing.request import Pool, post
 
 
@@ -27,7 +28,9 @@ def test_a_connection_is_used_again_until_it_is_closed_or_no_longer_allowed() ->
             url = f"http://127.0.0.1:{server.sockets[0].getsockname()[1]}"
             with closing(Pool()) as pool:
                 lists = [[url]] * 5 + [[]]
-                return [(await post(target_of(url), allowed, [], b"body", pool=pool)).status for allowed in lists]
+                return [
+                    (await post(Config(), target_of(url), allowed, [], b"body", pool=pool)).status for allowed in lists
+                ]
 
     assert uvloop.run(run()) == [201] * 5 + [0]
     assert connections == [3, 2]

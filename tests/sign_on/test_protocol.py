@@ -16,7 +16,6 @@ import pytest
 import trustme
 
 from raftchat.server.oidc import attempt
-from raftchat.server.outgoing import request
 from tests.server.test_login import register
 from tests.sign_on.office import Office, code_of, opened, who
 from tests.sign_on.stand_in import DISCOVERY, SECRET, Fault, answer, new_key
@@ -204,7 +203,7 @@ FAULTS: dict[str, tuple[Fault, str]] = {
     "redirect": (lambda handler: answer(handler, 302, b"", Location="/moved"), "redirects are not followed"),
     "too large": (lambda handler: answer(handler, 200, b" " * (2 << 20) + b"{}"), "larger than 1 MiB"),
     "no JSON": (lambda handler: answer(handler, 200, b"<html>"), "not with a JSON object"),
-    "hangs up": (lambda handler: None, "not HTTP"),
+    "hangs up": (lambda handler: None, "no HTTP answer"),
 }
 
 
@@ -239,7 +238,7 @@ def test_slow_provider_is_given_up_and_not_asked_again_at_once(
     office.provider.faults[DISCOVERY] = drip
     assert [code_of(office.browser().get("/login/oidc")) for _ in range(3)] == ["sign_on_unavailable"] * 3
     assert office.provider.requests[DISCOVERY] <= 2
-    assert "no answer within 0.2 s" in caplog.text
+    assert "The provider did not answer in time" in caplog.text
 
 
 def test_discovery_must_name_the_exact_issuer(usual: Office, caplog: pytest.LogCaptureFixture) -> None:
@@ -271,11 +270,11 @@ def test_provider_needs_a_trusted_certificate_and_https_throughout(
     authority, tls = trustme.CA(), ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     authority.issue_cert("127.0.0.1").configure_cert(tls)
     office = new_office(tls=tls)
-    monkeypatch.setattr(request, "_tls", ssl.create_default_context)  # Without its cache.
     assert code_of(office.browser().get("/login/oidc")) == "sign_on_unavailable"
-    assert "its certificate is not accepted" in caplog.text
+    assert "The provider's certificate is not accepted" in caplog.text
     with authority.cert_pem.tempfile() as path:
         monkeypatch.setenv("SSL_CERT_FILE", path)
+        monkeypatch.setattr("raftchat.server.outgoing.client._contexts", {})
         office.wait(3)
         office.person("1")
         office.provider.metadata["token_endpoint"] = f"http://127.0.0.1:{office.provider.server_port}/token"

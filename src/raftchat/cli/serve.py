@@ -24,6 +24,7 @@ from raftchat.certificates import BadCertificate, server_context
 from raftchat.cli import local_nodes
 from raftchat.cli.help import NodeCommand
 from raftchat.cli.node_options import DEFAULT_CLUSTER, DEFAULT_PORT, data_dir_of, require_no_gaps
+from raftchat.cli.outgoing_options import check_outgoing, outgoing_options
 from raftchat.cli.param_types import Duration, GivenPath, Hosts, Networks, Number, PeerUrls, PublicUrls
 from raftchat.cli.serve_options import (
     PEER_EPILOG,
@@ -161,6 +162,7 @@ taken, another node's directory, a newer format, a permission), 4 corrupt data, 
     "reset NAME`. Use it when no administrator can log in, then restart without it. The log warns while it is on.",
 )
 @sign_on_options
+@outgoing_options
 @option("--workers", type=Number(1, 64), default=1, help="Processes that serve HTTP.")
 @limit_options
 @option(
@@ -229,6 +231,7 @@ def serve(
     with _failures_logged(node_id):
         security = peer_files.load()
         check_sign_on(config)
+        check_outgoing(config)
         if tls is not None:
             server_context(*tls)
         with _lock_directory(data_dir) as lock:

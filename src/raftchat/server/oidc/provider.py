@@ -53,7 +53,7 @@ class Provider:
     def __init__(self, config: Config, clock_s: Callable[[], float]) -> None:
         self._config, self._clock_s = config, clock_s
         self._issuer = target_of(config.oidc_issuer)
-        self._fetcher = Fetcher(self._issuer.host, config.oidc_timeout_ms / 1000)
+        self._fetcher = Fetcher(config)
         self._metadata: _Metadata | None = None
         self._keys: list[Any] = []
         self._metadata_s = self._keys_s = self._failed_s = -math.inf

@@ -155,7 +155,9 @@ class _Lane(Generic[R]):
         kind, time_ms = self._kind, self._services.time_ms()
         headers, body = kind.request(run.receiver, message, time_ms)
         pool = self.pool if kind.keeps_connections else None
-        answer = await request.post(target, kind.allowed(), headers, body, reads_reason=kind.reads_reasons, pool=pool)
+        answer = await request.post(
+            self._services.config, target, kind.allowed(), headers, body, reads_reason=kind.reads_reasons, pool=pool
+        )
         attempts = run.last.attempts + 1 if run.last is not None and run.last.message == message else 1
         run.last = Attempt(message, time_ms, attempts, answer.status, answer.error)
         earlier = [each for each in run.unreported if each.message != message]

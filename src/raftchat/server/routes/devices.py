@@ -238,7 +238,7 @@ class _Tests:
         self._next_s[session.account.id] = now_s + _TEST_PAUSE_S
         target = target_of(device.url)
         headers, body = notification.request_for(services, device, target.origin, notification.of_test(state, device))
-        answer = await outgoing.post(target, state.push.allowed, headers, body, reads_reason=True)
+        answer = await outgoing.post(services.config, target, state.push.allowed, headers, body, reads_reason=True)
         outcome = Outcome(device.id, 0, answer.status in GONE, services.time_ms(), answer.error)
         await commit_change(services, NoteProgress(0, [outcome]).command())
         return json_response(services, PushTest(answer.status, answer.error))
