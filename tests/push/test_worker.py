@@ -17,6 +17,7 @@ from raftchat.chat.addresses import allow_list, is_allowed, target_of
 from raftchat.chat.attention.push import SERVICES, SetPolicy
 from raftchat.chat.events import Restored
 from raftchat.chat.feature_level import raise_level
+from raftchat.chat.sign_on import Identity
 from raftchat.chat.state import ChatState
 from raftchat.server.outgoing import sender
 from raftchat.server.push import backlog, devices, logins
@@ -28,6 +29,8 @@ from tests.server.test_login import FAST
 from tests.server.test_posts import problem
 from tests.server.test_private_rooms import NAME
 
+DAY_S = 86_400
+WARNING = "Your login to raft-chat is about to expire here. Open the chat to renew it."
 BACKLOGS = WeakSet[backlog.Backlog]()
 
 
@@ -67,6 +70,13 @@ class Away(Office):
         yield
         self.worker.call(self.worker.raft.lead)
 
+    def expire(self, user: str, in_days: float) -> None:
+        """As if the login of the user's device had been renewed for years."""
+        (device,) = self.state.push.of[self.account(user)]
+        login = self.state.accounts.by_id[device.account].sessions[device.session]
+        login.created_ms = 1
+        self.worker.call(lambda: self.state.accounts.set_expiry(login, int((time.time() + in_days * DAY_S) * 1000)))
+
     def compact(self) -> None:
         with closing(ManualMaintenance(self.worker.raft)) as maintenance:
             self.worker.call(lambda: (maintenance.seal(), maintenance.compact()))
@@ -79,6 +89,7 @@ def away(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Away]:
     pauses = (devices, "_IDLE_S"), (devices, "_SETTLE_S"), (logins, "_POLL_S"), (sender, "_REPORT_INTERVAL_S")
     for module, name in pauses:
         monkeypatch.setattr(module, name, 0.02)
+    monkeypatch.setattr(logins, "_GRACE_MAX_MS", 0)
     BACKLOGS.clear()
     monkeypatch.setattr(devices, "Backlog", WatchedBacklog)
     with PushService() as service, PushService() as other, running(tmp_path, config=FAST) as worker:
@@ -234,6 +245,49 @@ def test_a_page_at_another_node_leaves_its_device_with_the_login(away: Away) -> 
     token = away.worker.client.post("/me/page-token", headers=page).json()["Token"]
     assert away.ask("POST", "/me/devices", token, away.phone.subscription).status_code == 201
     assert [device["Current"] for device in away.devices() + away.devices(token)] == [True, True]
+
+
+def test_a_device_is_warned_once_of_each_expiry_also_by_a_new_leader(away: Away) -> None:
+    away.expire("yan", 2)
+    assert (away.texts_until_last(), away.state.push.warnings) == ([], {}), "older nodes do not know the command"
+    away.service.got.clear()
+    away.commit(raise_level(4))
+    (warning,) = wait_for("it is ordered", lambda: list(away.state.push.warnings.values()))
+    wait_for("the log knows that it was sent", lambda: away.state.push.of[away.account("yan")][0].cursor == warning.id)
+    assert DAY_S < int(away.service.got[0].headers["TTL"]) <= 2 * DAY_S, "a laptop that sleeps for a day still gets it"
+    with away.following():
+        away.compact()
+    assert away.texts_until_last() == [WARNING]
+    away.ask("PUT", "/me/settings", away.yan, {"PausedUntil": "2999-01-01T00:00:00Z"})
+    away.expire("yan", 2.5)
+    wait_for("a warning of the new expiry", lambda: away.phone.texts[-1] == WARNING)
+    assert [push["notification"].get("silent") for push in away.phone.pushes] == [None, None, True]
+
+
+@pytest.mark.parametrize("is_renewed", [False, True])
+def test_a_warning_that_failed_is_repeated_unless_the_login_was_renewed(away: Away, is_renewed: bool) -> None:
+    away.commit(raise_level(4))
+    away.service.refuse(503)
+    away.expire("yan", 2)
+    wait_for("an attempt", lambda: away.service.got)
+    with away.following():
+        away.compact()
+        if is_renewed:
+            away.expire("yan", 30)
+        away.service.status, away.service.got = 201, []
+    assert away.texts_until_last() == ([] if is_renewed else [WARNING])
+
+
+def test_a_sign_on_whose_renewal_is_due_is_not_warned_yet(away: Away) -> None:
+    witness, (device,) = away.subscribe(away.bob, away.other), away.state.push.of[away.account("yan")]
+    away.state.sign_on.identities[device.account] = Identity("https://example.org", "yan", logins=(device.session,))
+    away.commit(raise_level(4))
+    for user in "yan", "bob":
+        away.expire(user, 0.4)
+    wait_for("a login by password is warned", lambda: witness.texts)
+    assert away.texts_until_last() == []
+    away.expire("yan", 0.2)
+    wait_for("the warning", lambda: away.phone.texts[-1] == WARNING)
 
 
 def test_a_restored_cluster_keeps_its_key_and_is_silent(away: Away) -> None:

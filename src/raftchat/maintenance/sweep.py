@@ -14,6 +14,7 @@ from collections.abc import Mapping, Sequence
 from math import inf
 
 from raftchat import _log
+from raftchat.chat.attention.push import KIND_PUSH_WARNING
 from raftchat.chat.attention.read_before import KIND_READ_ALL
 from raftchat.chat.attention.threads import KIND_THREAD
 from raftchat.chat.bot_passes import KIND_BOT_PASS
@@ -55,6 +56,7 @@ _NEITHER_HOLD_NOR_REMOVE = frozenset(
         KIND_READ_ALL,
         KIND_BOT_PLACE,
         KIND_BOT_PASS,
+        KIND_PUSH_WARNING,
     )
 )
 _WITHOUT_TEXT = _NEITHER_HOLD_NOR_REMOVE | {_log.KIND_REMOVE_ROOM, KIND_DELETE, KIND_ACCESS, KIND_FORGET}

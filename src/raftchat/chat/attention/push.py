@@ -1,4 +1,4 @@
-"""Web Push (kind 47): the cluster's key and settings, people's devices, and how far the leader has come with them.
+"""Web Push (kinds 47 and 54): the cluster's key and settings, people's devices, and the leader's progress with them.
 
 Does not know the protocol, or what is pushed (`server/push/`).
 """
@@ -24,13 +24,15 @@ from raftchat.chat.events import (
 from raftchat.chat.journal import Journal
 from raftchat.chat.long_json import in_order
 from raftchat.chat.part import Part, command, on
-from raftchat.chat.values import Filled, Natural, Omittable, Positive, Requested
+from raftchat.chat.values import Filled, Natural, Omittable, Positive, Requested, Value
 
 if TYPE_CHECKING:
     from raftchat.chat.state import ChatState
 
 KIND_PUSH = 47
 LEVEL = 3
+KIND_PUSH_WARNING = 54
+WARNING_LEVEL = 4
 OWN_DEVICES_MAX = 20
 """A further one replaces the oldest."""
 SERVICES = (
@@ -93,6 +95,20 @@ class NoteProgress(PushAct, tag="progress"):
     outcomes: list[Outcome]
 
 
+class WarnDevices(Value):
+    """Orders a push that tells each device that its login is about to expire."""
+
+    kind = KIND_PUSH_WARNING
+    devices: list[tuple[int, int]]
+    """The ID of each, and the expiry of its login."""
+
+
+class ExpiryWarning(NamedTuple):
+    id: int
+    """Index of the entry that ordered it. It is pushed like a message with this ID, under the device's cursor."""
+    expires_ms: int
+
+
 def _looks_like_progress(key_size: int, body: bytes) -> bool:
     return key_size == 0 and body.startswith(b'{"Act":"progress"')
 
@@ -139,6 +155,8 @@ class Push(Part):
         """By ID, ascending. The login of one may have ended: ask `is_live`."""
         self.of: dict[int, list[Device]] = {}
         """By account, the oldest first."""
+        self.warnings: dict[int, ExpiryWarning] = {}
+        """By device ID: its latest one."""
         self._by_url: dict[str, Device] = {}
 
     def __bool__(self) -> bool:
@@ -157,6 +175,9 @@ class Push(Part):
 
     def ended(self, state: ChatState, time_ms: int) -> list[Device]:
         return [device for device in self.devices.values() if not self.is_live(state, device, time_ms)]
+
+    def is_warned(self, device: int, expires_ms: int) -> bool:
+        return device in self.warnings and self.warnings[device].expires_ms == expires_ms
 
     @command(KIND_PUSH, since_level=LEVEL, may_change_rights=False, dispensable_if=_looks_like_progress)
     def _apply(self, state: ChatState, entry: Entry) -> str | None:
@@ -179,6 +200,12 @@ class Push(Part):
             case NoteProgress():
                 self._note_progress(entry, given)
         return None
+
+    @command(KIND_PUSH_WARNING, since_level=WARNING_LEVEL, may_change_rights=False)
+    def _warn(self, state: ChatState, entry: Entry) -> None:
+        for device, expires_ms in WarnDevices.parse(entry).devices:
+            if device in self.devices and not self.is_warned(device, expires_ms):
+                self.warnings[device] = ExpiryWarning(entry.index, expires_ms)
 
     def _set_policy(self, entry: Entry, given: SetPolicy) -> None:
         if given.on and not self.is_on:
@@ -219,6 +246,7 @@ class Push(Part):
     def _remove(self, devices: Iterable[Device]) -> None:
         for device in list(devices):
             del self.devices[device.id], self._by_url[device.url]
+            self.warnings.pop(device.id, None)
             self.of[device.account].remove(device)
             if not self.of[device.account]:
                 del self.of[device.account]
@@ -234,9 +262,11 @@ class Push(Part):
         self.is_on = self.is_on and not self.key
 
     def to_json(self) -> dict[str, Any]:
+        warnings = ((number, *self.warnings[number]) for number in in_order(self.warnings))
         return {
             "Settings": (self.key, self.is_on, self.contact, self._allowed, self.cursor),
             "Devices": (astuple(self.devices[number]) for number in in_order(self.devices)),
+            **({"Warnings": warnings} if self.warnings else {}),
         }
 
     def load(self, value: Any, state: ChatState) -> None:
@@ -246,3 +276,5 @@ class Push(Part):
             value["Devices"], list[tuple[int, int, int, str, str, str, str, int, int, int, str]]
         ):
             self._add(Device(*row))
+        for device, *warning in msgspec.convert(value.get("Warnings", []), list[tuple[int, int, int]]):
+            self.warnings[device] = ExpiryWarning(*warning)

@@ -6,6 +6,7 @@ It is only in memory. A new leader reads again from `Push.cursor`, and leaves ou
 from __future__ import annotations
 
 import logging
+from bisect import insort
 from collections import deque
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, field
@@ -34,6 +35,7 @@ _STEP_BYTES = 128 * KIB
 class Waiting(NamedTuple):
     id: int
     key: bytes
+    """Empty for a warning that the login expires (`Push.warnings`)."""
     time_ms: int
 
 
@@ -60,6 +62,7 @@ class Backlog:
         """The newest message that might have been for a device."""
         self.last_post = 0
         """The newest message that was read. A new leader would judge it again, by settings that may have changed."""
+        self._queue_warnings(0, self.read_index)
 
     @property
     def cursor(self) -> int:
@@ -82,8 +85,19 @@ class Backlog:
             if post.key in loud or post.index in edited or not post.value.startswith(b'"User"'):
                 yield from self._consider(Waiting(post.index, post.key, post.time_ms))
                 yield
+        self._queue_warnings(first_index, last_index)
         self.read_index = last_index
         self.last_post = posts[-1].index if posts else self.last_post
+
+    def _queue_warnings(self, first_index: int, last_index: int) -> None:
+        """They are taken from the state, because compaction drops their entries."""
+        push = self._replica.state.push
+        for number, warning in push.warnings.items():
+            if first_index <= warning.id <= last_index and (device := push.devices[number]).cursor < warning.id:
+                messages = (self.queues.get(number) or self._new_queue(device)).messages
+                if len(messages) == QUEUE_MAX:
+                    messages.popleft()
+                insort(messages, Waiting(warning.id, b"", 0))
 
     def _consider(self, waiting: Waiting) -> Iterator[None]:
         state, key, message_id = self._replica.state, waiting.key, waiting.id

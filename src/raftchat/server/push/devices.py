@@ -19,7 +19,8 @@ from raftchat.server.http.problems import Problem
 from raftchat.server.outgoing.kind import Attempt, Kind, Report, Verdict
 from raftchat.server.outgoing.request import Answer, Headers
 from raftchat.server.push import logins, notification
-from raftchat.server.push.backlog import Backlog
+from raftchat.server.push.backlog import Backlog, Waiting
+from raftchat.server.push.protocol import TTL_S
 from raftchat.server.services.services import Services
 from raftchat.server.services.unread import TimeSlices
 from raftchat.server.views.inbox import unread_count
@@ -50,8 +51,8 @@ class Devices(Kind[Device]):
         self._backlog: Backlog | None = None
         """None unless this worker pushes."""
         self._due: dict[int, Device] = {}
-        self._chosen: dict[int, bytes] = {}
-        """By device ID: the text for the message that `search` found last."""
+        self._chosen: dict[int, tuple[bytes, int]] = {}
+        """By device ID: the text for the message that `search` found last, and its time to live in seconds."""
         self._badges: dict[int, int] = {}
         self._slices = TimeSlices(services.clock_s)
         self._warned_s: dict[int, float] = {}
@@ -134,12 +135,29 @@ class Devices(Kind[Device]):
         # An administrator may have taken its service off the list.
         may_connect = is_allowed(self.allowed(), target_of(device.url))
         for waiting in [each for each in queue.messages if cursor < each.id <= queue.due_id]:
-            if may_connect and (found := backlog.judge(device, waiting)) is not None:
-                about = device, waiting.key, waiting.id, *found, self._badges.get(device.id)
-                self._chosen[device.id] = notification.of_message(self._services, *about)
+            if may_connect and (chosen := self._push_of(backlog, device, waiting)) is not None:
+                self._chosen[device.id] = chosen
                 return cursor, waiting.id
             queue.messages.remove(waiting)
         return max(cursor, queue.due_id), None
+
+    def _push_of(self, backlog: Backlog, device: Device, waiting: Waiting) -> tuple[bytes, int] | None:
+        """As `_chosen` has it. None: there is no longer a reason for it."""
+        if not waiting.key:
+            return self._warning_for(device, waiting.id)
+        if (found := backlog.judge(device, waiting)) is None:
+            return None
+        about = device, waiting.key, waiting.id, *found, self._badges.get(device.id)
+        return notification.of_message(self._services, *about), TTL_S
+
+    def _warning_for(self, device: Device, warning: int) -> tuple[bytes, int] | None:
+        state, now_ms = self._replica.state, int(self._replica.log_time_ms)
+        if not state.push.is_live(state, device, now_ms):
+            return None
+        expires_ms = state.accounts.by_id[device.account].sessions[device.session].expires_ms
+        if state.push.warnings.get(device.id) != (warning, expires_ms):
+            return None  # The login was renewed meanwhile.
+        return notification.of_expiry(state, device, now_ms), (expires_ms - now_ms) // 1000
 
     async def prepare(self, device: Device) -> None:
         account = self._replica.state.accounts.by_id.get(device.account)
@@ -149,7 +167,7 @@ class Devices(Kind[Device]):
                 self._badges[device.id] = await unread_count(self._services, session, self._slices)
 
     def request(self, device: Device, message: int, time_ms: int) -> tuple[Headers, bytes]:
-        return notification.request_for(self._services, device, target_of(device.url).origin, self._chosen[device.id])
+        return notification.request_for(self._services, device, target_of(device.url).origin, *self._chosen[device.id])
 
     def verdict(self, answer: Answer) -> Verdict:
         counters = self._services.counters

@@ -9,7 +9,7 @@ from urllib.parse import quote, urlsplit
 import orjson
 
 from raftchat.chat.attention.push import Device
-from raftchat.chat.attention.rule import Fields, Reason
+from raftchat.chat.attention.rule import Fields, Reason, is_quiet
 from raftchat.chat.state import ChatState
 from raftchat.server.outgoing.request import Headers
 from raftchat.server.push import protocol
@@ -42,6 +42,13 @@ def of_message(
 
 def of_test(state: ChatState, device: Device) -> bytes:
     return _declared(state.team.name or "raft-chat", "Notifications work on this device.", device.page, "test", None)
+
+
+def of_expiry(state: ChatState, device: Device, time_ms: int) -> bytes:
+    """In a quiet time it makes no sound. It cannot wait, because the login may end first."""
+    body = f"Your login to {state.team.name or 'raft-chat'} is about to expire here. Open the chat to renew it."
+    options = {"silent": True} if is_quiet(state, device.account, time_ms) else {}
+    return _declared("Notifications end soon", body, device.page, "login", None, **options)
 
 
 def _declared(title: str, body: str, link: str, tag: str, badge: int | None, **options: object) -> bytes:
@@ -87,9 +94,11 @@ def contact_for(state: ChatState, device: Device) -> str:
     return _NOBODY
 
 
-def request_for(services: Services, device: Device, origin: str, text: bytes) -> tuple[Headers, bytes]:
+def request_for(
+    services: Services, device: Device, origin: str, text: bytes, ttl_s: int = protocol.TTL_S
+) -> tuple[Headers, bytes]:
     """`origin`: of the device's endpoint."""
     state, random_bytes = services.replica.state, services.random_bytes
     keys = protocol.from_text(device.public_key), protocol.from_text(device.secret)
     body = protocol.encrypt(text, *keys, protocol.new_key(random_bytes), random_bytes(16))
-    return protocol.headers(state.push.key, origin, contact_for(state, device), services.time_ms()), body
+    return protocol.headers(state.push.key, origin, contact_for(state, device), services.time_ms(), ttl_s), body

@@ -86,13 +86,13 @@ def encrypt(text: bytes, device_point: bytes, secret: bytes, once_key: str, salt
     return header + AESGCM(key).encrypt(nonce, text + b"\2", None)
 
 
-def headers(key: str, origin: str, contact: str, time_ms: int) -> Headers:
+def headers(key: str, origin: str, contact: str, time_ms: int, ttl_s: int = TTL_S) -> Headers:
     """`origin`: of the endpoint."""
     return [
         ("Authorization", _authorization(key, origin, contact, time_ms // 1000 // _HOUR_S)),
         ("Content-Encoding", "aes128gcm"),
         ("Content-Type", "application/octet-stream"),
-        ("TTL", str(TTL_S)),
+        ("TTL", str(ttl_s)),
         ("Urgency", "high"),
     ]
 
