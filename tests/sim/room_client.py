@@ -9,6 +9,7 @@ from random import Random
 from typing import TYPE_CHECKING
 
 from raftchat.chat.account_commands import SessionKind, begin_session, bind_to_session
+from raftchat.chat.attention.push import WARNING_LEVEL, AddDevice, WarnDevices
 from raftchat.chat.commands import Command
 from raftchat.chat.profiles import set_profile
 from raftchat.chat.rooms import settings
@@ -67,8 +68,19 @@ class RoomClient(Client):
                 message, account = random.choice(messages), random.choice(simulation.account_client.accounts)
                 batch.append(Post(len(self.tries) + 1, record=pack(*save(message.room, message.index, account))))
                 self.tries.append(batch[-1])
+        if sessions and all(node.maintenance.state.level >= WARNING_LEVEL for node in simulation.up()):
+            batch.append(Post(len(self.tries) + 1, record=pack(*self._device(random.choice(sessions)))))
+            self.tries.append(batch[-1])
         self._send(self._somebody(), batch)
         self._wait(batch, self._act)
+
+    def _device(self, session: tuple[int, int]) -> Command:
+        """Accounts take endpoints from each other, so a warning may name a device that is gone."""
+        random = self._random
+        known = [device for node in self._simulation.up() for device in node.maintenance.state.push.devices]
+        if known and random.random() < 0.5:
+            return WarnDevices([(random.choice(known), random.randrange(3))]).command()
+        return AddDevice(f"endpoint-{random.randrange(3)}", "key", "secret", "page", session=session).command()
 
     def _social(self) -> Command:
         random, accounts = self._random, self._simulation.account_client.accounts
