@@ -39,8 +39,18 @@ async function openMessage(fragment) {
   return page.focus();
 }
 
+/** The service has ended the subscription. If this fails, the page replaces it when it is opened. */
+async function subscribeAgain() {
+  const { Key } = await (await fetch(`${HOME}team/push`)).json();
+  if (!Key) return; // The login has ended.
+  const subscription = await worker.registration.pushManager.subscribe({ userVisibleOnly: true, applicationServerKey: Key });
+  const body = JSON.stringify({ ...subscription.toJSON(), Page: HOME });
+  await fetch(`${HOME}me/devices`, { method: "POST", headers: { "Content-Type": "application/json" }, body });
+}
+
 worker.addEventListener("install", () => worker.skipWaiting());
 worker.addEventListener("push", (/** @type {any} */ event) => event.waitUntil(show(parse(event.data))));
+worker.addEventListener("pushsubscriptionchange", (/** @type {any} */ event) => event.waitUntil(subscribeAgain()));
 worker.addEventListener("notificationclick", (/** @type {any} */ event) => {
   event.notification.close();
   event.waitUntil(openMessage(event.notification.data?.fragment ?? ""));

@@ -12,10 +12,11 @@ from typing import Any
 
 import httpx2
 import pytest
-from playwright.sync_api import Page, expect
+from playwright.sync_api import Page, Response, expect
 
 from tests.browser import axe
 from tests.browser.conftest import (
+    PASSWORD,
     NewContext,
     enter,
     log_in,
@@ -43,6 +44,7 @@ BROWSER = """
     unsubscribe: async () => localStorage.removeItem("key_"),
   };
   PushManager.prototype.subscribe = function ({ applicationServerKey }) {
+    localStorage.made = Number(localStorage.made ?? 0) + 1;
     localStorage.key_ = JSON.stringify([...applicationServerKey]);
     return this.getSubscription();
   };
@@ -73,6 +75,10 @@ def browser_of(new_context: NewContext, phone: Phone) -> Page:
     return context.pages[0]
 
 
+def is_subscription(answer: Response) -> bool:
+    return answer.url.endswith("/me/devices") and answer.request.method == "POST"
+
+
 def log_out(page: Page) -> None:
     open_page(page, "account")
     page.click("#logout")
@@ -93,7 +99,7 @@ def test_notifications_are_offered_after_the_first_message_and_turned_on(
     expect(offer).to_have_count(0)
     registration = "navigator.serviceWorker.getRegistration().then((found) => [found.scope, found.active.scriptURL])"
     assert page.evaluate(registration) == [f"{node.url}/", f"{node.url}/web/service-worker.js"]
-    with page.expect_response(lambda answer: answer.url.endswith("/me/devices")) as repeated:
+    with page.expect_response(is_subscription) as repeated:
         page.reload()
     assert repeated.value.json()["ID"] == device["ID"]
     assert repeated.value.request.post_data_json["Page"] == f"{node.url}/"  # type: ignore[index]
@@ -111,11 +117,11 @@ def test_a_subscription_follows_the_key_and_belongs_to_one_account(
     page = browser_of(new_context, Phone(service))
     log_in(page, node, "Ada")
     open_main_menu(page)
-    with page.expect_response("**/me/devices"):
+    with page.expect_response(is_subscription):
         page.click("#notify")
     key = page.evaluate("localStorage.key_")
     page.evaluate("localStorage.key_ = '[4, 1]'")
-    with page.expect_response("**/me/devices"):
+    with page.expect_response(is_subscription):
         page.reload()
     assert page.evaluate("localStorage.key_") == key
 
@@ -124,6 +130,7 @@ def test_a_subscription_follows_the_key_and_belongs_to_one_account(
     log_out(page)
     page.wait_for_function("() => !localStorage.key_ && window.badge === 0")
     assert ask(node, ada, "GET", "/me/devices") == []
+    expect(page.locator("#notice")).to_be_empty()
 
     log_in(page, node, "Ben")
     open_room(page, "general")
@@ -138,6 +145,36 @@ def test_a_subscription_follows_the_key_and_belongs_to_one_account(
 
     log_in(page, node, "Ada")
     wait_for("Ada's device is back", lambda: ask(node, ada, "GET", "/me/devices"), 60)
+
+
+@pytest.mark.deep
+@pytest.mark.parametrize("is_closed", [False, True])
+def test_an_ended_subscription_is_replaced_and_an_ended_login_is_told(
+    new_context: NewContext, node: Node, service: PushService, is_closed: bool
+) -> None:
+    ada, page = token_of(node, "Ada"), browser_of(new_context, Phone(service))
+    log_in(page, node, "Ada")
+    ask(node, ada, "PUT", "/team/profile", {"Closed": is_closed})
+    open_main_menu(page)
+    with page.expect_response(is_subscription) as added:
+        page.click("#notify")
+    service.refuse(410)
+    ask(node, ada, "POST", f"/me/devices/{added.value.json()['ID']}/test")
+    with page.expect_response(is_subscription):
+        page.reload()
+    assert page.evaluate("localStorage.made") == "2"
+    expect(page.locator("#notice")).to_be_empty()
+
+    page.goto("about:blank")
+    page.context.clear_cookies()
+    page.goto(node.url)
+    expect(page.locator("#notice")).to_contain_text("Notifications ended with your login")
+    page.evaluate("location.hash = '#//account'")
+    page.fill("#login-user", "Ada")
+    page.fill("#login-password", PASSWORD)
+    with page.expect_response(is_subscription):
+        page.press("#login-password", "Enter")
+    expect(page.locator("#notice")).to_be_empty()
 
 
 @pytest.mark.deep

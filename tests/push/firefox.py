@@ -49,6 +49,7 @@ class MozillaService(PushService):
         super().__init__()
         self.keys: dict[str, str] = {}
         """By channel: the VAPID key with which Firefox subscribed."""
+        self._browser_id = uuid4().hex
         self._sockets = serve(self._talk, "127.0.0.1", 0, subprotocols=[Subprotocol("push-notification")])
         self.socket_url = f"ws://127.0.0.1:{self._sockets.socket.getsockname()[1]}/"
         threading.Thread(target=self._sockets.serve_forever, daemon=True).start()
@@ -64,13 +65,18 @@ class MozillaService(PushService):
                 kind, channel = message.get("messageType"), message.get("channelID")
                 answer = {"messageType": kind, "status": 200, "channelID": channel}
                 if kind == "hello":
-                    firefox.send(json.dumps(answer | {"uaid": message.get("uaid") or uuid4().hex, "use_webpush": True}))
+                    firefox.send(json.dumps(answer | {"uaid": self._browser_id, "use_webpush": True}))
                 elif kind == "register":
                     self.keys[channel] = message.get("key", "")
                     firefox.send(json.dumps(answer | {"pushEndpoint": f"{self.url}/{channel}"}))
                 elif kind == "unregister":
                     self.keys.pop(channel, None)
                     firefox.send(json.dumps(answer))
+
+    def end_subscriptions(self) -> None:
+        """Firefox connects again, and learns from its new ID that the service has forgotten it."""
+        self.keys, self._browser_id = {}, uuid4().hex
+        self._firefox.close()
 
     def deliver(self, push: Received) -> None:
         """Raises unless its token is signed with the key of the subscription."""

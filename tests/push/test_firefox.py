@@ -99,6 +99,13 @@ def test_firefox_shows_a_mention_while_no_page_is_open_and_a_tap_opens_it(
         wait_for("a device", lambda: ask(node, ben, "GET", "/me/devices"), PATIENCE_S)
 
         browser.ask("WebDriver:Navigate", url="about:blank")
+        # The service worker replaces a subscription that has ended, while no page is open.
+        service.end_subscriptions()
+        ended, _ = wait_for("a new device", lambda: len(now := ask(node, ben, "GET", "/me/devices")) == 2 and now, 60)
+        service.refuse(410)
+        ask(node, ben, "POST", f"/me/devices/{ended['ID']}/test")
+        service.status, service.got = 201, []
+
         link = mention("@Ben prod is **down**")
         assert tap(browser, "@Ben prod is down") == "Ada in #ops"
         assert tabs_with(browser, link) == ["about:blank", link]

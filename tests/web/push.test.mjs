@@ -64,7 +64,12 @@ function device() {
     removeItem: (name) => stored.delete(name),
   };
   globalThis.Notification = { permission: "granted" };
-  const chat = { pushSettings: async () => ({ Key: "k" }), addDevice: async () => done.push(`add ${store.name}`) };
+  const chat = {
+    listed: [{ Current: true }],
+    devices: async () => chat.listed,
+    pushSettings: async () => ({ Key: "k", On: true }),
+    addDevice: async () => done.push(`add ${store.name}`),
+  };
   const browser = { subscribe: async () => ({}), unsubscribe: async () => done.push("unsubscribe") };
   const start = () => new Device(store, chat, async () => browser);
   store.setAccount(ADA);
@@ -85,6 +90,37 @@ test("the subscription is sent once at each start, and again after a failure", a
   assert.deepEqual([done, next.problem], [["add Ada", "add Ada"], null]);
   await next.refresh({ mayBeLost: true });
   assert.equal(done.length, 3);
+});
+
+test("a subscription that the cluster has dropped is replaced, and is off for as long as that fails", async () => {
+  const { done, chat, browser, start } = device();
+  await start().turnOn();
+  const [next, { subscribe }] = [start(), browser];
+  chat.listed = [{ Current: false }];
+  browser.subscribe = () => Promise.reject(new Error("no answer"));
+  await next.refresh();
+  assert.deepEqual([next.isOn, next.loss], [false, "device"]);
+  browser.subscribe = subscribe;
+  await next.refresh();
+  assert.deepEqual([done, next.isOn, next.loss], [["add Ada", "unsubscribe", "add Ada"], true, ""]);
+});
+
+test("the team's switch, the permission and an expired login are losses, but a node that is down and a logout are not", async () => {
+  const { store, chat, start } = device();
+  const [own, losses] = [start(), []];
+  await own.turnOn();
+  for (const happen of [
+    () => (chat.pushSettings = () => Promise.reject(new Error("down"))),
+    () => (chat.pushSettings = async () => ({ Key: "k", On: false })),
+    () => (globalThis.Notification.permission = "default"),
+    () => store.setAccount(null),
+    () => own.loginEnded({ byLogout: true }),
+  ]) {
+    await happen();
+    await own.refresh({ mayBeLost: true });
+    losses.push(own.loss);
+  }
+  assert.deepEqual(losses, ["", "team", "permission", "login", ""]);
 });
 
 test("a second account ends the first one's subscription, and gets none unasked", async () => {

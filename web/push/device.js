@@ -1,6 +1,6 @@
 // This browser as a device of the account. Each account chooses for itself, and the subscription belongs to one of them.
 
-import { read, write } from "../state/storage.js";
+import { read, storedAs, write } from "../state/storage.js";
 
 /** @typedef {{ title: string, body: string, id: number, fragment: string, silent?: boolean }} Note */
 /** @typedef {typeof import("./subscription.js")} Browser */
@@ -14,6 +14,8 @@ export class Device {
   #store;
   #chat;
   #load;
+  #isMissing = false; // the cluster is known to lack this device
+  #isTeamOn = true;
   #sent = { account: 0, at: 0 };
   /** @type {Promise<unknown>} */
   #queue = Promise.resolve();
@@ -33,13 +35,28 @@ export class Device {
     return this.#store.account?.ID ?? 0;
   }
 
-  get isOn() {
+  get #isWanted() {
     return read(`push.${this.#account}`, false) && globalThis.Notification?.permission === "granted";
+  }
+
+  get isOn() {
+    return this.#isWanted && !(this.#isMissing && this.problem);
+  }
+
+  /** What has ended the pushes that somebody had turned on here. @returns {"login" | "permission" | "device" | "team" | ""} */
+  get loss() {
+    if (!read(`push.${this.#account || read(HOLDER, 0)}`, false)) return "";
+    if (!this.#account) return "login";
+    if (!this.#isWanted) return "permission";
+    if (!this.isOn) return "device";
+    return this.#isTeamOn ? "" : "team";
   }
 
   /** Needs the permission. Rejects with the reason, and then stays off. */
   turnOn() {
     return this.#inTurn(async (browser, account) => {
+      write(`push.${account}`, null);
+      this.problem = null;
       await this.#send(browser, account);
       write(`push.${account}`, true);
     });
@@ -53,21 +70,15 @@ export class Device {
     });
   }
 
-  /** For a subscription that its service no longer knows. */
-  async renew() {
-    await this.#inTurn((browser) => this.#release(browser));
-    await this.refresh();
-  }
-
   /** Sends the subscription again, because iOS tells of no change. Ends that of another account. Never rejects. */
   async refresh({ mayBeLost = false } = {}) {
     if (mayBeLost) this.#sent.at = 0;
     const isForeign = this.#account && read(HOLDER, this.#account) !== this.#account;
-    if (!this.isOn && !isForeign) return;
+    if (!this.#isWanted && !isForeign) return;
     await this.#inTurn(async (browser, account) => {
       if (read(HOLDER, account) !== account) await this.#release(browser);
       const isRecent = this.#sent.account === account && Date.now() - this.#sent.at < REPEAT_MS;
-      if (this.isOn && !isRecent) await this.#send(browser, account);
+      if (this.#isWanted && !isRecent) await this.#send(browser, account);
     }).catch((problem) => {
       this.problem = problem;
       this.#store.changed("push");
@@ -77,7 +88,9 @@ export class Device {
   /** The cluster ends the device with its login. The account's choice stays, for its next login here. */
   async loginEnded({ byLogout = false } = {}) {
     this.#sent.at = 0;
-    if (byLogout && read(HOLDER, 0)) await this.#inTurn((browser) => this.#release(browser)).catch(() => {});
+    if (!byLogout || !read(HOLDER, 0)) return;
+    write(HOLDER, null); // At once, so that no tab tells of a loss.
+    await this.#inTurn((browser) => this.#release(browser)).catch(() => {});
   }
 
   /** @param {Note} note */
@@ -90,22 +103,33 @@ export class Device {
     if (this.isOn) await this.#load().then((browser) => browser.withdraw(isDone)).catch(() => {});
   }
 
-  /** A logout must not overtake the subscribing before it. @param {(browser: Browser, account: number) => unknown} work */
+  /**
+   * A logout must not overtake the subscribing before it, and no tab may end the subscription that another is sending.
+   * @param {(browser: Browser, account: number) => unknown} work
+   */
   #inTurn(work) {
     const account = this.#account;
-    const done = this.#queue.then(async () => work(await this.#load(), account));
+    const run = async () => work(await this.#load(), account);
+    const done = this.#queue.then(() => globalThis.navigator?.locks?.request(storedAs(HOLDER), run) ?? run());
     this.#queue = done.catch(() => {}).then(() => this.#store.changed("push"));
     return done;
   }
 
   /** @param {Browser} browser @param {number} account */
   async #send(browser, account) {
-    const { Key } = await this.#chat.pushSettings();
+    const [{ Key, On }, devices] = await Promise.all([this.#chat.pushSettings(), this.#chat.devices()]);
+    this.#isTeamOn = On;
+    // The cluster drops a subscription that its service has ended, but the browser may go on giving it out.
+    if (!this.#isMissing && !devices.some((/** @type {{ Current: boolean }} */ { Current }) => Current)) {
+      await this.#release(browser);
+      this.#isMissing = true;
+    }
     write(HOLDER, account);
     const { subscription, page } = await browser.subscribe(Key);
     if (account !== this.#account) throw new Error("The login has changed.");
     await this.#chat.addDevice(subscription, { page });
     this.#sent = { account, at: Date.now() };
+    this.#isMissing = false;
     this.problem = null;
   }
 

@@ -7,6 +7,7 @@ import { errorText } from "../text/words.js";
 import { permalink } from "../ui/element.js";
 import { reportActivity } from "./activity.js";
 import { Device } from "./device.js";
+import { tellOfLoss } from "./loss.js";
 import { mountOffer } from "./offer.js";
 import { Quiet } from "./quiet.js";
 import { obstacle, OBSTACLES } from "./support.js";
@@ -47,7 +48,7 @@ export function mountPush(app) {
       if (obstacle() === "insecure") return "insecure";
       if (store.account && obstacle() === "uninstalled") return "uninstalled";
       if (device.isOn) return "on";
-      return mayPush() && own.state() !== "on" ? "off" : own.state();
+      return mayPush() && (device.loss || own.state() !== "on") ? "off" : own.state();
     };
     const toggle = () => {
       if (device.isOn) return turnOff().catch(report);
@@ -57,6 +58,7 @@ export function mountPush(app) {
   };
 
   keepDevice(app, device);
+  tellOfLoss(app, device);
   followTaps(store);
   showBadge(store);
   // A load of the page does not pay for these requests.

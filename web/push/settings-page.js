@@ -4,6 +4,7 @@ import { deviceText, errorText } from "../text/words.js";
 import { momentText } from "../ui/element.js";
 import { Form } from "../ui/form.js";
 import { html, keyed } from "../ui/render.js";
+import { LOSSES } from "./loss.js";
 import { obstacle, OBSTACLES } from "./support.js";
 
 /**
@@ -16,8 +17,6 @@ import { obstacle, OBSTACLES } from "./support.js";
  * @property {string} Error
  */
 
-const GONE = [404, 410];
-const TEAM_OFF = "Pushes are off for the whole team. An administrator can turn them on.";
 const REMOVED = "Removed. It comes back when the chat is opened there. To prevent that, revoke its login under Account.";
 
 export class NotificationsPage {
@@ -57,8 +56,9 @@ export class NotificationsPage {
   }
 
   async #load() {
-    const [{ chat }, load] = [this.#app, ++this.#loads];
+    const [{ chat, push }, load] = [this.#app, ++this.#loads];
     try {
+      await push.device.refresh({ mayBeLost: true });
       const [devices, { On }] = await Promise.all([chat.devices(), chat.pushSettings()]);
       if (load === this.#loads) [this.#devices, this.#isTeamOn] = [devices, On];
     } catch (problem) {
@@ -96,8 +96,8 @@ export class NotificationsPage {
           @click=${toggle}>${isOn ? "Turn off" : "Turn on"}</button>
       </div>
       ${form.status()}
-      ${isOn && device.problem && html`<p class="status-line bad">${errorText(device.problem)}</p>`}
-      ${!this.#isTeamOn && html`<p class="status-line bad">${TEAM_OFF}</p>`}`;
+      ${device.problem && html`<p class="status-line bad">${errorText(device.problem)}</p>`}
+      ${!this.#isTeamOn && html`<p class="status-line bad">${LOSSES.team}</p>`}`;
   }
 
   #quietView() {
@@ -136,10 +136,9 @@ export class NotificationsPage {
   }
 
   /** @param {Listed} device */
-  async #test({ ID, Current }) {
+  async #test({ ID }) {
     await this.#list.run(async () => {
-      const { Status, Error: reason } = await this.#app.chat.testDevice(ID);
-      if (Current && GONE.includes(Status)) await this.#app.push.device.renew();
+      const { Error: reason } = await this.#app.chat.testDevice(ID);
       if (reason) throw new Error(`The push service did not take the test: ${reason}`);
     }, "The push service took the test. If nothing appears, look at the notification settings of that device.");
     this.#load();
