@@ -190,6 +190,13 @@ def test_a_refusal_is_told_by_its_reason_without_the_endpoint(
     assert (len(away.texts_until_last()) > refused) == is_repeated
 
 
+def test_microsofts_reason_is_read_from_its_header(away: Away) -> None:
+    reason = f"Throttled for {away.phone.path}".encode()
+    away.service.status, away.service.header_lines = 406, b"X-WNS-Error-Description: %b\r\n" % reason
+    away.write(away.zoe, "@yan refused")
+    assert wait_for("the failure", lambda: away.devices()[0]["Error"]).endswith("It said: Throttled for /push/…")
+
+
 def test_a_service_that_hangs_delays_no_other_and_a_gone_device_is_removed(away: Away) -> None:
     other = away.subscribe(away.yan, away.other)
     away.service.refuse(410)

@@ -94,7 +94,7 @@ async def post(
         try:
             closing = [("Connection", "close")] if pool is None else []
             answer = _answer_of(await connection.ask("POST", target, [*closing, *headers], body))
-            if reads_reason and answer.error and (reason := await _reason(connection, target)):
+            if reads_reason and answer.error and (reason := await _reason(connection, target, answer)):
                 return answer._replace(error=f"{answer.error} It said: {reason}")
             is_kept = pool is not None and not answer.error and pool.keep(target, allowed, connection)
             return answer
@@ -116,9 +116,10 @@ async def post(
         return Answer(0, str(failure))
 
 
-async def _reason(connection: Connection, target: Target) -> str:
+async def _reason(connection: Connection, target: Target, answer: Answer) -> str:
     """One printable line. It may be logged, so it must not repeat the secret in the receiver's URL."""
-    data = b""
+    # Microsoft's push service gives its reason in a header.
+    data = answer.headers.get("x-wns-error-description", answer.headers.get("x-wns-status", "")).encode() + b" "
     with suppress(OSError, h11.RemoteProtocolError):
         async with asyncio.timeout(_REASON_TIMEOUT_S):
             while len(data) < _REASON_SIZE_BYTES and (part := await connection.read()):
