@@ -264,3 +264,11 @@ def test_passwords_can_be_turned_off_except_for_administrators(new_office: NewOf
     assert code_of(guest.post("/login", json={"User": "bob", "Password": "a wrong one"})) == "login_failed"
     assert who(office.person("1", LINK | {"Code": link[-32:]})) == "bob"
     assert guest.get("/web/settings.json").json()["SignOn"] == {"Label": "", "Only": True}
+
+
+def test_roles_may_be_the_keys_of_an_object(new_office: NewOffice) -> None:
+    """As Zitadel sends them."""
+    claim = "urn:zitadel:iam:org:project:roles"
+    office = new_office(oidc_groups_claim=claim, oidc_admin_group="admins")
+    assert who(office.person("1", user_info={claim: {"admins": {"2019": "example.org"}}}), "Role") == "admin"
+    assert who(office.person("2", user_info={claim: {"admins": False}}), "Role") == "member"
