@@ -6,7 +6,6 @@ back from another site. Its path is `/`, which is right whatever prefix a proxy 
 
 from __future__ import annotations
 
-import base64
 import hmac
 from collections.abc import Callable, Mapping
 from enum import StrEnum
@@ -16,12 +15,12 @@ import msgspec
 
 from raftchat.server.http.security import Headers
 from raftchat.server.oidc.failures import Failed
+from raftchat.server.oidc.sealing import base64url, seal, unseal
 
 AGE_S = 15 * 60
 """Enough to find a password and a second factor."""
 _COOKIES_MAX = 5
 """Proxies refuse a request whose cookies exceed 8 KiB."""
-_NONCE_SIZE_BYTES = 12
 
 
 class Purpose(StrEnum):
@@ -52,11 +51,11 @@ class Attempt(msgspec.Struct, array_like=True, frozen=True):
 
     @property
     def challenge(self) -> str:
-        return _text(sha256(self.verifier.encode()).digest())
+        return base64url(sha256(self.verifier.encode()).digest())
 
 
 def new_secret(random_bytes: Callable[[int], bytes]) -> str:
-    return _text(random_bytes(32))
+    return base64url(random_bytes(32))
 
 
 class Jar:
@@ -70,29 +69,18 @@ class Jar:
 
     def keep(self, attempt: Attempt, random_bytes: Callable[[int], bytes]) -> Headers:
         """The headers that store it, and drop the oldest attempts beyond the limit."""
-        # Imported late: it is rarely needed, and would delay every start.
-        from cryptography.hazmat.primitives.ciphers.aead import AESGCM
-
-        nonce = random_bytes(_NONCE_SIZE_BYTES)
-        sealed = nonce + AESGCM(self._key).encrypt(nonce, msgspec.json.encode(attempt), attempt.state.encode())
+        sealed = seal(attempt, self._key, attempt.state, random_bytes)
         # Browsers send the oldest first (RFC 6265, 5.4).
         earlier = [name for name in self._cookies if name.startswith(self._prefix) and name[-16:].isalnum()]
         dropped = [self._cookie(name, "", 0) for name in earlier[: 1 - _COOKIES_MAX] if name.isascii()]
-        return [*dropped, self._cookie(self._name(attempt.state), _text(sealed), AGE_S)]
+        return [*dropped, self._cookie(self._name(attempt.state), sealed, AGE_S)]
 
     def find(self, state: str, now_ms: int) -> Attempt:
         """Raises Failed `sign_on_expired`."""
-        from cryptography.exceptions import InvalidTag
-        from cryptography.hazmat.primitives.ciphers.aead import AESGCM
-
         if (value := self._cookies.get(self._name(state))) is None:
             raise _expired("the browser has no cookie for this state: it is old, used, or from another browser or host")
-        try:
-            sealed = base64.urlsafe_b64decode(f"{value}==")
-            plain = AESGCM(self._key).decrypt(sealed[:_NONCE_SIZE_BYTES], sealed[_NONCE_SIZE_BYTES:], state.encode())
-            attempt = msgspec.json.decode(plain, type=Attempt)
-        except (ValueError, InvalidTag):
-            raise _expired("the cookie of this state was changed, or the nodes have different client secrets") from None
+        if (attempt := unseal(value, self._key, state, Attempt)) is None:
+            raise _expired("the cookie of this state was changed, or the nodes have different client secrets")
         if attempt.expires_ms <= now_ms:
             raise _expired(f"the attempt began more than {AGE_S // 60} minutes ago")
         return attempt
@@ -110,7 +98,3 @@ class Jar:
 
 def _expired(reason: str) -> Failed:
     return Failed("sign_on_expired", reason)
-
-
-def _text(data: bytes) -> str:
-    return base64.urlsafe_b64encode(data).rstrip(b"=").decode()

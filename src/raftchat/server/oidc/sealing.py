@@ -1,0 +1,39 @@
+"""Encrypts and authenticates what sign-on stores in cookies and in the log, with AES-GCM.
+
+The cipher is imported late: it is rarely needed, and would delay every start.
+"""
+
+from __future__ import annotations
+
+import base64
+from collections.abc import Callable
+from typing import TypeVar
+
+import msgspec
+
+T = TypeVar("T")
+_NONCE_SIZE_BYTES = 12
+
+
+def seal(value: object, key: bytes, context: str, random_bytes: Callable[[int], bytes]) -> str:
+    from cryptography.hazmat.primitives.ciphers.aead import AESGCM
+
+    nonce = random_bytes(_NONCE_SIZE_BYTES)
+    return base64url(nonce + AESGCM(key).encrypt(nonce, msgspec.json.encode(value), context.encode()))
+
+
+def unseal(text: str, key: bytes, context: str, shape: type[T]) -> T | None:
+    """None if the text was changed, or the key or the context differs."""
+    from cryptography.exceptions import InvalidTag
+    from cryptography.hazmat.primitives.ciphers.aead import AESGCM
+
+    try:
+        sealed = base64.urlsafe_b64decode(f"{text}==")
+        plain = AESGCM(key).decrypt(sealed[:_NONCE_SIZE_BYTES], sealed[_NONCE_SIZE_BYTES:], context.encode())
+        return msgspec.json.decode(plain, type=shape)
+    except (ValueError, InvalidTag):
+        return None
+
+
+def base64url(data: bytes) -> str:
+    return base64.urlsafe_b64encode(data).rstrip(b"=").decode()
