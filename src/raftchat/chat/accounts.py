@@ -483,9 +483,10 @@ class Accounts(Part):
         heapq.heappush(self._expiries, (session.expires_ms, session.id, session))
 
     def set_expiry(self, session: Session, expires_ms: int) -> None:
-        """For a login that its provider has confirmed again."""
+        """For a login that was used, or that its provider has confirmed again."""
         session.expires_ms = expires_ms
         heapq.heappush(self._expiries, (expires_ms, session.id, session))
+        self._compact_expiries()
 
     def end_sessions(self, account: Account) -> None:
         for session in list(account.sessions.values()):
@@ -501,6 +502,9 @@ class Accounts(Part):
             session = heapq.heappop(self._expiries)[2]
             if self.is_active(session) and session.expires_ms <= time_ms:
                 self._end(session)
+        self._compact_expiries()
+
+    def _compact_expiries(self) -> None:
         if len(self._expiries) > 2 * len(self.sessions) + SESSIONS_MAX:
             self._expiries = [(s.expires_ms, s.id, s) for s in self.sessions.values()]
             heapq.heapify(self._expiries)
