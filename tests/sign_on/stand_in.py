@@ -48,6 +48,12 @@ class StandIn(ThreadingHTTPServer):
         """By path: answers in the provider's place."""
         self.requests: Counter[str] = Counter()
         self.takes_codes_twice = False
+        self.people: dict[str, dict[str, Any]] = {}
+        """By sub: the UserInfo after a refresh."""
+        self.refresh_tokens: dict[str, str] = {}
+        """By sub. As at Dex, a person has one, and each sign-on and each use replaces it."""
+        self.refreshed: dict[str, Any] = {}
+        """Replaces fields of the answer to a refresh."""
         self._grants: dict[str, tuple[dict[str, str], str, dict[str, Any]]] = {}
         self._user_infos: dict[str, dict[str, Any]] = {}
 
@@ -81,12 +87,29 @@ class StandIn(ThreadingHTTPServer):
             client = [*map(unquote, base64.b64decode(authorization.removeprefix("Basic ")).decode().split(":"))]
         if client != [CLIENT_ID, SECRET]:
             return 401, {"error": "invalid_client"}
+        return self._refresh(form["refresh_token"]) if form["grant_type"] == "refresh_token" else self._redeem(form)
+
+    def _redeem(self, form: dict[str, str]) -> tuple[int, dict[str, Any]]:
         grant = self._grants.get(form["code"]) if self.takes_codes_twice else self._grants.pop(form["code"], None)
         challenge = base64.urlsafe_b64encode(sha256(form["code_verifier"].encode()).digest()).rstrip(b"=").decode()
         if grant is None or (grant[0]["code_challenge"], grant[0]["redirect_uri"]) != (challenge, form["redirect_uri"]):
             return 400, {"error": "invalid_grant"}
         self._user_infos[form["code"]] = grant[2]
-        return 200, {"id_token": grant[1], "access_token": form["code"], "token_type": "Bearer"}
+        tokens, sub = {"id_token": grant[1], "access_token": form["code"], "token_type": "Bearer"}, grant[2]["sub"]
+        if "offline_access" in grant[0]["scope"]:
+            self.people[sub] = grant[2]
+            self.refresh_tokens[sub] = tokens["refresh_token"] = secrets.token_hex(16)
+        return 200, tokens
+
+    def _refresh(self, token: str) -> tuple[int, dict[str, Any]]:
+        sub = next((sub for sub, own in self.refresh_tokens.items() if own == token), None)
+        if sub is None:
+            return 400, {"error": "invalid_request"}
+        self.refresh_tokens[sub], access, now = secrets.token_hex(16), secrets.token_hex(8), int(time.time())
+        self._user_infos[access] = {"sub": sub} | self.people[sub]
+        id_token = self.sign({"iss": self.issuer, "aud": CLIENT_ID, "sub": sub, "iat": now, "exp": now + 60})
+        tokens = {"id_token": id_token, "access_token": access, "refresh_token": self.refresh_tokens[sub]}
+        return 200, tokens | self.refreshed
 
 
 class _Handler(BaseHTTPRequestHandler):

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Annotated, Any, NamedTuple
 from msgspec import Meta, convert, field
 
 from raftchat.chat.account_commands import LOCAL_ADMIN, By, Register, Revoke, Role, SetRole, requester
-from raftchat.chat.accounts import Account, AdminLost, AuditRecord
+from raftchat.chat.accounts import Account, AdminLost, AuditRecord, Session
 from raftchat.chat.commands import Command
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
@@ -138,6 +138,25 @@ class SignOn(Part):
         accounts = self._accounts
         return accounts.get((person.issuer, person.subject)) or accounts.get((person.former_issuer, person.subject))
 
+    def has_login(self, session: Session) -> bool:
+        """Whether the session came through the provider."""
+        identity = self.identities.get(session.account.id)
+        return identity is not None and session.id in identity.logins
+
+    def update(self, state: ChatState, entry: Entry, id: int, name: str, email: str, role: Role | None) -> None:
+        """Take over what the provider says about a linked account between two sign-ons."""
+        account = state.accounts.by_id[id]
+        self._set_profile(state, id, name, email)
+        if _set_role(state, entry, account, role):
+            _audit(state, entry, account.name, "", f"role {role} by sign-on", account)
+
+    def _set_profile(self, state: ChatState, account: int, name: str, email: str) -> None:
+        before = self.identities[account]
+        self.identities[account] = before._replace(name=name, email=email)
+        new_name = name if name not in ("", before.name) else None
+        new_email = email if email not in ("", before.email) else None
+        state.profiles.change(SetProfile(account, display_name=new_name, email=new_email))
+
     @command(KIND_SIGN_ON, since_level=LEVEL)
     def _apply(self, state: ChatState, entry: Entry) -> str | None:
         given = SignOnAct.parse(entry)
@@ -179,10 +198,8 @@ class SignOn(Part):
         before = self._drop(account.id) or Identity(person.issuer, person.subject)
         login = _begin_or_extend(state, entry, given, account)
         logins = (*(id for id in before.logins if id in account.sessions and id != login), login)
-        self._add(account.id, Identity(person.issuer, person.subject, person.name, person.email, logins))
-        name = person.name if person.name not in ("", before.name) else None
-        email = person.email if person.email not in ("", before.email) else None
-        state.profiles.change(SetProfile(account.id, display_name=name, email=email))
+        self._add(account.id, Identity(person.issuer, person.subject, before.name, before.email, logins))
+        self._set_profile(state, account.id, person.name, person.email)
         if _set_role(state, entry, account, person.role):
             done.append(f"role {person.role} by sign-on")
         if done:

@@ -82,11 +82,16 @@ def sign_on_options(function: F) -> F:
             ),
             option(
                 "--oidc-admin-group",
-                help="At each sign-on, the people in this group become administrators, and all others members.",
+                help="At each sign-on and renewal, this group's people become administrators, and all others members.",
             ),
             option("--oidc-only", is_flag=True, help="Only administrators may log in with a password."),
             option("--oidc-label", help='The provider\'s name on the button "Continue with …".'),
             option("--oidc-scopes", type=Names(), default=",".join(defaults.oidc_scopes), help="Scopes to ask for."),
+            option(
+                "--oidc-no-offline-access",
+                is_flag=True,
+                help="Do not add the scope offline_access, with which the server renews logins while no page is open.",
+            ),
             option("--oidc-username-claim", default=defaults.oidc_username_claim, help="Names a new account."),
             option("--oidc-name-claim", default=defaults.oidc_name_claim, help="Gives the display name."),
             option(
@@ -99,7 +104,7 @@ def sign_on_options(function: F) -> F:
                 "oidc_login_age_ms",
                 type=Age(),
                 default=format_duration(defaults.oidc_login_age_ms),
-                help="How long a login through the provider lasts. The web client renews it after half of that.",
+                help="How long a login lasts after the provider has last confirmed the person.",
             ),
             option(
                 "--oidc-former-issuer",

@@ -44,6 +44,8 @@ class Attempt(msgspec.Struct, array_like=True, frozen=True):
     """The digest of the token of the login that began it. The login's own cookie is not sent from another site."""
     reset_link: str = ""
     """The digest of its code."""
+    offline: bool = False
+    """It asks for a refresh token that outlasts the person's session at the provider."""
 
     @property
     def redirect_uri(self) -> str:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import logging
 from typing import NamedTuple
 
-from raftchat.chat import names, sign_on
+from raftchat.chat import names, renewals, sign_on
 from raftchat.chat.account_commands import Role
 from raftchat.chat.accounts import Session
 from raftchat.server.access.caller import Caller
@@ -27,7 +27,9 @@ class Entered(NamedTuple):
     """The account is new, and its name has a suffix."""
 
 
-async def enter(services: Services, caller: Caller, attempt: Attempt, person: Person, label: str) -> Entered:
+async def enter(
+    services: Services, caller: Caller, attempt: Attempt, person: Person, label: str, refresh: renewals.Token | None
+) -> Entered:
     """Raises Problem as a commit does."""
     config = services.config
     person.require_admitted()
@@ -60,7 +62,10 @@ async def enter(services: Services, caller: Caller, attempt: Attempt, person: Pe
             raise Failed(problem.code, "the attempt has logged somebody in already") from None
         raise
     _log_arrival(services, arrival, person, attempt.purpose)
-    is_new = bytes.fromhex(login.digest) in services.replica.state.accounts.sessions
+    sessions = services.replica.state.accounts.sessions
+    is_new = bytes.fromhex(login.digest) in sessions
+    if refresh is not None and (session := sessions.get(bytes.fromhex(login.digest if is_new else attempt.login))):
+        await commit_account_change(services, session, renewals.Use(cookie_age_ms(services), refresh).command())
     return Entered(token if is_new else "", is_name_taken)
 
 
@@ -73,9 +78,10 @@ async def _continue(services: Services, attempt: Attempt, arrival: sign_on.Arriv
     session: Session | None = services.replica.state.accounts.sessions.get(bytes.fromhex(attempt.login))
     if session is None:
         raise Failed("sign_on_expired", "the login that began the attempt has ended")
-    # Extending keeps other tabs and the login's devices. But no token lives longer than one from a password.
+    # Extending keeps other tabs and the login's devices. But below that feature level, no page renews the cookie.
     ends_ms = services.replica.log_time_ms + arrival.login.lifetime_ms
-    extend = ends_ms <= session.created_ms + services.config.session_age_ms
+    fits_cookie = ends_ms <= session.created_ms + services.config.session_age_ms
+    extend = fits_cookie or services.replica.state.level >= renewals.LEVEL
     command = sign_on.Continue(arrival, may_link=attempt.purpose is Purpose.LINK, extend=extend).command()
     await commit_account_change(services, session, command)
 

@@ -23,16 +23,16 @@ class UnknownKey(Exception):
     """None of these keys has signed the token. The provider may have newer ones."""
 
 
-def verified_claims(token: str, keys: list[Any], *, issuer: str, client_id: str, nonce: str) -> dict[str, Any]:
-    """`keys`: the provider's JWKs. Raises UnknownKey, and Failed `sign_on_invalid`."""
+def verified_claims(token: str, keys: list[Any], *, issuer: str, client_id: str, nonce: str | None) -> dict[str, Any]:
+    """`keys`: the provider's JWKs. `nonce`: None after a refresh. Raises UnknownKey, and Failed `sign_on_invalid`."""
     try:
         claims = _decoded(token, keys, issuer, client_id)
     except (jwt.ExpiredSignatureError, jwt.ImmatureSignatureError) as error:
         raise invalid(f"the ID token has expired or is not valid yet, or a clock is wrong: {error}") from None
     except (jwt.PyJWTError, ValueError, TypeError, OverflowError) as error:
         raise invalid(f"the ID token is not valid: {quoted(str(error))}") from None
-    if claims["nonce"] != nonce:
-        raise invalid("the ID token has the nonce of another attempt")
+    if nonce is not None and claims.get("nonce") != nonce:
+        raise invalid("the ID token has no nonce, or the nonce of another attempt")
     if claims.get("azp", claims["aud"]) not in (client_id, [client_id]):
         raise invalid("the ID token is for several audiences, or another client, and its azp is not this client")
     if float(claims["iat"]) < time.time() - AGE_S - _LEEWAY_S:
@@ -64,7 +64,7 @@ def _decoded(token: str, keys: list[Any], issuer: str, client_id: str) -> dict[s
                 issuer=[issuer],
                 audience=client_id,
                 leeway=_LEEWAY_S,
-                options={"require": ["iss", "sub", "aud", "exp", "iat", "nonce"], "enforce_minimum_key_length": True},
+                options={"require": ["iss", "sub", "aud", "exp", "iat"], "enforce_minimum_key_length": True},
             )
         except (jwt.InvalidSignatureError, jwt.InvalidKeyError, jwt.PyJWKError):
             continue

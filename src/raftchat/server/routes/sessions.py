@@ -13,6 +13,7 @@ from starlette.requests import Request
 from starlette.responses import Response
 
 from raftchat.chat import account_commands as commands
+from raftchat.chat import renewals
 from raftchat.chat.account_commands import By, SessionKind
 from raftchat.chat.accounts import SESSIONS_MAX, Account, Session
 from raftchat.chat.errors import Refused
@@ -25,6 +26,7 @@ from raftchat.server.access.identity import (
     caller_of,
     cookies_in,
     digest_of,
+    login_cookies,
     new_token,
     session_of,
     token_invalid,
@@ -32,11 +34,13 @@ from raftchat.server.access.identity import (
 from raftchat.server.access.origins import is_own_page
 from raftchat.server.access.respond import json_response, no_content
 from raftchat.server.access.rights import require_all_rooms
+from raftchat.server.actions.login import may_use_password
 from raftchat.server.http import api
 from raftchat.server.http.body import read_shape
 from raftchat.server.http.problems import Problem, refused_name
 from raftchat.server.http.query import whole_number
 from raftchat.server.http.shape import Rule, Shape
+from raftchat.server.oidc.entering import cookie_age_ms
 from raftchat.server.routes.request import own_session, query_of
 from raftchat.server.routes.user_admin import admin_and_account
 from raftchat.server.services.link.pending import rfc3339
@@ -46,6 +50,8 @@ from raftchat.server.views.accounts import SessionShape, Token
 from raftchat.units import parse_duration_ms
 
 _DAY_MS = 86_400_000
+_USES_PER_AGE = 30
+"""So the log hears of the use of a login once a day."""
 
 
 _LISTING = "The tokens themselves are not shown. Not for a token that is limited to rooms."
@@ -251,6 +257,41 @@ async def _make_token(services: Services, request: Request) -> Response:
     return json_response(services, NewToken.of(session, token=token), 201)
 
 
+def _page_login(services: Services, request: Request) -> tuple[Session, bytes]:
+    """The login of this node's web client, and the token in its cookie. Raises Problem."""
+    login = own_session(request, login=True)
+    token = next((token for token in cookies_in(services, request.scope) if digest_of(token) == login.digest), None)
+    if token is None or not is_own_page(request.scope):
+        raise Problem("origin_forbidden", "Only this node's web client may do this, with its cookie.")
+    return login, token
+
+
+@api.Route(
+    "POST /me/renew",
+    "renewMyLogin",
+    "Keep the web client's login and its cookie from expiring",
+    answers=api.COMMITTED,
+    errors=(400, 401, 403, 409, 503, 507),
+    description=lambda config: (
+        f"The login then lasts for about {config.session_age_ms // _DAY_MS} more days; one from single sign-on only"
+        " while its provider confirms it. Only a page of this node, with the cookie, may ask."
+    ),
+)
+async def _renew(services: Services, request: Request) -> Response:
+    login, token = _page_login(services, request)
+    await services.require_level(renewals.LEVEL)
+    state, idle_ms = services.replica.state, services.config.session_age_ms
+    if state.sign_on.has_login(login):
+        idle_ms = cookie_age_ms(services)
+    elif not may_use_password(services, login.account):
+        # A login from before --oidc-only would otherwise never meet the provider.
+        raise Problem("passwords_off")
+    ends_ms = state.renewals.abandoned_ms(state, login)
+    if ends_ms is not None and services.replica.log_time_ms + idle_ms - ends_ms > idle_ms // _USES_PER_AGE:
+        await commit_account_change(services, login, renewals.Use(idle_ms).command())
+    return no_content(services, login_cookies(services, request.scope, token.decode(), idle_ms // 1000))
+
+
 @api.Route(
     "POST /me/page-token",
     "makePageToken",
@@ -266,15 +307,15 @@ async def _make_token(services: Services, request: Request) -> Response:
 )
 async def _make_page_token(services: Services, request: Request) -> Response:
     """The token with which this node's web client fails over to other nodes. All tabs get the same one, and a new
-    one after half its lifetime. So a login has at most three, however often its pages are loaded."""
-    login = own_session(request, login=True)
+    one after half its lifetime. So a login has only a few, however often its pages are loaded."""
+    login, secret = _page_login(services, request)
     account, accounts = login.account, services.replica.state.accounts
-    tokens = cookies_in(services, request.scope)
-    secret = next((token for token in tokens if digest_of(token) == login.digest), None)
-    if secret is None or not is_own_page(request.scope):
-        raise Problem("origin_forbidden", "Only this node's web client may do this, with its cookie.")
     now_ms, half_ms = int(services.replica.log_time_ms), services.config.page_token_age_ms // 2
     turn = now_ms // half_ms
+    ends_ms = (turn + 2) * half_ms
+    if login.expires_ms < ends_ms:
+        # The token cannot outlast the login's present end, so each renewal of that needs a new one.
+        turn = ends_ms = login.expires_ms
     # The password's ID is included, so that a token leaked before a password change is not issued again.
     token = new_token(hmac.digest(secret, b"page %d %d" % (turn, account.password_id), "sha256"))
     digest = digest_of(token.encode())
@@ -285,7 +326,7 @@ async def _make_page_token(services: Services, request: Request) -> Response:
             account.id,
             digest,
             SessionKind.LOGIN,
-            lifetime_ms=min((turn + 2) * half_ms, login.expires_ms) - now_ms,
+            lifetime_ms=ends_ms - now_ms,
             if_password=account.password_id,
             label=label_of(login),
         )

@@ -8,12 +8,13 @@ from __future__ import annotations
 import logging
 import re
 from functools import cached_property
-from typing import Annotated
+from typing import Annotated, Any
 
+from msgspec.structs import replace
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.chat import sign_on
+from raftchat.chat import renewals, sign_on
 from raftchat.chat.accounts import Session
 from raftchat.chat.rate_limit import RateLimit
 from raftchat.chat.team.commands import code_digest
@@ -34,8 +35,9 @@ from raftchat.server.http.shape import Rule, Shape
 from raftchat.server.oidc.attempt import AGE_S, Attempt, Jar, Purpose, new_secret
 from raftchat.server.oidc.entering import Entered, cookie_age_ms, enter
 from raftchat.server.oidc.failures import Failed, quoted
+from raftchat.server.oidc.grants import Secret, Vault
 from raftchat.server.oidc.people import Person
-from raftchat.server.oidc.provider import Provider
+from raftchat.server.oidc.provider import Claims, Provider, refresh_token_in
 from raftchat.server.routes.request import own_session, query_of, settle_read
 from raftchat.server.routes.user_admin import admin_and_account
 from raftchat.server.services.services import Services
@@ -75,6 +77,9 @@ class OwnSignOn(Shape):
     has_password: bool
     renew_in: Annotated[int | None, Rule("Seconds until this login should be renewed. null: it is not from sign-on.")]
     expires_in: Annotated[int, Rule("Seconds until this login ends.")]
+    not_renewed: Annotated[
+        int | None, Rule("For administrators: how many people have a sign-on that the server cannot renew.")
+    ]
 
 
 class SignOnRoutes:
@@ -94,13 +99,16 @@ class SignOnRoutes:
         "Send a browser to the provider of single sign-on",
         answers=_REDIRECT,
         errors=(400, 404, 409, 503),
-        parameters=[api.query("return", _TEXT, _ABOUT_RETURN)],
+        parameters=[
+            api.query("return", _TEXT, _ABOUT_RETURN),
+            api.query("extend", {"type": "boolean"}, "Extend the browser's login, if it has one. Its devices stay."),
+        ],
         access=api.Access.LOGIN,
     )
     async def _redirect(self, request: Request) -> Response:
         try:
-            wish = NewSignOn(query_of(self._services, request).text("return") or "")
-            url, cookies = await self._begin(request, wish)
+            query = query_of(self._services, request)
+            url, cookies = await self._begin(request, NewSignOn(query.text("return") or ""), query.flag("extend"))
         except Problem as problem:
             self._report(request, problem)
             return self._show_failure(request, problem, "../", [])
@@ -125,7 +133,7 @@ class SignOnRoutes:
             raise
         return json_response(self._services, ProviderAddress(url), headers=cookies)
 
-    async def _begin(self, request: Request, wish: NewSignOn) -> tuple[str, Headers]:
+    async def _begin(self, request: Request, wish: NewSignOn, extend: bool = False) -> tuple[str, Headers]:
         services, provider = self._services, self._provider
         address, fragment = _place_of(services, request, wish.return_)
         await services.require_level(sign_on.LEVEL)
@@ -133,12 +141,21 @@ class SignOnRoutes:
         if wish.purpose is Purpose.LINK and wish.code:
             await account_of_link(services, wish.code)
             reset_link = code_digest(wish.code)
-        elif wish.purpose is not Purpose.LOGIN and (session := await _own_login(services, request, wish.purpose)):
-            login = session.digest.hex()
+        elif extend or wish.purpose is not Purpose.LOGIN:
+            session = await _own_login(services, request, wish.purpose)
+            login = session.digest.hex() if session else ""
+        is_wanted = _keeps_token(services, wish.purpose) and not services.config.oidc_no_offline_access
+        offline = is_wanted and await provider.offers_offline_access()
+        attempt = Attempt("", "", "", 0, wish.purpose, address, fragment, login, reset_link, offline)
+        return await self._start(request, attempt)
+
+    async def _start(self, request: Request, attempt: Attempt) -> tuple[str, Headers]:
+        """Give the attempt new secrets. Returns the provider's URL, and the attempt's cookie."""
+        services = self._services
         state, nonce, verifier = (new_secret(services.random_bytes) for _ in range(3))
         expires_ms = services.time_ms() + AGE_S * 1000
-        attempt = Attempt(state, nonce, verifier, expires_ms, wish.purpose, address, fragment, login, reset_link)
-        return await provider.authorization_url(attempt), self._jar(request).keep(attempt, services.random_bytes)
+        attempt = replace(attempt, state=state, nonce=nonce, verifier=verifier, expires_ms=expires_ms)
+        return await self._provider.authorization_url(attempt), self._jar(request).keep(attempt, services.random_bytes)
 
     @api.Route(
         "GET /login/oidc/callback",
@@ -157,7 +174,15 @@ class SignOnRoutes:
             jar, state = self._jar(request), query_of(services, request).text("state") or ""
             attempt = jar.find(state, services.time_ms())
             cookies += jar.drop(state)
-            entered = await self._finish(request, attempt)
+            try:
+                entered = await self._finish(request, attempt)
+            except Failed as failed:
+                if not attempt.offline or failed.code != "sign_on_refused":
+                    raise
+                # No provider tells beforehand whether this client and this person may have offline access.
+                self._report(request, failed, logging.INFO, "A sign-on is repeated without offline_access")
+                url, kept = await self._start(request, replace(attempt, offline=False))
+                return _SeeOther(url, cookies + kept)
         except Problem as problem:
             if attempt is None or attempt.purpose is not Purpose.RENEW:
                 self._report(request, problem)
@@ -176,8 +201,23 @@ class SignOnRoutes:
         if query.text("error") or not (code := query.text("code")):
             said = f"{quoted(query.text('error'))} {quoted(query.text('error_description') or '')}"
             raise Failed("sign_on_refused", f"the provider answered {said}")
-        person = Person(await self._provider.claims(attempt, code, query.text("iss")), services.config)
-        return await enter(services, caller_of(request.scope), attempt, person, request.headers.get("user-agent", ""))
+        tokens = await self._provider.redeem(attempt, code, query.text("iss"))
+        claims = await self._provider.claims(tokens, attempt.nonce)
+        refresh = await self._sealed(tokens, claims) if _keeps_token(services, attempt.purpose) else None
+        person, label = Person(claims, services.config), request.headers.get("user-agent", "")
+        return await enter(services, caller_of(request.scope), attempt, person, label, refresh)
+
+    async def _sealed(self, tokens: dict[str, Any], claims: Claims) -> renewals.Token | None:
+        if token := refresh_token_in(tokens):
+            vault = await Vault.open(self._services, self._provider)
+            return vault.seal(Secret(token, claims.id_token["sub"], claims.has_profile), tokens)
+        if not self._services.config.oidc_no_offline_access:
+            log.warning(
+                "The provider gave no refresh token, so this login and its pushes end after --oidc-login-age. Allow the"
+                " client the scope offline_access and the grant type refresh_token",
+                extra={"sub": claims.id_token["sub"]},
+            )
+        return None
 
     def _jar(self, request: Request) -> Jar:
         replica = self._services.replica
@@ -185,11 +225,13 @@ class SignOnRoutes:
         secrets = (self._provider.client_secret(), replica.cluster_id, replica.state.team.setup_code)
         return Jar(request.cookies, secrets, https=uses_tls(self._services.config, request.scope))
 
-    def _report(self, request: Request, problem: Problem, level: int = logging.WARNING) -> None:
+    def _report(
+        self, request: Request, problem: Problem, level: int = logging.WARNING, what: str = "A sign-on failed"
+    ) -> None:
         if problem.code != "sign_on_off" and not self._warnings.take(None, self._services.clock_s()):
             reason = problem.reason if isinstance(problem, Failed) else problem.detail
             fields = {"code": problem.code, "from": caller_of(request.scope).host}
-            log.log(level, "A sign-on failed: %s", reason, extra=fields)
+            log.log(level, "%s: %s", what, reason, extra=fields)
 
     def _show_failure(self, request: Request, problem: Problem, web_client: str, cookies: Headers) -> Response:
         if "text/html" not in request.headers.get("accept", ""):
@@ -202,6 +244,11 @@ class _SeeOther(Response):
         headers = {"Location": url, "Cache-Control": "no-store", "Referrer-Policy": "no-referrer"}
         super().__init__(status_code=303, headers=headers)
         self.raw_headers += cookies
+
+
+def _keeps_token(services: Services, purpose: Purpose) -> bool:
+    """A silent renewal cannot ask for consent, so its refresh token would replace a better one."""
+    return purpose is not Purpose.RENEW and services.replica.state.level >= renewals.LEVEL
 
 
 def _place_of(services: Services, request: Request, wanted: str) -> tuple[str, str]:
@@ -224,7 +271,7 @@ async def _own_login(services: Services, request: Request, purpose: Purpose) -> 
             raise login_required()
         session = await identify(services, credential, to_change=True)
     except Problem as problem:
-        if purpose is Purpose.RENEW and problem.status == 401:
+        if purpose is not Purpose.LINK and problem.status == 401:
             return None
         raise
     refuse_api_token(session)
@@ -246,10 +293,23 @@ async def _get_own(services: Services, request: Request) -> Response:
     identity = services.replica.state.sign_on.identities.get(account.id)
     is_linked = identity is not None and identity.issuer in (config.oidc_issuer, config.oidc_former_issuer)
     left_ms = int(login.expires_ms - services.replica.log_time_ms)
-    # Half of the time is left to try again, if the provider is down.
+    # The leader renews a login earlier, so this reaches 0 only if it cannot.
     due_s = max(0, left_ms - config.oidc_login_age_ms // 2) // 1000
-    renew_in = due_s if is_linked and identity is not None and login.id in identity.logins else None
-    return json_response(services, OwnSignOn(is_linked, bool(account.password_hash), renew_in, left_ms // 1000))
+    renew_in = due_s if is_linked and services.replica.state.sign_on.has_login(login) else None
+    not_renewed = _not_renewed(services) if account.is_admin else None
+    own = OwnSignOn(is_linked, bool(account.password_hash), renew_in, left_ms // 1000, not_renewed)
+    return json_response(services, own)
+
+
+def _not_renewed(services: Services) -> int:
+    """The people with a live sign-on that has no refresh token, or one that has failed for half of a login's age."""
+    state, now_ms, count = services.replica.state, int(services.replica.log_time_ms), 0
+    for account, identity in state.sign_on.identities.items():
+        grant = state.renewals.grants.get(account)
+        renewed = grant.logins if grant and grant.until_ms - now_ms > services.config.oidc_login_age_ms // 2 else {}
+        others = (id for id in identity.logins if id not in renewed)
+        count += any(not state.accounts.session_ended((account, id), now_ms) for id in others)
+    return count
 
 
 @api.Route(

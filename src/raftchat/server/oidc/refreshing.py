@@ -1,0 +1,117 @@
+"""The leader's work on refresh tokens (`chat/renewals.py`): it has the provider confirm each person again and again.
+
+A failure ends no login. It only leaves the login to expire, so a mistake at the provider logs nobody out at once.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+
+from raftchat.chat.rate_limit import RateLimit
+from raftchat.chat.renewals import Confirm, Drop, OfGrant, Rotate, Token
+from raftchat.server.access.commits import commit_change
+from raftchat.server.http.problems import Problem
+from raftchat.server.oidc.failures import Failed, invalid, unavailable
+from raftchat.server.oidc.grants import Secret, Vault
+from raftchat.server.oidc.people import Person
+from raftchat.server.oidc.provider import Claims, Provider, refresh_token_in
+from raftchat.server.services.services import Services
+
+log = logging.getLogger(__name__)
+
+_POLL_S = 2.0
+_RETRY_S = 60
+_AT_ONCE = 4
+"""Few, because a leader that dies loses the tokens that are being replaced at that moment."""
+_WARNINGS_PER_S, _WARNINGS_BURST = 1 / 60, 20
+_FINAL = ("sign_on_refused", "sign_on_not_admitted")
+
+
+class Refreshing:
+    def __init__(self, services: Services) -> None:
+        self._services = services
+        self._provider = Provider(services.config, services.clock_s) if services.config.oidc_issuer else None
+        self._warnings = RateLimit(_WARNINGS_PER_S, _WARNINGS_BURST)
+        self._retry_s: dict[int, float] = {}
+        """By account: when an attempt that failed may be repeated."""
+
+    async def run(self) -> None:
+        """For one worker of each node."""
+        while True:
+            await asyncio.sleep(_POLL_S)
+            await self.round()
+
+    async def round(self) -> None:
+        if not self._leads:
+            return
+        replica, now_s = self._services.replica, self._services.clock_s()
+        self._retry_s = {account: at_s for account, at_s in self._retry_s.items() if at_s > now_s}
+        grants, now_ms = replica.state.renewals.grants, replica.log_time_ms
+        due = [id for id, grant in grants.items() if grant.token.due_ms <= now_ms and id not in self._retry_s]
+
+        async def work() -> None:
+            while due and self._leads:
+                await self._try(due.pop())
+
+        await asyncio.gather(*(work() for _ in due[:_AT_ONCE]))
+
+    @property
+    def _leads(self) -> bool:
+        services = self._services
+        return services.replica.replayed and services.is_ready and services.link.leads
+
+    async def _try(self, account: int) -> None:
+        services = self._services
+        try:
+            # A leader that is cut off must not spend a token whose successor it cannot store.
+            await services.wait_current()
+            state, now_ms = services.replica.state, int(services.replica.log_time_ms)
+            if (grant := state.renewals.grants.get(account)) is None:
+                return
+            if not state.renewals.live_logins(state, account, now_ms):
+                await self._commit(Drop(account, grant.revision))
+            elif self._leads:
+                await self._refresh(account, grant.revision, grant.token)
+        except Problem as problem:
+            self._retry_s[account] = services.clock_s() + min(_RETRY_S, services.config.oidc_login_age_ms / 10_000)
+            known = services.replica.state.accounts.by_id.get(account)
+            if known and (problem.code in _FINAL or not self._warnings.take(None, services.clock_s())):
+                reason = problem.reason if isinstance(problem, Failed) else problem.detail
+                log.warning("A sign-on was not renewed: %s", reason, extra={"user": known.name, "code": problem.code})
+
+    async def _refresh(self, account: int, revision: int, token: Token) -> None:
+        services, provider = self._services, self._provider
+        if provider is None:
+            raise unavailable("this node leads, and has no --oidc-issuer")
+        vault = await Vault.open(services, provider)
+        secret, until_ms = vault.unseal(token), int(services.replica.log_time_ms) + services.config.oidc_login_age_ms
+        try:
+            tokens = await provider.refresh(secret.refresh_token)
+            # The old token may be spent, so the new one is stored before anything else can fail.
+            secret = secret._replace(refresh_token=refresh_token_in(tokens) or secret.refresh_token)
+            revision = await self._commit(Rotate(account, revision, vault.seal(secret, tokens)))
+            person = self._admitted(await provider.refreshed_claims(tokens, secret.subject), secret)
+        except Failed as failed:
+            if failed.code in _FINAL:
+                await self._commit(Drop(account, revision))
+            raise
+        await self._commit(Confirm(account, revision, until_ms, person.name, person.email, person.role))
+
+    def _admitted(self, claims: Claims, secret: Secret) -> Person:
+        # Authelia refreshes the token of a person whom it cannot find any more, and only leaves the profile out.
+        if secret.had_profile and not claims.has_profile:
+            raise invalid("UserInfo no longer has the person's name or address")
+        person = Person(claims, self._services.config)
+        person.require_admitted()
+        return person
+
+    async def _commit(self, act: OfGrant) -> int:
+        """Returns the entry's index. It keeps trying, also through another leader: nobody else has a new token."""
+        while True:
+            try:
+                return (await commit_change(self._services, act.command())).id
+            except Problem as problem:
+                if not self._warnings.take(None, self._services.clock_s()):
+                    log.warning("The renewal of sign-ons waits: %s", problem.code)
+                await asyncio.sleep(_POLL_S)
