@@ -284,7 +284,7 @@ class Config:
     """New accounts that one worker takes from one address; 0: no limit. Its own machine, and accounts that
     administrators create, do not count."""
     session_age_ms: int = 30 * 86_400_000
-    """A login ends after this time, by log time."""
+    """A login ends after this time, by log time. In the web client, the time counts from its last use."""
     page_token_age_ms: int = 8 * 3_600_000
     """Lifetime of the token that the web client sends to other nodes."""
     token_age_ms: int = 90 * 86_400_000
@@ -307,6 +307,8 @@ class Config:
     """The provider's name on the login page."""
     oidc_scopes: Sequence[str] = ("openid", "profile", "email")
     """The scopes that a sign-on asks for."""
+    oidc_no_offline_access: bool = False
+    """A sign-on does not add the scope `offline_access` by itself."""
     oidc_username_claim: str = "preferred_username"
     """The claim that names a new account."""
     oidc_name_claim: str = "name"

@@ -30,6 +30,7 @@ WITHOUT_A_CALL = {
     "GET /": "the web client's page",
     "GET /team/manifest": "for browsers that install the web client",
     **dict.fromkeys(("GET /{room}", "GET /mcp"), "a redirect for people who type a URL"),
+    "POST /me/renew": "only a browser's cookie is renewed",
     "POST /me/page-token": "only a browser's cookie gets one",
     "POST /hooks/{id}/{secret}": "for programs that speak Slack's format; a client posts",
     **dict.fromkeys(

@@ -303,6 +303,7 @@ def test_what_routes_answer_is_documented(shared: Worker) -> None:
         ("/me/rooms", "get"): [("/me/rooms", b"", 401)],
         ("/me/rooms/{room}", "put"): [("/me/rooms/a", b"{}", 401)],
         ("/me/password", "put"): [("/me/password", b"{}", 401)],
+        ("/me/renew", "post"): [("/me/renew", b"", 401)],
         ("/me/page-token", "post"): [("/me/page-token", b"", 401)],
         ("/me/sessions", "get"): [("/me/sessions", b"", 401)],
         ("/me/sessions", "delete"): [("/me/sessions", b"", 401)],

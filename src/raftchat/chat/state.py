@@ -36,6 +36,7 @@ from raftchat.chat.part import Handle, Part, TablePart
 from raftchat.chat.policies import Policies
 from raftchat.chat.profiles import Profiles
 from raftchat.chat.purges import Purges
+from raftchat.chat.renewals import Renewals
 from raftchat.chat.reset_links import ResetLinks
 from raftchat.chat.rooms.access import Access
 from raftchat.chat.rooms.direct import Directs
@@ -91,6 +92,7 @@ class ChatState:
     bot_passes: BotPasses
     bot_places: BotPlaces
     tickets: Tickets
+    renewals: Renewals
 
     def __init__(self) -> None:
         self.applied_index = 0

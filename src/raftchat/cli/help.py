@@ -14,7 +14,7 @@ NODE_OPTION_GROUPS = {
         *("--oidc-issuer", "--oidc-client-id", "--oidc-client-secret-file", "--oidc-allowed-groups"),
         *("--oidc-allowed-domains", "--oidc-admin-group", "--oidc-only", "--oidc-label", "--oidc-scopes"),
         *("--oidc-username-claim", "--oidc-name-claim", "--oidc-groups-claim", "--oidc-login-age"),
-        "--oidc-former-issuer",
+        *("--oidc-no-offline-access", "--oidc-former-issuer"),
     ),
     "HTTPS and proxies": ("--tls-cert", "--tls-key", "--public-urls", "--trusted-proxies"),
     "Peer security": ("--cluster-key-file", "--peer-cert", "--peer-key", "--peer-ca"),

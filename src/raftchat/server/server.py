@@ -35,6 +35,7 @@ from raftchat.server.http.rate_limits import PostLimit, RegistrationLimit
 from raftchat.server.http.slow_clients import SlowClients
 from raftchat.server.http_server import HttpServer
 from raftchat.server.monitoring.counters import Counters, Sums
+from raftchat.server.oidc.refreshing import Refreshing
 from raftchat.server.outgoing.sender import Sender
 from raftchat.server.purging import Purging
 from raftchat.server.push.devices import Devices
@@ -189,6 +190,7 @@ class WorkerServer:
         if self._is_primary:
             tasks.append(self._loop.create_task(self._sender.run()))
             tasks.append(self._loop.create_task(Purging(self._services).run()))
+            tasks.append(self._loop.create_task(Refreshing(self._services).run()))
         if url:
             tasks.append(self._loop.create_task(announce_setup(self._services, url)))
         for task in tasks:
