@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import csv
 import json
+import time
 from collections.abc import Callable
 from contextlib import AbstractContextManager
 from pathlib import Path
@@ -47,7 +48,9 @@ server {{
 class Company:
     """Three nodes with an imported team, which is another site than its provider."""
 
-    def __init__(self, directory: Path, new_cluster: Callable[..., Cluster], new_context: NewContext) -> None:
+    def __init__(
+        self, directory: Path, new_cluster: Callable[..., Cluster], new_context: NewContext, *options: str
+    ) -> None:
         self._directory, self._new_context = directory, new_context
         self._port, self._provider_port = free_port(), free_port()
         self.url, self.issuer = f"http://chat.test:{self._port}/chat/", f"http://127.0.0.1:{self._provider_port}"
@@ -67,6 +70,7 @@ class Company:
             ),
             *("--oidc-client-secret-file", str(directory / "secret")),
             *("--oidc-allowed-groups", "staff", "--oidc-admin-group", "admins"),
+            *options,
         )
         users = [{"id": "U1", "name": "maren"}, {"id": "U2", "name": "root", "is_admin": True}]
         export = slack(directory, said(1, "From the old days"), more={"users.json": users})
@@ -196,16 +200,63 @@ def linking(company: Company, phone: Page) -> None:
 
 
 def renewal(company: Company, ann: Page) -> None:
-    """The page is told that the time has come, and does the rest."""
+    """The page is told that the server could not renew its login, and stays while the person does."""
     before = me(ann)["Session"]
+    ann.route("**/me/sign-on", lambda route: route.fulfill(json={"RenewIn": 0, "ExpiresIn": 40_000}))
+    ann.reload()
     ann.fill("#message", "a draft")
-    ann.route("**/me/sign-on", lambda route: route.fulfill(json={"RenewIn": 0, "ExpiresIn": 40_000}), times=1)
-    ann.evaluate("localStorage.removeItem('raft-chat/chat/.sign-on')")
-    with ann.expect_response("**/login/oidc/callback?*"):
-        ann.reload(wait_until="commit")
+    expect(ann.locator("#renewal")).to_be_visible()
+    looks_right(ann)
+    ann.unroute("**/me/sign-on")
+    with ann.context.expect_page() as opened:
+        ann.get_by_role("link", name="Stay logged in").click()
+    expect(opened.value.locator("#sign-on-page")).to_contain_text("You stay logged in")
+    opened.value.close()
+    ann.get_by_role("button", name="Later").click()
+    expect(ann.locator("#renewal")).to_be_hidden()
     expect(ann.locator("#message")).to_have_value("a draft")
     after = me(ann)["Session"]
     assert (after["ID"], after["ExpiresAt"] > before["ExpiresAt"]) == (before["ID"], True)
+
+
+def test_leaders_renew_a_sign_on_without_its_page(
+    tmp_path: Path, new_cluster: Callable[..., Cluster], new_context: NewContext
+) -> None:
+    require("nginx")
+    company = Company(tmp_path, new_cluster, new_context, "--oidc-login-age", "1m")
+    cluster, tokens = company.cluster.start(), {}
+    with company.nginx(), company.provider():
+        for name in ("ann", "leaver"):
+            company.know(name, preferred_username=name)
+            me(page := sign_on(company.visit(), name))
+            tokens[name] = next(each["value"] for each in page.context.cookies() if each["name"] == "raftchat")
+            page.close()
+        company.know("leaver", groups=[])
+        leader = cluster[cluster[1].get("/readyz").json()["Leader"]]
+        other = next(node for node in cluster if node is not leader)
+
+        def ask(name: str) -> httpx2.Response:
+            return httpx2.get(f"{other.url}/me", headers={"Authorization": f"Bearer {tokens[name]}"})
+
+        def await_renewal() -> None:
+            before = wait_for("an answer", lambda: ask("ann").json().get("Session"), 30)
+            wait_for("a renewal", lambda: ask("ann").json().get("Session", before) != before, 60, 0.2)
+
+        await_renewal()
+        leader.kill()
+        await_renewal()
+        wait_for("the leaver is out", lambda: ask("leaver").status_code == 401, 90, 0.5)
+        assert ask("ann").status_code == 200
+
+
+def test_a_page_that_is_used_renews_its_login(new_cluster: Callable[..., Cluster], new_context: NewContext) -> None:
+    node, page = new_cluster(1).start()[1], new_context().pages[0]
+    register(node, "ann")
+    log_in(page, node, "ann")
+    with page.expect_response("**/me/renew") as renewed:
+        page.clock.set_fixed_time(time.time() + 7200)
+        page.keyboard.press("Shift")
+    assert "Max-Age=2592000" in renewed.value.all_headers()["set-cookie"]
 
 
 def choose_password(page: Page, password: str) -> None:

@@ -17,7 +17,14 @@ const LOGIN = '<!doctype html><title>Provider</title><form><input name="sub" ari
 function withNewKey() {
   const key = generateKeyPairSync("rsa", { modulusLength: 2048 }).privateKey.export({ format: "jwk" });
   return new Provider(issuer, {
-    clients: [{ client_id: "chat", client_secret: "a secret+of/the%client", redirect_uris: [redirectURI] }],
+    clients: [{
+      client_id: "chat",
+      client_secret: "a secret+of/the%client",
+      redirect_uris: [redirectURI],
+      grant_types: ["authorization_code", "refresh_token"],
+    }],
+    // A token that is used twice ends its grant.
+    rotateRefreshToken: true,
     jwks: { keys: [{ ...key, kid: randomUUID() }] },
     cookies: { keys: ["for this test"] },
     pkce: { required: () => true },
@@ -32,7 +39,7 @@ function withNewKey() {
     // Nobody is asked for consent.
     async loadExistingGrant({ oidc }) {
       const grant = new oidc.provider.Grant({ clientId: "chat", accountId: oidc.session.accountId });
-      grant.addOIDCScope("openid profile email");
+      grant.addOIDCScope("openid profile email offline_access");
       await grant.save();
       return grant;
     },
@@ -48,6 +55,8 @@ createServer(async (request, response) => {
     response.end();
   } else if (!pathname.startsWith("/interaction/")) {
     provider.callback()(request, response);
+  } else if ((await provider.interactionDetails(request, response)).prompt.name === "consent") {
+    await provider.interactionFinished(request, response, { consent: {} });
   } else if (searchParams.has("sub")) {
     await provider.interactionFinished(request, response, { login: { accountId: searchParams.get("sub") } });
   } else {

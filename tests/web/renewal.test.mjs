@@ -1,72 +1,51 @@
-// A login from single sign-on is renewed when nobody notices, and a failure never makes the page bounce.
+// A page that is used extends its login, and offers a renewal only if the server has not made one.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
+import { keepAlive } from "../../web/sign-on/keep-alive.js";
 import { Renewal } from "../../web/sign-on/renewal.js";
 
 const HOUR_MS = 3_600_000;
 
 function browser() {
-  const world = { now: 0, endsAt: 24 * HOUR_MS, left: 0, asked: 0, stored: null, watched: false, working: false };
-  const seconds = (ms) => Math.max(0, Math.floor((ms - world.now) / 1000));
-  const renewal = new Renewal({
-    ask: async () => {
-      world.asked += 1;
-      if (world.now >= world.endsAt || world.isEnded) return null;
-      return { RenewIn: world.byPassword ? null : seconds(world.endsAt - 12 * HOUR_MS), ExpiresIn: seconds(world.endsAt) };
-    },
-    leave: async () => (world.left += 1),
-    isUnwatched: () => !world.watched,
-    wouldLoseWork: () => world.working,
-    load: () => world.stored,
-    save: (stored) => (world.stored = stored),
-    now: () => world.now,
-  });
-  const at = async (hours, change = {}) => {
-    Object.assign(world, { now: hours * HOUR_MS }, change);
+  const world = { hour: 0, ends: 24, asked: 0 };
+  const seconds = (hour) => Math.max(0, hour - world.hour) * 3600;
+  const renewal = new Renewal(async () => {
+    world.asked += 1;
+    if (world.isDown) throw new Error("down");
+    return { RenewIn: world.byPassword ? null : seconds(world.ends - 12), ExpiresIn: seconds(world.ends) };
+  }, () => world.hour * HOUR_MS);
+  const at = async (hour, change = {}) => {
+    Object.assign(world, { hour }, change);
     await renewal.tick();
-    return world.left;
+    return renewal.endsAt / HOUR_MS;
   };
   return { world, renewal, at };
 }
 
-test("renewal waits for half of the login's time, and then for a quiet moment", async () => {
-  const { world, renewal, at } = browser();
-  await renewal.check();
-  assert.deepEqual([await at(11), world.asked], [0, 1]);
-  assert.equal(await at(12, { watched: true }), 0);
-  assert.equal(await at(13, { watched: false, working: true }), 0);
-  assert.equal(await at(14, { working: false }), 1);
+test("a login that the server renews gets no offer", async () => {
+  const { world, at } = browser();
+  assert.deepEqual([await at(0), await at(11), await at(12, { ends: 36 }), world.asked], [0, 0, 0, 2]);
 });
 
-test("somebody who never pauses is renewed shortly before the end", async () => {
+test("the offer comes at half time, returns after Later, and goes with the renewal", async () => {
   const { renewal, at } = browser();
-  await renewal.check();
-  assert.deepEqual([await at(23, { watched: true }), await at(23.9)], [0, 1]);
+  assert.deepEqual([await at(12, { isDown: true }), await at(12, { isDown: false })], [0, 24]);
+  renewal.postpone();
+  assert.deepEqual([await at(17), await at(18), await at(18, { ends: 42 })], [0, 24, 0]);
 });
 
-test("a renewal that failed is not repeated when the page comes back, but an hour later", async () => {
-  const { world, renewal, at } = browser();
-  await renewal.check();
-  await at(12);
-  await renewal.check();
-  assert.deepEqual([world.left, await at(12.9), await at(13)], [1, 1, 2]);
+test("a login by password gets no offer", async () => {
+  assert.equal(await browser().at(13, { byPassword: true }), 0);
 });
 
-test("a login that ran out is tried once, and one that somebody ended is not", async () => {
-  for (const [hours, isEnded, tries] of [[30, false, 1], [13, true, 0]]) {
-    const { world, renewal, at } = browser();
-    await renewal.check();
-    await at(hours, { isEnded });
-    await renewal.check();
-    assert.equal(world.left, tries);
-  }
-});
-
-test("a login by password never leads to the provider", async () => {
-  const { world, renewal, at } = browser();
-  world.byPassword = true;
-  await renewal.check();
-  assert.deepEqual([await at(13), await at(30)], [0, 0]);
+test("use is reported once an hour, and again after a passing failure", async () => {
+  let hour;
+  const reported = [];
+  const use = keepAlive({ account: { Session: { CreatedAt: "1970-01-01T00:00:00Z" } } }, async () => {
+    if (reported.push(hour) === 1) throw Object.assign(new Error("down"), { passing: true });
+  }, () => hour * HOUR_MS);
+  for (hour of [0.5, 2, 2.1, 2.2, 4]) await use();
+  assert.deepEqual(reported, [2, 2.1, 4]);
 });

@@ -17,6 +17,10 @@ const TEXTS = new Map(Object.entries({
   reset_link_invalid: "Your link was used or revoked meanwhile. Ask an administrator for a new one.",
   reset_link_expired: "Your link has expired. Ask an administrator for a new one.",
 }));
+const RENEWED = html`
+  <h2>You stay logged in</h2>
+  <p class="help">You can close this tab.</p>
+  <a class="button" href="#/">Back to the chat</a>`;
 
 export class OutcomePage {
   #app;
@@ -43,7 +47,7 @@ export class OutcomePage {
   view() {
     const code = /^#\/\/sign-on\/(\w*)/.exec(location.hash)?.[1];
     if (code === undefined) return null;
-    const content = code === "name_taken" ? this.#nameTaken() : this.#failure(code);
+    const content = code === "name_taken" ? this.#nameTaken() : code === "renewed" ? RENEWED : this.#failure(code);
     return html`<div class="entrance form">${logo(this.#app.store)}${content}</div>`;
   }
 

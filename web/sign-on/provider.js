@@ -1,8 +1,11 @@
 // Single sign-on, as far as every page needs it: whether there is one, and the way to its provider.
+// It also keeps a login of either kind alive.
 
+import { attention } from "../state/attention.js";
 import { read } from "../state/storage.js";
 import { permalink } from "../ui/element.js";
 import { html } from "../ui/render.js";
+import { keepAlive } from "./keep-alive.js";
 
 /**
  * @typedef {object} App
@@ -10,9 +13,10 @@ import { html } from "../ui/render.js";
  * @property {import("../raftchat.js").RaftChat} chat
  * @property {SignOn} signOn
  */
-/** @typedef {{ purpose?: "login" | "link" | "renew", code?: string }} Wish `code`: of a reset link. */
+/** @typedef {{ purpose?: "login" | "link", code?: string }} Wish `code`: of a reset link. */
 
 const TIMEOUT_MS = 20_000;
+const TICK_MS = 60_000;
 
 export class SignOn {
   #app;
@@ -26,7 +30,17 @@ export class SignOn {
     /** Only administrators have passwords. */
     this.isOnly = Boolean(settings?.Only);
     this.label = settings?.Label || "single sign-on";
-    if (this.isOn) import("./renewing.js").then(({ keepRenewing }) => keepRenewing(app), () => {});
+    this.whileUsed(keepAlive(app.store, () => app.chat.request("me/renew", {}, { method: "POST" }, TIMEOUT_MS, base)));
+    if (this.isOn) import("./renewal-offer.js").then(({ offerRenewal }) => offerRenewal(app, base), () => {});
+  }
+
+  /** Calls `run` when somebody turns to the page or logs in, and then each minute. @param {() => unknown} run */
+  whileUsed(run) {
+    const tick = () => attention.isAttentive && run();
+    attention.on(tick);
+    this.#app.store.on("account", tick);
+    setInterval(tick, TICK_MS);
+    tick();
   }
 
   /** Only the page's own node has the cookies. @param {string} path @param {RequestInit} [options] */
@@ -35,7 +49,7 @@ export class SignOn {
     return /** @type {Response} */ (response).json();
   }
 
-  /** { Linked, HasPassword, RenewIn, ExpiresIn }, or null without a login. Throws Problem. */
+  /** { Linked, HasPassword, RenewIn, ExpiresIn, NotRenewed }, or null without a login. Throws Problem. */
   own() {
     return this.#ask("me/sign-on").catch((problem) => (problem.status === 401 ? null : Promise.reject(problem)));
   }

@@ -1,0 +1,30 @@
+// Offers to renew a sign-on in another tab, so that this page goes on whatever the provider does.
+
+import { html, render } from "../ui/render.js";
+import { Renewal } from "./renewal.js";
+
+const WHEN = new Intl.DateTimeFormat(undefined, { weekday: "long", hour: "numeric", minute: "2-digit" });
+
+/** @param {import("./provider.js").App} app @param {URL} base */
+export function offerRenewal({ store, signOn }, base) {
+  const parent = document.body.appendChild(document.createElement("div"));
+  parent.setAttribute("aria-live", "polite");
+  const link = `${base}login/oidc?${new URLSearchParams({ extend: "true", return: `${base}#//sign-on/renewed` })}`;
+  const forLogin = () => new Renewal(() => signOn.own());
+  let renewal = forLogin();
+  const postpone = () => {
+    renewal.postpone();
+    draw();
+  };
+  const draw = () => render(renewal.endsAt > 0 && html`
+    <section class="renewal buttons" id="renewal" aria-label="Your login">
+      <span>Your login and your notifications here end on ${WHEN.format(renewal.endsAt)}.</span>
+      <a class="button yes" href=${link} target="_blank" rel="noopener">Stay logged in</a>
+      <button type="button" @click=${postpone}>Later</button>
+    </section>`, parent);
+  store.on("account", () => {
+    renewal = forLogin();
+    draw();
+  });
+  signOn.whileUsed(() => store.account && renewal.tick().then(draw));
+}
