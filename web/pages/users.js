@@ -3,6 +3,7 @@
 import { Dialog } from "../dialogs/dialog.js";
 import { FormDialog } from "../dialogs/form-dialog.js";
 import { disabling } from "../people/leaver.js";
+import { notRenewedView } from "../sign-on/not-renewed.js";
 import { isRefusal } from "../state/rights.js";
 import { cleanName } from "../text/names.js";
 import { numberText } from "../text/units.js";
@@ -82,6 +83,7 @@ const actions = (api, user) => ({
 export class UsersPage {
   #app;
   #draw;
+  #notRenewed;
   #query = "";
   #limit = PAGE_SIZE;
   #found = {}; // { users, more, query }, and `problem` if the last load failed
@@ -117,6 +119,10 @@ export class UsersPage {
 
   enter() {
     this.#search("");
+    notRenewedView(this.#app.signOn).then((view) => {
+      this.#notRenewed = view;
+      this.#draw();
+    });
   }
 
   leave() {
@@ -191,6 +197,7 @@ export class UsersPage {
     const none = query ? `No user matches “${query}”.` : "There are no users yet.";
     return html`<div id="users-open">
       ${users && !this.#app.store.account && html`<p class="status-line" id="users-first">${NO_ADMIN}</p>`}
+      ${this.#notRenewed}
       <div class="section-head">
         ${searchField("find-user", "Find by name", this.#query, (text) => this.#search(text))}
         <button class="yes" id="to-add-user" type="button" aria-haspopup="dialog"
