@@ -21,6 +21,7 @@ from raftchat.chat.saved import save
 from tests.reference_log.log import pack
 
 from .client import Client
+from .logins import about_logins
 from .worker import Post
 
 if TYPE_CHECKING:
@@ -61,6 +62,9 @@ class RoomClient(Client):
             social = bind_to_session(self._social(), *random.choice(sessions))
             batch.append(Post(len(self.tries) + 1, record=pack(*social)))
             self.tries.append(batch[-1])
+            for each in about_logins(random, random.choice(simulation.up()).maintenance.state, random.choice(sessions)):
+                batch.append(Post(len(self.tries) + 1, record=pack(*each)))
+                self.tries.append(batch[-1])
         if all(node.maintenance.state.level >= settings.LEVEL for node in simulation.up()):
             batch.append(Post(len(self.tries) + 1, record=pack(*self._setting())))
             self.tries.append(batch[-1])

@@ -27,7 +27,8 @@ from raftchat.chat.keyspaces import Space
 from raftchat.chat.policy import Policy
 from raftchat.chat.profiles import set_profile
 from raftchat.chat.purges import begin_purge
-from raftchat.chat.reset_links import create_link
+from raftchat.chat.renewals import Token, Use
+from raftchat.chat.reset_links import NewLogin, create_link
 from raftchat.chat.rooms import access_commands as access
 from raftchat.chat.rooms.access_commands import RoomRole
 from raftchat.chat.rooms.direct import open_direct
@@ -35,7 +36,7 @@ from raftchat.chat.rooms.my_rooms import Mark, create_room, set_marks
 from raftchat.chat.rooms.settings import ChangeSettings
 from raftchat.chat.rooms.topics import set_topic
 from raftchat.chat.saved import save
-from raftchat.chat.sign_on import Import
+from raftchat.chat.sign_on import Arrival, Continue, Import
 from raftchat.chat.state import ChatState
 from raftchat.chat.team import commands as team
 from raftchat.config import Config
@@ -90,6 +91,12 @@ COMMANDS += (
 )
 COMMANDS += (accounts.register("eve", "hash"), begin_purge(len(COMMANDS) + 1, By(9, "::1")))
 COMMANDS += (raise_level(3),)
+BOB = Arrival("https://login.example.org", "b0b", "", "", "nonce", NewLogin("d" * 64, "", 10_000), "::1")
+COMMANDS += (
+    raise_level(4),
+    Continue(BOB, may_link=False, extend=True, session=(10, 11)).command(),
+    Use(20_000, Token("sealed", 5000), session=(10, 11)).command(),
+)
 ONLY_ROWS = ["saved", "threads"]
 NO_BOTS = dict.fromkeys(("Bots", "BotPasses", "BotPlaces"))
 
@@ -177,7 +184,8 @@ def test_a_digest_stays_what_it_was_while_the_state_goes_on() -> None:
         ({"Topics": None}, ["topics"]),
         ({"Hooks": None}, ["hooks"]),
         (
-            dict.fromkeys(("Private", "Accounts", "MyRooms", "Direct", "Profiles", "ResetLinks", "SignOn")) | NO_BOTS,
+            dict.fromkeys(("Private", "Accounts", "MyRooms", "Direct", "Profiles", "ResetLinks", "SignOn", "Renewals"))
+            | NO_BOTS,
             [
                 "accounts",
                 "access",
@@ -189,6 +197,7 @@ def test_a_digest_stays_what_it_was_while_the_state_goes_on() -> None:
                 "bots",
                 "bot_passes",
                 "bot_places",
+                "renewals",
             ],
         ),
         ({"MyRooms": None}, ["my_rooms"]),
