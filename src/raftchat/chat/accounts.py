@@ -13,6 +13,7 @@ import heapq
 from bisect import bisect_left, bisect_right, insort
 from collections import deque
 from collections.abc import Iterator, Mapping
+from enum import StrEnum
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from raftchat.chat import names
@@ -21,6 +22,7 @@ from raftchat.chat.account_commands import (
     KIND_ACCOUNT,
     LOCAL_ADMIN,
     LOOPBACK,
+    MAKERS_LEVEL,
     AccountAct,
     BeginSession,
     Delete,
@@ -159,6 +161,48 @@ class AccountChanged(NamedTuple):
 
 class AdminLost(NamedTuple):
     """An event: an administrator was demoted, disabled or deleted."""
+
+    entry: Entry
+
+
+class AccountReset(NamedTuple):
+    """An event from MAKERS_LEVEL on: an administrator or a reset link replaced the password, perhaps after a theft."""
+
+    account: int
+    entry: Entry
+
+
+class Means(StrEnum):
+    """How an administrator gave access to an account. The values are stored and shown."""
+
+    TOKEN = "token"
+    BOT_TOKENS = "bot tokens"
+    CREATED = "created"
+    INVITED = "invited"
+    PASSWORD = "password set"
+    RESET_LINK = "reset link used"
+    PROMOTED = "made administrator"
+    ENABLED = "enabled"
+
+
+class Granted(NamedTuple):
+    """An event: the administrator `by` gave access to the account."""
+
+    account: int
+    means: Means
+    by: int
+    entry: Entry
+    session: tuple[int, int] | None = None
+    """As in the command."""
+
+
+_MEANS: dict[type[AccountAct], Means] = {
+    BeginSession: Means.TOKEN,
+    Register: Means.CREATED,
+    SetPassword: Means.PASSWORD,
+    SetRole: Means.PROMOTED,
+    Enable: Means.ENABLED,
+}
 
 
 class AccountDisabled(NamedTuple):
@@ -319,7 +363,7 @@ class Accounts(Part):
         admins = self.admins
         refusal = self.apply(entry, given)
         if self.admins < admins:
-            state.tell(AdminLost())
+            state.tell(AdminLost(entry))
         if isinstance(given, Disable) and refusal is None:
             state.tell(AccountDisabled(given.account))
         if isinstance(given, Enable) and refusal is None:
@@ -328,6 +372,12 @@ class Accounts(Part):
             state.tell(SessionsRevoked(given.account))
         if isinstance(given, Delete) and refusal is None:
             state.tell(AccountDeleted(given.account, entry.index))
+        if given.by is not None and refusal is None:
+            account = given.account if isinstance(given, OfAccount) else entry.index
+            if type(given) in _MEANS and not (isinstance(given, SetRole) and given.role is Role.MEMBER):
+                state.tell(Granted(account, _MEANS[type(given)], given.by, entry, given.session))
+            if isinstance(given, SetPassword) and state.level >= MAKERS_LEVEL:
+                state.tell(AccountReset(account, entry))
         return refusal
 
     def apply(self, entry: Entry, given: AccountAct) -> str | None:
@@ -354,6 +404,13 @@ class Accounts(Part):
         """`by`: an account's ID, LOOPBACK or LOCAL_ADMIN."""
         account = self._by_id.get(by)
         return by == LOCAL_ADMIN or (by == LOOPBACK and not self.admins) or (account is not None and account.is_admin)
+
+    def add_to_audit(self, record: AuditRecord) -> None:
+        """An entry has one record, so a second is joined to the first. The first that has a subject leads."""
+        if self.audit and self.audit[-1].id == record.id:
+            first, second = sorted((self.audit.pop(), record), key=lambda each: not each.of)
+            record = first._replace(what=f"{first.what} and {second.what}")
+        self.audit.append(record)
 
     def _audit_record(self, entry: Entry, given: AccountAct, by: int) -> AuditRecord:
         what, of = given.act, ""

@@ -15,7 +15,16 @@ from typing import TYPE_CHECKING, Annotated, Any, NamedTuple
 from msgspec import Meta, convert, field
 
 from raftchat.chat.account_commands import By, Disable, Enable, Register, Requester, Role, SessionKind, requester
-from raftchat.chat.accounts import Account, AccountDisabled, AccountEnabled, AuditRecord, Session, SessionsRevoked
+from raftchat.chat.accounts import (
+    Account,
+    AccountDisabled,
+    AccountEnabled,
+    AuditRecord,
+    Granted,
+    Means,
+    Session,
+    SessionsRevoked,
+)
 from raftchat.chat.commands import Command
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
@@ -185,7 +194,9 @@ class Bots(Part):
         if done:
             self._record(state, entry, given, bot, " and ".join(done))
 
-    def _record(self, state: ChatState, entry: Entry, given: BotAct, bot: Bot, what: str) -> None:
+    def _record(self, state: ChatState, entry: Entry, given: CreateBot | ChangeBot, bot: Bot, what: str) -> None:
+        if given.tokens is not None:
+            state.tell(Granted(bot.id, Means.BOT_TOKENS, given.by, entry))
         by = state.accounts.by_id[given.by].name if given.by in state.accounts.by_id else ""
         state.accounts.audit.append(AuditRecord(entry.index, entry.time_ms, by, given.address, what, bot.account.name))
         self._journal.note(BotChanged(bot.id))

@@ -88,7 +88,7 @@ class Purges(Part):
         if (refusal := accounts.apply(entry, disable)) is not None:
             return refusal
         if accounts.admins < admins:
-            state.tell(AdminLost())
+            state.tell(AdminLost(entry))
         state.tell(AccountDisabled(given.account))
         hooks = tuple((hook.id, hook.room) for hook in state.hooks.of_account(given.account) if not hook.url)
         self.by_id[entry.index] = Purge(entry.index, given.account, accounts.by_id[given.account].name, hooks)

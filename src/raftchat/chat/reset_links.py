@@ -1,7 +1,7 @@
 """Reset links (kind 37): each lets its holder into one account, once. Only the SHA-256 of its code is in the log.
 
-An account has at most one link. It ends when it is used or replaced, when the account gets another password or is
-disabled, when its creator stops being an administrator, and at a restore.
+An account has at most one link. It ends when it is used, replaced or revoked, when the account gets another password
+or is disabled, when its creator is reset or stops being an administrator, and at a restore.
 """
 
 from __future__ import annotations
@@ -12,8 +12,26 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 from msgspec import convert, field
 
-from raftchat.chat.account_commands import LOCAL_ADMIN, BeginSession, By, Revoke, SessionKind, SetPassword, requester
-from raftchat.chat.accounts import Account, AccountDisabled, Accounts, AdminLost, AuditRecord
+from raftchat.chat.account_commands import (
+    LOCAL_ADMIN,
+    MAKERS_LEVEL,
+    BeginSession,
+    By,
+    Revoke,
+    SessionKind,
+    SetPassword,
+    requester,
+)
+from raftchat.chat.accounts import (
+    Account,
+    AccountDisabled,
+    AccountReset,
+    Accounts,
+    AdminLost,
+    AuditRecord,
+    Granted,
+    Means,
+)
 from raftchat.chat.commands import Command
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
@@ -70,6 +88,14 @@ class UseLink(LinkAct, tag="use"):
     digest: Digest
     hash: Filled
     login: NewLogin
+    address: str = field(name="From")
+
+
+class RevokeLink(LinkAct, tag="revoke"):
+    """Needs MAKERS_LEVEL."""
+
+    account: Positive
+    by: int
     address: str = field(name="From")
 
 
@@ -148,6 +174,9 @@ class ResetLinks(Part):
         state.accounts.apply(entry, Revoke(link.account, None, **_NO_ADMINISTRATOR))
         state.accounts.apply(entry, SetPassword(link.account, password_hash, None, 0, **_NO_ADMINISTRATOR))
         _audit(state, entry, link.by, address, "log in by reset link", link.account)
+        if state.level >= MAKERS_LEVEL:
+            state.tell(Granted(link.account, Means.RESET_LINK, link.by, entry))
+            state.tell(AccountReset(link.account, entry))
         return state.accounts.by_id[link.account]
 
     @command(KIND_RESET_LINK, since_level=LEVEL)
@@ -157,6 +186,8 @@ class ResetLinks(Part):
             return "token_invalid"
         if isinstance(given, CreateLink):
             return self._create(state, entry, given)
+        if isinstance(given, RevokeLink):
+            return self._revoke(state, entry, given)
         assert isinstance(given, UseLink)
         return self._use(state, entry, given)
 
@@ -175,6 +206,14 @@ class ResetLinks(Part):
         self._drop(account.id)
         self._add(given.digest, ResetLink(account.id, given.by, account.password_id, given.expires_ms))
         _audit(state, entry, given.by, given.address, "create reset link", account.id)
+        return None
+
+    def _revoke(self, state: ChatState, entry: Entry, given: RevokeLink) -> str | None:
+        if not state.accounts.may_administer(given.by):
+            return "forbidden"
+        if given.account in self._digests:
+            self._drop(given.account)
+            _audit(state, entry, given.by, given.address, "revoke reset link", given.account)
         return None
 
     def _use(self, state: ChatState, entry: Entry, given: UseLink) -> str | None:
@@ -206,6 +245,11 @@ class ResetLinks(Part):
     @on(AdminLost)
     def _forget_former_admins(self, state: ChatState, lost: AdminLost) -> None:
         for link in [link for link in self.links.values() if not state.accounts.may_administer(link.by)]:
+            self._drop(link.account)
+
+    @on(AccountReset)
+    def _forget_reset(self, state: ChatState, reset: AccountReset) -> None:
+        for link in [link for link in self.links.values() if link.by == reset.account]:
             self._drop(link.account)
 
     @on(Restored)

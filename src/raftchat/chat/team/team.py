@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 from msgspec import convert
 
-from raftchat.chat.accounts import Account, AdminLost, AuditRecord, Registering
+from raftchat.chat.accounts import Account, AccountReset, AdminLost, AuditRecord, Granted, Means, Registering
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
     AccountDeleted,
@@ -104,6 +104,10 @@ class Team(Part):
     def _forget_former_admins(self, state: ChatState, lost: AdminLost) -> None:
         """Their invites must not come back with their role."""
         self.invites = {digest: each for digest, each in self.invites.items() if state.accounts.may_administer(each.by)}
+
+    @on(AccountReset)
+    def _forget_reset(self, state: ChatState, reset: AccountReset) -> None:
+        self.invites = {digest: each for digest, each in self.invites.items() if each.by != reset.account}
 
     @on(Restored)
     def _end_invites(self, state: ChatState, restored: Restored) -> None:
@@ -210,6 +214,7 @@ def _accept(state: ChatState, entry: Entry, given: AcceptInvite) -> str | None:
     state.team.invites[given.digest] = invite._replace(used=invite.used + 1)
     _join_rooms(state, entry, invite, account)
     _audit(state, entry, invite.by, given.address, f"register by invite {invite.id}", account.name)
+    state.tell(Granted(account.id, Means.INVITED, invite.by, entry))
     return None
 
 
