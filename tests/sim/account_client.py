@@ -10,8 +10,9 @@ from random import Random
 from typing import TYPE_CHECKING
 
 from raftchat.chat import account_commands as accounts
-from raftchat.chat.account_commands import LOOPBACK, By, Role, SessionKind
+from raftchat.chat.account_commands import LOOPBACK, MAKERS_LEVEL, By, Role, SessionKind
 from raftchat.chat.commands import Command, remove_room
+from raftchat.chat.reset_links import RevokeLink, create_link
 from raftchat.chat.rooms import access_commands as access
 from raftchat.chat.rooms.access_commands import RoomRole
 from tests.reference_log.log import pack
@@ -129,6 +130,16 @@ class AccountClient(Client):
             self._account(), self._random.randbytes(32), kind, lifetime_ms=lifetime_ms, label="bot", rooms=rooms
         )
 
+    def _grant(self) -> Command:
+        account, by, secret = self._account(), self._by(), self._random.randbytes(32)
+        commands = [
+            accounts.begin_session(account, secret, SessionKind.API, lifetime_ms=20_000, by=by),
+            accounts.set_password(account, "reset hash", if_password=None, by=by),
+        ]
+        if any(node.maintenance.state.level >= MAKERS_LEVEL for node in self._simulation.up()):
+            commands += (create_link(account, secret.hex(), 1 << 50, by), RevokeLink(account, *by).command())
+        return self._random.choice(commands)
+
     def _change_account(self) -> Command:
         account, by = self._account(), self._by()
         return self._random.choice(
@@ -153,5 +164,6 @@ _ACTS = (
     AccountClient._remove,
     AccountClient._begin_session,
     AccountClient._change_account,
+    AccountClient._grant,
 )
-_WEIGHTS = (6, 6, 3, 2, 1, 1, 2, 2)
+_WEIGHTS = (6, 6, 3, 2, 1, 1, 2, 2, 2)

@@ -181,6 +181,7 @@ def test_a_digest_stays_what_it_was_while_the_state_goes_on() -> None:
         ({"BotPasses": None}, ["bot_passes"]),
         ({"BotPlaces": None}, ["bot_places"]),
         ({"Tickets": None}, ["tickets"]),
+        ({"Makers": None}, ["makers"]),
         ({"Topics": None}, ["topics"]),
         ({"Hooks": None}, ["hooks"]),
         (

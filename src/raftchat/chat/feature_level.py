@@ -46,6 +46,9 @@ class LevelRaised(NamedTuple):
     """An event: a command of this kind was applied."""
 
     setup_code: str
+    before: int
+    """The level until then."""
+    entry: Entry
 
 
 class FeatureLevel(Part):
@@ -63,9 +66,9 @@ class FeatureLevel(Part):
     @command(KIND_LEVEL, since_level=FIRST + 1)
     def _raise(self, state: ChatState, entry: Entry) -> None:
         given = RaiseLevel.parse(entry)
-        self.value = max(self.value, given.level)
+        before, self.value = self.value, max(self.value, given.level)
         state.follow_level()
-        state.tell(LevelRaised(given.setup))
+        state.tell(LevelRaised(given.setup, before, entry))
 
     def to_json(self) -> int:
         return self.value

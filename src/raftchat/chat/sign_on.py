@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Annotated, Any, NamedTuple
 
 from msgspec import Meta, convert, field
 
-from raftchat.chat.account_commands import LOCAL_ADMIN, By, Register, Revoke, Role, SetRole, requester
+from raftchat.chat.account_commands import LOCAL_ADMIN, MAKERS_LEVEL, By, Register, Revoke, Role, SetRole, requester
 from raftchat.chat.accounts import Account, AdminLost, AuditRecord, Session
 from raftchat.chat.commands import Command
 from raftchat.chat.entries import Entry
@@ -172,7 +172,7 @@ class SignOn(Part):
             if account.id in self.identities or (given.issuer, given.subject) in self._accounts:
                 return "sign_on_other_person"
             self._add(account.id, Identity(given.issuer, given.subject))
-        elif not state.accounts.may_administer(given.by):
+        elif not state.accounts.may_administer(given.by) and (given.by != account.id or state.level < MAKERS_LEVEL):
             return "forbidden"
         elif account.id in self.identities:
             self._unlink(state, entry, account.id)
@@ -296,14 +296,9 @@ def _set_role(state: ChatState, entry: Entry, account: Account, role: Role | Non
         return False
     state.accounts.audit.pop()  # The caller's says more.
     if role is not Role.ADMIN:
-        state.tell(AdminLost())
+        state.tell(AdminLost(entry))
     return True
 
 
 def _audit(state: ChatState, entry: Entry, by: str, address: str, what: str, account: Account) -> None:
-    """An entry has one audit record, so this adds to that of a reset link."""
-    audit = state.accounts.audit
-    if audit and audit[-1].id == entry.index:
-        audit[-1] = audit[-1]._replace(what=f"{audit[-1].what} and {what}")
-    else:
-        audit.append(AuditRecord(entry.index, entry.time_ms, by, address, what, account.name))
+    state.accounts.add_to_audit(AuditRecord(entry.index, entry.time_ms, by, address, what, account.name))

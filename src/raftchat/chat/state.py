@@ -31,6 +31,7 @@ from raftchat.chat.hooks.registry import Hooks
 from raftchat.chat.journal import Journal
 from raftchat.chat.leftovers import Leftovers
 from raftchat.chat.long_json import LongObject, dumps
+from raftchat.chat.makers import Makers
 from raftchat.chat.message_edits import Changes
 from raftchat.chat.part import Handle, Part, TablePart
 from raftchat.chat.policies import Policies
@@ -93,6 +94,7 @@ class ChatState:
     bot_places: BotPlaces
     tickets: Tickets
     renewals: Renewals
+    makers: Makers
 
     def __init__(self) -> None:
         self.applied_index = 0
