@@ -53,7 +53,7 @@ export class SessionList {
     this.#revoked();
   }
 
-  #row({ ID, Kind, Label, Rooms, ReadOnly, CreatedAt, ExpiresAt, Current }) {
+  #row({ ID, Kind, Label, Rooms, ReadOnly, CreatedAt, CreatedBy, ExpiresAt, Current }) {
     const { user } = this;
     const isLogin = Kind === "login";
     const name = (isLogin ? deviceText(Label ?? "") : Label) || "Unnamed";
@@ -65,6 +65,7 @@ export class SessionList {
       <div>
         <bdi class="label" title=${Label}>${name}</bdi>
         <small>${kind}${Rooms && ` for ${sortedNames(Rooms).join(", ")}`} ${times}</small>
+        ${CreatedBy !== undefined && html`<small>Created by <bdi>${CreatedBy || "an administrator"}</bdi></small>`}
       </div>
       ${Current
         ? html`<span class="tag">This browser</span>`

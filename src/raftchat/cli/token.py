@@ -138,6 +138,8 @@ def list_tokens(url: str, user: str | None, as_json: bool) -> None:
     for session in sessions:
         rooms = "all" if session["Rooms"] is None else ",".join(session["Rooms"])
         label = session["Label"] + (" (read-only)" if session.get("ReadOnly") else "")
+        if "CreatedBy" in session:
+            label += f" (created by {session['CreatedBy'] or 'an administrator'})"
         label += " (this one)" if session["Current"] else ""
         output.echo(f"{session['ID']:>12}  {session['Kind']:<5}  {session['ExpiresAt']:<24}  {rooms:<16}  {label}")
 

@@ -42,6 +42,8 @@ class Session:
     current: bool
     """This client uses it."""
     read_only: bool = False
+    created_by: str | None = field(default=None, compare=False)
+    """In `sessions`: the administrator who made this token for the account. Empty if they have no account."""
 
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> Session:
@@ -54,6 +56,7 @@ class Session:
             datetime.fromisoformat(value["ExpiresAt"]) if value["ExpiresAt"] else None,
             value["Current"],
             value.get("ReadOnly", False),
+            value.get("CreatedBy"),
         )
 
 

@@ -45,8 +45,8 @@ from raftchat.server.routes.request import own_session, query_of
 from raftchat.server.routes.user_admin import admin_and_account
 from raftchat.server.services.link.pending import rfc3339
 from raftchat.server.services.services import Services
-from raftchat.server.services.web_sessions import label_of, listed, login_of, together
-from raftchat.server.views.accounts import SessionShape, Token
+from raftchat.server.services.web_sessions import label_of, login_of, together
+from raftchat.server.views.accounts import ListedSession, SessionShape, Token, sessions_of
 from raftchat.units import parse_duration_ms
 
 _DAY_MS = 86_400_000
@@ -140,7 +140,7 @@ async def _account(
     "GET /me/sessions",
     "getMySessions",
     "The logins and API tokens of one's own account",
-    answers=api.answer(api.array(SessionShape)),
+    answers=api.answer(api.array(ListedSession)),
     errors=(400, 401, 403, 503),
     description=_LISTING,
 )
@@ -148,14 +148,14 @@ async def _account(
     "GET /users/{user}/sessions",
     "getUsersSessions",
     "The logins and API tokens of an account",
-    answers=api.answer(api.array(SessionShape)),
+    answers=api.answer(api.array(ListedSession)),
     errors=(400, 401, 403, 404, 503),
     description=f"{_LISTING} {api.ADMINISTRATORS}",
 )
 async def _get_sessions(services: Services, request: Request) -> Response:
     account, _ = await _account(services, request, login=False)
     own, now_ms = _own_login(request), services.replica.log_time_ms
-    return json_response(services, [SessionShape.of(s, own) for s in listed(account) if s.expires_ms > now_ms])
+    return json_response(services, sessions_of(services.replica.state, account, own, now_ms))
 
 
 @api.Route(

@@ -4,12 +4,16 @@ from __future__ import annotations
 
 from typing import Annotated, Any, Self
 
+from msgspec import UNSET, UnsetType
+
 from raftchat.chat.account_commands import Role, SessionKind
 from raftchat.chat.accounts import Account, Session
+from raftchat.chat.makers import UNKNOWN
+from raftchat.chat.state import ChatState
 from raftchat.server.http import api
 from raftchat.server.http.shape import Rule, Shape
 from raftchat.server.services.link.pending import rfc3339
-from raftchat.server.services.web_sessions import login_of
+from raftchat.server.services.web_sessions import listed, login_of
 
 UserName = Annotated[
     str, Rule(lambda config: f"At most {config.name_size_max_bytes} bytes of UTF-8.", schema=api.name_shape)
@@ -58,6 +62,21 @@ class SessionShape(Shape):
             session.read_only,
             **more,
         )
+
+
+class ListedSession(SessionShape):
+    created_by: Annotated[
+        str | UnsetType, Rule("Only for a token that somebody else made. Empty: a deleted account, or a local client.")
+    ] = UNSET
+
+
+def sessions_of(state: ChatState, account: Account, own: Session | None, now_ms: float) -> list[ListedSession]:
+    makers, by_id = state.makers.known(state), state.accounts.by_id
+    sessions = [ListedSession.of(session, own) for session in listed(account) if session.expires_ms > now_ms]
+    for session in sessions:
+        if (by := makers.of_token(account.id, session.id)) not in (None, UNKNOWN):
+            session.created_by = by_id[by].name if by in by_id else ""
+    return sessions
 
 
 class Me(AccountShape):
