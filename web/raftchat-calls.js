@@ -357,6 +357,21 @@ export class Calls {
     return this.#call("DELETE", `${userPath(user)}/messages`);
   }
 
+  /** What an account made that gives access: one's own without `user`. @param {{ user?: string }} [account] */
+  grants({ user } = {}) {
+    return this.#call("GET", `${accountPath(user)}/grants`);
+  }
+
+  /** @param {string} id Of one of `grants`. */
+  revokeGrant(id) {
+    return this.#call("DELETE", `team/grants/${part(id)}`);
+  }
+
+  /** The private rooms that `deleteUser` would remove. @param {string} user */
+  soleRooms(user) {
+    return this.#call("GET", `${userPath(user)}/sole-rooms`);
+  }
+
   /** @param {string} user */
   userHooks(user) {
     return this.#call("GET", `${userPath(user)}/hooks`);

@@ -19,9 +19,10 @@ OBEYED = re.compile("[\x00-\x09\x0b-\x1f\x7f-\x9f\u200e\u200f\u2028-\u202e\u2066
 # What `GET /raft`, `/rooms`, `/users`, `/me/sessions` and a member of a room have, all in one.
 ANYTHING: dict[str, Any] = {
     **dict.fromkeys(("Name", "User", "Role", "Label", "Kind", "URL", "Waiting", "Since", "CreatedAt"), HOSTILE),
-    **dict.fromkeys(("ExpiresAt", "LastPostedAt"), HOSTILE),
+    **dict.fromkeys(("ExpiresAt", "LastPostedAt", "Description", "CreatedBy"), HOSTILE),
     **dict.fromkeys(("ID", "Leader", "Term", "CommitIndex", "Messages", "Bytes", "Sessions"), 7),
     "Rooms": [HOSTILE],
+    "StoppedBy": [],
     "Commands": [HOSTILE],
     "Token": "rct_secret",
     "AppToken": HOSTILE,
@@ -38,6 +39,7 @@ STATUS = {
 ONE = [
     "room list",
     "user list",
+    "user grants",
     "token list",
     "room members",
     "bot list",
@@ -60,6 +62,7 @@ ARGUMENTS = {
     "room remove-member": [HOSTILE, HOSTILE],
     "room set": [HOSTILE, "--title", HOSTILE],
     "user reset-link": [HOSTILE],
+    "user revoke": [HOSTILE],
     "user unlink": [HOSTILE],
     "user role": [HOSTILE, "admin"],
     **{key: [HOSTILE] for key in ["room private", "room public", "room members", "token login"]},

@@ -2,20 +2,27 @@
 
 from __future__ import annotations
 
+from contextlib import nullcontext
 from typing import Any
-from urllib.parse import urlencode, urlsplit
+from urllib.parse import quote, urlencode, urlsplit
 
 import click
 
-from raftchat.cli import api, lookalikes, output
+from raftchat.cli import api, grants, lookalikes, output
 from raftchat.cli.api import example
 from raftchat.cli.secrets import password_option, read_password, try_password
 from raftchat.config import Config
 from raftchat.console import terminal
+from raftchat.console.exits import RUNTIME
 from raftchat.peers.listen import is_loopback
 
 PAGE = Config().users_limit_max
 _PROFILE = {"display_name": "DisplayName", "title": "Title", "status": "Status", "email": "Email"}
+_REVOKED = {
+    "account": "disabled. Check its grants too.",
+    "bot": "revoked. To use the bot again: raft-chat bot new-tokens NAME",
+    "sign-on": "revoked. If a thief could use it until now, reset once more.",
+}
 
 EPILOG = """
 \b
@@ -28,15 +35,21 @@ Examples:
   raft-chat user disable bob
   raft-chat user reset-link bob
   raft-chat user reset bob
+  raft-chat user grants bob
+  raft-chat user revoke hook-4711
   raft-chat user delete bob
   raft-chat user password
 
-Create the first administrator on a node's machine. After that, all commands except `password` need an administrator's
+Create the first administrator on a node's machine. After that, commands about others need an administrator's
 token: RAFTCHAT_TOKEN_FILE names its file (`raft-chat token login`), or RAFTCHAT_TOKEN holds it. Passwords come from a
 prompt or a file.
 
 Exit codes: 0 done, 1 refused, or no node answered, 2 wrong usage.
 """
+
+take_hooks_option = click.option(
+    "--take-hooks", is_flag=True, help="Make the account's hooks your own, so that they keep working."
+)
 
 
 @click.group(epilog=EPILOG)
@@ -101,17 +114,17 @@ def profile(url: str, name: str, **texts: str | None) -> None:
 @user.command(epilog=example("raft-chat user disable bob --take-hooks", "raft-chat user disable eve --delete-messages"))
 @api.url_option
 @click.argument("name")
-@click.option("--take-hooks", is_flag=True, help="Make the account's hooks your own, so that they keep working.")
+@take_hooks_option
 @click.option("--delete-messages", is_flag=True, help="For spam: also delete all its messages. This cannot be undone.")
 def disable(url: str, name: str, take_hooks: bool, delete_messages: bool) -> None:
     """End all sessions of NAME, and refuse new logins.
 
-    Its hooks are suspended, and are listed.
+    Its hooks are suspended. The command lists what stops, and what goes on working.
     """
     if take_hooks and delete_messages:
         raise click.UsageError("--delete-messages also deletes what the hooks posted. Use --take-hooks alone first.")
     path = api.user_path(name)
-    with api.exit_on_error(), lookalikes.hints(url, user=name):
+    with api.exit_on_error(), lookalikes.hints(url, user=name), grants.reported(url, name, "disable"):
         if delete_messages:
             api.send(url, f"{path}/messages", "DELETE")
         else:
@@ -123,9 +136,13 @@ def disable(url: str, name: str, take_hooks: bool, delete_messages: bool) -> Non
             if take_hooks and hook["MayTake"]:
                 api.send(url, f"{path}/hooks/{hook['ID']}/take-over", "POST")
                 state = "is yours now"
-            output.echo(f"The hook {hook['ID']} ({hook['Label'] or 'no label'}) in {hook['RoomName']} {state}.")
-    if not take_hooks and not delete_messages and any(hook["MayTake"] for hook in hooks):
-        output.echo("To keep hooks working, run this again with --take-hooks.")
+            output.echo(f"The {_hook_text(hook)} {state}.")
+        if not take_hooks and not delete_messages and any(hook["MayTake"] for hook in hooks):
+            output.echo("To keep hooks working, run this again with --take-hooks.")
+
+
+def _hook_text(hook: dict[str, Any]) -> str:
+    return f"hook {hook['ID']} ({hook['Label'] or 'no label'}) in {hook['RoomName']}"
 
 
 def _hooks_of(url: str, path: str, *, are_needed: bool) -> list[dict[str, Any]]:
@@ -148,17 +165,94 @@ def enable(url: str, name: str) -> None:
     output.echo(f"{name} is enabled.")
 
 
-@user.command(epilog=example("raft-chat user delete bob"), short_help="Delete the account of NAME permanently.")
+@user.command(
+    epilog=example("raft-chat user delete bob --dry-run", "raft-chat user delete bob --take-hooks"),
+    short_help="Delete the account of NAME permanently.",
+)
 @api.url_option
 @click.argument("name")
-def delete(url: str, name: str) -> None:
+@take_hooks_option
+@click.option("--dry-run", is_flag=True, help="Only show what would be deleted or stop working.")
+@click.option("--yes", is_flag=True, help="Do not ask, even on a terminal.")
+def delete(url: str, name: str, take_hooks: bool, dry_run: bool, yes: bool) -> None:
     """Delete the account of NAME permanently. Anybody may then take the name.
 
-    Its messages stay, without an owner. Private rooms that have no other member are deleted.
+    Its messages stay, without an owner. Its hooks are deleted, and so are private rooms that have no other member. The
+    command names them, and on a terminal it asks first.
     """
+    path = api.user_path(name)
     with api.exit_on_error(), lookalikes.hints(url, user=name):
-        api.send(url, api.user_path(name), "DELETE")
-    output.echo(f"{name} has no account any more.")
+        hooks = _hooks_of(url, path, are_needed=take_hooks)
+        taken = [hook for hook in hooks if take_hooks and hook["MayTake"]]
+        losses = _sole_rooms(url, path) + [f"the {_hook_text(hook)}" for hook in hooks if hook not in taken]
+        if losses:
+            output.echo(f"Deleting {name} also deletes:", err=True)
+            for loss in losses:
+                output.echo(f"  {loss}", err=True)
+            if not (yes or dry_run) and grants.is_interactive():
+                output.echo("To keep a room, add a member to it. To keep hooks, use --take-hooks.", err=True)
+                click.confirm("Delete for good?", abort=True, err=True)
+        with grants.reported(url, name, "delete", "Would stop:" if dry_run else "Stopped:"):
+            if dry_run:
+                output.echo("Nothing was changed.")
+                return
+            for hook in taken:
+                api.send(url, f"{path}/hooks/{hook['ID']}/take-over", "POST")
+                output.echo(f"The {_hook_text(hook)} is yours now.")
+            api.send(url, path, "DELETE")
+            output.echo(f"{name} has no account any more.")
+
+
+def _sole_rooms(url: str, path: str) -> list[str]:
+    try:
+        rooms = api.require_objects(url, api.ask(url, f"{path}/sole-rooms"), "RoomName", "Messages", "Direct")
+    except api.RequestFailed as error:
+        if error.code != "not_found":
+            raise
+        return ["any private room without another member (this node is too old to name them)"]
+    return [
+        f"the {'notes or direct' if room['Direct'] else 'private'} room {room['RoomName']}"
+        f" ({room['Messages']} message{'s' * (room['Messages'] != 1)})"
+        for room in rooms
+    ]
+
+
+@user.command(
+    "grants", epilog=example("raft-chat user grants bob"), short_help="List what NAME made that gives access."
+)
+@api.url_option
+@click.argument("name", required=False)
+@api.json_array_option
+def list_grants(url: str, name: str | None, as_json: bool) -> None:
+    """List what NAME made that gives access: tokens, links, hooks, sign-on and accounts. Without NAME: your own."""
+    with api.exit_on_error(), lookalikes.hints(url, user=name):
+        found = grants.fetch(url, name)
+    if as_json:
+        click.echo(terminal.as_json(found))
+        return
+    for grant in ({"ID": "ID", "CreatedAt": "SINCE", "Description": "WHAT"}, *found):
+        output.echo(grants.line(grant))
+
+
+@user.command(epilog=example("raft-chat user revoke hook-4711 bot-17"), short_help="End what `user grants` lists.")
+@api.url_option
+@click.argument("ids", metavar="ID...", nargs=-1, required=True)
+def revoke(url: str, ids: tuple[str, ...]) -> None:
+    """End what `user grants` lists. A bot loses its tokens, and an account is disabled.
+
+    It needs a token from `token login`. If one ID fails, the others are still revoked.
+    """
+    has_failed = False
+    for id in ids:
+        try:
+            api.send(url, f"/team/grants/{quote(id, safe='', errors='replace')}", "DELETE")
+        except api.RequestFailed as error:
+            output.echo(f"Error: {id}: {error}", err=True, is_bad=True)
+            has_failed = True
+        else:
+            output.echo(f"{id} is {_REVOKED.get(id.rpartition('-')[0], 'revoked.')}")
+    if has_failed:
+        raise SystemExit(RUNTIME)
 
 
 @user.command(epilog=example("raft-chat user role bob admin"))
@@ -167,9 +261,10 @@ def delete(url: str, name: str) -> None:
 @click.argument("role", type=click.Choice(["admin", "member"], case_sensitive=False))
 def role(url: str, name: str, role: str) -> None:
     """Make NAME an administrator or a plain member."""
-    with api.exit_on_error(), lookalikes.hints(url, user=name):
+    report = grants.reported(url, name, "demote") if role == "member" else nullcontext()
+    with api.exit_on_error(), lookalikes.hints(url, user=name), report:
         api.send(url, f"{api.user_path(name)}/role", "PUT", {"Role": role})
-    output.echo(f"{name} is {'an administrator' if role == 'admin' else 'a member'}.")
+        output.echo(f"{name} is {'an administrator' if role == 'admin' else 'a member'}.")
 
 
 @user.command(epilog=example("raft-chat user reset bob", "raft-chat user reset bob --password-file new.txt"))
@@ -177,11 +272,14 @@ def role(url: str, name: str, role: str) -> None:
 @click.argument("name")
 @password_option()
 def reset(url: str, name: str, password_file: str | None) -> None:
-    """Set a new password for NAME, and end all its sessions."""
+    """Set a new password for NAME, and end all its sessions.
+
+    The command lists what else stops, and what goes on working.
+    """
     password = read_password(password_file, prompt="New password", confirm=True)
-    with api.exit_on_error(), lookalikes.hints(url, user=name):
+    with api.exit_on_error(), lookalikes.hints(url, user=name), grants.reported(url, name, "reset"):
         api.send(url, f"{api.user_path(name)}/password", "PUT", {"Password": password})
-    output.echo(f"{name} has another password.")
+        output.echo(f"{name} has another password.")
 
 
 @user.command(
@@ -199,13 +297,14 @@ def reset_link(url: str, name: str, expires_in: str | None, address: str | None)
     It works once, and replaces an earlier link. The old password works until then.
     """
     body = {"ExpiresIn": expires_in, **({"Address": address} if address else {})}
-    with api.exit_on_error(), lookalikes.hints(url, user=name):
+    report = grants.reported(url, name, "reset", "Stops when the link is used:")
+    with api.exit_on_error(), lookalikes.hints(url, user=name), report:
         answer = api.send(url, f"{api.user_path(name)}/reset-link", "POST", body)
         made = api.require_object(url, answer, "URL", "ExpiresAt")
-    output.echo(str(made["URL"]))
-    output.echo(f"Send it only to {name}. It works once, until {made['ExpiresAt']}.", err=True)
-    if is_loopback(urlsplit(str(made["URL"])).hostname or ""):
-        output.echo("It works only on this computer. For others, give --address.", err=True)
+        output.echo(str(made["URL"]))
+        output.echo(f"Send it only to {name}. It works once, until {made['ExpiresAt']}.", err=True)
+        if is_loopback(urlsplit(str(made["URL"])).hostname or ""):
+            output.echo("It works only on this computer. For others, give --address.", err=True)
 
 
 @user.command(epilog=example("raft-chat user unlink bob"), short_help="Separate NAME from single sign-on.")
@@ -230,8 +329,8 @@ def password(url: str, password_file: str | None, new_password_file: str | None)
     """Change your password, and end all other logins."""
     old = read_password(password_file, prompt="Old password")
     new = read_password(new_password_file, prompt="New password", confirm=True)
-    with api.exit_on_error():
+    with api.exit_on_error(), grants.reported(url, None, "password"):
         try_password(
             password_file, old, lambda old: api.send(url, "/me/password", "PUT", {"Password": old, "NewPassword": new})
         )
-    click.echo("The password is changed.")
+        click.echo("The password is changed.")

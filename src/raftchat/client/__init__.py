@@ -24,7 +24,7 @@ from raftchat.client.client import Client
 from raftchat.client.errors import ClientError, Problem, Refused, Unknown, Unreachable
 from raftchat.client.hooks import Delivery, Hook, HookPolicy
 from raftchat.client.inbox import InboxItem, MyThread
-from raftchat.client.people import UserHook
+from raftchat.client.people import Grant, SoleRoom, UserHook
 from raftchat.client.push import Device, PushAnswer, PushService, PushSettings
 from raftchat.client.search import Found
 from raftchat.client.stream import Stream
@@ -84,6 +84,7 @@ __all__ = [
     "Event",
     "File",
     "Found",
+    "Grant",
     "Hook",
     "HookPolicy",
     "InboxItem",
@@ -115,6 +116,7 @@ __all__ = [
     "Saved",
     "Session",
     "Settings",
+    "SoleRoom",
     "Stream",
     "SyncClient",
     "SyncStream",

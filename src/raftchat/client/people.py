@@ -4,7 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass
+from datetime import datetime
 from typing import Any
+from urllib.parse import quote
 
 from raftchat.client.connection import Connection, only_given
 from raftchat.client.paths import user_path
@@ -24,6 +26,31 @@ class UserHook:
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> UserHook:
         return cls(value["ID"], value["RoomName"], value["Label"], value["Target"], value["MayTake"])
+
+
+@dataclass(frozen=True, slots=True)
+class Grant:
+    """Something that an account made, and that gives access."""
+
+    id: str
+    kind: str
+    """`token`, `invite`, `reset-link`, `hook`, `bot`, `sign-on` or `account`."""
+    description: str
+    created_at: datetime | None
+    stopped_by: tuple[str, ...]
+    """The changes of the account after which it does not work: `reset`, `demote`, `disable`, `delete`."""
+
+    @classmethod
+    def from_json(cls, value: Mapping[str, Any]) -> Grant:
+        created_at = datetime.fromisoformat(value["CreatedAt"]) if value["CreatedAt"] else None
+        return cls(value["ID"], value["Kind"], value["Description"], created_at, tuple(value["StoppedBy"]))
+
+
+@dataclass(frozen=True, slots=True)
+class SoleRoom:
+    room: str
+    messages: int
+    direct: bool
 
 
 class PeopleCalls(Connection):
@@ -54,6 +81,19 @@ class PeopleCalls(Connection):
     async def all_people(self) -> tuple[Profile, ...]:
         """Everybody, without e-mail addresses. `stream(people=True)` tells of changes."""
         return tuple(map(Profile.from_json, (await self._get("/team/people"))["People"]))
+
+    async def grants(self, *, user: str | None = None) -> tuple[Grant, ...]:
+        """What you made that gives access. Administrators may name another `user`."""
+        return tuple(map(Grant.from_json, await self._get(f"{'/me' if user is None else user_path(user)}/grants")))
+
+    async def revoke_grant(self, grant_id: str) -> None:
+        """End one of `grants`. A bot loses its tokens, and an account is disabled. It needs `login`."""
+        await self._request("DELETE", f"/team/grants/{quote(grant_id, safe='')}")
+
+    async def sole_rooms(self, user: str) -> tuple[SoleRoom, ...]:
+        """The private rooms that `delete_user` would remove. For administrators."""
+        rooms = await self._get(f"{user_path(user)}/sole-rooms")
+        return tuple(SoleRoom(room["RoomName"], room["Messages"], room["Direct"]) for room in rooms)
 
     async def user_hooks(self, user: str) -> tuple[UserHook, ...]:
         """The hooks of an account, in all rooms. For administrators."""

@@ -1,4 +1,4 @@
-"""What a disabled account leaves behind: its hooks, which an administrator can take over, and a spammer's messages."""
+"""What an account leaves behind: hooks, which an administrator can take over, rooms, and a spammer's messages."""
 
 from __future__ import annotations
 
@@ -33,6 +33,31 @@ class AccountHook(Shape):
     label: api.Label
     target: Annotated[str | None, Rule("The origin of the receiver. null: an incoming hook.")]
     may_take: Annotated[bool, Rule("False in a private room that you are not a member of.")]
+
+
+class SoleRoom(Shape):
+    room_name: str
+    messages: int
+    direct: Annotated[bool, Rule("The account's notes, or a direct room whose other people were deleted.")]
+
+
+@api.Route(
+    "GET /users/{user}/sole-rooms",
+    "getSoleRooms",
+    "The private rooms whose only member is this account",
+    answers=api.answer(api.array(SoleRoom), "In order of name"),
+    errors=(400, 401, 403, 404, 503),
+    description=f"{api.ADMINISTRATORS} They are removed with their messages when the account is deleted.",
+)
+async def _get_sole_rooms(services: Services, request: Request) -> Response:
+    _, account = await admin_and_account(services, request)
+    state = services.replica.state
+    rooms = [
+        SoleRoom(room.name, room.count, key in state.directs.people)
+        for key in state.access.of(account.id)
+        if len(state.access.rooms[key].members) == 1 and (room := state.listed_room(key)) is not None
+    ]
+    return json_response(services, rooms)
 
 
 @api.Route(

@@ -65,7 +65,7 @@ class ResetFacts(Shape):
     description=(
         f"{api.ADMINISTRATORS} Not by an API token. The link is shown only once, and begins as that of an invite. The"
         " old password works until it is used. It ends with the account's next link or password, when the account is"
-        " disabled, when its creator stops being an administrator, and at a restore."
+        " disabled, when its creator is reset or stops being an administrator, and at a restore."
     ),
     body=api.json_body(NewResetLink) | {"required": False},
 )

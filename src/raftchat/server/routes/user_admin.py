@@ -36,6 +36,7 @@ from raftchat.server.services.web_sessions import listed
 from raftchat.server.views.accounts import AccountShape
 
 _ACT_ERRORS = (400, 401, 403, 404, 409, 503, 507)
+_GRANTS = "`GET /users/{user}/grants` tells what else stops, and what goes on working."
 _NEEDS_LOGIN = "An API token cannot do this to an administrator."
 
 
@@ -64,10 +65,14 @@ class Act(Shape):
     from_: Annotated[str, Rule("The client's address.")]
     what: str
     of: Annotated[str, Rule("The account, room or member that it is about.")]
+    detail: Annotated[str | UnsetType, Rule("For people, where `What` does not speak for itself.")] = UNSET
 
 
 def _act(record: AuditRecord) -> Act:
-    return Act(record.id, rfc3339(record.time_ms).decode(), record.by, record.address, record.what, record.of)
+    act = Act(record.id, rfc3339(record.time_ms).decode(), record.by, record.address, record.what, record.of)
+    if record.what == "session":
+        act.detail = f"Created the API token {record.id}, which acts as {record.of}."
+    return act
 
 
 async def admin_and_account(services: Services, request: Request) -> tuple[By, Account]:
@@ -129,7 +134,7 @@ async def _get_user(services: Services, request: Request) -> Response:
     description=(
         f"{api.ADMINISTRATORS} {_NEEDS_LOGIN} The name is free again. Messages stay under the name but belong to"
         " nobody: later owners of the name cannot edit them. The account leaves its private rooms. Rooms"
-        " without another member are removed."
+        f" without another member are removed (`GET /users/{{user}}/sole-rooms`). {_GRANTS}"
     ),
 )
 async def _delete_user(services: Services, request: Request) -> Response:
@@ -186,7 +191,7 @@ def _shown(services: Services, account: Account) -> AccountWithSessions:
     "Disable an account",
     answers=api.COMMITTED,
     errors=_ACT_ERRORS,
-    description=f"{api.ADMINISTRATORS} All its sessions end, it cannot log in, and its hooks are suspended.",
+    description=f"{api.ADMINISTRATORS} All its sessions end, it cannot log in, and its hooks are suspended. {_GRANTS}",
 )
 async def _disable(services: Services, request: Request) -> Response:
     by, account = await admin_and_account(services, request)
@@ -234,7 +239,7 @@ async def _set_role(services: Services, request: Request) -> Response:
     "Set the password of an account",
     answers=api.COMMITTED,
     errors=(*_ACT_ERRORS, 413, 415, 422),
-    description=f"{api.ADMINISTRATORS} All its sessions end. {_NEEDS_LOGIN}",
+    description=f"{api.ADMINISTRATORS} All its sessions end. {_GRANTS} {_NEEDS_LOGIN}",
     body=api.json_body(Password),
 )
 async def _reset_password(services: Services, request: Request) -> Response:

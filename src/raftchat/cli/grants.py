@@ -1,0 +1,67 @@
+"""Tells what a change of an account stops, and what goes on working. It writes to stderr, since scripts read stdout."""
+
+from __future__ import annotations
+
+import contextlib
+import shlex
+import sys
+from collections.abc import Iterator
+from typing import Any
+
+from raftchat.cli import api, output
+
+Grants = list[dict[str, Any]]
+_ACCOUNTS_SHOWN = 10
+"""Whoever founded the team has let everybody in."""
+
+
+def is_interactive() -> bool:
+    return all(stream is not None and stream.isatty() for stream in (sys.stdin, sys.stdout, sys.stderr))
+
+
+def fetch(url: str, name: str | None) -> Grants:
+    """`name`: None for one's own. Raises RequestFailed."""
+    path = f"{'/me' if name is None else api.user_path(name)}/grants"
+    return api.require_objects(url, api.ask(url, path), "ID", "Kind", "Description", "CreatedAt", "StoppedBy")
+
+
+def line(grant: dict[str, Any]) -> str:
+    return f"{grant['ID']!s:<16} {str(grant['CreatedAt'] or '-')[:10]:<10}  {grant['Description']}"
+
+
+@contextlib.contextmanager
+def reported(url: str, name: str | None, change: str, heading: str = "Stopped:") -> Iterator[None]:
+    """Report after the change that the block makes. A list that fails must not keep anybody from locking an account."""
+    try:
+        before = fetch(url, name)
+    except api.RequestFailed as error:
+        yield
+        why = "this node is older than 0.4.0" if error.code == "not_found" else error
+        output.echo(f"What the account made may still work, and cannot be listed: {why}", err=True)
+        return
+    yield
+    grants = before
+    # A thief may have made more meanwhile. The list fails if the account is deleted, or our own token has ended.
+    with contextlib.suppress(api.RequestFailed):
+        known = {grant["ID"] for grant in before}
+        grants = [grant for grant in fetch(url, name) if grant["ID"] not in known] + before
+    if change in ("disable", "delete"):  # These commands list the hooks themselves.
+        grants = [grant for grant in grants if grant["Kind"] != "hook"]
+    _show(heading, [grant for grant in grants if change in grant["StoppedBy"]])
+    left = [grant for grant in grants if change not in grant["StoppedBy"]]
+    accounts = [grant for grant in left if grant["Kind"] == "account"]
+    shown = accounts if change == "delete" else accounts[:_ACCOUNTS_SHOWN]
+    _show("Accounts that it let in (`raft-chat user revoke ID` disables one):", shown)
+    if more := len(accounts) - len(shown):
+        output.echo(f"  and {more} older: raft-chat user grants {shlex.quote(name) if name else ''}", err=True)
+    if secrets := [grant for grant in left if grant["Kind"] != "account"]:
+        _show("Still working:", secrets)
+        output.echo("Programs may depend on these. To end them:", err=True)
+        output.echo(f"  raft-chat user revoke {shlex.join(str(grant['ID']) for grant in secrets)}", err=True)
+
+
+def _show(heading: str, grants: Grants) -> None:
+    if grants:
+        output.echo(heading, err=True)
+    for grant in grants:
+        output.echo(f"  {line(grant)}", err=True)

@@ -1,0 +1,118 @@
+"""Lists what an account made that gives access (`views/grants.py`), and revokes one of these by the usual command."""
+
+from __future__ import annotations
+
+from starlette.requests import Request
+from starlette.responses import Response
+
+from raftchat.chat import account_commands as commands
+from raftchat.chat.account_commands import MAKERS_LEVEL, By, SessionKind
+from raftchat.chat.commands import Command
+from raftchat.chat.hooks.commands import remove_hook
+from raftchat.chat.reset_links import RevokeLink
+from raftchat.chat.sign_on import unlink
+from raftchat.chat.team import commands as team
+from raftchat.server.access.administration import administrator, cluster_manager
+from raftchat.server.access.caller import Caller
+from raftchat.server.access.commits import commit_account_change
+from raftchat.server.access.identity import caller_of
+from raftchat.server.access.respond import json_response, no_content
+from raftchat.server.access.rights import refuse_api_token, require_all_rooms
+from raftchat.server.actions.login import may_use_password
+from raftchat.server.http import api
+from raftchat.server.http.problems import Kind, Problem, declare
+from raftchat.server.http.query import whole_number
+from raftchat.server.routes.request import own_session, settle_read
+from raftchat.server.routes.user_admin import admin_and_account
+from raftchat.server.services.services import Services
+from raftchat.server.views.grants import Grant, GrantKind, grants_of
+
+declare("grant_not_found", Kind(404, False, "There is no grant with this ID. It may have ended already."))
+
+_GRANTS = api.answer(api.array(Grant), "Newest first, and accounts last")
+
+
+@api.Route(
+    "GET /me/grants",
+    "getMyGrants",
+    "What one's own account made that gives access",
+    answers=_GRANTS,
+    errors=(400, 401, 403, 503),
+    description="Only what you may revoke. Not for a token that is limited to rooms.",
+)
+async def _get_own(services: Services, request: Request) -> Response:
+    session, replica = own_session(request), services.replica
+    require_all_rooms(session)
+    await settle_read(services, request)
+    only_own = not session.account.is_admin
+    return json_response(services, grants_of(replica.state, session.account, replica.log_time_ms, only_own=only_own))
+
+
+@api.Route(
+    "GET /users/{user}/grants",
+    "getUserGrants",
+    "What an account made that gives access",
+    answers=_GRANTS,
+    errors=(400, 401, 403, 404, 503),
+    description=(
+        f"{api.ADMINISTRATORS} Tokens, invites, reset links, hooks, bots' tokens, its sign-on, and the accounts that it"
+        " let in. An administrator's list also has the tokens whose maker is unknown or deleted."
+    ),
+)
+async def _get_grants(services: Services, request: Request) -> Response:
+    _, account = await admin_and_account(services, request)
+    return json_response(services, grants_of(services.replica.state, account, services.replica.log_time_ms))
+
+
+@api.Route(
+    "DELETE /team/grants/{id}",
+    "revokeGrant",
+    "Revoke a grant",
+    answers=api.COMMITTED,
+    errors=(400, 401, 403, 404, 409, 503, 507),
+    description=(
+        "Not by an API token. Members revoke their own tokens, hooks and sign-on. Administrators revoke any grant, also"
+        " after its maker was deleted. A bot loses its tokens, and an account is disabled."
+    ),
+    parameters=[api.path("id", {"type": "string"}, "The grant's ID.")],
+)
+async def _revoke(services: Services, request: Request) -> Response:
+    caller, id, replica = caller_of(request.scope), request.path_params["id"], services.replica
+    refuse_api_token(session := caller.session)
+    await services.wait_current()
+    own = [] if session is None else grants_of(replica.state, session.account, replica.log_time_ms, only_own=True)
+    by = None if any(grant.id == id for grant in own) else administrator(services, caller)
+    kind, _, number = id.rpartition("-")
+    command = await _revocation(services, caller, by, kind, whole_number(number) or 0)
+    await commit_account_change(services, session, command)
+    return no_content(services)
+
+
+async def _revocation(services: Services, caller: Caller, by: By | None, kind: str, id: int) -> Command:
+    """`by`: None if the grant is the caller's own. Raises Problem."""
+    state = services.replica.state
+    match kind:
+        case GrantKind.TOKEN:
+            for session in state.accounts.sessions.values():
+                if session.id == id and session.kind is SessionKind.API:
+                    return commands.revoke(session.account.id, [id], by)
+        case GrantKind.HOOK if hook := state.hooks.by_id.get(id):
+            if by is not None:
+                await cluster_manager(services, caller).audit(services, "remove hook", f"{hook.room} {id}")
+            return remove_hook(hook.key, id)
+        case GrantKind.SIGN_ON if id in state.sign_on.identities:
+            if by is None and not (account := state.accounts.by_id[id]).is_admin:
+                if not may_use_password(services, account):
+                    raise Problem("passwords_off", "Sign-on is your only way in. Ask an administrator for a link.")
+                await services.require_level(MAKERS_LEVEL)
+            return unlink(id, by or caller.acting_as(id))
+        case GrantKind.INVITE if by and any(invite.id == id for invite in state.team.invites.values()):
+            return team.revoke(id, by)
+        case GrantKind.RESET_LINK if by and any(link.account == id for link in state.reset_links.links.values()):
+            await services.require_level(MAKERS_LEVEL)
+            return RevokeLink(id, *by).command()
+        case GrantKind.BOT if by and id in state.bots.by_id:
+            return commands.revoke(id, None, by)
+        case GrantKind.ACCOUNT if by and id in state.accounts.by_id:
+            return commands.disable(id, by)
+    raise Problem("grant_not_found")

@@ -1,0 +1,121 @@
+"""Grants: all that an account made and that gives access, whichever part of the state keeps it.
+
+Logins are left out, and the devices that end with them: each change of the password ends them.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from enum import StrEnum
+from typing import Annotated
+
+from raftchat.chat.account_commands import LOCAL_ADMIN, LOOPBACK, MAKERS_LEVEL, Role, SessionKind
+from raftchat.chat.accounts import Account, Means, Session
+from raftchat.chat.addresses import target_of
+from raftchat.chat.makers import Made, token_of
+from raftchat.chat.state import ChatState
+from raftchat.server.http import api
+from raftchat.server.http.shape import Rule, Shape
+from raftchat.units import rfc3339
+
+
+class GrantKind(StrEnum):
+    TOKEN = "token"
+    INVITE = "invite"
+    RESET_LINK = "reset-link"
+    HOOK = "hook"
+    BOT = "bot"
+    SIGN_ON = "sign-on"
+    ACCOUNT = "account"
+
+
+class AccountChange(StrEnum):
+    RESET = "reset"
+    DEMOTE = "demote"
+    DISABLE = "disable"
+    DELETE = "delete"
+
+
+_LEAVING = (AccountChange.DISABLE, AccountChange.DELETE)
+
+
+class Grant(Shape):
+    id: Annotated[str, Rule("Its kind and a number, such as `token-17`.")]
+    kind: GrantKind
+    description: Annotated[str, Rule("For people. Its wording may change.")]
+    created_at: Annotated[api.Time | None, Rule("null for a reset link and for sign-on.")]
+    stopped_by: Annotated[Sequence[AccountChange], Rule("After these changes of the account it does not work.")]
+
+
+def grants_of(state: ChatState, account: Account, now_ms: float, *, only_own: bool = False) -> list[Grant]:
+    """Newest first, and accounts last. `only_own`: without what only an administrator may revoke."""
+    grants = list(_own(state, account, now_ms))
+    if not only_own:
+        grants += (*_links(state, account, now_ms), *_for_others(state, account, now_ms))
+    return sorted(grants, key=lambda grant: (grant.kind is not GrantKind.ACCOUNT, grant.created_at or ""), reverse=True)
+
+
+def _grant(kind: GrantKind, id: int, text: str, time_ms: int | None, stopped_by: Sequence[AccountChange] = ()) -> Grant:
+    return Grant(f"{kind}-{id}", kind, text, None if time_ms is None else rfc3339(time_ms).decode(), stopped_by)
+
+
+def _labelled(noun: str, label: str) -> str:
+    return f'{noun} "{label}"' if label else noun
+
+
+def _token_text(token: Session) -> str:
+    rooms = "" if token.rooms is None else f" for {b', '.join(sorted(token.rooms)).decode()}"
+    return f"{_labelled('API token', token.label)} of {token.account.name}{rooms}"
+
+
+def _own(state: ChatState, account: Account, now_ms: float) -> Iterator[Grant]:
+    # Without a password, sign-on is the person's only way in. And it is what keeps a disabled person from signing on
+    # to a new account.
+    if (identity := state.sign_on.identities.get(account.id)) and account.password_hash and not account.disabled:
+        text = f"Sign-on as {identity.subject}" + (f" ({identity.email})" if identity.email else "")
+        yield _grant(GrantKind.SIGN_ON, account.id, text, None, _LEAVING)
+    for token in account.sessions.values():
+        if token.kind is SessionKind.API and token.expires_ms > now_ms:
+            stopped_by = (AccountChange.RESET, *_LEAVING)
+            yield _grant(GrantKind.TOKEN, token.id, _token_text(token), token.created_ms, stopped_by)
+    for hook in state.hooks.of_account(account.id):
+        text = f"{_labelled('Outgoing hook' if hook.url else 'Incoming hook', hook.label)} in {hook.room}"
+        text += f" to {target_of(hook.url).origin}" if hook.url else ""
+        yield _grant(GrantKind.HOOK, hook.id, text + " (suspended)" * account.disabled, hook.created_ms, _LEAVING)
+
+
+def _links(state: ChatState, account: Account, now_ms: float) -> Iterator[Grant]:
+    accounts = state.accounts
+    stopped_by = tuple(AccountChange) if state.level >= MAKERS_LEVEL else (AccountChange.DEMOTE, *_LEAVING)
+    for invite in state.team.invites.values():
+        if invite.by == account.id and not invite.refusal(accounts, now_ms):
+            text = f"Invite to {', '.join(invite.rooms) or 'the team'}"
+            yield _grant(GrantKind.INVITE, invite.id, text, invite.created_ms, stopped_by)
+    for digest, link in state.reset_links.links.items():
+        if link.by == account.id and not state.reset_links.refusal(accounts, digest, now_ms):
+            text = f"Reset link for {accounts.by_id[link.account].name}"
+            yield _grant(GrantKind.RESET_LINK, link.account, text, None, stopped_by)
+
+
+def _for_others(state: ChatState, account: Account, now_ms: float) -> Iterator[Grant]:
+    by_id = state.accounts.by_id
+    let_in: dict[int, list[Made]] = {}
+    for made in state.makers.known(state).rows():
+        # Tokens that nobody answers for are listed with every administrator.
+        is_orphan = made.by not in by_id and made.by not in (LOOPBACK, LOCAL_ADMIN)
+        if made.account == account.id or not (account.role is Role.ADMIN if is_orphan else made.by == account.id):
+            continue
+        note = " (maker unknown)" * is_orphan
+        if made.means is Means.TOKEN:
+            if (token := token_of(state, made)) is not None and token.expires_ms > now_ms:
+                stopped_by = tuple(AccountChange) if made.is_bound else ()
+                yield _grant(GrantKind.TOKEN, made.id, _token_text(token) + note, made.time_ms, stopped_by)
+        elif made.means is Means.BOT_TOKENS:
+            if (bot := state.bots.by_id[made.account]).tokens is not None:
+                yield _grant(GrantKind.BOT, bot.id, f"Tokens of the bot {bot.account.name}{note}", made.time_ms)
+        elif not is_orphan and not by_id[made.account].disabled:
+            let_in.setdefault(made.account, []).append(made)
+    for id, rows in let_in.items():
+        noun = "Administrator" if by_id[id].is_admin else "Account"
+        text = f"{noun} {by_id[id].name}: {', '.join(made.means for made in rows)}"
+        yield _grant(GrantKind.ACCOUNT, id, text, rows[-1].time_ms)

@@ -1,0 +1,259 @@
+"""What an account made that gives access either ends with a change of the account, or is listed and can be revoked."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from pathlib import Path
+from typing import Any
+
+import httpx2
+import pytest
+from click.testing import CliRunner, Result
+
+from raftchat.chat.account_commands import LOCAL_ADMIN, By, record
+from raftchat.chat.accounts import AUDIT_MAX
+from raftchat.chat.feature_level import raise_level
+from raftchat.chat.hooks.commands import allow_targets
+from raftchat.cli import main
+from tests.sign_on.office import Office, code_of, opened
+
+PASSWORD = "correct horse"
+RECEIVER = "http://127.0.0.1:9"
+
+
+def ok(answer: httpx2.Response) -> Any:
+    assert answer.is_success, answer.text
+    return answer.json() if answer.content else None
+
+
+class Team:
+    """The administrators root and ann, and the member bob."""
+
+    def __init__(self, office: Office) -> None:
+        self.office, self.guest = office, office.browser()
+        self.root = self.add(self.guest, "root", Role="admin")
+        self.ann, self.bob = self.add(self.root, "ann", Role="admin"), self.add(self.root, "bob")
+
+    def add(self, by: httpx2.Client, name: str, **more: str) -> httpx2.Client:
+        ok(by.post("/users", json={"User": name, "Password": PASSWORD, **more}))
+        browser = self.office.browser()
+        ok(browser.post("/login", json={"User": name, "Password": PASSWORD}))
+        return browser
+
+    def program(self, path: str, **body: Any) -> httpx2.Client:
+        """With a token that ann creates."""
+        client = self.office.browser()
+        client.headers["Authorization"] = f"Bearer {ok(self.ann.post(path, json=body))['Token']}"
+        return client
+
+    def code(self, by: httpx2.Client, path: str) -> str:
+        return str(ok(by.post(path, json={}))["URL"]).rpartition("/")[2]
+
+    def grants(self, user: str = "ann") -> list[dict[str, Any]]:
+        return list(ok(self.root.get(f"/users/{user}/grants")))
+
+    def cli(self, *arguments: str, stdin: str = "", exit_code: int = 0) -> Result:
+        token = ok(self.office.browser().post("/login", json={"User": "root", "Password": PASSWORD}))["Token"]
+        runner = CliRunner(env={"RAFTCHAT_URL": self.office.url, "RAFTCHAT_TOKEN": token})
+        result = runner.invoke(main, arguments, input=stdin)
+        assert result.exit_code == exit_code, result.output
+        return result
+
+    def make_everything(self) -> Callable[[], set[str]]:
+        """Ann makes one of each. Returns a function that tries which of them work."""
+        office, ann, guest = self.office, self.ann, self.guest
+        clients = {
+            "own": self.program("/me/tokens"),
+            "root's": self.program("/users/root/tokens"),
+            "limited": self.program("/users/bob/tokens", Rooms=["ops"]),
+            "bot": self.program("/team/bots", Name="deploy"),
+        }
+        clients["account"] = self.add(clients["root's"], "eve")
+        invite, link = self.code(ann, "/invites"), self.code(ann, "/users/bob/reset-link")
+        office.commit(allow_targets(LOCAL_ADMIN, [RECEIVER]))
+        incoming = ok(ann.post("/rooms/ops/hooks", json={}))["URL"]
+        ok(ann.post("/rooms/quiet/hooks", json={"Target": RECEIVER}))
+        assert office.sign_on(ann, "thief", {"Purpose": "link"}).status_code == 303
+
+        def working() -> set[str]:
+            state = office.state
+            works = {name: client.get("/me").is_success for name, client in clients.items()} | {
+                "invite": guest.post("/team/check", json={"Invite": invite}).is_success,
+                "link": guest.post("/login/reset/check", json={"Code": link}).is_success,
+                "incoming": guest.post(incoming, json={"text": "alert"}).is_success,
+                "outgoing": any(hook["Status"] != "suspended" for hook in ok(self.root.get("/rooms/quiet/hooks"))),
+                "sign-on": any(not state.accounts.by_id[id].disabled for id in state.sign_on.identities),
+            }
+            return {name for name in works if works[name]}
+
+        return working
+
+
+@pytest.fixture
+def level() -> int:
+    return 4
+
+
+@pytest.fixture
+def team(tmp_path: Path, level: int) -> Iterator[Team]:
+    with opened(tmp_path, level=level, leader_wait_max_ms=500) as office:
+        yield Team(office)
+
+
+def reset_by_link(team: Team) -> httpx2.Response:
+    body = {"Code": team.code(team.root, "/users/ann/reset-link"), "Password": PASSWORD}
+    return team.office.browser().post("/login/reset", json=body)
+
+
+OF_TEAM = {"limited", "bot", "account"}
+OF_PERSON = OF_TEAM | {"incoming", "outgoing", "sign-on"}
+ALL = OF_PERSON | {"own", "root's", "invite", "link"}
+
+
+@pytest.mark.parametrize(
+    ("change", "act", "left"),
+    [
+        ("password", lambda t: t.ann.put("/me/password", json={"Password": PASSWORD, "NewPassword": PASSWORD}), ALL),
+        ("reset", lambda t: t.root.put("/users/ann/password", json={"Password": PASSWORD}), OF_PERSON),
+        ("reset", reset_by_link, OF_PERSON),
+        ("demote", lambda t: t.root.put("/users/ann/role", json={"Role": "member"}), OF_PERSON | {"own"}),
+        ("disable", lambda t: t.root.post("/users/ann/disable"), OF_TEAM),
+        ("disable", lambda t: t.root.delete("/users/ann/messages"), OF_TEAM),
+        ("delete", lambda t: t.root.delete("/users/ann"), OF_TEAM),
+    ],
+)
+def test_each_grant_ends_or_is_listed(team: Team, change: str, act: Any, left: set[str]) -> None:
+    working = team.make_everything()
+    assert working() == ALL
+    before = team.root.get("/users/ann/grants")
+    ok(act(team))
+    assert working() == left
+    listed = [grant["ID"] for grant in ok(before) if change not in grant["StoppedBy"]]
+    assert len(listed) == len(left)
+    for id in listed:
+        ok(team.root.delete(f"/team/grants/{id}"))
+    assert working() == set()
+
+
+def test_token_for_another_shows_to_them_and_in_the_audit_log(team: Team) -> None:
+    team.program("/users/bob/tokens")
+    login, token = ok(team.bob.get("/me/sessions"))
+    assert (login.get("CreatedBy"), token.get("CreatedBy")) == (None, "ann")
+    assert "(created by ann)" in team.cli("token", "list", "--user", "bob").stdout
+    ok(team.root.post("/users/ann/disable"))
+    made, ended = ok(team.root.get("/audit"))[-2:]
+    assert (made["By"], made["Detail"]) == ("ann", f"Created the API token {token['ID']}, which acts as bob.")
+    assert ended["What"] == f"disable and end token {token['ID']} of bob"
+
+
+@pytest.mark.parametrize("level", [3, 4])
+def test_every_way_into_another_account_is_listed(team: Team) -> None:
+    eve = team.add(team.guest, "eve", Invite=team.code(team.ann, "/invites"))
+    ok(eve.put("/me/password", json={"Password": PASSWORD, "NewPassword": "covers no tracks"}))
+    ok(team.ann.put("/users/eve/role", json={"Role": "admin"}))
+    ok(team.ann.put("/users/bob/password", json={"Password": PASSWORD}))
+    link = team.code(team.ann, "/users/bob/reset-link")
+    ok(team.guest.post("/login/reset", json={"Code": link, "Password": PASSWORD}))
+    team.program("/team/bots", Name="renewed")
+    ok(team.root.post("/team/bots/renewed/tokens"))
+    assert [grant["Description"] for grant in team.grants() if grant["Kind"] != "invite"] == [
+        "Account bob: password set, reset link used",
+        "Administrator eve: invited, made administrator",
+    ]
+
+
+def test_demotion_by_the_provider_ends_tokens_and_says_so(tmp_path: Path) -> None:
+    with opened(tmp_path, level=4, oidc_admin_group="admins") as office:
+        team = Team(office)
+        program = team.program("/users/root/tokens")
+        id = ok(program.get("/me"))["Session"]["ID"]
+        office.sign_on(team.ann, "ann", {"Purpose": "link"}, groups=["staff"])
+        assert code_of(program.get("/me")) == "token_invalid"
+        act = ok(team.root.get("/audit"))[-1]
+        assert (act["What"], act["Of"]) == (
+            f"link sign-on and role member by sign-on and end token {id} of root",
+            "ann",
+        )
+
+
+def test_members_revoke_only_their_own(team: Team) -> None:
+    working = team.make_everything()
+    ok(team.root.put("/users/ann/role", json={"Role": "member"}))
+    assert code_of(team.bob.get("/users/ann/grants")) == "admin_only"
+    zoe = team.add(team.root, "zoe")
+    program, own = team.program("/me/tokens"), ok(team.ann.get("/me/grants"))
+    for grant in team.grants():
+        path = f"/team/grants/{grant['ID']}"
+        assert [client.delete(path).status_code for client in (team.guest, zoe, program)] == [401, 403, 403]
+        assert grant in own or code_of(team.ann.delete(path)) == "admin_only"
+    for grant in own:
+        ok(team.ann.delete(f"/team/grants/{grant['ID']}"))
+    assert working() == OF_TEAM
+    for id in ("x", "token-", "bot-2", "hook-" + "9" * 30, own[0]["ID"]):
+        assert code_of(team.root.delete(f"/team/grants/{id}")) == "grant_not_found"
+
+
+@pytest.mark.parametrize("level", [3])
+def test_mixed_cluster_lists_what_it_cannot_end(team: Team) -> None:
+    program = team.program("/users/root/tokens")
+    advice = team.cli("user", "disable", "ann").stderr
+    assert program.get("/users").is_success
+    assert b"Makers" not in team.office.state.encode()
+    team.cli(*advice.splitlines()[-1].split()[1:])
+    assert code_of(program.get("/users")) == "token_invalid"
+
+
+@pytest.mark.parametrize("level", [3])
+def test_upgrade_ends_only_the_tokens_with_which_a_leaver_administers(team: Team) -> None:
+    admin, alerts = team.program("/users/root/tokens"), team.program("/users/bob/tokens")
+    ok(team.root.delete("/users/ann"))
+    team.add(team.root, "ann", Role="admin")
+    team.office.commit(raise_level(4))
+    assert code_of(admin.get("/me")) == "token_invalid"
+    ok(team.root.post("/users/ann/disable"))
+    assert alerts.get("/me").is_success
+    assert team.grants("root")[0]["Description"] == "API token of bob (maker unknown)"
+
+
+@pytest.mark.parametrize("level", [3])
+def test_what_is_older_than_the_audit_log_is_listed_without_a_maker(team: Team) -> None:
+    team.program("/users/root/tokens")
+    team.program("/team/bots", Name="deploy")
+    worker = team.office.worker
+    records = worker.server._services.pack(*record("remove room", "a", By(LOCAL_ADMIN, ""))) * AUDIT_MAX
+    worker.call(lambda: worker.raft.append(records))
+    known = team.program("/users/bob/tokens")
+    team.office.commit(raise_level(4))
+    ok(team.root.post("/users/ann/disable"))
+    assert code_of(known.get("/me")) == "token_invalid"
+    assert {grant["Description"] for grant in team.grants()} == {
+        "API token of root (maker unknown)",
+        "Tokens of the bot deploy (maker unknown)",
+    }
+
+
+def test_reset_command_prints_the_line_that_ends_the_rest(team: Team, tmp_path: Path) -> None:
+    working = team.make_everything()
+    (tmp_path / "new").write_text(PASSWORD)
+    result = team.cli("user", "reset", "ann", "--password-file", str(tmp_path / "new"))
+    assert result.stdout == "ann has another password.\n"
+    assert "API token of root" in result.stderr.partition("Still working")[0]
+    team.cli(*result.stderr.splitlines()[-1].split()[1:])
+    assert working() == {"account"}
+    assert "Account eve: created" in team.cli("user", "grants", "ann").stdout
+
+
+def test_delete_command_names_rooms_and_asks_only_a_person(team: Team, monkeypatch: pytest.MonkeyPatch) -> None:
+    for room in ("plans", "shared"):
+        ok(team.bob.put(f"/rooms/{room}", json={"Private": True}))
+        ok(team.bob.post(f"/rooms/{room}", json={"Message": "hello"}))
+    ok(team.bob.put("/rooms/shared/members/ann", json={}))
+    hook = ok(team.bob.post("/rooms/ops/hooks", json={"Label": "CI"}))["URL"]
+    assert "(CI) in ops" in team.cli("user", "delete", "bob", "--dry-run").stderr
+    with monkeypatch.context() as patch:
+        patch.setattr("raftchat.cli.grants.is_interactive", lambda: True)
+        team.cli("user", "delete", "bob", stdin="\n", exit_code=1)
+    result = team.cli("user", "delete", "bob", "--take-hooks")
+    assert "plans (1 message)" in result.stderr
+    assert "shared" not in result.stderr
+    assert team.guest.post(hook, json={"text": "alert"}).is_success
