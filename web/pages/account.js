@@ -3,6 +3,7 @@
 import { FormDialog } from "../dialogs/form-dialog.js";
 import { NewToken } from "../dialogs/token.js";
 import { pictureButtons } from "../files/picture-buttons.js";
+import { showGrants } from "../people/grants.js";
 import { people } from "../state/people.js";
 import { OR } from "../sign-on/provider.js";
 import { logo, teamName } from "../team/brand.js";
@@ -81,11 +82,13 @@ export class AccountPage {
       }),
       done: () => {
         this.#profile.setStatus("Your password was changed. All your other logins have ended.");
+        showGrants(app, undefined, "password");
         this.#sessions.load();
       },
       failed,
     });
     store.on("account", draw);
+    store.on("grants", () => store.shown === "account" && this.enter());
     store.on("team", draw);
     store.on("people", () => store.shown === "account" && draw());
     store.on("connection", () => store.ended && draw());
@@ -237,6 +240,13 @@ export class AccountPage {
             @click=${() => this.#token.request.show()}>Create API token</button>
         </div>
         ${this.#sessions.view()}
+      </section>
+      <section>
+        <div class="section-head">
+          <div><h2>Access given</h2><p class="help">The hooks, links and tokens that were made with your account.</p></div>
+          <button id="to-grants" type="button" aria-haspopup="dialog"
+            @click=${() => this.#profile.run(() => showGrants(this.#app))}>Review</button>
+        </div>
       </section>
     </div>`;
   }

@@ -2,8 +2,9 @@
 
 import { Dialog } from "../dialogs/dialog.js";
 import { FormDialog } from "../dialogs/form-dialog.js";
-import { disabling } from "../people/leaver.js";
 import { notRenewedView } from "../sign-on/not-renewed.js";
+import { foresee, showGrants } from "../people/grants.js";
+import { deleting, disabling } from "../people/leaver.js";
 import { isRefusal } from "../state/rights.js";
 import { cleanName } from "../text/names.js";
 import { numberText } from "../text/units.js";
@@ -31,6 +32,7 @@ const actions = (api, user) => ({
     done: `${user} is now an administrator.`,
   },
   demote: {
+    change: "demote",
     yes: "Make member",
     question: `Make ${user} a regular member?`,
     explain: "They will lose their administrator rights.",
@@ -46,6 +48,7 @@ const actions = (api, user) => ({
     done: `${user} is not connected to single sign-on.`,
   },
   password: {
+    change: "reset",
     yes: "Reset password",
     question: `Reset the password of ${user}?`,
     explain: "This also ends all their logins and tokens.",
@@ -55,6 +58,7 @@ const actions = (api, user) => ({
     done: `${user} has a new password.`,
   },
   disable: {
+    change: "disable",
     yes: "Disable",
     question: `Disable ${user}?`,
     explain: "This ends all their logins and tokens. They cannot log in until you enable the account again.",
@@ -70,12 +74,13 @@ const actions = (api, user) => ({
     done: `${user} is enabled.`,
   },
   remove: {
+    change: "delete",
     yes: "Delete account",
     question: `Delete the account of ${user}?`,
     explain: "This cannot be undone. Their messages stay, but private rooms with no other member are deleted. " +
       "Anyone can then take the name.",
     danger: true,
-    call: () => api.delete(user),
+    prepare: (chat) => deleting(chat, user, () => api.delete(user)),
     done: `The account of ${user} was deleted.`,
   },
 });
@@ -102,6 +107,7 @@ export class UsersPage {
       name: "user-sessions",
       view: () => [this.#sessionsDialog.heading(`Logins and tokens of ${this.#sessions.user}`), this.#sessions.view()],
     });
+    app.store.on("grants", () => app.store.shown === "users" && this.#load());
     this.#adding = new FormDialog({
       name: "add-user",
       title: "Add a user",
@@ -154,15 +160,16 @@ export class UsersPage {
     this.#draw();
   }
 
-  async #change(action) {
-    const { question, call, done, ...options } = { ...action, ...(await action.prepare?.(this.#app.chat)) };
-    const answer = await this.#app.ask(question, options);
-    if (answer) await this.#form.run(() => call(answer).then(() => this.#load()), done);
+  async #change(action, user) {
+    const { question, call, done, change, more, ...options } = { ...action, ...(await action.prepare?.(this.#app.chat)) };
+    const grants = change && (await foresee(this.#app, user, change));
+    const answer = await this.#app.ask(question, { ...options, more: [grants?.notice, more] });
+    if (answer && (await this.#form.run(() => call(answer).then(() => this.#load()), done))) await grants?.after();
   }
 
   #menu({ User, Role, Disabled, Bot }) {
     const { promote, demote, unlink, password, disable, enable, remove } = actions(this.#app.accounts, User);
-    const item = (action) => ({ label: action.yes, danger: action === remove, run: () => this.#change(action) });
+    const item = (action) => ({ label: action.yes, danger: action === remove, run: () => this.#change(action, User) });
     if (Bot) return [{ label: "Manage bots", href: "#//bots" }, item(Disabled ? enable : { ...disable, explain: PAUSED })];
     const showSessions = () => {
       this.#sessions.reset(User);
@@ -173,7 +180,8 @@ export class UsersPage {
     if (this.#app.signOn.isOn) changes.splice(1, 0, unlink);
     const showLink = async () => (await import("../sign-on/link-dialog.js")).showResetLink(this.#app, User);
     const link = Disabled ? [] : [{ label: "Create reset link", run: () => this.#form.run(showLink) }];
-    return [{ label: "Logins and tokens", run: showSessions }, ...link, ...changes.map(item)];
+    const grants = { label: "Access given", run: () => this.#form.run(() => showGrants(this.#app, User)) };
+    return [{ label: "Logins and tokens", run: showSessions }, grants, ...link, ...changes.map(item)];
   }
 
   #row(user) {

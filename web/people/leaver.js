@@ -1,7 +1,9 @@
-// What an administrator is asked when disabling an account: which hooks to take over, and whether it sent spam.
+// What an administrator is asked when disabling or deleting an account: about its hooks, its spam and its rooms.
 
+import { countText } from "../text/units.js";
 import { checkbox } from "../ui/controls.js";
 import { html } from "../ui/render.js";
+import { lossView } from "./grants.js";
 
 const KEEPS_URL = "A hook that you take over keeps its secret URL, which they may still know.";
 
@@ -14,25 +16,48 @@ function hookView({ ID, RoomName, Label, Target, MayTake }) {
   return MayTake ? checkbox(`hook-${ID}`, text) : html`<p class="help">${text}: you are not in this private room.</p>`;
 }
 
-/**
- * Resolves to the members that the Users page adds to its action "Disable".
- * @param {import("../raftchat.js").RaftChat} chat
- * @param {string} user
- */
-export async function disabling(chat, user) {
+/** @typedef {import("../raftchat.js").RaftChat} Chat */
+/** @typedef {Record<string, string>} Chosen */
+
+/** The choice of hooks, and `take`, which comes first so that they miss no post. @param {Chat} chat @param {string} user */
+async function hookChoice(chat, user) {
   /** @type {Hook[] | null} An older node cannot list them, and disabling must work all the same. */
   const hooks = await chat.userHooks(user).catch(() => null);
-  const more = html`
+  const view = html`
     ${hooks?.length ? html`<fieldset id="leaver-hooks">
       <legend>Their hooks will stop. Take over:</legend>
       ${hooks.map(hookView)}
       ${hooks.some(({ MayTake }) => MayTake) && html`<p class="help">${KEEPS_URL}</p>`}
-    </fieldset>` : !hooks && html`<p class="help">Any hooks of theirs will stop.</p>`}
+    </fieldset>` : !hooks && html`<p class="help">Any hooks of theirs will stop.</p>`}`;
+  const take = async (/** @type {Chosen} */ chosen) => {
+    for (const { ID } of hooks ?? []) if (chosen[`hook-${ID}`]) await chat.takeOverHook({ user, id: ID });
+  };
+  return { view, take };
+}
+
+/**
+ * Resolves to what the Users page adds to its action "Delete account".
+ * @param {Chat} chat @param {string} user @param {() => Promise<unknown>} remove
+ */
+export async function deleting(chat, user, remove) {
+  const hooks = await hookChoice(chat, user);
+  /** @type {{ RoomName: string, Messages: number, Direct: boolean }[] | null} */
+  const rooms = await chat.soleRooms(user).catch(() => null);
+  const names = rooms?.map(({ RoomName, Messages, Direct }) =>
+    `${Direct ? "Notes or direct messages" : `#${RoomName}`} (${countText(Messages, "message")})`);
+  const more = html`${lossView("These rooms are deleted:", names ?? ["They could not be listed."])}${hooks.view}`;
+  return { more, call: (/** @type {Chosen} */ chosen) => hooks.take(chosen).then(remove) };
+}
+
+/** The same for "Disable". @param {Chat} chat @param {string} user */
+export async function disabling(chat, user) {
+  const hooks = await hookChoice(chat, user);
+  const more = html`
+    ${hooks.view}
     ${checkbox("purge", "Also delete their messages")}
     <p class="help">For spam: in all rooms, and with what their hooks posted. This cannot be undone.</p>`;
-  // The hooks come first, so that they miss no post.
-  const call = async (/** @type {Record<string, string>} */ chosen) => {
-    for (const { ID } of hooks ?? []) if (chosen[`hook-${ID}`]) await chat.takeOverHook({ user, id: ID });
+  const call = async (/** @type {Chosen} */ chosen) => {
+    await hooks.take(chosen);
     await (chosen.purge ? chat.deleteUserMessages(user) : chat.disableUser(user));
   };
   return { more, call };

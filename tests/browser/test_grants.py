@@ -1,0 +1,43 @@
+"""The page names what a change of an account stops, and revokes the rest in one step."""
+
+from __future__ import annotations
+
+import pytest
+from playwright.sync_api import Page, expect
+
+from raftchat.client import SyncClient
+from tests.browser.conftest import log_in, open_page, register, token_of
+from tests.faults.cluster import Node
+
+pytestmark = [pytest.mark.browser, pytest.mark.process]
+
+
+def test_deleting_an_administrator_names_her_rooms_and_offers_her_bots(page: Page, node: Node) -> None:
+    register(node, "root", Role="admin")
+    register(node, "ann", token=token_of(node, "root"), Role="admin")
+    with SyncClient(node.url, token=token_of(node, "ann")) as ann:
+        ann.create_token("<b>spare</b>", user="root")
+        ann.create_token("alerts", user="root", rooms=["ops"])
+        ann.create_bot("deploy")
+        ann.create_hook("general", label="Builds")
+        ann.create_user("eve", "a long password")
+        ann.set_private("plans")
+        ann.post("plans", "hello")
+    log_in(page, node, "root")
+    open_page(page, "account")
+    expect(page.locator("#own-sessions-list")).to_contain_text("Created by ann")
+    open_page(page, "users")
+    page.get_by_role("button", name="Actions for ann").click()
+    page.get_by_role("menuitem", name="Delete account").click()
+    expect(page.locator("#confirm li")).to_have_text(['API token "<b>spare</b>" of root', "#plans (1 message)"])
+    page.get_by_label("Builds in #general").check()
+    page.click("#confirm-yes")
+    expect(page.locator("#grants-list li")).to_have_count(3)
+    page.click("#grants-end")
+    page.click("#confirm-yes")
+    expect(page.locator("#grants-list bdi")).to_have_text(["Account eve: created"])
+    page.get_by_role("button", name="Disable Account eve").click()
+    page.click("#confirm-yes")
+    expect(page.locator("#users tr", has_text="eve")).to_contain_text("Disabled")
+    with SyncClient(node.url, token=token_of(node, "root")) as root:
+        assert [grant.description for grant in root.grants()] == ['Incoming hook "Builds" in general']

@@ -1,0 +1,117 @@
+// What an account made that gives access. A change of the account names what it stops, and then shows what is left.
+
+import { Dialog } from "../dialogs/dialog.js";
+import { momentText } from "../ui/element.js";
+import { Form } from "../ui/form.js";
+import { html, keyed } from "../ui/render.js";
+
+/** @typedef {{ ID: string, Kind: string, Description: string, CreatedAt: string | null, StoppedBy: string[] }} Grant */
+/** @typedef {import("../sign-on/provider.js").App} App */
+
+const ABOUT = "Revoke what a thief or a leaver may still use. For a bot that you need, create new tokens instead.";
+const UNLISTED = "What the account made for others could not be listed, and may go on working.";
+
+/** @param {string} title @param {string[]} lines */
+export const lossView = (title, lines) => lines.length > 0 && html`<div class="losses">
+  <b>${title}</b>
+  <ul>${lines.map((line) => html`<li><bdi>${line}</bdi></li>`)}</ul>
+</div>`;
+
+/**
+ * Call it before a change. `notice` belongs into the question, and `after()` shows what still works, if anything does.
+ * @param {App} app @param {string} user @param {string} change As in `StoppedBy`.
+ */
+export async function foresee(app, user, change, title = "This also stops:") {
+  /** @type {Grant[] | null} An older node cannot list them, and the change must work all the same. */
+  const before = await app.chat.grants({ user }).catch(() => null);
+  // leaver.js lists the hooks.
+  const stopped = before?.filter(({ Kind, StoppedBy }) => Kind !== "hook" && StoppedBy.includes(change));
+  return {
+    notice: stopped ? lossView(title, stopped.map((each) => each.Description)) : html`<p class="help">${UNLISTED}</p>`,
+    after: () => showGrants(app, user, change, before ?? []),
+  };
+}
+
+/** @type {GrantsDialog | undefined} */
+let dialog;
+
+/**
+ * After a `change`, it opens only if something is left. Without one, it throws Problem.
+ * @param {App} app @param {string} [user] Missing: one's own. @param {Grant[]} before The list before the change.
+ */
+export async function showGrants(app, user, change = "", before = []) {
+  // A deleted account has no list any more.
+  const listing = change === "delete" ? Promise.resolve([]) : app.chat.grants({ user });
+  /** @type {Grant[]} */
+  const now = await (change ? listing.catch(() => []) : listing);
+  const all = new Map([...now, ...before].map((grant) => [grant.ID, grant]));
+  const left = [...all.values()].filter(({ StoppedBy }) => !StoppedBy.includes(change));
+  if (!change || left.length) (dialog ??= new GrantsDialog(app)).show(user, left, Boolean(change));
+}
+
+class GrantsDialog {
+  #app;
+  #user = "";
+  #isLeft = false;
+  /** @type {Grant[]} */
+  #grants = [];
+  /** @type {Dialog} */
+  #dialog = new Dialog({ name: "grants", aboutID: "grants-about", view: () => this.#view() });
+  #form = new Form("grants", () => this.#dialog.draw());
+
+  /** @param {any} app */
+  constructor(app) {
+    this.#app = app;
+    app.store.on("account", () => app.store.account || this.#dialog.close());
+  }
+
+  /** @param {string | undefined} user @param {Grant[]} grants @param {boolean} isLeft */
+  show(user, grants, isLeft) {
+    [this.#user, this.#grants, this.#isLeft] = [user ?? "you", grants, isLeft];
+    this.#form.reset();
+    this.#dialog.show();
+  }
+
+  /** @param {string} yes @param {Grant[]} grants */
+  async #revoke(yes, grants) {
+    const more = lossView("This stops at once:", grants.map((each) => each.Description));
+    if (this.#form.busy || !(await this.#app.ask("End this access?", { yes, more, danger: true }))) return;
+    await this.#form.run(async () => {
+      let failure;
+      for (const grant of grants) {
+        const problem = await this.#app.chat.revokeGrant(grant.ID).then(() => null, (/** @type {any} */ error) => error);
+        if (problem && problem.code !== "grant_not_found") failure ??= problem;
+        else this.#grants = this.#grants.filter((each) => each !== grant);
+      }
+      this.#app.store.changed("grants");
+      if (failure) throw failure;
+    }, yes === "Disable" ? "The account is disabled. Check the access that it has given, too." : "Revoked.");
+  }
+
+  /** @param {Grant} grant */
+  #row(grant) {
+    const { Kind, Description, CreatedAt } = grant;
+    const verb = Kind === "account" ? "Disable" : "Revoke";
+    return html`<li>
+      <div><bdi>${Description}</bdi>${CreatedAt && html`<small>${momentText(new Date(CreatedAt))}</small>`}</div>
+      <button type="button" aria-label="${verb} ${Description}" @click=${() => this.#revoke(verb, [grant])}>${verb}</button>
+    </li>`;
+  }
+
+  #view() {
+    const [grants, secrets] = [this.#grants, this.#grants.filter(({ Kind }) => Kind !== "account")];
+    const about = grants.length ? `${this.#isLeft ? "These go on working. " : ""}${ABOUT}` : "There is none.";
+    const rows = keyed(grants, (/** @type {Grant} */ { ID }) => ID, (/** @type {Grant} */ each) => this.#row(each));
+    return html`${this.#dialog.heading(html`Access given by <bdi>${this.#user}</bdi>`)}
+      <div class="form">
+        <p class="help" id="grants-about">${about}</p>
+        ${this.#form.status()}
+        ${secrets.length > 1 && html`<div class="buttons">
+          <button id="grants-end" type="button" @click=${() => this.#revoke("Revoke", secrets)}>
+            ${secrets.length < grants.length ? "Revoke all except accounts" : "Revoke all"}
+          </button>
+        </div>`}
+        <ul class="entries sessions" id="grants-list">${rows}</ul>
+      </div>`;
+  }
+}
