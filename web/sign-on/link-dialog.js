@@ -1,6 +1,7 @@
 // Creates a reset link for an administrator, and shows it once.
 
 import { Dialog } from "../dialogs/dialog.js";
+import { foresee } from "../people/grants.js";
 import { localAdvice, LOOPBACK } from "../team/new-invite.js";
 import { copyField } from "../ui/controls.js";
 import { momentText } from "../ui/element.js";
@@ -8,7 +9,7 @@ import { html } from "../ui/render.js";
 
 /** @type {Dialog | undefined} */
 let dialog;
-/** @type {{ user: string, URL: string, ExpiresAt: string } | null} */
+/** @type {{ user: string, URL: string, ExpiresAt: string, notice: unknown, after: () => unknown } | null} */
 let link = null;
 
 function view() {
@@ -25,14 +26,20 @@ function view() {
       <p class="status-line" ?hidden=${!LOOPBACK.test(hostname)}>
         This link works only on this computer. ${localAdvice(hostname)}
       </p>
+      ${link.notice}
     </div>`;
 }
 
 /** Throws Problem. @param {import("./provider.js").App} app @param {string} user */
-export async function showResetLink({ store, chat }, user) {
-  link = { user, ...(await chat.createResetLink(user, { address: new URL("./", document.baseURI).href })) };
+export async function showResetLink(app, user) {
+  const { store, chat } = app;
+  const grants = await foresee(app, user, "reset", "Using the link stops:");
+  link = { user, ...grants, ...(await chat.createResetLink(user, { address: new URL("./", document.baseURI).href })) };
   if (!dialog) {
-    const closed = () => void (link = null);
+    const closed = () => {
+      if (store.account) link?.after();
+      link = null;
+    };
     dialog = new Dialog({ name: "reset-link", aboutID: "reset-link-about", view, closed });
     // The next person at this browser must not see the link.
     store.on("account", () => store.account || dialog?.close());

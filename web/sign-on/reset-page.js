@@ -1,5 +1,6 @@
 // The page behind a reset link, #//reset/CODE: choose a password, or connect the account to single sign-on.
 
+import { showGrants } from "../people/grants.js";
 import { read } from "../state/storage.js";
 import { logo, teamName } from "../team/brand.js";
 import { errorText } from "../text/words.js";
@@ -67,6 +68,7 @@ export class ResetPage {
     // The back button must not lead to a spent link.
     history.replaceState(null, "", permalink(read("room", "general")));
     dispatchEvent(new HashChangeEvent("hashchange"));
+    showGrants(this.#app, undefined, "reset");
     return true;
   }
 
