@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import httpx2
 import pytest
 
 from raftchat.server.hooks.payload import payload_of
@@ -30,6 +31,12 @@ from raftchat.server.http.problems import Problem
 )
 def test_faults_of_scripts_are_mended(body: bytes, text: str) -> None:
     assert payload_of(body)["text"] == text
+
+
+@pytest.mark.parametrize("filename", [None, "alert.json"])
+def test_the_payload_may_be_a_part_of_a_form(filename: str | None) -> None:
+    parts = {"payload2": (None, "x"), "payload": (filename, '{"text":"1+1\r\n\r\n--ü"}'), "last": (None, "y")}
+    assert payload_of(httpx2.Request("POST", "/", files=parts).read()) == {"text": "1+1\r\n\r\n--ü"}
 
 
 @pytest.mark.parametrize(

@@ -16,6 +16,9 @@ from raftchat.server.http.json_body import json_of
 from raftchat.server.http.problems import Problem, refused_body
 
 _FORM = re.compile(rb"(?:\w++=[^&]*+&){0,100}?payload=")
+_BOUNDARY = re.compile(rb"--[^\r\n]{1,70}(?=\r\n)")
+_PART_NAME = re.compile(rb'; *name=(?:"payload"|payload\b)')
+_PARTS_MAX = 100
 _WINDOWS_1252 = {0xDC00 + byte: bytes([byte]).decode("cp1252", "replace") for byte in range(128, 256)}
 """For bytes that are not UTF-8, as `surrogateescape` leaves them."""
 _TOKEN = re.compile(
@@ -36,6 +39,9 @@ def payload_of(body: bytes) -> dict[str, Any]:
         # `curl -d 'payload={"text":"1+1 & more"}'` does not encode the field.
         if not (b'"' in body and body.rstrip().endswith(b"}")):
             body = unquote_to_bytes(body.partition(b"&")[0].replace(b"+", b" "))
+    elif boundary := _BOUNDARY.match(body):  # As of `curl -F`.
+        parts = (part.partition(b"\r\n\r\n") for part in body.split(b"\r\n" + boundary[0], _PARTS_MAX))
+        body = next((content for head, _, content in parts if _PART_NAME.search(head)), body)
     try:
         payload = json_of(body)
     except Problem:
