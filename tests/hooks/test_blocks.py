@@ -99,9 +99,18 @@ def test_the_text_speaks_for_a_block_without_words(block: dict[str, Any]) -> Non
     assert markdown_of({"text": "disk full", "blocks": [mrkdwn("Alert"), block]}) == "disk full\nAlert"
 
 
+@pytest.mark.parametrize("depth", [0, 1])
+def test_the_fallback_is_shown_beside_an_unknown_block(depth: int) -> None:
+    blocks = [mrkdwn("Alert"), nested({"type": "of_next_year", "ref": "x1"}, depth)]
+    assert markdown_of({"text": "disk full", "blocks": blocks}) == "disk full\nAlert\nx1"
+    assert markdown_of({"text": "Alert", "blocks": blocks}) == "Alert\nx1"
+    assert markdown_of({"attachments": [{"fallback": "disk full", "blocks": blocks}]}) == "> disk full\n> Alert\n> x1"
+
+
 def test_buttons_alone_do_not_hide_the_text() -> None:
     blocks = [{"type": "actions", "elements": [{"type": "button", "text": plain("Approve")}]}]
     assert markdown_of({"text": "Deploy?", "blocks": blocks}) == "Deploy?\n[Approve]"
+    assert markdown_of({"attachments": [{"fallback": "Deploy?", "blocks": blocks}]}) == "> Deploy?\n> [Approve]"
 
 
 def test_markdown_text_is_posted_as_it_is() -> None:
@@ -122,7 +131,17 @@ def test_what_apprise_sends_as_json() -> None:
         ({"text": "@channel", "link_names": "1", "mrkdwn": False}, ["all"]),
         ({"attachments": [{"text": "@channel"}], "parse": "full"}, ["all"]),
         ({"attachments": [{"fields": [{"value": "<!here> <@zoe>"}]}]}, ["here", "zoe"]),
-        ({"text": "@zoe, look at @all of it"}, ["zoe"]),
+        ({"text": "@zoe, look at @all of it", "link_names": False}, ["zoe"]),
+        ({"text": "@here disk full"}, ["here"]),
+        ({"text": "@all", "link_names": None}, ["all"]),
+        ({"text": "@here @zoe", "mrkdwn": False}, ["here", "zoe"]),
+        ({"text": "@here", "blocks": [mrkdwn("down")]}, ["here"]),
+        ({"fallback": "@here"}, ["here"]),
+        ({"text": "请@zoe看"}, ["zoe"]),
+        ({"text": "_to @zoe_"}, ["zoe"]),
+        ({"text": "@zoe/@here"}, ["here", "zoe"]),
+        ({"text": "@zoe@a.example"}, ["zoe@a.example"]),
+        ({"text": "a\n``` @a\nplease, @zoe"}, ["zoe"]),
         ({"attachments": [{"text": "@zoe"}]}, ["zoe"]),
         ({"text": "cc<!channel>s"}, ["all"]),
         ({"text": "<!channel>", "blocks": [mrkdwn("down")]}, ["all"]),
@@ -132,15 +151,17 @@ def test_what_apprise_sends_as_json() -> None:
     ],
 )
 def test_who_is_meant_is_mentioned(payload: dict[str, Any], names: list[str]) -> None:
-    assert sorted(mentions_in(converted(payload).mentions, {"zoe": "zoe"}.get)) == names
+    accounts = {name: name for name in ("zoe", "zoe@a.example")}
+    assert sorted(mentions_in(converted(payload).mentions, accounts.get)) == names
 
 
 @pytest.mark.parametrize(
     "payload",
     [
-        {"text": "Fwd: @all @Channel _@here_ @everyone 请@all一下"},
+        {"text": "Fwd: @all @Channel _@here_ @everyone 请@all一下", "link_names": False},
         {"text": "@all", "link_names": "false"},
-        {"text": "@all", "mrkdwn": False},
+        {"text": "@all", "mrkdwn": False, "link_names": 0},
+        {"text": "&lt;@zoe&gt;", "mrkdwn": False},
         {"text": "&lt;@zoe&gt; &lt;!channel&gt; <https://a.example|@all> <!date^1^{date}|@all>"},
         {"text": "`@all` ```@here``` https://a.example/@zoe a@zoe", "link_names": True},
         {"attachments": [{"pretext": "@all", "title": "@here"}]},

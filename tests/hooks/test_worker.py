@@ -122,10 +122,10 @@ def test_a_large_group_of_alerts_is_shortened_and_still_mentions(office: Office)
     assert [answer.json()["code"] for answer in answers] == ["body_too_large", "hook_not_found"]
 
 
-def test_typed_names_mention_only_with_link_names(office: Office) -> None:
+def test_a_typed_all_mentions_unless_link_names_is_false(office: Office) -> None:
     hook = office.hook()
-    assert sorted(office.send(hook, text="@channel, @zoe", link_names=1)["Mentions"]) == ["all", "zoe"]
-    assert office.send(hook, text="Fwd: @all, @zoe")["Mentions"] == ["zoe"]
+    assert sorted(office.send(hook, text="@channel, @zoe")["Mentions"]) == ["all", "zoe"]
+    assert office.send(hook, text="Fwd: @all, @zoe", link_names=False)["Mentions"] == ["zoe"]
 
 
 def test_a_hook_never_has_an_accounts_name(office: Office) -> None:

@@ -31,6 +31,11 @@ from raftchat.chat.hooks.mrkdwn import (
 _DEPTH_MAX = 24
 """Of objects and arrays. Deeper ones keep their words, but not their form."""
 _INDENT_MAX = 8
+_KNOWN = (
+    *("actions", "alert", "auth_provider", "call", "card", "carousel", "container", "context", "context_actions"),
+    *("data_table", "data_visualization", "divider", "file", "header", "image", "input", "layout", "markdown", "plan"),
+    *("rich_text", "section", "table", "task_card", "video", "mrkdwn", "plain_text"),
+)
 _FOR_PROGRAMS = re.compile(
     r"(?:.*_)?(?:type|ids?|ts|icon|icon_url|icon_name|color|style|width|height|bytes|align|alignment|settings)"
     r"|(?:min|max)_(?:length|lines|value|files|selected_items|query_length)|accessibility_label|agent_prompt.*"
@@ -65,6 +70,11 @@ def text_of(value: Any, reading: Reading, depth: int = 0, between: str = "\n") -
     if isinstance(value, list):
         return joined((text_of(each, reading, depth + 1) for each in value), between)
     return _block(value, reading, depth + 1)
+
+
+def has_unknown(blocks: Any) -> bool:
+    """Whether one of the blocks is of a kind whose words may not be all that it has to say."""
+    return any(block.get("type") not in _KNOWN for block in parts_of(blocks))
 
 
 def _is_for_people(name: str, value: Any) -> bool:
@@ -164,6 +174,7 @@ def _members(part: Part, reading: Reading, depth: int, *shown: str, between: str
 def _member(name: str, value: Any, reading: Reading, depth: int) -> str:
     if isinstance(value, bool):
         return ""
+    reading.is_incomplete |= name in ("block", "child_blocks") and has_unknown(value)
     text = text_of(value, reading, depth, " · " if name in _ROWS else "\n")
     is_number = isinstance(value, int | float) and name not in (*_FIRST, "value")
     if text and (is_number or (name in _NAMED and isinstance(value, str))):

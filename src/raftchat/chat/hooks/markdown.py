@@ -78,8 +78,13 @@ def finished(text: str) -> str:
 
 def literal(text: str) -> str:
     """Markdown that shows plain text, and mentions nobody. It escapes little: people also read it in terminals."""
+    return silenced(marks_escaped(text))
+
+
+def marks_escaped(text: str) -> str:
+    """Like `literal`, but mentions still count."""
     # A backslash before a backtick would undo its escape, and the code that began there could swallow a link.
-    return silenced(no_headings(_MARK.sub(_escaped, text.replace("\\`", "\\ `"))))
+    return no_headings(_MARK.sub(_escaped, text.replace("\\`", "\\ `")))
 
 
 def silenced(text: str) -> str:

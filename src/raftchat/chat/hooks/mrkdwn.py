@@ -9,6 +9,7 @@ from datetime import UTC, datetime
 from typing import Any
 
 from raftchat.chat.conversation.markdown_inline import AFTER_URL, HOST_IN_SENTENCE
+from raftchat.chat.conversation.mentions import may_mention
 from raftchat.chat.hooks.emoji_names import with_emoji
 from raftchat.chat.hooks.markdown import (
     code,
@@ -17,6 +18,7 @@ from raftchat.chat.hooks.markdown import (
     joined,
     link,
     literal,
+    marks_escaped,
     no_headings,
     quoted,
     silenced,
@@ -44,8 +46,8 @@ _LONG_QUOTE = re.compile(r"^>>> ?(.*)", re.MULTILINE | re.DOTALL)
 _STRAY_FENCE = re.compile(r"`{3,}|^~~~(?=\w*$)", re.MULTILINE)
 """Slack shows it as typed. Here it could turn all up to the next fence into code."""
 _PLACEHOLDER = re.compile("\0([0-9]+)\0")
-_TYPED_NAME = re.compile(rf"(?<![^\W_])(?<![/\\])@[^\s@\0][^\n@\0`*~]{{0,{NAME_SIZE_MAX_BYTES}}}")
-"""With the words after it: names may have spaces."""
+_FAR_FROM_AT = re.compile(rf"(?<![^@])([^@]{{{NAME_SIZE_MAX_BYTES}}})[^@]+([^@]{{100}})")
+"""A long stretch without an @. Only its ends can decide whether there is a mention."""
 _TYPED_ALL = re.compile(r"@(?=all(?![^\W_]))", re.IGNORECASE)
 _EVERYBODY = {"here": "here", "channel": "all", "everyone": "all", "group": "all", "all": "all"}
 
@@ -63,10 +65,12 @@ class Reading:
     channels: Mapping[str, str]
     link_names: bool = False
     """The sender asked that a typed `@channel` be a mention."""
+    groups_mention: bool = False
+    """A typed `@channel` is a mention in this part of the message, though the sender did not ask."""
     mentions: list[str] = field(default_factory=list)
     """Pieces of Markdown with what Slack would have taken for a mention."""
     is_incomplete: bool = False
-    """A block showed nothing, so the message's `text` has to speak for it."""
+    """A block is unknown or showed nothing, so the message's `text` has to speak for it."""
 
 
 def string_of(value: Any) -> str:
@@ -96,14 +100,20 @@ def from_plain(text: str) -> str:
 
 def from_unformatted(text: str, reading: Reading) -> str:
     """Of a text with `"mrkdwn": false`, in which `<…>` still counts."""
+
+    def plain(piece: str) -> str:
+        if not (reading.link_names or reading.groups_mention):
+            return from_plain(piece)
+        piece = unescaped(with_emoji(piece)).replace("<@", "<\\@")
+        _note_mentions(_VERBATIM.sub("…", piece), reading)
+        return marks_escaped(piece)
+
     pieces: list[str] = []
     end = 0
     for found in _REFERENCE.finditer(text):
-        pieces += (from_plain(text[end : found.start()]), _verbatim(found, reading))
+        pieces += (plain(text[end : found.start()]), _verbatim(found, reading))
         end = found.end()
-    if reading.link_names:
-        reading.mentions += _TYPED_NAME.findall(_VERBATIM.sub("\0", text))
-    return "".join(pieces) + from_plain(text[end:])
+    return "".join(pieces) + plain(text[end:])
 
 
 def from_mrkdwn(text: str, reading: Reading, *, finds_names: bool = False) -> str:
@@ -125,15 +135,22 @@ def from_mrkdwn(text: str, reading: Reading, *, finds_names: bool = False) -> st
         return f"\0{len(kept) - 1}\0{rest}"
 
     text = _marks(_VERBATIM.sub(set_aside, text))
-    if not reading.link_names:
+    if not (reading.link_names or reading.groups_mention):
         # Slack would not notify a typed name either, but scripts that page somebody rely on it here.
         text = _TYPED_ALL.sub(r"\\@", text) if finds_names else everybody_silenced(text)
+    if not reading.link_names:
         text = text.replace("<@", "<\\@")  # The sender escaped this reference.
-    reading.mentions += _TYPED_NAME.findall(text)
+    _note_mentions(_PLACEHOLDER.sub("…", text), reading)
     text = no_headings(_STRAY_FENCE.sub(lambda found: "\\" + "\\".join(found[0]), text))
     before, *quotation = _LONG_QUOTE.split(text)
     before, *quotation = (_PLACEHOLDER.sub(lambda found: kept[int(found[1])], part) for part in (before, *quotation))
     return before + quoted("".join(quotation))
+
+
+def _note_mentions(text: str, reading: Reading) -> None:
+    """Keep the lines that may mention somebody, for `mentions_in` to judge. The text must contain no code."""
+    for line in filter(may_mention, text.split("\n")):
+        reading.mentions.append(_FAR_FROM_AT.sub(r"\1 \2", _STRAY_FENCE.sub("…", line.strip())))
 
 
 def _trimmed(url: str) -> tuple[str, str]:

@@ -1,4 +1,4 @@
-"""Turns a Slack message (text, blocks, attachments) into Markdown. Incoming hooks and the import both use it.
+"""Turns a Slack message (text, blocks, attachments) into Markdown. The server and the import both use it.
 
 An alert must never arrive empty or be refused for its form. So a number counts as text, an unknown block shows the
 words that it has, and `fallback` stands in when nothing else is there.
@@ -9,16 +9,17 @@ from __future__ import annotations
 import colorsys
 import re
 from collections.abc import Mapping
+from dataclasses import replace
 from typing import Any, NamedTuple
 
-from raftchat.chat.hooks.blocks import text_of
+from raftchat.chat.hooks.blocks import has_unknown, text_of
 from raftchat.chat.hooks.markdown import bold, finished, joined, link, quoted
 from raftchat.chat.hooks.mrkdwn import Part, Reading, from_plain, from_unformatted, parts_of, string_of, url_of
 
 _COLORS = {"good": "🟢", "warning": "🟡", "danger": "🔴"}
 _APPRISE_TYPES = {"success": "🟢", "warning": "🟡", "failure": "🔴"}
 _HUES = ((18, "🔴"), (40, "🟠"), (70, "🟡"), (175, "🟢"), (255, "🔵"), (325, "🟣"), (360, "🔴"))
-_CONTROLS = ("divider", "actions", "context_actions")
+_CONTROLS = ("divider", "actions", "context_actions", "input")
 """Blocks that say nothing by themselves."""
 
 
@@ -33,11 +34,13 @@ def converted(
     payload: Part, users: Mapping[str, str] | None = None, channels: Mapping[str, str] | None = None
 ) -> Converted:
     """`users`, `channels`: names by Slack's IDs, for `<@U1>` and `<#C1>`."""
-    link_names = string_of(payload.get("link_names")).lower() in ("1", "true") or payload.get("parse") == "full"
-    reading = Reading(users or {}, channels or {}, link_names)
-    body = _body(payload, reading)
+    link_names = payload.get("parse") == "full" or _flag(payload.get("link_names"))
+    reading = Reading(users or {}, channels or {}, bool(link_names))
+    # Slack would want `link_names` for it, but scripts rely on {"text":"@here disk full"}.
+    top_level = replace(reading, groups_mention=link_names is None)
+    body = _body(payload, reading, top_level)
     attachments = joined((_attachment(each, reading) for each in _listed(payload.get("attachments"))), "\n\n")
-    text = joined((body, attachments)) or text_of(payload.get("fallback"), reading)
+    text = joined((body, attachments)) or text_of(payload.get("fallback"), top_level)
     # The short ones first: a Markdown block may leave code open.
     return Converted(finished(text), "\n\n".join(sorted(dict.fromkeys(reading.mentions), key=len)))
 
@@ -45,33 +48,41 @@ def converted(
 def markdown_of(
     payload: Part, users: Mapping[str, str] | None = None, channels: Mapping[str, str] | None = None
 ) -> str:
-    return converted(payload, users, channels).markdown
+    """Convert a message of an export. Its mentions are references already, so a typed `@here` is text."""
+    return converted({"link_names": False, **payload}, users, channels).markdown
+
+
+def _flag(value: Any) -> bool | None:
+    """None if it is not given."""
+    return text.lower() in ("1", "true") if (text := string_of(value)) else None
 
 
 def _listed(value: Any) -> list[Any]:
     return value if isinstance(value, list) else [] if value is None else [value]
 
 
-def _body(payload: Part, reading: Reading) -> str:
-    blocks, says_something = [], False
-    markdown = [{"type": "markdown", "text": payload["markdown_text"]}] if payload.get("markdown_text") else []
-    for block in (*markdown, *_listed(payload.get("blocks"))):
-        blocks.append(text_of(block, reading))
+def _blocks(blocks: list[Any], reading: Reading, *, has_words: bool = False) -> tuple[str, bool]:
+    """Their text, and whether the sender's fallback must be shown too. `has_words`: other text stands beside them."""
+    texts, reading = [], replace(reading, is_incomplete=has_unknown(blocks))
+    for block in blocks:
+        texts.append(text_of(block, reading))
         if not (isinstance(block, dict) and block.get("type") in _CONTROLS):
-            says_something |= bool(blocks[-1].strip())
-            reading.is_incomplete |= not blocks[-1].strip()
-    body, value = joined(blocks), payload.get("text")
+            has_words |= bool(texts[-1].strip())
+            reading.is_incomplete |= not texts[-1].strip()
+    return joined(texts), reading.is_incomplete or not has_words
+
+
+def _body(payload: Part, reading: Reading, top_level: Reading) -> str:
+    markdown = [{"type": "markdown", "text": payload["markdown_text"]}] if payload.get("markdown_text") else []
+    body, needs_fallback = _blocks([*markdown, *_listed(payload.get("blocks"))], reading)
     if not body.strip("-\n"):
         body = ""
-    # Beside blocks, Slack uses the text only for notifications.
-    if says_something and not reading.is_incomplete:
-        text = ""
-        if "<" in string_of(value):
-            text_of(value, reading)  # For its mentions.
-    elif payload.get("mrkdwn") is False and isinstance(value, str):
-        text = from_unformatted(string_of(value), reading)
+    if isinstance(value := payload.get("text"), str) and _flag(payload.get("mrkdwn")) is False:
+        text = from_unformatted(string_of(value), top_level)
     else:
-        text = text_of(value, reading)
+        text = text_of(value, top_level)
+    if not needs_fallback:
+        text = ""  # Beside blocks, Slack uses it only for notifications. Its mentions are noted.
     # Apprise's JSON, and that of many other programs, has `title` and `message`.
     title = bold(text_of(string_of(payload.get("title")), reading))
     message = text_of(string_of(payload.get("message")), reading)
@@ -91,16 +102,12 @@ def _attachment(part: Any, reading: Reading) -> str:
         label, address = text(member), url_of(part.get(url))
         return link(address, label) if address else label
 
-    content = joined(
-        (
-            bold(linked("title", "title_link")),
-            text("text"),
-            *(_field(field, reading) for field in _listed(part.get("fields"))),
-            text("blocks"),
-        )
-    )
-    has_words = content and any(part.get(member) for member in ("title", "text", "fields", "blocks"))
-    if not has_words and text("fallback") != text("pretext"):
+    fields = (_field(field, reading) for field in _listed(part.get("fields")))
+    content = joined((bold(linked("title", "title_link")), text("text"), *fields))
+    has_words = bool(content) and any(part.get(member) for member in ("title", "text", "fields"))
+    blocks, needs_fallback = _blocks(_listed(part.get("blocks")), reading, has_words=has_words)
+    content = joined((content, blocks))
+    if needs_fallback and text("fallback") not in (text("pretext"), text("text"), blocks):
         content = joined((text("fallback"), content))
     if "base64" in part:  # As Apprise sends a file.
         content = joined((content, f"(file not posted: {from_plain(string_of(part.get('filename')))})"))

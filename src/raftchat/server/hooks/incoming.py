@@ -150,13 +150,13 @@ def _hook_member(hook: Hook, payload: dict[str, Any]) -> dict[str, Any]:
 @api.schemas
 def _schemas(config: Config) -> Json:
     members = {
-        "text": "Slack's mrkdwn. Not shown beside `blocks`.",
+        "text": "Slack's mrkdwn. Beside `blocks`, it is shown only if one of them is unknown or has no words.",
         "blocks": "Block Kit. Pictures and buttons become links. Unknown blocks show their words.",
         "attachments": "Each becomes a quote, and its colour a dot.",
         "markdown_text": "Markdown, posted as it is.",
         "title": "Not part of Slack's format; Apprise sends it. It becomes a bold first line.",
         "message": "Not part of Slack's format; Apprise sends it. It is shown like `text`.",
-        "link_names": "True or 1: a typed `@channel`, `@here` or `@all` is a mention. `<!channel>` always is.",
+        "link_names": "Whether a typed `@channel`, `@here` or `@all` is a mention. Missing: in `text` it is.",
         "username": "Missing: the hook's label. A name like an account's gets ` (hook)` appended.",
         "icon_emoji": "Becomes `Hook.Icon`.",
         "icon_url": "Becomes `Hook.IconURL`. The web client does not load it.",
