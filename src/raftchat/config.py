@@ -241,7 +241,7 @@ class Config:
     body_size_max_bytes: int = 128 * KIB
     """Body of a request. JSON may write one byte of text as six (\\u00XX)."""
     hook_body_size_max_bytes: int = 4 * MIB
-    """Body of a request to an incoming hook. Its text is shortened to the size of a message."""
+    """A Slack payload, sent to an incoming hook or by a bot. Its text is shortened to the size of a message."""
     page_limit_default: int = 100
     """Messages on a page without `limit`."""
     page_limit_max: int = 1000

@@ -81,6 +81,11 @@ class SocketProtocol(WebSocketsSansIOProtocol):
         if not self.close_sent and self.handshake_initiated:
             self.scope["client"] = client
 
+    def allow_messages(self, size_max_bytes: int) -> None:
+        """Replace `socket_frame_max_bytes` for this client."""
+        # `websockets` 15 has the shorter name.
+        setattr(self.conn, "max_size" if hasattr(self.conn, "max_size") else "max_message_size", size_max_bytes)
+
     def handle_connect(self, event: Request) -> None:
         super().handle_connect(event)
         if not self.close_sent:

@@ -83,6 +83,7 @@ class Sockets:
     ) -> None:
         services = self._services
         socket: SocketProtocol = scope["extensions"][EXTENSION]
+        socket.allow_messages(services.config.hook_body_size_max_bytes)  # An acknowledgement may carry an answer.
         services.counters.sockets_opened += 1
         base_url = "".join(Query(scope["query_string"], services.config).all("base")) or base_url_of(services, scope)
         shapes = Shapes(services, session, base_url)
