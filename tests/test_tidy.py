@@ -85,7 +85,7 @@ MAY_IMPORT = {
         "server.views",
         "server.outgoing",
     },
-    "server.hooks": BELOW_DRIVERS | {"server.outgoing"},
+    "server.hooks": BELOW_DRIVERS | {"server.outgoing", "server.slack"},
     "server.slack": BELOW_DRIVERS | {"server.files", "server.websocket"},
     "server.websocket": BELOW_DRIVERS,
     "server.mcp": BELOW_DRIVERS,

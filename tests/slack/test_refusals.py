@@ -202,10 +202,16 @@ def test_arguments_and_token_are_taken_from_json_forms_and_the_query(space: Work
         ("application/x-www-form-urlencoded", b"text=%ff", "invalid_form_data"),
         ("multipart/form-data; boundary=x", b"nonsense", "invalid_form_data"),
         ("text/xml", b"<a/>", "invalid_post_type"),
-        ("application/json", b" " * 400_000, "request_too_large"),
+        ("application/json", b" " * 4_200_000, "request_too_large"),
     ):
         answer = http.post(path, content=body, headers=bearer(token) | {"Content-Type": media_type})
         assert (answer.status_code, answer.json()["ok"], answer.json()["error"]) == (200, False, error)
+
+
+def test_a_large_body_is_read_only_after_its_token(space: Workspace) -> None:
+    for headers, error in (({}, "request_too_large"), (bearer("xoxb-wrong"), "invalid_auth")):
+        answer = space.worker.client.post("/slack/api/chat.postMessage", content=b"\xff" * 400_000, headers=headers)
+        assert answer.json()["error"] == error
 
 
 def test_bad_arguments_get_slacks_errors(space: Workspace) -> None:
@@ -214,10 +220,9 @@ def test_bad_arguments_get_slacks_errors(space: Workspace) -> None:
         ("chat.postMessage", {"channel": ""}, "invalid_arguments"),
         ("chat.postMessage", {"channel": "#typo"}, "channel_not_found"),
         ("chat.postMessage", {"text": " "}, "no_text"),
-        ("chat.postMessage", {"text": "x" * 40_000}, "msg_too_long"),
         ("chat.postMessage", {"blocks": "{"}, "invalid_blocks_format"),
         ("chat.postMessage", {"blocks": [1]}, "invalid_blocks"),
-        ("chat.postMessage", {"attachments": [{}] * 101}, "too_many_attachments"),
+        ("chat.postMessage", {"attachments": "{"}, "invalid_attachments"),
         ("chat.postMessage", {"thread_ts": "1700000000.199999"}, "thread_not_found"),
         ("chat.update", {"text": ""}, "no_text"),
         ("chat.delete", {"ts": "yesterday"}, "message_not_found"),

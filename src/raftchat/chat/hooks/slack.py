@@ -16,6 +16,11 @@ from raftchat.chat.hooks.blocks import has_unknown, text_of
 from raftchat.chat.hooks.markdown import bold, finished, joined, link, quoted
 from raftchat.chat.hooks.mrkdwn import Part, Reading, from_plain, from_unformatted, parts_of, string_of, url_of
 
+FIELDS = (
+    *("link_names", "parse", "mrkdwn", "type", "title", "text", "message", "markdown_text"),
+    *("blocks", "attachments", "fallback"),
+)
+"""All that `converted` reads of a payload, in the order in which it is shown."""
 _COLORS = {"good": "🟢", "warning": "🟡", "danger": "🔴"}
 _APPRISE_TYPES = {"success": "🟢", "warning": "🟡", "failure": "🔴"}
 _HUES = ((18, "🔴"), (40, "🟠"), (70, "🟡"), (175, "🟢"), (255, "🔵"), (325, "🟣"), (360, "🔴"))

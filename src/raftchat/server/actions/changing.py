@@ -15,6 +15,7 @@ from raftchat.chat.account_commands import LOOPBACK
 from raftchat.chat.accounts import Session
 from raftchat.chat.commands import Command, delete_message, edit_message, parse_change
 from raftchat.chat.errors import Refused
+from raftchat.chat.hooks.slack import Converted
 from raftchat.ipc.outcome import Failure, Posted
 from raftchat.server.access.administration import room_manager
 from raftchat.server.access.commits import outcome_of
@@ -42,12 +43,14 @@ async def edit(
         raise auth_open()
     if session is None:
         raise login_required()
-    text = await read_text()
+    given = await read_text()
+    text, mentioning = given if isinstance(given, Converted) else (given, None)
     found = await reach_message(services, writer, room, message_id)
     require_unarchived(services, room)
     if not _is_author(services, session, found):
         raise Problem("not_author", "Only the account that posted a message may edit it.")
-    members = found.members | {"Mentions": [], "EditedAt": ""} | conversation_members(services, room, {"Message": text})
+    members = found.members | {"Mentions": [], "EditedAt": ""}
+    members |= conversation_members(services, room, {"Message": text}, mentioning)
     try:
         command = edit_message(room, message_id, session.account.id, found.user, text, services.config, members)
     except Refused as refused:

@@ -47,9 +47,12 @@ async def prepare_members(
 
 
 def conversation_members(
-    services: Services, room: bytes, body: dict[str, Any], *, by_hook: bool = False
+    services: Services, room: bytes, body: dict[str, Any], mentioning: str | None = None
 ) -> dict[str, Any]:
-    """`ReplyTo`, `Thread`, `ThreadOnly` and `Mentions` of a post. Raises Problem `unreadable`, `upgrade_pending`."""
+    """`ReplyTo`, `Thread`, `ThreadOnly` and `Mentions` of a post. Raises Problem `unreadable`, `upgrade_pending`.
+
+    `mentioning`: of a Slack payload, its `Converted.mentions`. They count in place of the text.
+    """
     state = services.replica.state
     members: dict[str, Any] = {}
     if state.level < MEMBERS_LEVEL:
@@ -67,13 +70,14 @@ def conversation_members(
             members["ThreadOnly"] = True
         with reading():
             services.own_threads.begin_to_reply(room, root)
+    text = body.get("Message") if mentioning is None else mentioning
     # A longer text is about to be refused.
-    if type(text := body.get("Message")) is str and "@" in text and len(text) <= services.config.message_size_max_bytes:
-        members["Mentions"] = mentions_of(state, room, text, by_hook=by_hook)
+    if type(text) is str and "@" in text and len(text) <= services.config.message_size_max_bytes:
+        members["Mentions"] = mentions_of(state, room, text, quotes_too=mentioning is not None)
     return members
 
 
-def mentions_of(state: ChatState, room: bytes, text: str, *, by_hook: bool = False) -> list[str]:
+def mentions_of(state: ChatState, room: bytes, text: str, *, quotes_too: bool = False) -> list[str]:
     """The `Mentions` of a text in this room."""
     readers: set[str] = set(EVERYBODY)
 
@@ -85,5 +89,5 @@ def mentions_of(state: ChatState, room: bytes, text: str, *, by_hook: bool = Fal
             readers.add(account.name)
         return account.name
 
-    found = mentions_in(text, name_of, state.accounts.begins_name, quotes_too=by_hook)
+    found = mentions_in(text, name_of, state.accounts.begins_name, quotes_too=quotes_too)
     return [name for name in found if name in readers]

@@ -51,6 +51,16 @@ async def post(services: Services, writer: Writer, room: bytes, body: Any, key: 
     return await commit(services, writer.session, room, await prepare(services, writer, room, body), key)
 
 
+async def post_converted(
+    services: Services, writer: Writer, room: bytes, body: dict[str, Any], mentioning: str, key: bytes | None = None
+) -> Posted:
+    """`post` for a Slack payload, from a driver that has caught up. `mentioning`: as for `conversation_members`."""
+    _require_right(services, writer.session, room)  # A post that is refused must keep no files.
+    members = await prepare_members(services, writer.session, room, body)
+    require_current(services, writer.session)
+    return await commit(services, writer.session, room, check(services, writer, room, body, members, mentioning), key)
+
+
 async def post_as_hook(
     services: Services, room: bytes, body: dict[str, Any], mentioning: str, hook: Members, key: bytes | None
 ) -> Posted:
@@ -58,7 +68,7 @@ async def post_as_hook(
 
     `mentioning`: the part of the text that may mention somebody. `hook`: the message's member `Hook`.
     """
-    members = conversation_members(services, room, body | {"Message": mentioning}, by_hook=True)
+    members = conversation_members(services, room, body, mentioning)
     try:
         value = post_value(body, services.config, members := members | {"Hook": hook})
     except Refused as refused:
@@ -70,7 +80,14 @@ async def post_as_hook(
 # The checks
 
 
-def check(services: Services, writer: Writer, room: bytes, body: Any, members: Members | None = None) -> bytes:
+def check(
+    services: Services,
+    writer: Writer,
+    room: bytes,
+    body: Any,
+    members: Members | None = None,
+    mentioning: str | None = None,
+) -> bytes:
     """Check the right to the room, then the body, then the name. Returns the record's value. Raises Problem.
 
     The writer's account joins the room. `members`: the result of `prepare_members`, if the body needs that.
@@ -78,7 +95,7 @@ def check(services: Services, writer: Writer, room: bytes, body: Any, members: M
     session = writer.session
     _require_right(services, session, room)
     if members is not None:
-        members = {**conversation_members(services, room, body), **members}
+        members = {**conversation_members(services, room, body, mentioning), **members}
     if session is None:
         if services.watches_guests:
             members = {**(members or {}), "Guest": True}

@@ -14,10 +14,8 @@ from starlette.responses import Response
 from raftchat.chat.addresses import URL_SIZE_MAX
 from raftchat.chat.errors import Refused
 from raftchat.chat.hooks.emoji_names import emoji_of
-from raftchat.chat.hooks.markdown import shortened
 from raftchat.chat.hooks.mrkdwn import string_of
 from raftchat.chat.hooks.registry import Hook
-from raftchat.chat.hooks.slack import Converted, converted
 from raftchat.chat.text import check_user
 from raftchat.config import Config
 from raftchat.server.access.caller import Caller
@@ -25,7 +23,6 @@ from raftchat.server.access.identity import digest_of
 from raftchat.server.access.respond import api_headers, text_headers
 from raftchat.server.actions.posting import post_as_hook
 from raftchat.server.actions.writing import admit
-from raftchat.server.hooks.clipping import Clipper
 from raftchat.server.hooks.payload import payload_of
 from raftchat.server.hooks.status import hook_status, session_for
 from raftchat.server.http import api
@@ -35,14 +32,13 @@ from raftchat.server.http.idempotency import idempotency_key, key_parameter
 from raftchat.server.http.problems import Problem, refused_body
 from raftchat.server.http.query import whole_number
 from raftchat.server.services.services import Services
+from raftchat.server.slack.conversion import to_message
 from raftchat.server.views.slack_ts import parent_of
 
 HOOK_ID = api.path("id", api.INDEX | api.ID)
 
 _NAME_SIZE_MAX_BYTES = 100
 _SLACK_TS = re.compile(r"[0-9]{10}\.[0-9]{6}")
-_READ_MESSAGES = 8
-"""So many messages' worth of a payload is read, since much of it is not text."""
 
 
 @api.Route(
@@ -71,11 +67,13 @@ async def _post_to_hook(services: Services, request: Request) -> Response:
     # The hook may just have been created or removed through another node.
     await services.wait_current()
     # Before the body, so that no stranger makes a worker hold megabytes.
-    admit(services, Caller(session_for(services, _active_hook(services, request)), request.scope.get("client")))
+    hook = _active_hook(services, request)
+    admit(services, Caller(session_for(services, hook), request.scope.get("client")))
     sent = await read_body(request.scope, request.receive, config.hook_body_size_max_bytes)
     # A large one would hold up the worker's other clients.
     is_large = len(sent) > config.message_size_max_bytes
-    payload, message = await asyncio.to_thread(_read, sent, config) if is_large else _read(sent, config)
+    payload = await asyncio.to_thread(payload_of, sent) if is_large else payload_of(sent)
+    message = await to_message(services, None, hook.key, payload)
     hook = _active_hook(services, request)
     if not message.markdown:
         raise refused_body(Refused("message_empty", "The payload has no text, blocks or attachments to show."))
@@ -101,15 +99,6 @@ def _active_hook(services: Services, request: Request) -> Hook:
     if hook_status(services, hook) != "active":
         raise Problem("account_disabled", "The account that created this hook is disabled, or cannot see its room.")
     return hook
-
-
-def _read(body: bytes, config: Config) -> tuple[dict[str, Any], Converted]:
-    """The beginning of a long alert is worth more than a refusal that nobody reads. Raises Problem."""
-    payload, size_max_bytes = payload_of(body), config.message_size_max_bytes
-    clipper = Clipper(_READ_MESSAGES * size_max_bytes)
-    markdown, mentions = converted(clipper.clipped(payload) if len(body) > config.body_size_max_bytes else payload)
-    markdown = shortened(markdown.rstrip(), size_max_bytes, is_cut=clipper.has_cut)
-    return payload, Converted(markdown, mentions[:size_max_bytes])
 
 
 def _parent(services: Services, hook: Hook, thread_ts: str) -> int | None:

@@ -8,6 +8,5 @@
 | `socket_mode/` | a bot's socket, with its events and slash commands |
 | `ids` | Slack's IDs, which are computed and never stored, like a `ts` (`views/slack_ts.py`) |
 | `shapes`, `mrkdwn`, `emoji_names` | messages, files, texts and emoji as Slack sends them |
-
-The other direction, from mrkdwn and blocks to Markdown, is that of incoming hooks (`chat/hooks/`).
+| `conversion`, `clipping` | the other direction: a payload becomes a message. Incoming hooks use these too |
 """

@@ -21,6 +21,7 @@ import orjson
 from starlette.types import Scope
 
 from raftchat.chat.accounts import Session
+from raftchat.chat.hooks.slack import Converted
 from raftchat.server.access.caller import Caller
 from raftchat.server.actions.reach import reach_room, stored_message
 from raftchat.server.actions.writing import Writer, admit
@@ -32,6 +33,7 @@ from raftchat.server.services.read_queue import ReadQueue
 from raftchat.server.services.services import Services
 from raftchat.server.services.unread import TimeSlices
 from raftchat.server.slack import ids
+from raftchat.server.slack.conversion import to_message
 from raftchat.server.slack.errors import SlackError, invalid_argument
 from raftchat.server.slack.shapes import Json, Shapes
 from raftchat.server.views.slack_ts import message_of
@@ -143,6 +145,20 @@ class Call:
         if not all(isinstance(word, str) for word in words):
             raise invalid_argument(f"must provide strings [json-pointer:/{name}]")
         return [word.strip() for word in words if word.strip()]
+
+    async def content(self, room: bytes, text_name: str = "text") -> Converted:
+        """The message that the text, the blocks and the attachments make in this room."""
+        payload: Json = self.arguments | {
+            "text": self.text(text_name),
+            "markdown_text": self.text("markdown_text"),
+            "blocks": self.array("blocks", "invalid_blocks_format"),
+            "attachments": self.array("attachments", "invalid_attachments"),
+        }
+        if not all(isinstance(block, dict) for block in payload["blocks"]):
+            raise SlackError("invalid_blocks")
+        if text_name != "text":
+            payload.pop("title", None)  # It is the title of a file.
+        return await to_message(self.services, self.session, room, payload)
 
     async def room(self, name: str = "channel") -> bytes:
         """The room of a channel's ID, once the caller is known to see it. Raises Problem as `reach_room`."""

@@ -6,6 +6,7 @@ which is how Slack's clients know when to try again.
 
 from __future__ import annotations
 
+import asyncio
 import logging
 import re
 from collections.abc import AsyncGenerator
@@ -33,6 +34,7 @@ log = logging.getLogger(__name__)
 _FIELDS_MAX = 100
 _FORM_GROWTH = 3
 """Percent-encoding makes a text up to three times as long."""
+_TAKE_MESSAGES = ("chat.postMessage", "chat.update", "chat.postEphemeral")
 _NAME = re.compile(r"[A-Za-z0-9_.]{1,80}")
 _UNKNOWN_MAX = 200
 """Names that one worker logs. Slack has about as many methods outside its administration."""
@@ -61,7 +63,7 @@ async def answer(services: Services, request: Request, name: str, unknown: set[s
 
 async def _call(services: Services, request: Request, name: str, unknown: set[str]) -> Json:
     scope, method = request.scope, METHODS.get(name)
-    arguments = await _arguments(services, request)
+    arguments = await _arguments(services, request, await _body_limit(services, request, name))
     token = _token(request, arguments)
     arguments = _fields(scope["query_string"]) | arguments  # Not the token: proxies log a query.
     if method is None:
@@ -84,14 +86,24 @@ async def _call(services: Services, request: Request, name: str, unknown: set[st
     return members
 
 
-async def _arguments(services: Services, request: Request) -> Json:
-    size_max_bytes = _FORM_GROWTH * services.config.body_size_max_bytes
+async def _body_limit(services: Services, request: Request, name: str) -> int:
+    """A message may be as large as a hook's, but no stranger makes a worker hold megabytes. Raises Problem."""
+    token = _token(request, {})
+    if name not in _TAKE_MESSAGES or not token or token.startswith("xapp-"):
+        return _FORM_GROWTH * services.config.body_size_max_bytes
+    await services.wait_started(to_change=True)
+    await identify(services, _credential(token))
+    return services.config.hook_body_size_max_bytes
+
+
+async def _arguments(services: Services, request: Request, size_max_bytes: int) -> Json:
     body = await read_body(request.scope, request.receive, size_max_bytes)
     media_type = (header_of(request.scope, b"content-type") or b"").partition(b";")[0].strip().lower()
     if not body:
         return {}
     if media_type in (b"application/x-www-form-urlencoded", b"text/plain", b""):
-        return _fields(body)
+        is_large = len(body) > services.config.body_size_max_bytes  # It would hold up the worker's other clients.
+        return await asyncio.to_thread(_fields, body) if is_large else _fields(body)
     if media_type == b"multipart/form-data":
         return await _parts(request, body)
     if media_type != b"application/json":
@@ -139,7 +151,8 @@ async def _parts(request: Request, body: bytes) -> Json:
         yield body
 
     try:
-        return dict(await MultiPartParser(request.headers, stream(), max_files=0, max_fields=_FIELDS_MAX).parse())
+        form = MultiPartParser(request.headers, stream(), max_files=0, max_fields=_FIELDS_MAX, max_part_size=len(body))
+        return dict(await form.parse())
     except (MultiPartException, ValueError):
         raise SlackError("invalid_form_data") from None
 

@@ -5,13 +5,12 @@ from __future__ import annotations
 import orjson
 
 from raftchat.server.actions.changing import delete, edit
-from raftchat.server.actions.posting import post
+from raftchat.server.actions.posting import post_converted
 from raftchat.server.actions.rooms import open_direct
 from raftchat.server.http.idempotency import idempotency_key
 from raftchat.server.slack import ids
 from raftchat.server.slack.calls import Call, method
 from raftchat.server.slack.errors import SlackError
-from raftchat.server.slack.markdown import markdown_in
 from raftchat.server.slack.shapes import Json
 from raftchat.server.views.slack_ts import message_ts, parent_of
 
@@ -21,9 +20,11 @@ async def _post_message(call: Call) -> Json:
     services = call.services
     key = idempotency_key(call.scope["headers"], services.config.key_size_max_bytes)
     room = await destination(call, call.text("channel", required=True))
-    if not (text := await markdown_in(call, room)):
+    text, mentioning = await call.content(room)
+    if not text:
         raise SlackError("no_text")
-    posted = await post(services, call.writer, room, {"Message": text, **thread_members(call, room)}, key)
+    body = {"Message": text, **thread_members(call, room)}
+    posted = await post_converted(services, call.writer, room, body, mentioning, key)
     await services.wait_applied(posted.id)  # A repeated post may have gone through another node.
     return _answer(call, room, posted.id)
 
@@ -31,7 +32,7 @@ async def _post_message(call: Call) -> Json:
 @method("chat.update", writes=True, errors={"not_author": "cant_update_message", "auth_open": "cant_update_message"})
 async def _update(call: Call) -> Json:
     room, message_id = await call.message()
-    await edit(call.services, call.writer, room, message_id, lambda: markdown_in(call, room))
+    await edit(call.services, call.writer, room, message_id, lambda: call.content(room))
     answer = _answer(call, room, message_id)
     return answer | {"text": answer["message"]["text"]}
 

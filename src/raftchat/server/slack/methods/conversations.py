@@ -14,7 +14,6 @@ from raftchat.server.slack import ids
 from raftchat.server.slack.calls import Call, method
 from raftchat.server.slack.cursors import cursor_of, limit_of, next_cursor
 from raftchat.server.slack.errors import SlackError
-from raftchat.server.slack.markdown import markdown_in
 from raftchat.server.slack.mrkdwn import escaped
 from raftchat.server.slack.shapes import Json
 from raftchat.server.views.rooms import page_of_rooms, people_in
@@ -125,8 +124,9 @@ async def _set_topic(call: Call) -> Json:
     if call.arguments.get("topic") is None:
         call.text("topic", required=True)
     room = await call.room()
+    topic, _ = await call.content(room, "topic")
     # A topic is one line here.
-    await set_topic(call.services, call.writer, room, " ".join((await markdown_in(call, room, "topic")).split()))
+    await set_topic(call.services, call.writer, room, " ".join(topic.split()))
     return {"channel": _channel(call, room)}
 
 

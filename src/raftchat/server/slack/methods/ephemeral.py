@@ -6,7 +6,6 @@ from raftchat.server.actions.commanding import show_to
 from raftchat.server.slack import ids
 from raftchat.server.slack.calls import Call, method
 from raftchat.server.slack.errors import SlackError
-from raftchat.server.slack.markdown import markdown_in
 from raftchat.server.slack.methods.chat import destination, thread_members
 from raftchat.server.slack.shapes import Json
 
@@ -18,7 +17,8 @@ async def _post_ephemeral(call: Call) -> Json:
     if not call.session.account.is_bot:
         # A person could write to anybody without a trace, also in a room for announcements.
         raise SlackError("not_allowed_token_type", "Only a bot can send ephemeral messages.")
-    if not (text := await markdown_in(call, room)):
+    text, _ = await call.content(room)
+    if not text:
         raise SlackError("no_text")
     if (person := ids.account_of(services.replica.state, user)) is None:
         raise SlackError("user_not_in_channel")

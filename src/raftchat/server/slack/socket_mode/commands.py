@@ -19,7 +19,7 @@ from raftchat.server.access.caller import Caller
 from raftchat.server.access.identity import digest_of
 from raftchat.server.access.respond import api_headers, json_response, text_headers
 from raftchat.server.actions.commanding import Use, show_to
-from raftchat.server.actions.posting import post
+from raftchat.server.actions.posting import post_converted
 from raftchat.server.actions.writing import admit
 from raftchat.server.http.body import read_body
 from raftchat.server.http.json_body import json_of
@@ -30,7 +30,6 @@ from raftchat.server.services.services import Services
 from raftchat.server.slack import ids
 from raftchat.server.slack.calls import Call
 from raftchat.server.slack.errors import SlackError, name_of
-from raftchat.server.slack.markdown import markdown_in
 from raftchat.server.slack.methods.chat import thread_members
 from raftchat.server.slack.shapes import Json, Shapes
 
@@ -115,7 +114,7 @@ async def answer_response_url(services: Services, request: Request, secret: str)
     await services.wait_current()
     try:
         _reply_pass(services, secret)  # Before the body, so that no stranger makes a worker hold one.
-        payload = json_of(await read_body(request.scope, request.receive, services.config.body_size_max_bytes))
+        payload = json_of(await read_body(request.scope, request.receive, services.config.hook_body_size_max_bytes))
         if not isinstance(payload, dict):
             raise SlackError("invalid_payload")
         await _reply(services, request.scope, secret, payload)
@@ -139,12 +138,13 @@ async def _reply(services: Services, scope: Scope, secret: str, payload: Json) -
     writer, room = admit(services, Caller(session, scope.get("client"))), given.room.encode()
     call = Call(services, scope, "", writer, payload)
     await call.reach(room)
-    if not (text := await markdown_in(call, room)):
+    text, mentioning = await call.content(room)
+    if not text:
         if call.flag("delete_original"):
             return  # An ephemeral message cannot be taken back.
         raise SlackError("no_text")
     thread = thread_members(call, room) or ({"ReplyTo": given.thread, "ThreadOnly": True} if given.thread else {})
     if call.text("response_type") == "in_channel":
-        await post(services, writer, room, {"Message": text, **thread})
+        await post_converted(services, writer, room, {"Message": text, **thread}, mentioning)
     elif (person := services.replica.state.accounts.by_id.get(given.person)) is not None:
         await show_to(services, writer, room, person, text, thread.get("ReplyTo", 0))
