@@ -1,4 +1,4 @@
-"""Reads the user's text files: passwords, tokens, keys, certificates and settings.
+"""Reads and writes the user's text files: passwords, tokens, keys, certificates and settings.
 
 Byte order marks, UTF-16 and line ends of other systems all give the same text. For other formats, the error names the
 format. Errors never quote a file's content.
@@ -7,10 +7,14 @@ format. Errors never quote a file's content.
 from __future__ import annotations
 
 import codecs
+import errno
 import os
 import pwd
+import shutil
 import stat
 import sys
+import tempfile
+from itertools import count, filterfalse
 from typing import BinaryIO
 
 SIZE_MAX_BYTES = 16 << 20
@@ -92,6 +96,29 @@ def _encoding(data: bytes) -> str:
             if 2 * controls > len(high) or "\n" in data.decode(encoding, "replace"):
                 return encoding
     return "utf-8"
+
+
+def write_private(path: str, text: str) -> None:
+    """Write a file in one step, for its owner alone. Of a symbolic link, the target is replaced. Raises OSError."""
+    if os.path.exists(path) and not os.path.isfile(path):
+        raise OSError(errno.EINVAL, "Not a regular file", path)
+    folder, name = os.path.split(os.path.realpath(path))
+    # A new file, because others may be able to read the existing one.
+    with tempfile.NamedTemporaryFile(dir=folder, prefix=f"{name}.", suffix=".tmp", delete=False) as file:
+        file.write(text.encode())
+        file.flush()
+        os.fsync(file)
+    os.replace(file.name, os.path.join(folder, name))
+
+
+def keep_copy(path: str) -> str:
+    """Copy a file to a free name beside it, for its owner alone, and return that name. Raises OSError."""
+    name = next(filterfalse(os.path.lexists, (f"{path}.old-{number}" for number in count(1))))
+    with open(path, "rb") as old, open(os.open(name, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "wb") as copy:
+        shutil.copyfileobj(old, copy)
+        copy.flush()
+        os.fsync(copy)
+    return name
 
 
 def explain(path: str, error: OSError) -> str:

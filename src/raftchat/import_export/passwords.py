@@ -144,14 +144,12 @@ class FirstPasswords:
         if not self._new:
             return
         columns = self._columns or _Columns(0, 1, 2)
-        with open(self._path + ".tmp", "w", encoding="utf-8", newline="", opener=private_opener) as file:
-            file.write(self._text.removesuffix("\n") + "\n" if self._text else "")
-            for name, password in self._new.items():
-                cells = {columns.name: _quoted(name), columns.password: password}
-                file.write(self._separator.join(cells.get(at, "") for at in range(columns.width)) + "\n")
-            file.flush()
-            os.fsync(file)
-        os.replace(self._path + ".tmp", self._path)
+        text = self._text.removesuffix("\n") + "\n" if self._text else ""
+        for name, password in self._new.items():
+            cells = {columns.name: _quoted(name), columns.password: password}
+            text += self._separator.join(cells.get(at, "") for at in range(columns.width)) + "\n"
+        # Without the byte order mark, Excel would garble the letters that the user typed.
+        text_files.write_private(self._path, text if self._text.isascii() else "\ufeff" + text)
 
     def _naming(self, numbers: list[int], why: str) -> str:
         named = ", ".join(map(str, numbers[:_LINES_NAMED_MAX]))

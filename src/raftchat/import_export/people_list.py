@@ -1,28 +1,33 @@
 """The list that an import writes for the administrator: each person's name, address and reset link, as CSV.
 
 The codes are random, but every node must write the same log. So the list is also read: an import that finds one uses
-its codes. No error quotes a line, since its link opens an account.
+its codes, also after a spreadsheet has saved it. No error quotes a line, since its link opens an account.
 """
 
 from __future__ import annotations
 
 import csv
 import io
+import logging
 import os
 import re
 import secrets
 import time
-from pathlib import Path
+from contextlib import suppress
+from itertools import takewhile
 
 from raftchat import text_files
 from raftchat.chat import reset_links
 from raftchat.chat.accounts import Account
+from raftchat.chat.names import looks
 from raftchat.chat.profiles import Profile
 from raftchat.import_export.model import BadExport
 from raftchat.import_export.passwords import private_opener
 
+log = logging.getLogger(__name__)
+
 COLUMNS = ("User", "Name", "Email", "Role", "Link")
-_TITLES = re.compile(r'"?User"?([,;\t]).*\bLink\b')
+_IN_LINK = "/reset/"
 _FORMULA = re.compile(r"""(?:^|(?<=[,;]))(?=[\s"]*[-=+@'＝＋－＠])""")
 """Where a spreadsheet may see a formula begin. In some countries it splits a line at semicolons, even within quotes."""
 
@@ -33,7 +38,9 @@ class PeopleList:
         self.with_links = with_links
         self._path, self._address, self._now_ms = path, address, time.time_ns() // 1_000_000
         self._given: dict[str, tuple[int, str]] = {}
-        """Number of the line and code, by the cell `User`."""
+        """Number of the line and link, by `looks` of the cell `User`."""
+        self._has_content = False
+        self._changed_links = 0
         self._rows: list[tuple[str, ...]] = []
         if os.path.exists(path):
             try:
@@ -44,20 +51,39 @@ class PeopleList:
     def _read(self, text: str) -> None:
         if not text.strip():
             return
-        if (titles := _TITLES.match(text)) is None:
-            raise BadExport(f"{self._path} exists, and is no list of people from an import; choose another name")
-        rows = csv.DictReader(io.StringIO(text), delimiter=titles[1], restval="")
-        for row in rows:
-            if not (code := row.get("Link", "").strip().rpartition("/")[2]):
-                continue
-            where = f"{self._path}, line {rows.line_num}"
+        self._has_content = True
+        lines = io.StringIO(text).readlines()
+        start, delimiter, titles = self._titles(lines)
+        rows = csv.reader(lines[start:], delimiter=delimiter, skipinitialspace=True)
+        for cells in rows:
+            row, number = dict(zip(titles, cells, strict=False)), start + rows.line_num
             try:
-                expires_ms = reset_links.import_code_expires_ms(code)
+                if link := row.get("link", "").strip():
+                    self._take(number, looks(row.get("user", "")), link)
+                elif any(_IN_LINK in cell for cell in cells):
+                    raise ValueError("the link is not in the column Link")
             except ValueError as error:
-                raise BadExport(f"{where}: {error}") from None
-            if expires_ms <= self._now_ms:
-                raise BadExport(f"{where}: the link has expired; delete the file, and the import writes a new one")
-            self._given[row["User"]] = rows.line_num, code
+                raise BadExport(f"{self._path}, line {number}: {error}") from None
+
+    def _titles(self, lines: list[str]) -> tuple[int, str, list[str]]:
+        """The number of the line of titles, its delimiter, and the titles. A heading may stand above it."""
+        for number, line in enumerate(takewhile(lambda line: _IN_LINK not in line, lines), 1):
+            for delimiter in ",;\t":
+                titles = [looks(cell) for cell in next(csv.reader([line], delimiter=delimiter, skipinitialspace=True))]
+                if {"user", "link"} <= set(titles):
+                    return number, delimiter, titles
+        raise BadExport(
+            f"{self._path} exists, and is no list of people from an import, which has the titles User and Link at its "
+            "top; choose another name"
+        )
+
+    def _take(self, number: int, user: str, link: str) -> None:
+        """Raises ValueError."""
+        if reset_links.import_code_expires_ms(link.rpartition("/")[2]) <= self._now_ms:
+            raise ValueError("the link has expired; delete the file, and the import writes a new one")
+        first, known = self._given.setdefault(user, (number, link))
+        if known != link:
+            raise ValueError(f"line {first} has another link for this person; remove one")
 
     def require_writable(self) -> None:
         """Fails now, instead of after hours of reading."""
@@ -67,9 +93,10 @@ class PeopleList:
         """Returns the code of the account's link; empty without links."""
         code = link = ""
         if self.with_links:
-            _, code = self._given.pop(_as_text(account.name), (0, ""))
-            code = code or reset_links.new_import_code(secrets.token_bytes, self._now_ms)
+            _, given = self._given.pop(looks(_as_text(account.name)), (0, ""))
+            code = given.rpartition("/")[2] or reset_links.new_import_code(secrets.token_bytes, self._now_ms)
             link = reset_links.link_url(self._address, code)
+            self._changed_links += link != given
         self._rows.append((account.name, profile.display_name, profile.email, account.role, link))
         return code
 
@@ -78,14 +105,19 @@ class PeopleList:
         if self._given:
             number = min(number for number, _ in self._given.values())
             raise BadExport(f"{self._path}, line {number}: nobody in the exports can log in with this user name")
-        temporary = Path(self._path + ".tmp")
-        temporary.unlink(missing_ok=True)  # It would keep its permissions.
+        if self._has_content and self.with_links:  # It may have the user's own notes.
+            if not self._changed_links:
+                with suppress(OSError):  # It may be another user's file.
+                    os.chmod(self._path, 0o600)
+                return
+            log.warning(
+                "The list of people is written anew, because links were missing or had another address",
+                extra={"links": self._changed_links, "old_list": text_files.keep_copy(self._path)},
+            )
+        text = io.StringIO()
+        csv.writer(text).writerows([COLUMNS, *(map(_as_text, row) for row in sorted(self._rows))])
         # Without the byte order mark, Excel does not read UTF-8.
-        with open(temporary, "x", encoding="utf-8-sig", newline="", opener=private_opener) as file:
-            csv.writer(file).writerows([COLUMNS, *(map(_as_text, row) for row in sorted(self._rows))])
-            file.flush()
-            os.fsync(file)
-        temporary.replace(self._path)
+        text_files.write_private(self._path, "\ufeff" + text.getvalue())
 
 
 def _as_text(cell: str) -> str:
