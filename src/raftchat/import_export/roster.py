@@ -30,6 +30,7 @@ from raftchat.chat.rooms import access_commands, direct, my_rooms, settings, top
 from raftchat.chat.rooms.access_commands import RoomRole
 from raftchat.chat.team.commands import set_closed, set_name
 from raftchat.config import NAME_SIZE_MAX_BYTES
+from raftchat.import_export.look_alikes import look_alikes
 from raftchat.import_export.model import NAMELESS_BOT, BadExport, Member, Message, Person, Room, Team
 from raftchat.import_export.new_log import NewLog
 from raftchat.import_export.people_list import PeopleList
@@ -352,6 +353,9 @@ class Roster:
         for key, room in self._settings.items():
             if room != settings.DEFAULT:
                 log.append(settings.ChangeSettings(*room).command(key))
+        for what, names in (("rooms", map(bytes.decode, self.keys.values())), ("authors", self._authors.values())):
+            for pair in look_alikes(names):
+                self._lose(f"two {what} whose names look alike: both are kept", pair)
         for id in sorted(self._state.accounts.by_id.keys() - self._enabled):
             log.append(account_commands.disable(id, _IMPORT))
         team = next((team for _, team in self._staging.items(Team)), Team())
