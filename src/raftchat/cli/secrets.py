@@ -80,6 +80,8 @@ def _has_bom(path: str) -> bool:
         return file.read(len(codecs.BOM_UTF8)) == codecs.BOM_UTF8
 
 
+_WRITTEN = ("rct_", "SLACK_API_URL=", "SLACK_BOT_TOKEN=", "SLACK_APP_TOKEN=")
+
 out_option = click.option(
     "--out",
     type=GivenPath(dir_okay=False),
@@ -96,6 +98,8 @@ def check_out(path: str | None) -> None:
         target = os.path.dirname(os.path.realpath(path) if os.path.islink(path) else path) or "."
     if not os.access(target, os.W_OK):
         raise click.UsageError(f"nothing can be written to {target}")
+    if target != path and os.path.exists(path) and not os.access(path, os.R_OK):
+        raise click.UsageError(f"{path} exists and cannot be read; remove it, or choose another name")
 
 
 def write_token(token: str, path: str | None) -> None:
@@ -108,12 +112,18 @@ def write_token(token: str, path: str | None) -> None:
         with open(path if own is None else os.dup(own), "w") as file:
             file.write(token + "\n")
         return
-    # Create a new file, because others may be able to read an existing one. Replace a link's target, not the link.
-    path = os.path.realpath(path)
-    temporary = f"{path}.{os.getpid()}.tmp"
-    with open(os.open(temporary, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "w") as file:
-        file.write(token + "\n")
-    os.replace(temporary, path)
+    if os.path.exists(path) and os.path.getsize(path):
+        kept = "" if _has_only_tokens(path) else f" Its old content is in {text_files.keep_copy(path)}."
+        output.echo(f"{path} is replaced.{kept}", err=True)
+    text_files.write_private(path, token + "\n")
+
+
+def _has_only_tokens(path: str) -> bool:
+    """Whether the file is as `--out` writes it. A program's `.env` may hold other secrets too."""
+    try:
+        return all(word.startswith(_WRITTEN) for word in text_files.read(path).split())
+    except text_files.Unreadable:
+        return False
 
 
 def _is_special_file(path: str) -> bool:
