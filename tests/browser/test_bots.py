@@ -68,6 +68,9 @@ def test_a_bot_is_created_tagged_changed_and_ended(page: Page, node: Node) -> No
         id = bot.post("general", "Deployed.").id
     open_room(page, "general")
     expect(row(page, id).locator(".bot")).to_have_text("bot")
+    slack = WebClient(first["SLACK_BOT_TOKEN"], base_url=first["SLACK_API_URL"])
+    slack.chat_postMessage(channel="general", text="Alert", attachments=[{"color": "danger", "text": "<!here> full"}])
+    expect(page.locator(".mentions-me .alert.red")).to_contain_text("@here full")
     row(page, id).locator("strong").click()
     expect(page.locator(".person-card .bot")).to_be_visible()
     page.keyboard.press("Escape")

@@ -85,7 +85,7 @@ def box(locator: Locator) -> Any:
     return locator.bounding_box()
 
 
-def test_code_has_colours_and_only_a_hook_has_cards(new_context: NewContext, node: Node, zoe: Author) -> None:
+def test_code_has_colours_and_only_a_program_has_cards(new_context: NewContext, node: Node, zoe: Author) -> None:
     zoe.say("ops", "hello")
     zoe.alert("ops", ALERT)
     posing = zoe.say("ops", zoe.get("/rooms/ops").json()[-1]["Message"])

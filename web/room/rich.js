@@ -158,14 +158,14 @@ export function linkedText(text) {
 }
 
 // New nodes on each call, so use it inside `memo`. The `mentioned` names are highlighted, `me` most of all.
-// "#name" is a link if `rooms` has that name. `byHook`: quotes are the hook's attachments, so mentions count there.
+// "#name" is a link if `rooms` has that name. `byProgram`: quotes are its attachments, so mentions count there.
 // `quoted`: the links that are shown as quotes below. `edited`: when, in words.
-export function richText(text, { me = "", mentioned = [me], rooms = null, byHook = false, quoted = [], edited = "" } = {}) {
+export function richText(text, { me = "", mentioned = [me], rooms = null, byProgram = false, quoted = [], edited = "" } = {}) {
   const tree = parsed(text);
-  const names = markMentions(tree, mentioned, byHook);
+  const names = markMentions(tree, mentioned, byProgram);
   const shown = blocks(text, tree);
   if (quoted.length) dropQuotedLinks(shown, quoted);
-  const content = drawBlocks(byHook ? withCards(shown) : shown, { me, outline: [], rooms, codeBlocks: 0 });
+  const content = drawBlocks(byProgram ? withCards(shown) : shown, { me, outline: [], rooms, codeBlocks: 0 });
   const className = ONLY_EMOJI.test(text) ? "text only-emoji" : "text";
   const body = element("div", { className, dir: "auto" }, ...content);
   if (names.some((name) => addresses(name, me))) body.classList.add("mentions-me");

@@ -1,6 +1,6 @@
 // Templates for the days and rows that layout.js produces. A row keeps its elements when its message changes.
 
-import { botTag } from "../bots/tag.js";
+import { botTag, isByProgram } from "../bots/tag.js";
 import { filesView } from "../files/list.js";
 import { people, shownName } from "../state/people.js";
 import { linkCount } from "../text/room-names.js";
@@ -30,10 +30,11 @@ const hookIcon = ({ Icon }) => html`<span class="avatar hook" data-initials=${Ic
 export function messageContent(message, time, grouped, { me, rooms }, quote = null, tabIndex = 0, linked = []) {
   const { Message, Mentions, Hook, EditedAt } = message;
   const quoted = linked.map(({ href }) => href);
-  const inputs = [Message, me, mentioned(Mentions), linkCount(message, rooms), EditedAt, ...quoted];
+  const byProgram = isByProgram(message);
+  const inputs = [Message, me, byProgram, mentioned(Mentions), linkCount(message, rooms), EditedAt, ...quoted];
   const text = () => {
     const edited = EditedAt && fullText(new Date(EditedAt));
-    return richText(Message, { me, mentioned: Mentions, rooms, byHook: Boolean(Hook), quoted, edited });
+    return richText(Message, { me, mentioned: Mentions, rooms, byProgram, quoted, edited });
   };
   return html`
     ${!grouped && (Hook?.Icon ? hookIcon(Hook) : authorAvatar(message))}
