@@ -1,0 +1,51 @@
+"""A device follows the renewals of its login."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable
+
+import pytest
+
+from raftchat.chat.account_commands import LOCAL_ADMIN
+from raftchat.chat.attention.push import SetPolicy
+from raftchat.server.oidc import refreshing
+from raftchat.server.push import logins
+from tests.push.service import Phone, PushService
+from tests.server.support import wait_for
+from tests.sign_on.office import Office
+
+
+def test_phone_rings_after_a_weekend_and_a_leavers_is_warned_and_removed(
+    new_office: Callable[..., Office], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    for module in refreshing, logins:
+        monkeypatch.setattr(module, "_POLL_S", 3600)  # `go_by` runs their rounds.
+    office = new_office(level=4)
+    office.provider.metadata |= {"scopes_supported": ["openid", "offline_access"]}
+    server = office.worker.server
+    services = server._services
+    monkeypatch.setattr("raftchat.server.push.backlog.TTL_S", 10**10)  # The log's time is not the wall clock's.
+
+    async def rounds() -> None:
+        await logins._remove_ended(services)
+        await logins._warn_expiring(services, 3_600_000)
+        await refreshing.Refreshing(services).round()
+
+    def go_by(hours: int) -> None:
+        for _ in range(hours // 4):
+            office.wait(4 * 3600)
+            asyncio.run_coroutine_threadsafe(rounds(), server._loop).result(30)
+
+    with PushService() as service:
+        office.commit(SetPolicy(LOCAL_ADMIN, allowed=[service.url]).command())
+        ann, bob = (office.person(name, user_info={"preferred_username": name}) for name in ("ann", "bob"))
+        ann.post("/me/devices", json=(phone := Phone(service)).subscription).raise_for_status()
+        go_by(72)
+        bob.post("/rooms/a", json={"Message": "@ann Monday"}).raise_for_status()
+        assert (wait_for("a push", lambda: phone.texts), office.state.push.warnings) == (["@ann Monday"], {})
+        office.provider.refresh_tokens.clear()
+        go_by(20)
+        wait_for("the warning", lambda: "about to expire" in phone.texts[-1])
+        go_by(8)
+        assert (len(phone.texts), office.state.push.devices) == (2, {})
