@@ -143,7 +143,7 @@ def test_token_for_another_shows_to_them_and_in_the_audit_log(team: Team) -> Non
     ok(team.root.post("/users/ann/disable"))
     made, ended = ok(team.root.get("/audit"))[-2:]
     assert (made["By"], made["Detail"]) == ("ann", f"Created the API token {token['ID']}, which acts as bob.")
-    assert ended["What"] == f"disable and end token {token['ID']} of bob"
+    assert (ended["What"], ended["Detail"]) == ("disable", f"Also ended the API token {token['ID']} of bob.")
 
 
 @pytest.mark.parametrize("level", [3, 4])
@@ -170,10 +170,8 @@ def test_demotion_by_the_provider_ends_tokens_and_says_so(tmp_path: Path) -> Non
         office.sign_on(team.ann, "ann", {"Purpose": "link"}, groups=["staff"])
         assert code_of(program.get("/me")) == "token_invalid"
         act = ok(team.root.get("/audit"))[-1]
-        assert (act["What"], act["Of"]) == (
-            f"link sign-on and role member by sign-on and end token {id} of root",
-            "ann",
-        )
+        assert (act["What"], act["Of"]) == ("link sign-on and role member by sign-on", "ann")
+        assert f"token {id} of root" in act["Detail"]
 
 
 def test_members_revoke_only_their_own(team: Team) -> None:

@@ -69,7 +69,11 @@ class Act(Shape):
 
 
 def _act(record: AuditRecord) -> Act:
-    act = Act(record.id, rfc3339(record.time_ms).decode(), record.by, record.address, record.what, record.of)
+    # Programs compare `What`, so it stays "disable" when that also ends tokens.
+    what, _, ended = record.what.partition(" and end token ")
+    act = Act(record.id, rfc3339(record.time_ms).decode(), record.by, record.address, what, record.of)
+    if ended:
+        act.detail = f"Also ended the API token {ended}."
     if record.what == "session":
         act.detail = f"Created the API token {record.id}, which acts as {record.of}."
     return act
