@@ -3,7 +3,7 @@
 import { html, render } from "../ui/render.js";
 import { Renewal } from "./renewal.js";
 
-const WHEN = new Intl.DateTimeFormat(undefined, { weekday: "long", hour: "numeric", minute: "2-digit" });
+const WHEN = new Intl.DateTimeFormat(undefined, { month: "long", day: "numeric", hour: "numeric", minute: "2-digit" });
 
 /** @param {import("./provider.js").App} app @param {URL} base */
 export function offerRenewal({ store, signOn }, base) {
