@@ -93,7 +93,7 @@ MAY_IMPORT = {
     "server": {
         *("chat", "datadir", "ipc", "certificates", "_log", "console", "server.http", "server.services"),
         *("server.access", "server.routes", "server.websocket", "server.fast_path", "server.hooks"),
-        *("server.slack", "server.monitoring", "server.outgoing", "server.push", "search"),
+        *("server.slack", "server.monitoring", "server.outgoing", "server.push", "server.oidc", "search"),
     },
     "cli": {
         *("node", "supervisor", "backup", "datadir", "peers", "ipc", "chat", "certificates", "_log", "console"),
