@@ -239,3 +239,12 @@ def test_page_token_follows_a_short_login(new_office: NewOffice) -> None:
         bearer = {"Authorization": f"Bearer {ann.post('/me/page-token').json()['Token']}"}
         go_by(office, 0.6)
         assert office.browser().get("/me", headers=bearer).status_code == 200
+
+
+def test_refresh_without_groups_neither_demotes_nor_renews(new_office: NewOffice) -> None:
+    """The groups are only in the ID token, which a refresh need not bring."""
+    office = new_office(oidc_admin_group="admins")
+    admins = [office.person(sub, groups=["admins"]) for sub in "12"]
+    office.provider.refreshed = {"id_token": None}
+    go_by(office, 13)
+    assert {(who(each, "Role"), each.get("/me/sign-on").json()["RenewIn"]) for each in admins} == {("admin", 0)}

@@ -28,6 +28,7 @@ class Person:
         whole_name = self._text(config.oidc_name_claim) or f"{self._text('given_name')} {self._text('family_name')}"
         self.name = fitted_name(whole_name)
         groups = self._claim(config.oidc_groups_claim)
+        self.has_groups_claim = groups is not None
         if type(groups) is dict:  # Zitadel maps each role to the organisations that gave it.
             groups = [name for name, value in groups.items() if value or value == {}]
         self._groups = [each for each in (groups if type(groups) is list else [groups]) if type(each) is str]

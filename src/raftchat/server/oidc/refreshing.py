@@ -96,6 +96,9 @@ class Refreshing:
             if failed.code in _FINAL:
                 await self._commit(Drop(account, revision))
             raise
+        known = services.replica.state.accounts.by_id.get(account)
+        if known and known.is_admin and person.role and not (tokens.get("id_token") or person.has_groups_claim):
+            raise invalid("the role cannot be checked: there is no ID token, and UserInfo has no groups")
         await self._commit(Confirm(account, revision, until_ms, person.name, person.email, person.role))
 
     def _admitted(self, claims: Claims, secret: Secret) -> Person:
