@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import datetime
+import subprocess
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -51,3 +52,15 @@ class Authority:
         for number, pem in enumerate(issued.cert_chain_pems):
             pem.write_to_path(cert, append=number > 0)
         return Certificate(str(cert), str(key), str(self.path))
+
+
+def plainly_issued(directory: Path, *names: str) -> Certificate:
+    """From an authority without `keyUsage`, as `openssl req -x509` makes it. It covers 127.0.0.1 too."""
+    new = "openssl req -x509 -nodes -newkey ec -pkeyopt ec_paramgen_curve:P-256"
+    hosts = ",".join(["IP:127.0.0.1", *(f"DNS:{name}" for name in names)])
+    for command in (
+        f"{new} -subj /CN=authority -keyout ca.key -out ca.pem",
+        f"{new} -subj /CN=own -keyout own.key -out own.pem -CA ca.pem -CAkey ca.key -addext subjectAltName={hosts}",
+    ):
+        subprocess.run(command.split(), cwd=directory, check=True, capture_output=True)
+    return Certificate(*(str(directory / name) for name in ("own.pem", "own.key", "ca.pem")))

@@ -12,7 +12,7 @@ from contextlib import contextmanager
 from typing import Any
 from urllib.error import HTTPError, URLError
 from urllib.parse import quote, urlsplit
-from urllib.request import HTTPRedirectHandler, HTTPSHandler, ProxyHandler, Request, build_opener
+from urllib.request import HTTPRedirectHandler, ProxyHandler, Request, build_opener
 
 import click
 
@@ -22,6 +22,7 @@ from raftchat.cli.node_options import DEFAULT_PORT
 from raftchat.cli.param_types import expand_home
 from raftchat.cli.settings import Setting
 from raftchat.console.exits import RUNTIME
+from raftchat.url_handler import UrlHandler
 
 DEFAULT_URL = f"http://127.0.0.1:{DEFAULT_PORT}"
 """The URL of a node that was started without --port."""
@@ -237,7 +238,7 @@ def _answer(url: str, request: Request, timeout_s: float = TIMEOUT_S, *, as_gues
         output.echo(url.notice, err=True)
         url.notice = ""
     # Ignore the environment's proxy: a proxy for the web cannot reach a node.
-    opener = build_opener(ProxyHandler({}), _NoRedirects(), HTTPSHandler(context=tls_context(url)))
+    opener = build_opener(ProxyHandler({}), _NoRedirects(), UrlHandler(tls_context(url)))
     # The User-Agent becomes the label of a login session.
     headers = {"User-Agent": f"raft-chat {__version__}"} | ({} if as_guest else token_headers())
     for name, value in headers.items():

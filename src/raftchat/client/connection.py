@@ -7,7 +7,7 @@ import os
 import uuid
 from collections.abc import AsyncIterator, Callable, Mapping, Sequence
 from random import Random
-from ssl import PROTOCOL_TLS_CLIENT, SSLContext, create_default_context
+from ssl import PROTOCOL_TLS_CLIENT, SSLContext
 from typing import IO, Any, Self
 
 import httpx2
@@ -15,6 +15,7 @@ import httpx2
 from raftchat.client.errors import Problem, Refused, Unknown, Unreachable
 from raftchat.client.nodes import Nodes
 from raftchat.client.timing import Backoff, Clock, LoopClock, retry_after_s
+from raftchat.dialling import client_context
 
 OnProgress = Callable[[int, int], None]
 """Bytes done, bytes in all. An upload that is repeated begins at 0 again."""
@@ -82,7 +83,7 @@ class Connection:
         if ssl is None:
             encrypted = any(url.startswith("https:") for url in self._nodes.urls)
             # Reading the system's authorities takes longer than a post.
-            ssl = create_default_context() if encrypted else SSLContext(PROTOCOL_TLS_CLIENT)
+            ssl = client_context() if encrypted else SSLContext(PROTOCOL_TLS_CLIENT)
         self._ssl = ssl
         self._http = httpx2.AsyncClient(
             # This timeout restarts with each chunk. `_attempt` limits the total time.

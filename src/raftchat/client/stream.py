@@ -10,11 +10,12 @@ import json
 from collections.abc import Mapping, Sequence
 from ssl import SSLCertVerificationError, SSLContext
 from typing import Any
-from urllib.parse import urlencode
+from urllib.parse import urlencode, urlsplit
 
 from websockets.asyncio.client import ClientConnection, connect
 from websockets.exceptions import ConnectionClosed, InvalidStatus, WebSocketException
 
+from raftchat import dialling
 from raftchat.client.errors import Problem, Refused, Unreachable
 from raftchat.client.nodes import Nodes
 from raftchat.client.timing import Backoff, Clock
@@ -222,6 +223,7 @@ class Stream:
                     compression=None,
                     proxy=None,
                     ssl=self._ssl if url.startswith("https:") else None,
+                    **await _happy_eyeballs(url),
                 ) as socket:
                     self.node = url
                     untrusted.discard(url)
@@ -360,6 +362,20 @@ class Stream:
         self.position = said.get("Since", self.position)
         self.epoch = said.get("Epoch", self.epoch)
         return Reset(said.get("Reason", ""), self.position or 0, self.epoch, said)
+
+
+async def _happy_eyeballs(url: str) -> dict[str, Any]:
+    """The arguments with which `connect` gets past an address that drops packets. Raises OSError."""
+    if isinstance(asyncio.get_running_loop(), asyncio.BaseEventLoop):
+        return {"happy_eyeballs_delay": dialling.HEAD_START_S}
+    # uvloop lacks that argument, so a trial connection finds the address.
+    parts = urlsplit(url)
+    port = parts.port or (443 if parts.scheme == "https" else 80)
+    async with asyncio.timeout(_OPEN_TIMEOUT_S):
+        if len(addresses := await dialling.resolve(parts.hostname or "", port)) == 1:
+            return {}
+        with await dialling.open_socket(addresses, port) as trial:
+            return {"host": trial.getpeername()[0]}
 
 
 def _singly(frame: dict[str, Any]) -> list[dict[str, Any]]:

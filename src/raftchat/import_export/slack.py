@@ -45,6 +45,7 @@ from raftchat.import_export.model import (
 )
 from raftchat.import_export.slack_export import DOCUMENTS, INTEGRATIONS, SlackExport
 from raftchat.retry_after import retry_after_s
+from raftchat.url_handler import UrlHandler
 
 FILES_URL = "https://files.slack.com/"
 """Links to other places are not downloaded."""
@@ -340,7 +341,7 @@ def _file_name(file: dict[str, Any]) -> str:
 
 
 def _downloaded(url: str) -> IO[bytes]:
-    with urllib.request.urlopen(url, timeout=60) as answer:
+    with urllib.request.build_opener(UrlHandler()).open(url, timeout=60) as answer:
         if answer.url != url and answer.headers.get_content_type() == "text/html":
             raise FileNotFoundError  # A link whose token was revoked leads to the login page.
         copy = tempfile.TemporaryFile()  # noqa: SIM115

@@ -7,6 +7,7 @@ from collections.abc import Callable
 from contextlib import closing
 from urllib.parse import urlsplit
 
+from raftchat.dialling import create_connection
 from raftchat.peers import handshake
 from raftchat.peers.handshake import ClusterInfo, Dialled, Welcome
 from raftchat.peers.key_proof import Mac
@@ -82,7 +83,7 @@ def _handshake(
 ) -> tuple[socket.socket, Welcome | ClusterInfo]:
     parts = urlsplit(url)
     assert parts.hostname is not None, url
-    sock = socket.create_connection((parts.hostname, parts.port or 80), timeout_s)
+    sock = create_connection(parts.hostname, parts.port or 80, timeout_s)
     try:
         if security.wants_tls(parts.scheme):
             assert security.tls is not None

@@ -35,13 +35,6 @@ def _retrieve_exception(welcomed: asyncio.Future[None]) -> None:
         welcomed.exception()
 
 
-async def addresses_of(loop: asyncio.AbstractEventLoop, host: str, port: int) -> list[str]:
-    """Resolve a peer's host. Raises OSError."""
-    found = await loop.getaddrinfo(host, port, type=socket.SOCK_STREAM)
-    # A link-local IPv6 address (from mDNS, say) needs its scope id.
-    return list(dict.fromkeys(f"{a[0]}%{a[3]}" if len(a) > 3 and a[3] else str(a[0]) for _, _, _, _, a in found))
-
-
 async def connect(
     loop: asyncio.AbstractEventLoop, make: Callable[[], Outgoing], addresses: Sequence[str], port: int, timeout_s: float
 ) -> tuple[asyncio.Transport, Outgoing]:

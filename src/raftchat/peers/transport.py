@@ -17,12 +17,13 @@ from urllib.parse import urlsplit
 
 from raftchat.config import Config
 from raftchat.console.logs import LogThrottle
+from raftchat.dialling import resolve
 from raftchat.ipc.frames import Buffer
 from raftchat.maintenance.io_throttle import FlushTimes, IoThrottle, transfer_throttle
 from raftchat.peers import handshake
 from raftchat.peers.address_book import AddressBook
 from raftchat.peers.codec import AnyMessage, Forward, ParseBatch, Signal, encode
-from raftchat.peers.connection import BAD_FRAME, Incoming, Outgoing, addresses_of, connect, tune
+from raftchat.peers.connection import BAD_FRAME, Incoming, Outgoing, connect, tune
 from raftchat.peers.dialler import Dialler
 from raftchat.peers.file_transfer import FileServer
 from raftchat.peers.handshake_messages import LOOKS_FOR_ITS_CLUSTER
@@ -359,7 +360,7 @@ class Peers:
         )
         port, timeout_s = parts.port or 80, self._config.peer_handshake_timeout_ms / 1000
         async with asyncio.timeout(timeout_s):
-            addresses = await addresses_of(self._loop, parts.hostname, port)
+            addresses = await resolve(parts.hostname, port)
             found(addresses)
             self._loopback_warning.found(peer, addresses, self._loop.time())
             transport, connection = await connect(
