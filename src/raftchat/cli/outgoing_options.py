@@ -11,7 +11,6 @@ import click
 
 from raftchat import text_files
 from raftchat.certificates import outgoing_context
-from raftchat.chat.addresses import target_of
 from raftchat.cli.param_types import GivenPath
 from raftchat.cli.settings import F, option
 from raftchat.config import Config
@@ -22,10 +21,15 @@ class _ProxyUrl(click.ParamType):  # type: ignore[type-arg]  # generic only in n
     name = "url"
 
     def convert(self, value: Any, param: click.Parameter | None, ctx: click.Context | None) -> str:
+        if value == "":
+            return ""
+        # Imported late: it is rarely needed, and would delay every start.
+        from raftchat.chat.addresses import target_of
+
         if "@" in str(value):
             self.fail("other users could read a password here; put it into --outgoing-proxy-login-file", param, ctx)
         with suppress(ValueError):
-            if value == "" or ((proxy := target_of(str(value))).scheme == "http" and proxy.path == "/"):
+            if (proxy := target_of(str(value))).scheme == "http" and proxy.path == "/":
                 return str(value)
         self.fail("write it like http://proxy.example.org:3128", param, ctx)
 
