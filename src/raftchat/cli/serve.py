@@ -111,8 +111,8 @@ taken, another node's directory, a newer format, a permission), 4 corrupt data, 
     "hosts",
     type=Hosts(),
     default="127.0.0.1",
-    help="Addresses of the HTTP API, separated by commas; 0.0.0.0 or :: for all. Commands that administer "
-    "without a token need a loopback address among them: 10.0.0.1,127.0.0.1.",
+    help="Addresses of the HTTP API, separated by commas; :: for all, 0.0.0.0 for all of IPv4. Commands that "
+    "administer without a token need a loopback address among them: 10.0.0.1,127.0.0.1.",
 )
 @option(
     "--tls-cert",
@@ -414,7 +414,8 @@ def _bind_http(hosts: list[str], port: int) -> list[socket.socket]:
     if len(hosts) > 1:
         remedy += "; --host must not name an address twice, nor others beside 0.0.0.0"
     sockets: list[socket.socket] = []
-    for host in hosts:
+    # IPv6 sockets take no IPv4 here. In a longer list, the other hosts say which IPv4 addresses are meant.
+    for host in ["::", "0.0.0.0"] if hosts == ["::"] else hosts:
         bound = bind(host, port, what="HTTP port", remedy=remedy)
         if is_name(host) and all(is_loopback(str(sock.getsockname()[0])) for sock in bound):
             log.warning(
