@@ -11,7 +11,9 @@ RUN python3 -m venv /opt/raft-chat
 FROM base AS build
 RUN apt-get update && apt-get install --yes --no-install-recommends gcc libc6-dev python3-dev
 COPY . /sources
-RUN /opt/raft-chat/bin/pip wheel --wheel-dir /wheels /sources
+# Without isolation, because pip applies no constraints to the tools of an isolated build.
+RUN /opt/raft-chat/bin/pip install -c /sources/constraints.txt setuptools cython
+RUN /opt/raft-chat/bin/pip wheel -c /sources/constraints.txt --no-build-isolation --wheel-dir /wheels /sources
 
 FROM base
 COPY --from=build /wheels /wheels

@@ -22,6 +22,7 @@ from importlib.resources import files
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[1]
+PINS = ROOT / "constraints.txt"
 GLIBC_MINOR = 28
 MACHINES = ("x86_64", "aarch64")
 
@@ -42,7 +43,7 @@ class Builder:
         run(python, "-m", "venv", "--without-pip", directory)
         self._python = directory / "bin/python"
         tools = tomllib.loads((ROOT / "pyproject.toml").read_text())["build-system"]["requires"]
-        run(sys.executable, "-m", "pip", "--python", self._python, "install", "build", *tools)
+        run(sys.executable, "-m", "pip", "--python", self._python, "install", "-c", PINS, "build", *tools)
         # One pyconfig.h serves both machines: they agree in byte order and in the sizes of all types.
         headers = Path(self._setting("INCLUDEPY"))
         self._headers = shutil.copytree(headers, directory / "headers")
@@ -102,6 +103,7 @@ def main() -> None:
         for older in dist.glob("raft_chat-*"):
             older.unlink()
         print(shutil.copy(sdist, dist), flush=True)
+        print(shutil.copy(PINS, dist), flush=True)
         for builder in builders:
             for machine in MACHINES:
                 wheel = builder.wheel(work / sdist.name.removesuffix(".tar.gz"), machine)

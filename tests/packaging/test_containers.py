@@ -16,6 +16,7 @@ from tests.faults.cluster import wait_for
 from tests.packaging.containers import Compose, build
 from tests.packaging.installing import run
 from tests.packaging.roots import Visitor, network
+from tests.repository import ROOT
 
 pytestmark = [pytest.mark.packaging, pytest.mark.deep, pytest.mark.timeout(900)]
 
@@ -24,7 +25,8 @@ pytestmark = [pytest.mark.packaging, pytest.mark.deep, pytest.mark.timeout(900)]
 def test_one_node_and_three_by_the_compose_files(request: pytest.FixtureRequest, tmp_path: Path) -> None:
     def put_wheels(directory: Path) -> None:
         # Asked for this late, so that another process builds the wheel while this one makes the root.
-        run(sys.executable, "-m", "pip", "wheel", "--wheel-dir", directory, request.getfixturevalue("packages").wheel)
+        wheel = request.getfixturevalue("packages").wheel
+        run(sys.executable, "-m", "pip", "wheel", "-c", ROOT / "constraints.txt", "--wheel-dir", directory, wheel)
 
     image = build(tmp_path / "image", put_wheels)
     assert not list(image.root.glob("usr/bin/*cc"))
