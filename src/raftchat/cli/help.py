@@ -17,6 +17,7 @@ NODE_OPTION_GROUPS = {
         *("--oidc-no-offline-access", "--oidc-former-issuer"),
     ),
     "HTTPS and proxies": ("--tls-cert", "--tls-key", "--public-urls", "--trusted-proxies"),
+    "Outgoing calls": ("--ca-file", "--outgoing-proxy", "--outgoing-proxy-login-file", "--outgoing-proxy-resolves"),
     "Peer security": ("--cluster-key-file", "--peer-cert", "--peer-key", "--peer-ca"),
     "Limits": ("--max-upload", "--post-rate", "--connections-per-address", "--login-attempts", "--registrations"),
     "Retention": ("--max-age", "--max-messages", "--max-bytes", "--max-rooms", "--empty-room-age"),
