@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import contextlib
 import os
+import re
+import resource
 import shutil
 import subprocess
 from collections.abc import Callable, Iterator, Mapping
@@ -16,6 +18,8 @@ from tests.faults.cluster import Cluster, wait_for
 from tests.repository import ROOT
 
 DEPLOY = ROOT / "deploy"
+SYSTEMD_OPEN_FILES = (1024, 524288)
+"""The default of a unit: soft and hard."""
 AROUND_NGINX = """
 daemon off; pid nginx.pid; error_log stderr;
 events {{}}
@@ -46,6 +50,25 @@ def adapted(name: str, cluster: Cluster, changes: Mapping[str, str]) -> str:
     assert "10.0.0." not in text
     assert "example.org" not in text
     return text
+
+
+def as_its_unit(program: str, *arguments: str) -> list[str]:
+    """The command, with no more open files than Debian's systemd unit allows it."""
+    own = re.search(r"^LimitNOFILE=(\d+)$", Path(f"/lib/systemd/system/{program}.service").read_text(), re.M)
+    ours = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+    soft, hard = (min(limit, ours) for limit in ([int(own[1])] * 2 if own else SYSTEMD_OPEN_FILES))
+    return ["prlimit", f"--nofile={soft}:{hard}", program, *arguments]
+
+
+def write_debians_nginx_conf(directory: Path, recipe: str) -> None:
+    """Debian's main file for one core, edited as the manual says beside `recipe`. Its paths lead into `directory`."""
+    text = re.sub(r"/etc/nginx(?!/mime)|/var/log/nginx|/run", str(directory), Path("/etc/nginx/nginx.conf").read_text())
+    temporary = "".join(f"{kind}_temp_path {kind};" for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
+    text = text.replace("worker_processes auto", "worker_processes 1").replace("http {", "http {" + temporary)
+    (directory / "nginx.conf").write_text(text)
+    (steps,) = re.findall(rf"cp deploy/{recipe} .*?\n(.*?)systemctl", (ROOT / "docs/deploy.md").read_text(), re.S)
+    # Twice, because operators repeat steps.
+    subprocess.run(["sh", "-ec", 2 * steps.replace("/etc/nginx", str(directory))], cwd=ROOT, check=True)
 
 
 @contextlib.contextmanager

@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import asyncio
 import contextlib
 import hashlib
 import os
 import re
+import resource
 import shutil
 import ssl
 import time
@@ -17,11 +19,12 @@ from urllib.parse import urljoin, urlsplit
 import httpx2
 import orjson
 import pytest
+from websockets.asyncio import client as async_client
 from websockets.exceptions import InvalidStatus
 from websockets.sync.client import connect
 
 from tests.certificates import Authority
-from tests.deploy.programs import AROUND_NGINX, adapted, require, running
+from tests.deploy.programs import adapted, as_its_unit, require, running, write_debians_nginx_conf
 from tests.faults.cluster import HOST, Cluster, free_port, raft_chat, wait_for
 
 pytestmark = [pytest.mark.process, pytest.mark.deep]
@@ -60,12 +63,14 @@ def nginx(site: Site) -> list[str]:
     changes = {"chat.example.org": "localhost", "/var/log/nginx": str(site.directory)}
     text = site.adapted("nginx.conf", site.listening("", "[::]:", "listen") | changes)
     if len(site.cluster.nodes) > 1:
-        path, rewrite, prefix = re.findall(r"`([^`]+)`", text)
+        path, rest, prefix = re.findall(r"`([^`]+)`", text)
         (location,) = re.findall(r"    location / \{.*?\n    \}\n", text, re.DOTALL)
-        below = location.replace("proxy_pass", f"{rewrite} {prefix} proxy_pass").replace("location /", path)
+        below = re.sub("(proxy_pass .*);", rf"\1{rest};", location).replace("location / {", f"{path} {{ {prefix}")
         text = text.replace(location, location + below)
-    (site.directory / "nginx.conf").write_text(AROUND_NGINX.format(text))
-    return ["nginx", "-p", str(site.directory), "-c", "nginx.conf"]
+    (site.directory / "conf.d").mkdir()
+    (site.directory / "conf.d/raft-chat.conf").write_text(text)
+    write_debians_nginx_conf(site.directory, "nginx.conf" if len(site.cluster.nodes) > 1 else "one-server/nginx.conf")
+    return as_its_unit("nginx", "-p", str(site.directory), "-c", "nginx.conf", "-g", "daemon off;")
 
 
 def caddy(site: Site) -> list[str]:
@@ -73,7 +78,7 @@ def caddy(site: Site) -> list[str]:
     text = site.adapted("Caddyfile", {"chat.example.org": "localhost", "# tls ": f"bind {HOST} [::1]\ntls "})
     text += "http:// {\n}\n"  # Else the redirects are served on only one of the two addresses.
     (site.directory / "Caddyfile").write_text(f"{{\nadmin off\nskip_install_trust\n{ports}\n}}\n{text}")
-    return ["caddy", "run"]
+    return as_its_unit("caddy", "run")
 
 
 def haproxy(site: Site) -> list[str]:
@@ -83,7 +88,7 @@ def haproxy(site: Site) -> list[str]:
     (site.directory / "haproxy.cfg").write_text(site.adapted("haproxy.cfg", changes))
     both = [(site.directory / name).read_text() for name in ("fullchain.pem", "privkey.pem")]
     (site.directory / "haproxy.pem").write_text("".join(both))
-    return ["haproxy", "-db", "-f", "haproxy.cfg"]
+    return as_its_unit("haproxy", "-W", "-db", "-f", "haproxy.cfg")
 
 
 each_file = pytest.mark.parametrize(("proxy", "size"), [(nginx, 3), (caddy, 3), (haproxy, 3), (nginx, 1), (caddy, 1)])
@@ -153,9 +158,37 @@ def test_nodes_learn_the_clients_address_and_logs_learn_no_secret(
         for node in site.cluster:
             node.kill()
         assert browser.post(path, json={"text": "down"}).status_code in (502, 503)
+        assert browser.get("/ws").status_code in (502, 503)
     logs = {log.name: log.read_text() for log in site.directory.glob("*.log")}
     assert not [name for name, text in logs.items() if path.rpartition("/")[2] in text]
     assert proxy is not nginx or "POST 502" in logs["raft-chat.log"]
+    assert proxy is not nginx or re.search("Connection refused.*GET /ws", logs["error.log"])
+
+
+@each_file
+@pytest.mark.timeout(900)
+def test_a_post_reaches_2000_sockets(proxy: Callable[[Site], list[str]], site: Site, browser: httpx2.Client) -> None:
+    async def open_tab(source: str) -> async_client.ClientConnection:
+        url = f"wss://localhost:{site.port}/ws?compact=true"
+        tab = await async_client.connect(url, ssl=site.trust, host=HOST, local_addr=(source, 0), open_timeout=60)
+        assert "Hello" in await tab.recv()
+        return tab
+
+    async def crowd() -> None:
+        tabs = []
+        for office in range(1, 41):  # One address may have only --connections-per-address.
+            tabs += await asyncio.gather(*(open_tab(f"127.0.1.{office}") for _ in range(50)))
+        assert browser.post("/rooms/a", json={"User": "u", "Message": "to all"}).status_code == 201
+        for tab in tabs:
+            while "to all" not in await tab.recv():
+                pass
+        await asyncio.gather(*(tab.close() for tab in tabs))
+
+    require(proxy.__name__)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
+    site.cluster.start()
+    with running(proxy(site), site.directory, lambda: browser.get("/readyz")):
+        asyncio.run(crowd())
 
 
 @pytest.mark.parametrize("size", [3])
@@ -216,6 +249,8 @@ def check_chatting(site: Site, browser: httpx2.Client, below: str) -> None:
     login = browser.post(f"{base}login", json=ACCOUNT)
     assert login.status_code == 200, login.text
     assert "secure" in login.headers["set-cookie"].lower()
+    # Decoded, the path would match no route.
+    assert browser.post(f"{base}rooms/a%2Fb", json={"Message": "m"}).status_code == 422
     with connect(f"{base.replace('https', 'wss')}ws", ssl=site.trust, origin=site.url) as stream:  # type: ignore[arg-type]
         for text in ("one", "two"):
             posted = browser.post(base + room, json={"Message": text}, headers={"Idempotency-Key": text + below})
