@@ -71,7 +71,7 @@ def test_what_was_changed_on_the_way_ends_the_connection(authority: Authority) -
     dials.send([b"x" * 100])
     wire = bytearray(dials.outgoing())
     wire[30] ^= 1
-    with pytest.raises(TlsFailed, match="mac"):
+    with pytest.raises(TlsFailed, match=r"mac|record layer failure"):  # By the version of OpenSSL.
         accepts.receive(bytes(wire))
 
 
