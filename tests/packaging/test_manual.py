@@ -110,6 +110,7 @@ def test_the_manual_word_for_word(operator: Operator, figure: Callable[[str], No
 
     check_service(operator)
     check_backups(operator)
+    check_copies_off_the_machine(operator)
     for heading in ("Monitoring", "Upgrades", "A lost or damaged directory"):
         operator.follow(*blocks(heading))
         operator.check_chat(heading.split()[-1])
@@ -199,6 +200,19 @@ def check_backups(operator: Operator) -> None:
     wait_for("seven newer ones", lambda: not (folder / first).exists() and len([*folder.glob("*Z")]) == 7, 180, 0.5)
     shutil.rmtree(edit)
     server.type("systemctl daemon-reload\nsystemctl restart raft-chat-backup.timer")
+
+
+def check_copies_off_the_machine(operator: Operator) -> None:
+    server, manual = operator.servers[1], (ROOT / "docs/deploy.md").read_text()
+    section = manual.split("# Copies off the machine\n")[1].replace("backup@vault.example.org", f"10.0.0.{PROXY}")
+    prepare, unit, fetch = re.findall(r"```\w+\n(.*?)```", section, re.S)[:3]
+    for line in prepare.splitlines():
+        server.type(line)
+    (edit := server.root / "etc/systemd/system/raft-chat-backup.service.d").mkdir()
+    (edit / "override.conf").write_text(unit)
+    server.type(f"systemctl stop raft-chat-backup\nsystemctl daemon-reload\nsystemctl start raft-chat-backup\n{fetch}")
+    shutil.rmtree(edit)
+    server.type("systemctl daemon-reload")
 
 
 def check_restore(operator: Operator) -> None:
