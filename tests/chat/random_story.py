@@ -57,7 +57,11 @@ class Story:
     def lines(self) -> Iterator[str]:
         levels = {self.random.randrange(20): 2, self.random.randrange(20, ENTRIES // 2): 3}
         for number in range(ENTRIES):
-            command = raise_level(levels[number], "setup") if number in levels else self.next()
+            command = (
+                raise_level(levels[number], "setup")
+                if number in levels
+                else self.next(with_level_3=self.state.level >= 3)
+            )
             index = self.log.command(command)
             advance(self.state, self.log, index, index)
             refusal = self.state.refusal(index)
@@ -65,14 +69,14 @@ class Story:
                 self.state = ChatState.decode(self.state.encode())
             yield f"{command.kind} {command.key!r} {command.value!r} {refusal} {self.state.state_hash()}"
 
-    def next(self) -> Command:
+    def next(self, *, with_level_3: bool = False) -> Command:
         pick, state = self.random.choice, self.state
         self.key, self.account, self.other = pick(ROOMS), *(pick([*state.accounts.by_id] or [1]) for _ in "12")
         self.by = By(pick((self.account, LOCAL_ADMIN)), "::1")
         own = state.accounts.by_id.get(self.account)
         self.session = pick([*own.sessions] or [1]) if own else 1
         groups = [self._messages, self._messages, self._accounts, self._rooms, self._others]
-        command = pick(pick(groups + [self._people, self._attention, self._bots] * (state.level >= 3))())
+        command = pick(pick(groups + [self._people, self._attention, self._bots] * with_level_3)())
         can_bind = command.kind in (20, 23, 26, 27, 28, 30, 31, 32, 33, 36, 39)
         if can_bind and self.random.random() < 0.3:
             return accounts.bind_to_session(command, self.account, self.session)
