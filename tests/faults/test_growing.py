@@ -45,3 +45,35 @@ def test_lagging_learner_follows_a_moved_leader_and_its_other_auth_is_named(impo
     learner.wait_ready()
     assert learner.texts("general") == ["old", "missed"]
     wait_for("a note", lambda: "node 2 has --auth open" in command("status", "--url", leader.url), 60)
+
+
+@pytest.mark.deep
+def test_lagging_member_follows_a_leader_whose_predecessor_still_runs(new_cluster: Callable[..., Cluster]) -> None:
+    """Node 3 has missed that id 2 was given to another node, and so has the former node 2."""
+    cluster = new_cluster(1).start()
+    first, former, lagging = cluster[1], cluster.new_node(), cluster.new_node()
+    for node in former, lagging:
+        command("member", "add", node.id, cluster.peers[node.id - 1], "--learner", "--url", first.url)
+    for node in former, lagging:
+        node.start()
+        node.wait_ready()
+        assert node.stop() == 0
+    command("member", "remove", 2, "--url", first.url)
+    successor = cluster.new_node("--data-dir", "successor")
+    cluster.peers[1] = cluster.peers.pop()
+    successor.set_option("--id", "2")
+    successor.set_option("--cluster", ",".join(cluster.peers))
+    command("member", "add", 2, cluster.peers[1], "--url", first.url)
+    successor.start()
+    wait_for("it votes", lambda: first.get("/raft").json()["Members"][1]["Role"] == "voter", 60)
+    command("member", "remove", 1, "--url", first.url)
+    successor.wait_ready()
+    successor.must_post("general", "missed")
+    first.kill()
+    assert successor.stop() == 0
+    former.start()
+    lagging.start()
+    wait_for("they meet", lambda: "Connected to a peer" in lagging.output.read_text().rpartition("--- start")[2], 60)
+    successor.start()
+    lagging.wait_ready()
+    assert lagging.texts("general") == ["missed"]

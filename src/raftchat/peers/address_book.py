@@ -28,6 +28,11 @@ class AddressBook:
         """It is kept even if it agrees with the log, because the next membership to be replayed may not."""
         self._announced[peer] = announcement
 
+    def has_moved(self, peer: int, announcement: Announcement) -> bool:
+        """Whether it names another URL than the dialled one, and is more recent than the source of that."""
+        known_at = max(self._members_at(), self._announced[peer].index if peer in self._announced else 0)
+        return announcement.index > known_at and announcement.url != self.urls().get(peer)
+
     def retain(self, connected: Container[int]) -> None:
         """Forget the announcements of all other peers."""
         self._announced = {peer: each for peer, each in self._announced.items() if peer in connected}

@@ -231,11 +231,11 @@ class Accepted:
         keys: ClusterKeys | None = None,
         nonce: bytes = b"",
         process: int = 0,
-        process_at: Callable[[int], int] = lambda node: 0,
+        process_at: Callable[[int, Announcement | None], int] = lambda node, announcement: 0,
     ) -> None:
         """`members()`: the nodes of every configuration that may be in force. `describe()`: the answer to `GET
-        /raft/cluster`. `process_at(node)`: the process that answers at that member's URL, 0 if unknown. The other
-        arguments are as in `Dialled`."""
+        /raft/cluster`. `process_at(node, announcement)`: the process that answers at that member's URL, 0 if unknown.
+        The other arguments are as in `Dialled`."""
         self._process = process
         self._process_at = process_at
         assert keys is None or len(nonce) == NONCE_SIZE_BYTES
@@ -359,13 +359,13 @@ class Accepted:
         if sender == self._node_id:
             text = f"This is node {self._node_id} too: two nodes were started with the same --id."
             return self._refuse(409, text, "same id")
-        process, known_process = number(headers.get(b"raft-chat-process")) or 0, self._process_at(sender)
-        if target == RAFT and process and known_process and process != known_process:
-            text = f"Node {sender} runs already, at its URL. Two were started with --id {sender}: stop the one refused."
-            return self._refuse(409, text, "two processes")
         members_at, theirs = self._members_at(), number(headers.get(b"raft-chat-members-at")) or 0
         url = headers.get(b"raft-chat-url", b"").decode("ascii", "replace")
         announcement = Announcement(url, theirs) if theirs > members_at and is_peer_url(url) else None
+        process, known_process = number(headers.get(b"raft-chat-process")) or 0, self._process_at(sender, announcement)
+        if target == RAFT and process and known_process and process != known_process:
+            text = f"Node {sender} runs already, at its URL. Two were started with --id {sender}: stop the one refused."
+            return self._refuse(409, text, "two processes")
         if sender not in self._members() and announcement is None:
             text = f"Node {sender} is not a member of this cluster as of entry {members_at}."
             return self._refuse(403, text, "no member", [(NOT_MEMBER_AT.decode(), str(members_at))])

@@ -21,7 +21,7 @@ from raftchat.dialling import resolve
 from raftchat.ipc.frames import Buffer
 from raftchat.maintenance.io_throttle import FlushTimes, IoThrottle, transfer_throttle
 from raftchat.peers import handshake
-from raftchat.peers.address_book import AddressBook
+from raftchat.peers.address_book import AddressBook, Announcement
 from raftchat.peers.codec import AnyMessage, Forward, ParseBatch, Signal, encode
 from raftchat.peers.connection import BAD_FRAME, Incoming, Outgoing, connect, tune
 from raftchat.peers.dialler import Dialler
@@ -259,8 +259,10 @@ class Peers:
             self._loop.call_soon(self._limit_handshakes)
         return connection
 
-    def _process_at(self, peer: int) -> int:
+    def _process_at(self, peer: int, announcement: Announcement | None) -> int:
         """The process that answers at the member's URL. It wins over any other that claims the same id."""
+        if announcement is not None and self._addresses.has_moved(peer, announcement):
+            return 0  # What answers at the former URL is a removed node that still runs.
         dialler = self._diallers.get(peer)
         return dialler.connection.peer_process if dialler is not None and dialler.connection is not None else 0
 
