@@ -9,10 +9,12 @@ from pathlib import Path
 
 import pytest
 
+from raftchat import _log
 from raftchat.config import Config
 from raftchat.console.exits import CORRUPT, NodeFailed
 from raftchat.datadir import incarnation
 from raftchat.node.open_directory import OpenDirectory, open_directory
+from raftchat.raft import Membership
 from tests.backup.data_dir import DataDir
 
 THREE = [f"http://127.0.0.1:{port}" for port in (1, 2, 3)]
@@ -144,6 +146,25 @@ def test_others_that_only_a_newer_snapshot_knows_of_are_others(tmp_path: Path) -
     directory, _, last_index = opened(copying.end())
     assert last_index == 10
     assert (directory.life.recovering, directory.identity.epoch) == (incarnation.COPIED, copying.node.identity.epoch)
+
+
+@pytest.mark.parametrize(("later_posts", "later_terms", "commit_index"), [(5, 0, 12), (0, 1, 10)])
+def test_others_that_only_the_log_knows_of_are_others(
+    tmp_path: Path, later_posts: int, later_terms: int, commit_index: int
+) -> None:
+    """The first node of a cluster that has grown since its last snapshot."""
+    copying = Copying(tmp_path, THREE[:1])
+    node, grown = copying.node, Membership(dict(enumerate(THREE, 1)))
+    node.post("a", 10)
+    node.seal()
+    node.log.append(_log.pack(_log.KIND_MEMBERSHIP, b"", grown.encode()), node.term, 0)
+    node.post("a")
+    copying.copy("log")
+    copying.copy("snapshots")
+    node.post("a", later_posts)
+    node.term += later_terms
+    directory, _, _ = opened(copying.end())
+    assert (directory.life.recovering, directory.hard_state.commit) == (incarnation.COPIED, commit_index)
 
 
 @pytest.mark.parametrize("happened", [log_first, snapshots_first, written_meanwhile])

@@ -8,8 +8,9 @@ this is for members that recover from others.
 from __future__ import annotations
 
 import os
+from contextlib import closing, suppress
 
-from raftchat._log import CorruptLog, LogError
+from raftchat._log import KIND_MEMBERSHIP, CorruptLog, LogError, LogReader
 from raftchat.datadir import segment_files, segment_records, snapshot, table_files
 from raftchat.datadir.errors import CorruptFile
 from raftchat.datadir.segment_files import SegmentFile
@@ -34,6 +35,22 @@ def reconcile(log_directory: str, snapshots_directory: str) -> list[str]:
     for path in useless:
         os.unlink(path)
     return [*useless, *cut]
+
+
+def last_membership(log_directory: str, snapshot_index: int) -> bytes | None:
+    """The last readable membership after the snapshot. Unlike opening the log, this changes nothing. Raises OSError."""
+    found = None
+    with suppress(LogError, IndexError), closing(LogReader(log_directory)) as reader:  # Opening the log reports these.
+        files = [segment_files.read_header(path) for path in segment_files.paths(log_directory)]
+        live, _ = segment_files.chain([file for file in files if file.last_index <= snapshot_index])
+        for file in live:
+            reader.add_segment(file.sequence, file.base_index, file.revision)
+        with Records(live[-1]) as records:
+            records.walk()
+        for run in reader.scan(snapshot_index + 1, records.place.index - 1):
+            if run.kind == KIND_MEMBERSHIP:
+                found = reader.entries(run.indexes[-1], run.indexes[-1])[0].value
+    return found
 
 
 def _has_table(snapshot_path: str) -> bool:

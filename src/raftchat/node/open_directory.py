@@ -27,7 +27,7 @@ from raftchat.datadir.hard_state import HardStateFile, OsFile
 from raftchat.datadir.identity import Identity
 from raftchat.datadir.incarnation import Incarnation
 from raftchat.datadir.ownership import as_node_failure, hard_state_path, log_directory, snapshots_directory
-from raftchat.datadir.reconcile import drop_cut_off, reconcile
+from raftchat.datadir.reconcile import drop_cut_off, last_membership, reconcile
 from raftchat.datadir.segment_files import INDEX_MAX, new_segment_id
 from raftchat.maintenance.interfaces import InitialState, StoredSnapshot
 from raftchat.node.missing_segments import first_message, require_oldest
@@ -121,7 +121,7 @@ def _open(config: Config, data_dir: str) -> OpenDirectory:
         # A copy may lack committed entries. If there are other voters, they supply them.
         # A received snapshot may be from the time when this node was the only voter, so it does not tell.
         catches_up = own.recovering in incarnation.BEGAN_EMPTY or (
-            own.recovering and Membership.decode(start.membership).voters.keys() != {own_identity.member_id}
+            own.recovering and _has_other_voters(data_dir, start, own_identity.member_id)
         )
         if catches_up and (useless := reconcile(log_directory(data_dir), snapshots_directory(data_dir))):
             log.warning(
@@ -158,6 +158,14 @@ def _open(config: Config, data_dir: str) -> OpenDirectory:
         if incoming.drop_stale(data_dir, hard.commit):
             log.info("Removed a partly received snapshot that is not needed any more")
         return OpenDirectory(own_identity, opened, file, hard, history, own, start)
+
+
+def _has_other_voters(data_dir: str, start: InitialState, node_id: int) -> bool:
+    """By the snapshot or by the log: a cluster of one may have grown since its last snapshot."""
+    if Membership.decode(start.membership).voters.keys() != {node_id}:
+        return True
+    later = last_membership(log_directory(data_dir), start.state.applied_index)
+    return later is not None and Membership.decode(later).voters.keys() != {node_id}
 
 
 def _open_log(config: Config, data_dir: str, durable_hint: int) -> _log.Log:
