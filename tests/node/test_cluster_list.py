@@ -51,6 +51,14 @@ def test_a_cluster_of_one_does_not_become_several_by_a_list(tmp_path: Path, give
         assert f"\n  raft-chat member add {node} {url}\n" in said
         assert f"\n  raft-chat --id {node} --cluster {','.join(given)} …\n" in said
     assert "empty --data-dir" in said
+    assert said.index("If the cluster has grown already") < said.index("start this node with")
+
+
+def test_a_recovering_only_voter_is_not_sent_to_other_nodes(tmp_path: Path) -> None:
+    """What is left of three nodes was copied to another host."""
+    given = ClusterList([ELSEWHERE], 1, str(tmp_path))
+    with pytest.raises(NodeFailed, match="raft-chat trust"):
+        given.settle(identity.bootstrap(1, THREE), Membership({1: A}), 7, recovering=True)
 
 
 def test_it_takes_the_list_once_another_was_added(tmp_path: Path) -> None:

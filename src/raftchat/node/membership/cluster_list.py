@@ -64,17 +64,19 @@ def _growth_advice(identity: Identity, url: str, given: Mapping[int, str], data_
     starts = "".join(f"\n  raft-chat --id {node} --cluster {format_cluster(given)} …" for node in others)
     alone = format_cluster({identity.member_id: url})
     return (
-        f"{data_dir} holds a cluster of one node, and --cluster names {len(given)}. For a cluster of {len(given)} that "
-        f"has its messages, start this node with\n  --cluster {alone}\nand all else as it is, add the others to it on "
+        f"{data_dir} holds a cluster of one node, and --cluster names {len(given)}. If the cluster has grown already, "
+        "this directory is from before that: repeat this command with an empty --data-dir, and the node recovers from "
+        f"the others.\nFor a cluster of {len(given)} that has its messages, start this node with\n"
+        f"  --cluster {alone}\nand all else as it is, add the others to it on "
         f"the same machine,{adds}\nand start them, each on its machine, with the same --auth and an empty directory:"
-        f"{starts}\nFor a new "
-        "cluster without its messages, start all nodes with an empty --data-dir"
+        f"{starts}\nFor a new cluster without its messages, start all nodes with an empty --data-dir"
     )
 
 
 def _move_advice(identity: Identity, membership: Membership, url: str, data_dir: str) -> str:
     node = identity.member_id
     needed = membership.voters.keys() if node in membership.voters and len(membership.voters) == 2 else ()
+    trust = f".\nIf it is the only voter, and was copied while stopped, run `raft-chat trust {data_dir}` instead"
     return (
         f"{data_dir} belongs to node {node} at {identity.own_url}, and --cluster has it at {url}. If that is wrong, "
         f"fix --cluster. To move the node there, {f'start it at {identity.own_url} again, and ' * bool(needed)}give "
@@ -85,4 +87,5 @@ def _move_advice(identity: Identity, membership: Membership, url: str, data_dir:
             if needed
             else "Then repeat this start command: it keeps its directory"
         )
+        + (trust if membership.voters.keys() == {node} else "")
     )
