@@ -15,6 +15,7 @@ from raftchat.backup import rotation
 from raftchat.backup.backup import backup
 from raftchat.backup.verify import verify
 from raftchat.chat.files.attachments import attachment
+from raftchat.datadir import incarnation, removed
 from raftchat.datadir.errors import StorageError
 from raftchat.datadir.file_store import FileStore
 from tests.backup.data_dir import DataDir
@@ -89,6 +90,18 @@ def test_a_damaged_backup_replaces_none(node: DataDir, folder: Path) -> None:
     assert done.returncode == 4
     assert b"the older ones stay" in done.stderr
     assert {path.name for path in folder.iterdir()} == {".lock", "2020-01-01T000000Z", "latest"}
+
+
+@pytest.mark.parametrize("is_removed", [True, False], ids=["removed", "wiped"])
+def test_a_stopped_node_that_knows_it_is_behind_replaces_none(node: DataDir, folder: Path, is_removed: bool) -> None:
+    add(node, folder, 1)
+    if is_removed:
+        removed.store(str(node.path), 2)
+    else:
+        incarnation.begin(str(node.path), incarnation.JOINED)
+    done = subprocess.run([*raft_chat(), "backup", folder, "--keep", "1", "--data-dir", node.path], capture_output=True)
+    assert (done.returncode, b"may be stale" in done.stderr) == (1, True)
+    assert [path.name for path in folder.glob("*Z")] == ["2020-01-01T000000Z"]
 
 
 def test_a_latest_that_is_no_backup_stays(node: DataDir, folder: Path) -> None:

@@ -75,7 +75,7 @@ def backup(destination: str, node_id: int, data_dir: str | None, keep: int | Non
         elif not is_fresh:
             raise NodeFailed(
                 RUNTIME,
-                "The backup is kept, but may be stale: this node reaches no leader, or is far behind. "
+                "The backup is kept, but may be stale: this node reaches no leader, is far behind, or was removed. "
                 "Run `raft-chat status`, and back up a member that is up to date",
             )
 

@@ -10,6 +10,8 @@ import os
 import socket
 import struct
 
+from raftchat.datadir import incarnation, removed
+
 FRESH = b"fresh\n"
 """The node's only answer. Otherwise it closes the connection."""
 WAIT_S = 30.0
@@ -23,7 +25,15 @@ def address(data_dir: str) -> str:
 
 
 def is_fresh(data_dir: str) -> bool | None:
-    """Whether the log now has all that the cluster acknowledged before this call. None: there is no node to ask."""
+    """Whether the log now has all that the cluster acknowledged before this call. None: unknown. Raises OSError."""
+    if (answer := _ask(data_dir)) is not None:
+        return answer
+    is_removed = os.path.exists(os.path.join(data_dir, removed.FILE_NAME))
+    return False if is_removed or incarnation.is_refilling(data_dir) else None
+
+
+def _ask(data_dir: str) -> bool | None:
+    """None: there is no node to ask."""
     with socket.socket(socket.AF_UNIX) as sock:
         sock.settimeout(WAIT_S)
         try:

@@ -89,6 +89,14 @@ def is_copy(data_dir: str) -> bool | None:
         return None
 
 
+def is_refilling(data_dir: str) -> bool:
+    """Whether the member has dropped or never had its log, and has not recovered yet. Raises OSError."""
+    try:
+        return _load(data_dir).recovering in (*BEGAN_EMPTY, MAKES_ROOM)
+    except (FileNotFoundError, ValueError):
+        return False
+
+
 def end_recovery(data_dir: str, stored: Incarnation) -> Incarnation:
     """Durable on return. Raises OSError."""
     return _store(data_dir, replace(stored, recovering=NOT_RECOVERING))
