@@ -8,6 +8,7 @@ from raftchat.peers.address_book import AddressBook, Announcement
 def test_only_a_more_recent_url_displaces_a_node() -> None:
     book = AddressBook(lambda: {2: "http://former"}, lambda: 5)
     assert not book.has_moved(2, Announcement("http://former", 20)), "a second process with the same options"
-    assert book.has_moved(2, successor := Announcement("http://successor", 20))
+    successor = Announcement("http://successor", 20)
+    assert book.has_moved(2, successor)
     book.announce(2, successor)
     assert not book.has_moved(2, Announcement("http://former", 10))

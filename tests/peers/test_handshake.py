@@ -7,6 +7,7 @@ import random
 import pytest
 
 from raftchat.chat.feature_level import FIRST, KNOWN
+from raftchat.peers.address_book import Announcement
 from raftchat.peers.handshake import Accepted, Answered, Dialled, HandshakeFailed, Refused, Welcome
 
 
@@ -133,10 +134,10 @@ def test_whoever_knows_a_later_membership_is_a_guest() -> None:
     """This node is behind, or has just joined and knows nobody: the entries will say who that is."""
     outcome = knowing(5).feed(dialled(9, 6).request)
     assert isinstance(outcome, Welcome)
-    assert (outcome.peer, outcome.announcement) == (9, ("http://127.0.0.1:4", 6))
+    assert (outcome.peer, outcome.announcement) == (9, Announcement("http://127.0.0.1:4", 6))
 
 
-@pytest.mark.parametrize(("at", "announcement"), [(6, ("http://127.0.0.1:4", 6)), (5, None)])
+@pytest.mark.parametrize(("at", "announcement"), [(6, Announcement("http://127.0.0.1:4", 6)), (5, None)])
 def test_a_members_url_counts_only_if_it_knows_a_later_membership(at: int, announcement: object) -> None:
     member = knowing(5).feed(dialled(3, at).request)
     assert isinstance(member, Welcome)

@@ -8,10 +8,11 @@ leader. So each peer announces its URL in the handshake, and the more recent of 
 from __future__ import annotations
 
 from collections.abc import Callable, Container, Mapping
-from typing import NamedTuple
+from dataclasses import dataclass
 
 
-class Announcement(NamedTuple):
+@dataclass(frozen=True, slots=True)
+class Announcement:
     url: str
     index: int
     """The peer knows its URL as of this entry."""
@@ -40,5 +41,5 @@ class AddressBook:
     def urls(self) -> dict[int, str]:
         """By node id. An older announcement is ignored: it may come from a removed node whose id was reused."""
         members_at = self._members_at()
-        newer = {peer: url for peer, (url, index) in self._announced.items() if index > members_at}
+        newer = {peer: each.url for peer, each in self._announced.items() if each.index > members_at}
         return {**self._members(), **newer}
