@@ -41,3 +41,18 @@ def test_deleting_an_administrator_names_her_rooms_and_offers_her_bots(page: Pag
     expect(page.locator("#users tr", has_text="eve")).to_contain_text("Disabled")
     with SyncClient(node.url, token=token_of(node, "root")) as root:
         assert [grant.description for grant in root.grants()] == ['Incoming hook "Builds" in general']
+
+
+def test_enabling_shows_what_works_again(page: Page, node: Node) -> None:
+    register(node, "root", Role="admin")
+    register(node, "ann")
+    with SyncClient(node.url, token=token_of(node, "ann")) as ann:
+        ann.create_hook("general", label="Builds")
+    with SyncClient(node.url, token=token_of(node, "root")) as root:
+        root.disable_user("ann")
+    log_in(page, node, "root")
+    open_page(page, "users")
+    page.get_by_role("button", name="Actions for ann").click()
+    page.get_by_role("menuitem", name="Enable").click()
+    page.click("#confirm-yes")
+    expect(page.locator("#grants-list bdi")).to_have_text(['Incoming hook "Builds" in general'])

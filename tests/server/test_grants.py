@@ -241,6 +241,19 @@ def test_reset_command_prints_the_line_that_ends_the_rest(team: Team, tmp_path: 
     assert "Account eve: created" in team.cli("user", "grants", "ann").stdout
 
 
+def test_enable_command_lists_the_sign_on_that_comes_back(team: Team) -> None:
+    """A stolen account is disabled first, and a reset does not list the sign-on of a disabled one."""
+    working = team.make_everything()
+    ok(team.root.post("/users/ann/disable"))
+    ok(team.root.put("/users/ann/password", json={"Password": PASSWORD}))
+    advice = team.cli("user", "enable", "ann").stderr
+    assert working() == OF_PERSON
+    assert "Sign-on as thief" in advice
+    assert "(suspended)" not in advice
+    team.cli(*advice.splitlines()[-1].split()[1:])
+    assert working() == {"account"}
+
+
 def test_delete_command_names_rooms_and_asks_only_a_person(team: Team, monkeypatch: pytest.MonkeyPatch) -> None:
     for room in ("plans", "shared"):
         ok(team.bob.put(f"/rooms/{room}", json={"Private": True}))

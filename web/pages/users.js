@@ -67,6 +67,7 @@ const actions = (api, user) => ({
     done: `${user} is disabled.`,
   },
   enable: {
+    change: "enable",
     yes: "Enable",
     question: `Enable ${user}?`,
     explain: "They will be able to log in again.",

@@ -44,7 +44,8 @@ export async function showGrants(app, user, change = "", before = []) {
   const listing = change === "delete" ? Promise.resolve([]) : app.chat.grants({ user });
   /** @type {Grant[]} */
   const now = await (change ? listing.catch(() => []) : listing);
-  const all = new Map([...now, ...before].map((grant) => [grant.ID, grant]));
+  const all = new Map(now.map((grant) => [grant.ID, grant]));
+  for (const grant of before) if (!all.has(grant.ID)) all.set(grant.ID, grant);
   const left = [...all.values()].filter(({ StoppedBy }) => !StoppedBy.includes(change));
   if (!change || left.length) (dialog ??= new GrantsDialog(app)).show(user, left, Boolean(change));
 }

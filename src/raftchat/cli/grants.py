@@ -43,8 +43,8 @@ def reported(url: str, name: str | None, change: str, heading: str = "Stopped:")
     grants = before
     # A thief may have made more meanwhile. The list fails if the account is deleted, or our own token has ended.
     with contextlib.suppress(api.RequestFailed):
-        known = {grant["ID"] for grant in before}
-        grants = [grant for grant in fetch(url, name) if grant["ID"] not in known] + before
+        now = {grant["ID"]: grant for grant in fetch(url, name)}
+        grants = [*now.values(), *(grant for grant in before if grant["ID"] not in now)]
     if change in ("disable", "delete"):  # These commands list the hooks themselves.
         grants = [grant for grant in grants if grant["Kind"] != "hook"]
     _show(heading, [grant for grant in grants if change in grant["StoppedBy"]])

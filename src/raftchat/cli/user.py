@@ -160,9 +160,9 @@ def _hooks_of(url: str, path: str, *, are_needed: bool) -> list[dict[str, Any]]:
 @click.argument("name")
 def enable(url: str, name: str) -> None:
     """Let NAME log in again."""
-    with api.exit_on_error(), lookalikes.hints(url, user=name):
+    with api.exit_on_error(), lookalikes.hints(url, user=name), grants.reported(url, name, "enable"):
         api.send(url, f"{api.user_path(name)}/enable", "POST")
-    output.echo(f"{name} is enabled.")
+        output.echo(f"{name} is enabled.")
 
 
 @user.command(
