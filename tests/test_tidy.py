@@ -82,6 +82,7 @@ MAY_IMPORT = {
         "server.http",
         "server.services",
         "server.access",
+        "server.actions",
         "server.views",
         "server.outgoing",
     },
