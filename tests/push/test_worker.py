@@ -294,7 +294,8 @@ def test_a_sign_on_whose_renewal_is_due_is_not_warned_yet(away: Away) -> None:
     wait_for("a login by password is warned", lambda: witness.texts)
     assert away.texts_until_last() == []
     away.expire("yan", 0.2)
-    wait_for("the warning", lambda: away.phone.texts[-1] == WARNING)
+    wait_for("the warning", lambda: "about to expire" in away.phone.texts[-1])
+    assert away.phone.texts[-1].endswith("Log out and in again."), "this node no longer has that provider"
 
 
 def test_a_restored_cluster_keeps_its_key_and_is_silent(away: Away) -> None:

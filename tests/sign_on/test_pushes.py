@@ -7,13 +7,13 @@ from collections.abc import Callable
 
 import pytest
 
-from raftchat.chat.account_commands import LOCAL_ADMIN
+from raftchat.chat.account_commands import LOCAL_ADMIN, By, Role, set_role
 from raftchat.chat.attention.push import SetPolicy
 from raftchat.server.oidc import refreshing
 from raftchat.server.push import logins
 from tests.push.service import Phone, PushService
 from tests.server.support import wait_for
-from tests.sign_on.office import Office
+from tests.sign_on.office import Office, who
 
 
 def test_phone_rings_after_a_weekend_and_a_leavers_is_warned_and_removed(
@@ -46,6 +46,24 @@ def test_phone_rings_after_a_weekend_and_a_leavers_is_warned_and_removed(
         assert (wait_for("a push", lambda: phone.texts), office.state.push.warnings) == (["@ann Monday"], {})
         office.provider.refresh_tokens.clear()
         go_by(20)
-        wait_for("the warning", lambda: "about to expire" in phone.texts[-1])
+        wait_for("the warning", lambda: "about to expire here. Open the chat" in phone.texts[-1])
         go_by(8)
         assert (len(phone.texts), office.state.push.devices) == (2, {})
+
+
+def test_warning_promises_no_renewal_of_a_forbidden_password_login(
+    new_office: Callable[..., Office], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(logins, "_POLL_S", 0.02)
+    monkeypatch.setattr(logins, "_GRACE_MAX_MS", 0)
+    office = new_office(level=4, oidc_only=True, oidc_admin_group="admins")
+    bob, body = office.browser(), {"User": "bob", "Password": "correct horse"}
+    bob.post("/users", json=body | {"Setup": "setup"})
+    bob.post("/login", json=body).raise_for_status()
+    office.person("root", groups=["admins"])
+    office.commit(set_role(who(bob, "ID"), Role.MEMBER, By(LOCAL_ADMIN, "")))
+    with PushService() as service:
+        office.commit(SetPolicy(LOCAL_ADMIN, allowed=[service.url]).command())
+        bob.post("/me/devices", json=(phone := Phone(service)).subscription).raise_for_status()
+        office.wait(28 * 86_400)
+        assert wait_for("the warning", lambda: phone.texts)[0].endswith("here. Log out and in again.")

@@ -154,10 +154,11 @@ class Devices(Kind[Device]):
         state, now_ms = self._replica.state, int(self._replica.log_time_ms)
         if not state.push.is_live(state, device, now_ms):
             return None
-        expires_ms = state.accounts.by_id[device.account].sessions[device.session].expires_ms
-        if state.push.warnings.get(device.id) != (warning, expires_ms):
+        login = state.accounts.by_id[device.account].sessions[device.session]
+        if state.push.warnings.get(device.id) != (warning, login.expires_ms):
             return None  # The login was renewed meanwhile.
-        return notification.of_expiry(state, device, now_ms), (expires_ms - now_ms) // 1000
+        text = notification.of_expiry(state, device, now_ms, is_renewable=logins.is_renewable(self._services, login))
+        return text, (login.expires_ms - now_ms) // 1000
 
     async def prepare(self, device: Device) -> None:
         account = self._replica.state.accounts.by_id.get(device.account)

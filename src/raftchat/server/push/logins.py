@@ -9,6 +9,7 @@ from raftchat.chat.account_commands import SessionKind
 from raftchat.chat.accounts import Session
 from raftchat.chat.attention.push import WARNING_LEVEL, NoteProgress, Outcome, WarnDevices
 from raftchat.server.access.commits import commit_change
+from raftchat.server.actions.login import may_use_password
 from raftchat.server.http.problems import Problem
 from raftchat.server.services.services import Services
 
@@ -53,6 +54,14 @@ async def _warn_expiring(services: Services, led_ms: float) -> None:
                 due.append((device.id, login.expires_ms))
     if due:
         await commit_change(services, WarnDevices(due[:_DEVICES_MAX]).command())
+
+
+def is_renewable(services: Services, login: Session) -> bool:
+    """Whether the page extends the login when it is opened, or offers to."""
+    sign_on, config = services.replica.state.sign_on, services.config
+    if sign_on.has_login(login):
+        return sign_on.identities[login.account.id].issuer in (config.oidc_issuer, config.oidc_former_issuer)
+    return login.kind is SessionKind.LOGIN and may_use_password(services, login.account)
 
 
 def _notice_ms(services: Services, login: Session) -> int:

@@ -44,9 +44,10 @@ def of_test(state: ChatState, device: Device) -> bytes:
     return _declared(state.team.name or "raft-chat", "Notifications work on this device.", device.page, "test", None)
 
 
-def of_expiry(state: ChatState, device: Device, time_ms: int) -> bytes:
+def of_expiry(state: ChatState, device: Device, time_ms: int, *, is_renewable: bool) -> bytes:
     """In a quiet time it makes no sound. It cannot wait, because the login may end first."""
-    body = f"Your login to {state.team.name or 'raft-chat'} is about to expire here. Open the chat to renew it."
+    advice = "Open the chat to renew it." if is_renewable else "Log out and in again."
+    body = f"Your login to {state.team.name or 'raft-chat'} is about to expire here. {advice}"
     options = {"silent": True} if is_quiet(state, device.account, time_ms) else {}
     return _declared("Notifications end soon", body, device.page, "login", None, **options)
 
