@@ -118,6 +118,7 @@ def test_accounts_are_listed_changed_disabled_and_their_logins_ended(page: Page,
 
     token = token_of(node, "Ada")
     act(page, "Ada", "Password")
+    expect(page.get_by_label("New password")).to_be_focused()
     page.keyboard.type("too few")
     page.keyboard.press("Enter")
     expect(page.get_by_role("dialog")).to_be_visible()
