@@ -4,8 +4,10 @@ import os
 import stat
 
 import pytest
+from click.testing import CliRunner
 
 from raftchat import text_files
+from raftchat.cli.import_ import import_
 from raftchat.import_export.model import BadExport
 from tests.import_export.support import Outcome, imported, lines
 
@@ -83,3 +85,11 @@ def test_the_report_names_rooms_and_authors_that_look_alike(tmp_path):
         '"Cafe\u0301" and "café"',
         '"ada" and "ada "',
     ]
+
+
+def test_without_an_address_the_list_keeps_its_own(tmp_path):
+    (path := tmp_path / "people.csv").write_text(PLAIN)
+    source = lines(tmp_path / "team.jsonl", {"Account": "ada"}, {"Account": "zoë"})
+    result = CliRunner().invoke(import_, ["jsonl", source, "--people", str(path), "--data-dir", str(tmp_path / "new")])
+    assert (result.exit_code, path.read_text()) == (0, PLAIN)
+    assert f"the links begin with {ADDRESS};" in result.stdout

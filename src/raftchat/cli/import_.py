@@ -15,6 +15,7 @@ from raftchat.cli.param_types import GivenPath, Number
 from raftchat.cli.settings import option
 from raftchat.cli.start_line import tell_start
 from raftchat.import_export.importing import FORMATS, PEOPLE, REPORT, Imported, Plan, import_exports
+from raftchat.import_export.people_list import PeopleList
 
 EPILOG = """
 \b
@@ -86,10 +87,10 @@ def import_(
     if people and passwords and os.path.realpath(people) == os.path.realpath(passwords):
         raise click.UsageError("--people and --passwords name the same file")
     own = f"http://{urlsplit(cluster[node_id - 1]).netloc.rpartition(':')[0]}:{DEFAULT_PORT}"
-    plan = Plan(
-        _pairs(sources), target, node_id, cluster, epoch, passwords, download_files, people, address or own, closed
-    )
+    pairs = _pairs(sources)
     with output.exit_on_error():
+        base = address or (people and PeopleList(people, own, with_links=True).given_address) or own
+        plan = Plan(pairs, target, node_id, cluster, epoch, passwords, download_files, people, base, closed)
         made = import_exports(plan, output.progress, lambda found: output.echo(f"found:    {found}"))
     output.echo(f"imported: {made.counts}")
     if made.losses:

@@ -85,6 +85,11 @@ class PeopleList:
         if known != link:
             raise ValueError(f"line {first} has another link for this person; remove one")
 
+    @property
+    def given_address(self) -> str:
+        """What the file's first link begins with. Empty if it has none."""
+        return next((link.rpartition("/#")[0] for _, link in self._given.values()), "")
+
     def require_writable(self) -> None:
         """Fails now, instead of after hours of reading."""
         os.close(private_opener(self._path, os.O_CREAT | os.O_RDONLY))
