@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import contextlib
 import json
 from typing import Any
 
@@ -86,17 +85,9 @@ def add(url: str, node: int, peer_url: str, learner: bool, as_json: bool) -> Non
     _change(url, f"/raft/{node}" + ("?role=learner" if learner else ""), body=peer_url.encode())
     later = "" if learner else "; it votes once it has caught up"
     done = {"Change": "add", "ID": node, "URL": peer_url, "Role": "learner" if learner else "voter"}
-    _report(as_json, f"Node {node} is a member. Start it with --id {node} --join{_auth_flag(url)}{later}.", done)
-
-
-def _auth_flag(url: str) -> str:
-    """If the asked node requires a login, a new member without that option would let strangers in."""
-    with contextlib.suppress(api.RequestFailed):  # The change is made, whether or not this is answered.
-        info = api.require_object(url, api.ask(url, "/raft"), *STATUS_FIELDS)
-        for each in info["Members"]:
-            if each["ID"] == info["ID"] and each.get("Options", {}).get("Auth") == "required":
-                return " --auth required"
-    return ""
+    _report(as_json, f"Node {node} is a member. Start it with --id {node} --join{later}.", done)
+    if not as_json:
+        click.echo("Give it the other nodes' options too, above all --auth.", err=True)
 
 
 @member.command(epilog=example("raft-chat member remove 3"), short_help="Remove node ID permanently.")
