@@ -10,6 +10,10 @@ import { html, keyed } from "../ui/render.js";
 
 const ABOUT = "Revoke what a thief or a leaver may still use. For a bot that you need, create new tokens instead.";
 const UNLISTED = "What the account made for others could not be listed, and may go on working.";
+const REVOKED = new Map([
+  ["account", "The account is disabled. Check the access that it has given, too."],
+  ["sign-on", "Revoked. If a thief could use that sign-on until now, reset the password once more."],
+]);
 
 /** @param {string} title @param {string[]} lines */
 export const lossView = (title, lines) => lines.length > 0 && html`<div class="losses">
@@ -86,7 +90,7 @@ class GrantsDialog {
       }
       this.#app.store.changed("grants");
       if (failure) throw failure;
-    }, yes === "Disable" ? "The account is disabled. Check the access that it has given, too." : "Revoked.");
+    }, grants.map(({ Kind }) => REVOKED.get(Kind)).find(Boolean) ?? "Revoked.");
   }
 
   /** @param {Grant} grant */

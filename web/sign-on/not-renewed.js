@@ -7,7 +7,7 @@ export async function notRenewedView(signOn) {
   const count = signOn.isOn && (await signOn.own().catch(() => null))?.NotRenewed;
   return count > 0 && html`<p class="status-line" id="not-renewed">
     The server cannot renew the sign-on of ${count === 1 ? "one person" : `${count} people`}, so their notifications
-    stop unless they sign on again in time. The server's log has the reason. At your provider, the chat needs the scope
-    <code>offline_access</code> and refresh tokens.
+    stop unless they sign on again in time. That is normal for sign-ons from before an upgrade. Otherwise the server's
+    log has the reason: at your provider, the chat needs the scope <code>offline_access</code> and refresh tokens.
   </p>`;
 }
