@@ -13,9 +13,9 @@ from raftchat.chat.renewals import Confirm, Drop, OfGrant, Rotate, Token
 from raftchat.server.access.commits import commit_change
 from raftchat.server.http.problems import Problem
 from raftchat.server.oidc.failures import Failed, invalid, unavailable
-from raftchat.server.oidc.grants import Secret, Vault
 from raftchat.server.oidc.people import Person
 from raftchat.server.oidc.provider import Claims, Provider, refresh_token_in
+from raftchat.server.oidc.vault import Secret, Vault
 from raftchat.server.services.services import Services
 
 log = logging.getLogger(__name__)

@@ -35,9 +35,9 @@ from raftchat.server.http.shape import Rule, Shape
 from raftchat.server.oidc.attempt import AGE_S, Attempt, Jar, Purpose, new_secret
 from raftchat.server.oidc.entering import Entered, cookie_age_ms, enter
 from raftchat.server.oidc.failures import Failed, quoted
-from raftchat.server.oidc.grants import Secret, Vault
 from raftchat.server.oidc.people import Person
 from raftchat.server.oidc.provider import Claims, Provider, refresh_token_in
+from raftchat.server.oidc.vault import Secret, Vault
 from raftchat.server.routes.request import own_session, query_of, settle_read
 from raftchat.server.routes.user_admin import admin_and_account
 from raftchat.server.services.services import Services
