@@ -56,3 +56,21 @@ def test_enabling_shows_what_works_again(page: Page, node: Node) -> None:
     page.get_by_role("menuitem", name="Enable").click()
     page.click("#confirm-yes")
     expect(page.locator("#grants-list bdi")).to_have_text(['Incoming hook "Builds" in general'])
+
+
+def test_revoking_all_spares_the_bot_of_a_deleted_administrator(page: Page, node: Node) -> None:
+    register(node, "root", Role="admin")
+    register(node, "ann", token=token_of(node, "root"), Role="admin")
+    with SyncClient(node.url, token=token_of(node, "ann")) as ann:
+        ann.create_bot("deploy")
+    with SyncClient(node.url, token=token_of(node, "root")) as root:
+        root.delete_user("ann")
+        root.create_bot("one")
+        root.create_bot("two")
+    log_in(page, node, "root")
+    open_page(page, "account")
+    page.click("#to-grants")
+    page.click("#grants-end")
+    page.click("#confirm-yes")
+    expect(page.get_by_role("dialog", name="Access given by you")).to_contain_text("Revoked.")
+    expect(page.locator("#grants-list bdi")).to_have_text(["Tokens of the bot deploy (maker deleted)"])

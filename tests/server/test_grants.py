@@ -210,7 +210,7 @@ def test_upgrade_ends_only_the_tokens_with_which_a_leaver_administers(team: Team
     assert code_of(admin.get("/me")) == "token_invalid"
     ok(team.root.post("/users/ann/disable"))
     assert alerts.get("/me").is_success
-    assert team.grants("root")[0]["Description"] == "API token of bob (maker unknown)"
+    assert team.grants("root")[0]["Description"] == "API token of bob (maker deleted)"
 
 
 @pytest.mark.parametrize("level", [3])
@@ -239,6 +239,16 @@ def test_reset_command_prints_the_line_that_ends_the_rest(team: Team, tmp_path: 
     team.cli(*result.stderr.splitlines()[-1].split()[1:])
     assert working() == {"account"}
     assert "Account eve: created" in team.cli("user", "grants", "ann").stdout
+
+
+def test_one_step_spares_what_a_deleted_administrator_made(team: Team) -> None:
+    bot = team.program("/team/bots", Name="deploy")
+    ok(team.root.delete("/users/ann"))
+    ok(team.add(team.root, "zoe", Role="admin").post("/team/bots", json={"Name": "hers"}))
+    advice = team.cli("user", "disable", "zoe").stderr
+    team.cli(*advice.splitlines()[-1].split()[1:])
+    assert bot.get("/me").is_success
+    assert "deploy (maker deleted)" in advice
 
 
 def test_enable_command_lists_the_sign_on_that_comes_back(team: Team) -> None:

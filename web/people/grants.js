@@ -5,7 +5,10 @@ import { momentText } from "../ui/element.js";
 import { Form } from "../ui/form.js";
 import { html, keyed } from "../ui/render.js";
 
-/** @typedef {{ ID: string, Kind: string, Description: string, CreatedAt: string | null, StoppedBy: string[] }} Grant */
+/**
+ * @typedef {{ ID: string, Kind: string, Description: string, CreatedAt: string | null, StoppedBy: string[],
+ *   Orphaned: boolean }} Grant
+ */
 /** @typedef {import("../sign-on/provider.js").App} App */
 
 const ABOUT = "Revoke what a thief or a leaver may still use. For a bot that you need, create new tokens instead.";
@@ -104,7 +107,7 @@ class GrantsDialog {
   }
 
   #view() {
-    const [grants, secrets] = [this.#grants, this.#grants.filter(({ Kind }) => Kind !== "account")];
+    const [grants, secrets] = [this.#grants, this.#grants.filter(({ Kind, Orphaned }) => Kind !== "account" && !Orphaned)];
     const about = grants.length ? `${this.#isLeft ? "These go on working. " : ""}${ABOUT}` : "There is none.";
     const rows = keyed(grants, (/** @type {Grant} */ { ID }) => ID, (/** @type {Grant} */ each) => this.#row(each));
     return html`${this.#dialog.heading(html`Access given by <bdi>${this.#user}</bdi>`)}
@@ -113,7 +116,7 @@ class GrantsDialog {
         ${this.#form.status()}
         ${secrets.length > 1 && html`<div class="buttons">
           <button id="grants-end" type="button" @click=${() => this.#revoke("Revoke", secrets)}>
-            ${secrets.length < grants.length ? "Revoke all except accounts" : "Revoke all"}
+            ${secrets.length < grants.length ? `Revoke ${secrets.length} of these…` : "Revoke all"}
           </button>
         </div>`}
         <ul class="entries sessions" id="grants-list">${rows}</ul>

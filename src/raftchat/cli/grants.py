@@ -51,10 +51,12 @@ def reported(url: str, name: str | None, change: str, heading: str = "Stopped:")
     left = [grant for grant in grants if change not in grant["StoppedBy"]]
     accounts = [grant for grant in left if grant["Kind"] == "account"]
     shown = accounts if change == "delete" else accounts[:_ACCOUNTS_SHOWN]
-    _show("Accounts that it let in (`raft-chat user revoke ID` disables one):", shown)
+    _show("Accounts that were let in (`raft-chat user revoke ID` disables one):", shown)
     if more := len(accounts) - len(shown):
         output.echo(f"  and {more} older: raft-chat user grants {shlex.quote(name) if name else ''}", err=True)
-    if secrets := [grant for grant in left if grant["Kind"] != "account"]:
+    orphans = [grant for grant in left if grant.get("Orphaned")]
+    _show("Without a maker (`raft-chat user revoke ID` ends one):", orphans)
+    if secrets := [grant for grant in left if grant["Kind"] != "account" and not grant.get("Orphaned")]:
         _show("Still working:", secrets)
         output.echo("Programs may depend on these. To end them:", err=True)
         output.echo(f"  raft-chat user revoke {shlex.join(str(grant['ID']) for grant in secrets)}", err=True)

@@ -39,11 +39,15 @@ class Grant:
     created_at: datetime | None
     stopped_by: tuple[str, ...]
     """The changes of the account after which it does not work: `reset`, `demote`, `disable`, `delete`."""
+    orphaned: bool
+    """Its maker is unknown or deleted, so it is listed with every administrator."""
 
     @classmethod
     def from_json(cls, value: Mapping[str, Any]) -> Grant:
         created_at = datetime.fromisoformat(value["CreatedAt"]) if value["CreatedAt"] else None
-        return cls(value["ID"], value["Kind"], value["Description"], created_at, tuple(value["StoppedBy"]))
+        return cls(
+            value["ID"], value["Kind"], value["Description"], created_at, tuple(value["StoppedBy"]), value["Orphaned"]
+        )
 
 
 @dataclass(frozen=True, slots=True)

@@ -12,7 +12,7 @@ from typing import Annotated
 from raftchat.chat.account_commands import LOCAL_ADMIN, LOOPBACK, MAKERS_LEVEL, Role, SessionKind
 from raftchat.chat.accounts import Account, Means, Session
 from raftchat.chat.addresses import target_of
-from raftchat.chat.makers import Made, token_of
+from raftchat.chat.makers import UNKNOWN, Made, token_of
 from raftchat.chat.state import ChatState
 from raftchat.server.http import api
 from raftchat.server.http.shape import Rule, Shape
@@ -45,6 +45,7 @@ class Grant(Shape):
     description: Annotated[str, Rule("For people. Its wording may change.")]
     created_at: Annotated[api.Time | None, Rule("null for a reset link and for sign-on.")]
     stopped_by: Annotated[Sequence[AccountChange], Rule("After these changes of the account it does not work.")]
+    orphaned: Annotated[bool, Rule("Its maker is unknown or deleted, so it is listed with every administrator.")]
 
 
 def grants_of(state: ChatState, account: Account, now_ms: float, *, only_own: bool = False) -> list[Grant]:
@@ -55,8 +56,17 @@ def grants_of(state: ChatState, account: Account, now_ms: float, *, only_own: bo
     return sorted(grants, key=lambda grant: (grant.kind is not GrantKind.ACCOUNT, grant.created_at or ""), reverse=True)
 
 
-def _grant(kind: GrantKind, id: int, text: str, time_ms: int | None, stopped_by: Sequence[AccountChange] = ()) -> Grant:
-    return Grant(f"{kind}-{id}", kind, text, None if time_ms is None else rfc3339(time_ms).decode(), stopped_by)
+def _grant(
+    kind: GrantKind,
+    id: int,
+    text: str,
+    time_ms: int | None,
+    stopped_by: Sequence[AccountChange] = (),
+    orphaned: bool = False,
+) -> Grant:
+    return Grant(
+        f"{kind}-{id}", kind, text, None if time_ms is None else rfc3339(time_ms).decode(), stopped_by, orphaned
+    )
 
 
 def _labelled(noun: str, label: str) -> str:
@@ -105,14 +115,15 @@ def _for_others(state: ChatState, account: Account, now_ms: float) -> Iterator[G
         is_orphan = made.by not in by_id and made.by not in (LOOPBACK, LOCAL_ADMIN)
         if made.account == account.id or not (account.role is Role.ADMIN if is_orphan else made.by == account.id):
             continue
-        note = " (maker unknown)" * is_orphan
+        note = f" (maker {'unknown' if made.by == UNKNOWN else 'deleted'})" * is_orphan
         if made.means is Means.TOKEN:
             if (token := token_of(state, made)) is not None and token.expires_ms > now_ms:
                 stopped_by = tuple(AccountChange) if made.is_bound else ()
-                yield _grant(GrantKind.TOKEN, made.id, _token_text(token) + note, made.time_ms, stopped_by)
+                yield _grant(GrantKind.TOKEN, made.id, _token_text(token) + note, made.time_ms, stopped_by, is_orphan)
         elif made.means is Means.BOT_TOKENS:
             if (bot := state.bots.by_id[made.account]).tokens is not None:
-                yield _grant(GrantKind.BOT, bot.id, f"Tokens of the bot {bot.account.name}{note}", made.time_ms)
+                text = f"Tokens of the bot {bot.account.name}{note}"
+                yield _grant(GrantKind.BOT, bot.id, text, made.time_ms, orphaned=is_orphan)
         elif not is_orphan and not by_id[made.account].disabled:
             let_in.setdefault(made.account, []).append(made)
     for id, rows in let_in.items():
