@@ -46,3 +46,9 @@ def test_what_could_only_be_guessed_is_refused(body: bytes) -> None:
     with pytest.raises(Problem) as refused:
         payload_of(body)
     assert refused.value.code == "invalid_json"
+
+
+def test_a_part_that_curl_has_cut_at_a_semicolon_gets_advice() -> None:
+    with pytest.raises(Problem) as refused:
+        payload_of(httpx2.Request("POST", "/", files={"payload": (None, '{"text":"a')}).read())
+    assert "--form-string" in refused.value.detail

@@ -29,7 +29,7 @@ class Doubt(enum.Enum):
         "time stay. Make sure that the clock is right before this node starts again: then it will be trusted"
     )
     NOT_SETTLED = (
-        "the wall clock is far ahead of this node's log: either the node was off for so long, or the clock is wrong. "
+        "the wall clock is far ahead of this node's log: that is normal after an import, a restore or a long stop. "
         "Messages stay for some minutes, then the clock is trusted; if it is wrong, set it right or stop this node"
     )
     WAS_QUIET = (

@@ -55,7 +55,8 @@ Exit codes: 0 done (what could not come along is listed), 1 done without the mes
     "--address",
     metavar="URL",
     callback=lambda context, parameter, value: value and _checked_address(value),
-    help=f"Where people open the chat, for their links.  [default: this node's host, port {DEFAULT_PORT}]",
+    help=f"Where people open the chat, for their links.  [default: that of the links in --people, or this "
+    f"node's host, port {DEFAULT_PORT}]",
 )
 @click.option(
     "--passwords",

@@ -34,18 +34,22 @@ _AFTER_TEXT = re.compile(rf'"\s*+(?:,\s*+{_SETTING}\s*+){{0,6}}\}}\s*+\Z')
 
 def payload_of(body: bytes) -> dict[str, Any]:
     """Content-Type is ignored, because curl calls every body a form. Raises Problem."""
+    boundary = _BOUNDARY.match(body)
     if form := _FORM.match(body):
         body = body[form.end() :]
         # `curl -d 'payload={"text":"1+1 & more"}'` does not encode the field.
         if not (b'"' in body and body.rstrip().endswith(b"}")):
             body = unquote_to_bytes(body.partition(b"&")[0].replace(b"+", b" "))
-    elif boundary := _BOUNDARY.match(body):  # As of `curl -F`.
+    elif boundary:  # As of `curl -F`.
         parts = (part.partition(b"\r\n\r\n") for part in body.split(b"\r\n" + boundary[0], _PARTS_MAX))
         body = next((content for head, _, content in parts if _PART_NAME.search(head)), body)
     try:
         payload = json_of(body)
-    except Problem:
+    except Problem as problem:
         if (payload := _mended(body)) is None:
+            if boundary:
+                advice = "The form needs JSON in `payload`. curl -F cuts it at a semicolon: use --form-string."
+                raise Problem(problem.code, advice) from None
             raise
     if type(payload) is not dict:
         raise refused_body(Refused("body_wrong_type", 'The payload must be a JSON object like {"text":"hello"}.'))

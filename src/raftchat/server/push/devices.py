@@ -186,7 +186,7 @@ class Devices(Kind[Device]):
         now_s = self._services.clock_s()
         if now_s >= self._warned_s.get(answer.status, 0):
             self._warned_s[answer.status] = now_s + 60
-            log.warning("A push failed: %s GET /team/push shows the service.", answer.error)
+            log.warning("A push failed: %s (GET /team/push shows the service.)", answer.error)
 
     def report(self, reports: Sequence[Report]) -> Command:
         outcomes = [
