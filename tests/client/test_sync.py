@@ -264,7 +264,9 @@ def test_one_ctrl_c_ends_a_wait_with_and_without_a_loop_and_a_fork_does_not_hang
             assert program.stdout.readline() == "waiting\n"
             program.send_signal(signal.SIGINT)
             assert program.stdout.readline() == "after\n"
-        rest, errors = program.communicate(timeout=30)
+        program.wait(30)
+        # Not `communicate`, which would miss what `readline` has buffered.
+        rest, errors = program.stdout.read(), program.stderr.read()
     assert (program.returncode, errors) == (0, "")
     assert "fork" in rest
 
