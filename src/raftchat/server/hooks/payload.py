@@ -47,7 +47,7 @@ def payload_of(body: bytes) -> dict[str, Any]:
         payload = json_of(body)
     except Problem as problem:
         if (payload := _mended(body)) is None:
-            if boundary:
+            if boundary and not body.startswith(boundary[0]):  # The form has that part.
                 advice = "The form needs JSON in `payload`. curl -F cuts it at a semicolon: use --form-string."
                 raise Problem(problem.code, advice) from None
             raise
