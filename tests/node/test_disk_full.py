@@ -14,6 +14,7 @@ from pathlib import Path
 import httpx2
 import pytest
 
+from raftchat.datadir import incarnation
 from tests.faults.cluster import Cluster, Node, tell_the_same, wait_for
 from tests.plain import NO_TLS
 
@@ -282,3 +283,15 @@ def test_a_node_without_room_to_start_says_so_with_exit_3(
     assert node.process is not None
     assert node.process.wait(15) == 3
     assert "No space left on device; the log grows by segments of 64 MiB: make room" in node.tail()
+
+
+@pytest.mark.parametrize(("before", "after"), [("", incarnation.MAKES_ROOM), (incarnation.COPIED, "")])
+def test_the_reason_for_recovery_is_stored_without_a_free_block(small_disk: Path, before: str, after: str) -> None:
+    """A node may delete its log only after it has recorded that, and the log may have taken the last block."""
+    (small_disk / "hard-state").touch()
+    incarnation.begin(str(small_disk), before)
+    with pytest.raises(OSError, match="No space"):
+        (small_disk / "filler").write_bytes(b"x" * DISK_BYTES)
+    stored = incarnation.begin(str(small_disk), after)
+    assert incarnation.resume(str(small_disk)) == stored
+    assert stored.recovering == after

@@ -24,8 +24,8 @@ import xxhash
 
 from raftchat.datadir import copy_detection, hard_state, identity
 from raftchat.datadir.copy_detection import Fingerprint, fingerprint_of
-from raftchat.datadir.errors import StorageError
-from raftchat.datadir.files import write_durably
+from raftchat.datadir.errors import DISK_FULL, StorageError
+from raftchat.datadir.files import sync_directory, write_durably
 
 FILE_NAME = "life"
 NOT_RECOVERING = ""
@@ -153,8 +153,31 @@ def _store(data_dir: str, stored: Incarnation) -> Incarnation:
             "Written": stored.written_ns,
         }
     )
-    write_durably(os.path.join(data_dir, FILE_NAME), b"%s %s\n" % (_checksum(body), body))
+    path = os.path.join(data_dir, FILE_NAME)
+    try:
+        write_durably(path, _line(body))
+    except OSError as error:
+        if error.errno not in DISK_FULL or not os.path.exists(path):
+            raise
+        _overwrite(path, body)
     return stored
+
+
+def _overwrite(path: str, body: bytes) -> None:
+    """Write into the block that the file already has. A node on a full disk must record this before it deletes its log.
+
+    This is not atomic. But a torn write fails the checksum, and that also makes the member recover.
+    """
+    with open(path, "r+b") as file:
+        # JSON allows trailing blanks. They cover the rest of a longer line, so one write is enough.
+        file.write(_line(body.ljust(os.fstat(file.fileno()).st_size - len(_line(b"")))))
+        file.flush()
+        os.fsync(file)
+    sync_directory(os.path.dirname(path))  # The failed attempt may have got as far as its rename.
+
+
+def _line(body: bytes) -> bytes:
+    return b"%s %s\n" % (_checksum(body), body)
 
 
 def decode(data: bytes) -> Incarnation:
