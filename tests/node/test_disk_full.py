@@ -14,7 +14,9 @@ from pathlib import Path
 import httpx2
 import pytest
 
-from raftchat.datadir import incarnation
+from raftchat.datadir import identity, incarnation
+from raftchat.node.membership.removal import RemovalDetector
+from raftchat.raft import Membership
 from tests.faults.cluster import Cluster, Node, tell_the_same, wait_for
 from tests.plain import NO_TLS
 
@@ -295,3 +297,13 @@ def test_the_reason_for_recovery_is_stored_without_a_free_block(small_disk: Path
     stored = incarnation.begin(str(small_disk), after)
     assert incarnation.resume(str(small_disk)) == stored
     assert stored.recovering == after
+
+
+def test_a_removed_node_stops_though_it_cannot_record_that(small_disk: Path, caplog: pytest.LogCaptureFixture) -> None:
+    with pytest.raises(OSError, match="No space"):
+        (small_disk / "filler").write_bytes(b"x" * (DISK_BYTES + 1))
+    urls, stops = ["http://127.0.0.1:1", "http://127.0.0.1:2"], []
+    own, members = identity.bootstrap(1, urls), Membership(dict(enumerate(urls, 1)))
+    RemovalDetector(own, str(small_disk), "", lambda: (0, members), stops.append, lambda: False).on_not_member(2, 7)
+    assert stops == [7]
+    assert "cannot record" in caplog.text

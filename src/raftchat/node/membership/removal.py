@@ -6,6 +6,7 @@ again.
 
 from __future__ import annotations
 
+import logging
 from collections.abc import Callable
 
 from raftchat.datadir import removed
@@ -13,6 +14,8 @@ from raftchat.datadir.cluster_view import ClusterView
 from raftchat.datadir.identity import Identity
 from raftchat.peers import cluster_info
 from raftchat.raft import Membership
+
+log = logging.getLogger(__name__)
 
 
 class RemovalDetector:
@@ -60,5 +63,9 @@ class RemovalDetector:
     def _end(self, index: int) -> None:
         if not self._removed:
             self._removed = True
-            removed.store(self._data_dir, index)
+            try:
+                removed.store(self._data_dir, index)
+            except OSError as error:
+                # A full disk is a common reason for a removal. After another start, the peers tell it again.
+                log.error("This node was removed, but cannot record that on disk", extra={"error": str(error)})
             self._on_removed(index)
