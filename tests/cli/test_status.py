@@ -67,8 +67,8 @@ def test_it_names_a_member_with_a_weaker_auth_and_one_that_lists_only_itself() -
     del told["Members"][2]["Options"]  # An older version.
     assert "--" not in table(told)
     told["Members"][0]["Options"] = {"Auth": "optional", "Cluster": "u1"}
-    assert "node 1 has --auth optional, others have required: strangers" in table(told)
-    assert "node 1 has --auth optional, others have required; the closed team" in table(told | {"Closed": True})
+    assert "node 1 has --auth optional, node 2 has required: strangers" in table(told)
+    assert "node 1 has --auth optional, node 2 has required; the closed team" in table(told | {"Closed": True})
     assert table(told).endswith(
         "node 1 would begin a new chat if it lost its directory. Start it with\n  --cluster u1,u2,u3"
     )

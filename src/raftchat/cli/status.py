@@ -156,8 +156,11 @@ def _auth_notes(info: dict[str, Any]) -> list[str]:
     """Name the members that ask for less than the strictest one."""
     modes = {member["ID"]: member["Options"]["Auth"] for member in info["Members"] if "Options" in member}
     strictest = next((mode for mode in reversed(AUTH_MODES) if mode in modes.values()), "")
+    strict = next((node for node, mode in modes.items() if mode == strictest), 0)
     notes = [
-        f"node {node} has --auth {mode}, others have {strictest}" for node, mode in modes.items() if mode != strictest
+        f"node {node} has --auth {mode}, node {strict} has {strictest}"
+        for node, mode in modes.items()
+        if mode != strictest
     ]
     if info.get("Closed"):
         return [f"{note}; the closed team overrides it" for note in notes]
