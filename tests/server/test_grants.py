@@ -278,3 +278,45 @@ def test_delete_command_names_rooms_and_asks_only_a_person(team: Team, monkeypat
     assert "plans (1 message)" in result.stderr
     assert "shared" not in result.stderr
     assert team.guest.post(hook, json={"text": "alert"}).is_success
+
+
+@pytest.mark.parametrize("order", [("eve", "mal"), ("mal", "eve")])
+def test_deleting_a_go_between_does_not_hide_whom_it_let_in(team: Team, order: tuple[str, str]) -> None:
+    mal = team.add(team.add(team.ann, "eve", Role="admin"), "mal", Role="admin")
+    team.add(mal, "zoe", Role="admin")
+    for name in order:
+        ok(team.ann.delete(f"/users/{name}"))
+    assert [grant["Description"] for grant in team.grants()] == ["Administrator zoe: created"]
+
+
+def test_reset_link_lists_the_sign_on_of_an_account_without_a_password(team: Team) -> None:
+    stolen = team.office.person("zoe", preferred_username="zoe")
+    assert team.office.sign_on(stolen, "thief", {"Purpose": "link"}).status_code == 303
+    assert team.grants("zoe") == []
+    advice = team.cli("user", "reset-link", "zoe").stderr
+    assert "Sign-on as thief" in advice
+    assert ok(stolen.get("/me/grants")) == []
+    team.cli(*advice.splitlines()[-1].split()[1:])
+    assert not team.office.state.sign_on.identities
+
+
+@pytest.mark.parametrize("by_provider", [False, True])
+@pytest.mark.parametrize("has_left", [False, True])
+def test_promotion_does_not_let_a_leaver_administer(tmp_path: Path, by_provider: bool, has_left: bool) -> None:
+    """The upgrade spares a former administrator's token for a member."""
+    with opened(tmp_path, level=3, oidc_admin_group="admins") as office:
+        team = Team(office)
+        program = team.program("/users/bob/tokens")
+        ok(team.root.post("/users/ann/disable"))
+        office.commit(raise_level(4))
+        if not has_left:
+            ok(team.root.post("/users/ann/enable"))
+        if by_provider:
+            office.sign_on(team.bob, "bob", {"Purpose": "link"}, groups=["admins"])
+        else:
+            ok(team.root.put("/users/bob/role", json={"Role": "admin"}))
+        if not has_left:
+            assert program.get("/users").is_success
+            ok(team.root.post("/users/ann/disable"))
+        assert code_of(program.get("/users")) == "token_invalid"
+        assert "of bob" in ok(team.root.get("/audit"))[-1]["Detail"]

@@ -159,6 +159,12 @@ class AccountChanged(NamedTuple):
     """An event: an account was registered, disabled, enabled or deleted, or got another role."""
 
 
+class AdminGained(NamedTuple):
+    """An event: an account became an administrator."""
+
+    entry: Entry
+
+
 class AdminLost(NamedTuple):
     """An event: an administrator was demoted, disabled or deleted."""
 
@@ -364,6 +370,8 @@ class Accounts(Part):
         refusal = self.apply(entry, given)
         if self.admins < admins:
             state.tell(AdminLost(entry))
+        elif self.admins > admins:
+            state.tell(AdminGained(entry))
         if isinstance(given, Disable) and refusal is None:
             state.tell(AccountDisabled(given.account))
         if isinstance(given, Enable) and refusal is None:

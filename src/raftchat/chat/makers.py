@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 from msgspec import convert
 
 from raftchat.chat.account_commands import LOOPBACK, MAKERS_LEVEL, Revoke, SessionKind, requester
-from raftchat.chat.accounts import AUDIT_MAX, AccountReset, AdminLost, AuditRecord, Granted, Means, Session
+from raftchat.chat.accounts import AUDIT_MAX, AccountReset, AdminGained, AdminLost, AuditRecord, Granted, Means, Session
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import OF_EVERY_PART, AccountDeleted
 from raftchat.chat.feature_level import LevelRaised
@@ -27,6 +27,7 @@ UNKNOWN = -2
 DELETED = -3
 """In place of one whose account was deleted by then."""
 
+_TOKENS = (Means.TOKEN, Means.BOT_TOKENS)
 _AUDITED = {
     "session": Means.TOKEN,
     "create bot": Means.BOT_TOKENS,
@@ -99,10 +100,9 @@ class Makers(Part):
         if made.means is Means.TOKEN:
             if (token := token_of(state, made)) is None:
                 return
-            # A token for certain rooms cannot administer. It is a program's, which should outlast its maker.
-            if state.level >= MAKERS_LEVEL and token.rooms is None and (made.by > LOOPBACK or made.by == DELETED):
-                # If the maker left before the upgrade, the upgrade stops no member's program.
-                made = made._replace(is_bound=accounts.may_administer(made.by) or account.is_admin)
+            # If the maker left before the upgrade, the upgrade stops no member's program.
+            if state.level >= MAKERS_LEVEL and (accounts.may_administer(made.by) or account.is_admin):
+                made = _bound(made, token)
         elif made.means is not Means.BOT_TOKENS and (account.is_bot or made.by not in accounts.by_id):
             return
 
@@ -138,6 +138,17 @@ class Makers(Part):
             self._read_audit(state)
             self._end_of_former_admins(state, AdminLost(raised.entry))
 
+    @on(AdminGained)
+    def _bind_tokens_of_admins(self, state: ChatState, gained: AdminGained) -> None:
+        """A token that the upgrade spared would now let its maker administer."""
+        for id, rows in self._rows.items():
+            if state.accounts.by_id[id].is_admin:
+                self._rows[id] = [
+                    _bound(made, token) if made.means is Means.TOKEN and (token := token_of(state, made)) else made
+                    for made in rows
+                ]
+        self._end_of_former_admins(state, AdminLost(gained.entry))
+
     @on(AdminLost)
     def _end_of_former_admins(self, state: ChatState, lost: AdminLost) -> None:
         self._end_tokens(state, lost.entry, lambda by: not state.accounts.may_administer(by))
@@ -157,7 +168,11 @@ class Makers(Part):
 
     @on(AccountDeleted)
     def _forget_account(self, state: ChatState, deleted: AccountDeleted) -> None:
-        self._rows.pop(deleted.account, None)
+        """Those whom it let in pass to those who let it in. Otherwise a thief could hide behind a go-between."""
+        heirs = sorted({made.by for made in self._rows.pop(deleted.account, ()) if made.means not in _TOKENS})
+        for made in [made for made in self.rows() if made.by == deleted.account and made.means not in _TOKENS]:
+            for heir in heirs:
+                self._add(state, made._replace(by=heir))
 
     def to_json(self) -> Iterable[Any]:
         return (tuple(made) for made in self.rows())
@@ -165,6 +180,11 @@ class Makers(Part):
     def load(self, value: Any, state: ChatState) -> None:
         for made in convert(value, list[Made]):
             self._rows.setdefault(made.account, []).append(made)
+
+
+def _bound(made: Made, token: Session) -> Made:
+    """A token for certain rooms cannot administer. It is a program's, which should outlast its maker."""
+    return made._replace(is_bound=token.rooms is None and (made.by > LOOPBACK or made.by == DELETED))
 
 
 def token_of(state: ChatState, made: Made) -> Session | None:

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Annotated, Any, NamedTuple
 from msgspec import Meta, convert, field
 
 from raftchat.chat.account_commands import LOCAL_ADMIN, MAKERS_LEVEL, By, Register, Revoke, Role, SetRole, requester
-from raftchat.chat.accounts import Account, AdminLost, AuditRecord, Session
+from raftchat.chat.accounts import Account, AdminGained, AdminLost, AuditRecord, Session
 from raftchat.chat.commands import Command
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
@@ -295,8 +295,7 @@ def _set_role(state: ChatState, entry: Entry, account: Account, role: Role | Non
     if state.accounts.apply(entry, SetRole(account.id, role, by=LOCAL_ADMIN, address="")):
         return False
     state.accounts.audit.pop()  # The caller's says more.
-    if role is not Role.ADMIN:
-        state.tell(AdminLost(entry))
+    state.tell(AdminGained(entry) if role is Role.ADMIN else AdminLost(entry))
     return True
 
 

@@ -50,7 +50,7 @@ class Grant(Shape):
 
 def grants_of(state: ChatState, account: Account, now_ms: float, *, only_own: bool = False) -> list[Grant]:
     """Newest first, and accounts last. `only_own`: without what only an administrator may revoke."""
-    grants = list(_own(state, account, now_ms))
+    grants = [*_sign_on(state, account, now_ms, only_own), *_own(state, account, now_ms)]
     if not only_own:
         grants += (*_links(state, account, now_ms), *_for_others(state, account, now_ms))
     return sorted(grants, key=lambda grant: (grant.kind is not GrantKind.ACCOUNT, grant.created_at or ""), reverse=True)
@@ -78,12 +78,19 @@ def _token_text(token: Session) -> str:
     return f"{_labelled('API token', token.label)} of {token.account.name}{rooms}"
 
 
-def _own(state: ChatState, account: Account, now_ms: float) -> Iterator[Grant]:
-    # Without a password, sign-on is the person's only way in. And it is what keeps a disabled person from signing on
-    # to a new account.
-    if (identity := state.sign_on.identities.get(account.id)) and account.password_hash and not account.disabled:
+def _sign_on(state: ChatState, account: Account, now_ms: float, only_own: bool) -> Iterator[Grant]:
+    """Only beside another way in: a password, or a reset link, which the person may not have received yet."""
+    # The identity is what keeps a disabled person from signing on to a new account.
+    if (identity := state.sign_on.identities.get(account.id)) is None or account.disabled:
+        return
+    links = state.reset_links
+    digests = (digest for digest, link in links.links.items() if link.account == account.id)
+    if account.password_hash or (not only_own and any(not links.refusal(state.accounts, d, now_ms) for d in digests)):
         text = f"Sign-on as {identity.subject}" + (f" ({identity.email})" if identity.email else "")
         yield _grant(GrantKind.SIGN_ON, account.id, text, None, _LEAVING)
+
+
+def _own(state: ChatState, account: Account, now_ms: float) -> Iterator[Grant]:
     for token in account.sessions.values():
         if token.kind is SessionKind.API and token.expires_ms > now_ms:
             stopped_by = (AccountChange.RESET, *_LEAVING)
