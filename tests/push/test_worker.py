@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import time
 from collections.abc import Iterator
-from contextlib import closing, contextmanager
+from contextlib import contextmanager
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -22,7 +22,7 @@ from raftchat.chat.state import ChatState
 from raftchat.server.outgoing import sender
 from raftchat.server.push import backlog, devices, logins
 from tests.push.service import Phone, PushService
-from tests.server.manual_maintenance import ManualMaintenance
+from tests.server.manual_maintenance import compact_all
 from tests.server.support import FakeRaft, running, wait_for
 from tests.server.test_inbox import Office
 from tests.server.test_login import FAST
@@ -76,10 +76,6 @@ class Away(Office):
         login = self.state.accounts.by_id[device.account].sessions[device.session]
         login.created_ms = 1
         self.worker.call(lambda: self.state.accounts.set_expiry(login, int((time.time() + in_days * DAY_S) * 1000)))
-
-    def compact(self) -> None:
-        with closing(ManualMaintenance(self.worker.raft)) as maintenance:
-            self.worker.call(lambda: (maintenance.seal(), maintenance.compact()))
 
 
 @pytest.fixture
@@ -171,7 +167,7 @@ def test_a_new_leader_pushes_what_lies_in_and_after_a_compacted_segment(away: Aw
         _, edited, deleted, _ = (away.write(away.zoe, text) for text in ("@yan old", "@yan tpyo", "@yan no", "plain"))
         away.ask("PATCH", f"/rooms/a/messages/{edited}", away.zoe, {"Message": "@yan edited"})
         away.ask("DELETE", f"/rooms/a/messages/{deleted}", away.zoe)
-        away.compact()
+        compact_all(away.worker)
         away.write(away.zoe, "@yan fresh")
     assert away.texts_until_last() == ["direct", "@yan old", "@yan edited", "@yan fresh"]
 
@@ -263,7 +259,7 @@ def test_a_device_is_warned_once_of_each_expiry_also_by_a_new_leader(away: Away)
     wait_for("the log knows that it was sent", lambda: away.state.push.of[away.account("yan")][0].cursor == warning.id)
     assert DAY_S < int(away.service.got[0].headers["TTL"]) <= 2 * DAY_S, "a laptop that sleeps for a day still gets it"
     with away.following():
-        away.compact()
+        compact_all(away.worker)
     assert away.texts_until_last() == [WARNING]
     away.ask("PUT", "/me/settings", away.yan, {"PausedUntil": "2999-01-01T00:00:00Z"})
     away.expire("yan", 2.5)
@@ -278,7 +274,7 @@ def test_a_warning_that_failed_is_repeated_unless_the_login_was_renewed(away: Aw
     away.expire("yan", 2)
     wait_for("an attempt", lambda: away.service.got)
     with away.following():
-        away.compact()
+        compact_all(away.worker)
         if is_renewed:
             away.expire("yan", 30)
         away.service.status, away.service.got = 201, []

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import itertools
 from collections.abc import Mapping
+from contextlib import closing
 
 from raftchat import _log
 from raftchat.chat import apply, retention
@@ -16,7 +17,7 @@ from raftchat.chat.policy import Policy
 from raftchat.chat.state import ChatState
 from raftchat.datadir import snapshot
 from raftchat.datadir.snapshot import SegmentName, Snapshot
-from tests.server.support import FakeRaft
+from tests.server.support import FakeRaft, Worker, wait_for
 
 
 class ManualMaintenance:
@@ -117,3 +118,21 @@ class ManualMaintenance:
 
     def close(self) -> None:
         self._reader.close()
+
+
+def compact_all(worker: Worker) -> None:
+    """Seal and compact the whole log, in a loop turn in which the worker has applied all of it.
+
+    Its own tasks commit at any time. A worker that finds unapplied entries compacted ends, and no supervisor is here to
+    restart it from the snapshot.
+    """
+
+    def attempt() -> bool:
+        if worker.server._replica.applied_index < worker.raft.log.last_index:
+            return False
+        with closing(ManualMaintenance(worker.raft)) as maintenance:
+            maintenance.seal()
+            maintenance.compact()
+        return True
+
+    wait_for("the worker has applied the log", lambda: worker.call(attempt))

@@ -17,7 +17,7 @@ from raftchat.chat.commands import edit_message
 from raftchat.chat.edit_quotas import Quota, Right
 from raftchat.config import Config
 from raftchat.ipc.frames import Accepted
-from tests.server.manual_maintenance import ManualMaintenance
+from tests.server.manual_maintenance import compact_all
 from tests.server.support import TIME_MS, Worker, running, wait_for
 from tests.server.test_login import FAST, bearer, member, who
 from tests.server.test_posts import problem
@@ -390,16 +390,13 @@ def test_all_is_shown_alike_after_compaction_and_by_a_worker_that_begins_from_a_
         with connect(f"{ws(worker)}/ws?since=0") as socket:
             assert frames(socket, 6) == stream
 
-    maintenance = worker.call(lambda: ManualMaintenance(worker.raft))
-    worker.call(maintenance.seal)
-    worker.call(maintenance.compact)
+    compact_all(worker)
     disk = b"".join(path.read_bytes() for path in worker.raft.directory.glob("*.log"))
     assert b"text-0" in disk
     assert b"final" in disk
     for gone in (b"text-1", b"text-2", b"text-5", b"draft", b"to be deleted"):
         assert gone not in disk
     check(worker)
-    maintenance.close()
     snapshot = worker.raft.snapshot
     worker.stop()
     with running(tmp_path, config=FAST, prepare=lambda raft: setattr(raft, "snapshot", snapshot)) as later:

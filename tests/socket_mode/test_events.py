@@ -16,7 +16,7 @@ from raftchat.chat.state import ChatState
 from raftchat.ipc.frames import encode_dropped
 from raftchat.server.slack import ids
 from raftchat.server.slack.socket_mode import connection, window
-from tests.server.manual_maintenance import ManualMaintenance
+from tests.server.manual_maintenance import ManualMaintenance, compact_all
 from tests.server.support import wait_for
 from tests.server.test_private_rooms import NAME
 from tests.socket_mode.office import Office, Socket, event_of, gists
@@ -75,13 +75,7 @@ def test_what_happens_while_it_is_away_comes_in_order_also_after_compaction(offi
     office.let_in("robot")
     office.let_in("robot", "owner")
     entries = office.state.applied_index
-
-    def compact() -> None:
-        maintenance = ManualMaintenance(office.worker.raft)
-        maintenance.seal()
-        maintenance.compact()
-
-    office.worker.call(compact)
+    compact_all(office.worker)
     office.write("end")
     assert not office.worker.call(lambda: office.worker.server._replica.reader.entries(entries - 4, entries))
     with office.connect() as socket:
