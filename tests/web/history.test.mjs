@@ -371,3 +371,20 @@ test("where the history has a break there is a mark also in rooms that are opene
   assert.deepEqual(await open("whole"), ["The"]);
   assert.deepEqual(await open("trimmed"), ["The"]);
 });
+
+for (const order of ["answer, frame", "frame, answer"]) {
+  test(`an own reply that the server keeps in its thread leaves the room: ${order}`, async () => {
+    const { chat, store, session } = page(1);
+    await session.open("here");
+    const own = { ...chat.post("here"), ReplyTo: 1, Thread: 1, ThreadOnly: true };
+    const entry = { key: "k", room: "here", user: "ada", text: own.Message, replyTo: 1, thread: 1, state: "sending" };
+    session.outboxChanged(entry);
+    const steps = {
+      answer: () => session.outboxChanged(Object.assign(entry, { state: "sent", ID: own.ID, PostedAt: own.PostedAt })),
+      frame: () => session.receive("here", own),
+    };
+    for (const step of order.split(", ")) steps[step]();
+    assert.deepEqual(ids(store), [1]);
+    assert.equal(store.timeline.window.find(own.ID), undefined, "a quote of it must not say that it was deleted");
+  });
+}

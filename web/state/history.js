@@ -277,7 +277,10 @@ export class History {
   // The room does not show this reply, but its read mark goes past it.
   #pass({ ID, isProvisional }) {
     const timeline = this.#timeline;
-    if (isProvisional || this.#gap) return;
+    if (isProvisional) return;
+    // In an announcement room the server keeps a reply in its thread, also if the user sent it to the room.
+    if (timeline.window.find(ID)?.isProvisional && timeline.window.drop(ID)) timeline.changed();
+    if (this.#gap) return;
     timeline.window.reach(ID);
     timeline.changed({ history: false });
   }

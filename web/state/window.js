@@ -188,8 +188,13 @@ export class MessageWindow {
 
   // Whether it was here.
   remove(id) {
-    const before = this.messages.length;
     this.#note(id, null);
+    return this.drop(id);
+  }
+
+  // Like `remove`, for a message that still exists.
+  drop(id) {
+    const before = this.messages.length;
     this.#arrived = this.#arrived.filter(({ ID }) => ID !== id);
     this.messages = this.messages.filter(({ ID }) => ID !== id);
     return this.messages.length < before;
