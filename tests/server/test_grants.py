@@ -12,8 +12,10 @@ from click.testing import CliRunner, Result
 
 from raftchat.chat.account_commands import LOCAL_ADMIN, By, record
 from raftchat.chat.accounts import AUDIT_MAX
+from raftchat.chat.events import Restored
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.hooks.commands import allow_targets
+from raftchat.chat.state import ChatState
 from raftchat.cli import main
 from tests.sign_on.office import Office, code_of, opened
 
@@ -286,7 +288,12 @@ def test_deleting_a_go_between_does_not_hide_whom_it_let_in(team: Team, order: t
     team.add(mal, "zoe", Role="admin")
     for name in order:
         ok(team.ann.delete(f"/users/{name}"))
-    assert [grant["Description"] for grant in team.grants()] == ["Administrator zoe: created"]
+    assert [grant["Description"] for grant in team.grants()] == ["Administrator zoe: created by a deleted account"]
+    state = ChatState.decode(team.office.worker.call(team.office.state.encode))
+    state.tell(Restored(keeps_retention=True))
+    rows = list(state.makers.rows())
+    assert rows == list(team.office.state.makers.rows())
+    assert all(made.by in state.accounts.by_id for made in rows), "the deleted makers' rows are gone"
 
 
 def test_reset_link_lists_the_sign_on_of_an_account_without_a_password(team: Team) -> None:

@@ -52,6 +52,8 @@ class Made(NamedTuple):
     """As `By.account`, UNKNOWN or DELETED."""
     is_bound: bool = False
     """It is a token that ends when its maker is reset or stops administering."""
+    is_inherited: bool = False
+    """A deleted account did it, which `by` had let in."""
 
 
 class Makers(Part):
@@ -109,7 +111,8 @@ class Makers(Part):
         def is_outdated(old: Made) -> bool:
             if old.means is Means.TOKEN:
                 return old.id not in account.sessions
-            return old.means is made.means and (old.by == made.by or old.means is Means.BOT_TOKENS)
+            is_same_maker = (old.by, old.is_inherited) == (made.by, made.is_inherited)
+            return old.means is made.means and (is_same_maker or old.means is Means.BOT_TOKENS)
 
         self._rows[account.id] = [*(old for old in self._rows.get(account.id, ()) if not is_outdated(old)), made]
 
@@ -136,7 +139,7 @@ class Makers(Part):
     def _begin(self, state: ChatState, raised: LevelRaised) -> None:
         if raised.before < MAKERS_LEVEL <= state.level:
             self._read_audit(state)
-            self._end_of_former_admins(state, AdminLost(raised.entry))
+            self._end_of_former_admins(state, raised.entry)
 
     @on(AdminGained)
     def _bind_tokens_of_admins(self, state: ChatState, gained: AdminGained) -> None:
@@ -147,11 +150,14 @@ class Makers(Part):
                     _bound(made, token) if made.means is Means.TOKEN and (token := token_of(state, made)) else made
                     for made in rows
                 ]
-        self._end_of_former_admins(state, AdminLost(gained.entry))
+        self._end_of_former_admins(state, gained.entry)
 
     @on(AdminLost)
-    def _end_of_former_admins(self, state: ChatState, lost: AdminLost) -> None:
-        self._end_tokens(state, lost.entry, lambda by: not state.accounts.may_administer(by))
+    def _end_of_lost_admin(self, state: ChatState, lost: AdminLost) -> None:
+        self._end_of_former_admins(state, lost.entry)
+
+    def _end_of_former_admins(self, state: ChatState, entry: Entry) -> None:
+        self._end_tokens(state, entry, lambda by: not state.accounts.may_administer(by))
 
     @on(AccountReset)
     def _end_of_reset(self, state: ChatState, reset: AccountReset) -> None:
@@ -168,11 +174,17 @@ class Makers(Part):
 
     @on(AccountDeleted)
     def _forget_account(self, state: ChatState, deleted: AccountDeleted) -> None:
-        """Those whom it let in pass to those who let it in. Otherwise a thief could hide behind a go-between."""
+        """The makers of a deleted account inherit the accounts that it made.
+
+        Otherwise a thief could create an administrator, create a second one as the first, and delete the first.
+        """
         heirs = sorted({made.by for made in self._rows.pop(deleted.account, ()) if made.means not in _TOKENS})
         for made in [made for made in self.rows() if made.by == deleted.account and made.means not in _TOKENS]:
+            self._rows[made.account].remove(made)
             for heir in heirs:
-                self._add(state, made._replace(by=heir))
+                self._add(state, made._replace(by=heir, is_inherited=True))
+            if not self._rows[made.account]:
+                del self._rows[made.account]
 
     def to_json(self) -> Iterable[Any]:
         return (tuple(made) for made in self.rows())

@@ -135,5 +135,5 @@ def _for_others(state: ChatState, account: Account, now_ms: float) -> Iterator[G
             let_in.setdefault(made.account, []).append(made)
     for id, rows in let_in.items():
         noun = "Administrator" if by_id[id].is_admin else "Account"
-        text = f"{noun} {by_id[id].name}: {', '.join(made.means for made in rows)}"
-        yield _grant(GrantKind.ACCOUNT, id, text, rows[-1].time_ms)
+        means = ", ".join(made.means + " by a deleted account" * made.is_inherited for made in rows)
+        yield _grant(GrantKind.ACCOUNT, id, f"{noun} {by_id[id].name}: {means}", rows[-1].time_ms)
