@@ -85,9 +85,10 @@ class Provider:
             raise unavailable(f"--oidc-client-secret-file: {error}") from None
 
     async def offers_offline_access(self) -> bool:
-        """Raises Failed."""
+        """A provider need not list all its scopes, so `--oidc-scopes` counts too. Raises Failed."""
         metadata = await self._discovered(_UP_S)
-        return metadata.issuer == GOOGLE or "offline_access" in (metadata.scopes_supported or ())
+        scopes = (*(metadata.scopes_supported or ()), *self._config.oidc_scopes)
+        return metadata.issuer == GOOGLE or "offline_access" in scopes
 
     async def authorization_url(self, attempt: Attempt) -> str:
         """Raises Failed."""

@@ -214,7 +214,8 @@ class SignOnRoutes:
         if not self._services.config.oidc_no_offline_access:
             log.warning(
                 "The provider gave no refresh token, so this login and its pushes end after --oidc-login-age. Allow the"
-                " client the scope offline_access and the grant type refresh_token",
+                " client the scope offline_access and the grant type refresh_token. If the provider does not list that"
+                " scope, add it to --oidc-scopes",
                 extra={"sub": claims.id_token["sub"]},
             )
         return None
