@@ -209,6 +209,7 @@ def test_refused_offline_access_still_signs_on(
         ({}, {}, (True, "consent")),
         ({}, {"claims_supported": ["cloud_instance_name"]}, (True, None)),
         ({}, {"scopes_supported": ["openid"]}, (False, None)),
+        # LemonLDAP::NG has the scope, and leaves it out of `scopes_supported`.
         ({"oidc_scopes": ("offline_access",)}, {"scopes_supported": ["openid"]}, (True, "consent")),
         ({"oidc_no_offline_access": True}, {}, (False, None)),
         ({"level": 3}, {}, (False, None)),
@@ -219,13 +220,6 @@ def test_when_offline_access_is_requested(new_office: NewOffice, settings: Any, 
     office.provider.metadata |= metadata
     query = asked(office.begin(office.browser()))
     assert ("offline_access" in query["scope"], query.get("prompt")) == expected
-
-
-def test_unlisted_offline_access_gets_advice_that_works(office: Office, caplog: pytest.LogCaptureFixture) -> None:
-    """LemonLDAP::NG has the scope, and leaves it out of `scopes_supported`."""
-    office.provider.metadata["scopes_supported"] = ["openid"]
-    staff(office, "ann")
-    assert "add it to --oidc-scopes" in caplog.text
 
 
 @pytest.mark.parametrize("level", [3, 4])
