@@ -29,7 +29,7 @@ from bench.bench_history import MESSAGES, ROOMS, own_memory_bytes, rss_anon
 from bench.bench_restart import start_s
 from bench.corpus import UNSPACED, Corpus
 from raftchat import _log
-from raftchat.chat.message import encode_post
+from raftchat.chat.messages.message import encode_post
 from raftchat.datadir import segment_files
 from tests.faults.cluster import Cluster, Node, wait_for
 

@@ -20,7 +20,7 @@ from pathlib import Path
 import click
 
 from raftchat import _log
-from raftchat.chat.message import post_value
+from raftchat.chat.messages.message import post_value
 from raftchat.config import Config
 from raftchat.datadir import incarnation
 from raftchat.datadir.hard_state import HardStateFile, OsFile

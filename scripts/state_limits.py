@@ -12,10 +12,10 @@ from pathlib import Path
 import raftchat.chat
 
 REFUSING = {
-    "accounts.ACCOUNTS_MAX": "accounts",
-    "accounts.SESSIONS_MAX": "API tokens of one account; it has as many logins, and a further one ends another",
-    "bots.BOTS_MAX": "bots",
-    "bots.COMMANDS_MAX": "slash commands of one bot",
+    "accounts.accounts.ACCOUNTS_MAX": "accounts",
+    "accounts.accounts.SESSIONS_MAX": "API tokens of one account; it has as many logins, and a further one ends another",
+    "bots.bots.BOTS_MAX": "bots",
+    "bots.bots.COMMANDS_MAX": "slash commands of one bot",
     "team.invite.INVITES_MAX": "invites that are valid at a time",
     "rooms.my_rooms.CREATED_MAX": "public rooms that were created on the page or with `Create`",
     "rooms.access.MADE_MAX": "private rooms that one account made",
@@ -35,33 +35,33 @@ REFUSING = {
     "addresses.ALLOWED_MAX": "addresses that outgoing hooks may call",
 }
 NEWEST = {
-    "accounts.AUDIT_MAX": "acts of administrators in the audit log",
+    "accounts.accounts.AUDIT_MAX": "acts of administrators in the audit log",
     "rooms.access.ACTS_MAX": "acts of owners of private rooms in the audit log",
     "attention.push.OWN_DEVICES_MAX": "devices of one account that get pushes",
     "hooks.registry.DELIVERIES_MAX": "deliveries in the log of one outgoing hook",
-    "bot_places.UNACKNOWLEDGED_MAX": "events that one bot has not acknowledged",
-    "bot_places.NOTES_MAX": "reactions, joins and deletions that wait for bots that are away",
-    "bot_passes.PASSES_MAX": "short-lived URLs of all bots",
+    "bots.bot_places.UNACKNOWLEDGED_MAX": "events that one bot has not acknowledged",
+    "bots.bot_places.NOTES_MAX": "reactions, joins and deletions that wait for bots that are away",
+    "bots.bot_passes.PASSES_MAX": "short-lived URLs of all bots",
     "files.tickets.TICKETS_MAX": "uploads through Slack's API that are not completed",
 }
 SIZES = {
     "rooms.settings.TITLE_MAX_CHARACTERS": "characters of a room's title",
     "rooms.topics.TOPIC_MAX_BYTES": "bytes of a topic",
-    "profile_texts.DISPLAY_NAME_MAX": "characters of a display name",
-    "profile_texts.TITLE_MAX": "characters of a person's title",
-    "profile_texts.STATUS_MAX": "characters of a status",
-    "profile_texts.EMAIL_MAX": "characters of an e-mail address",
-    "profile_texts.TIME_ZONE_MAX": "characters of a time zone",
-    "sign_on.SUBJECT_MAX_CHARACTERS": "characters of a person's ID at the provider of single sign-on",
+    "accounts.profile_texts.DISPLAY_NAME_MAX": "characters of a display name",
+    "accounts.profile_texts.TITLE_MAX": "characters of a person's title",
+    "accounts.profile_texts.STATUS_MAX": "characters of a status",
+    "accounts.profile_texts.EMAIL_MAX": "characters of an e-mail address",
+    "accounts.profile_texts.TIME_ZONE_MAX": "characters of a time zone",
+    "accounts.sign_on.SUBJECT_MAX_CHARACTERS": "characters of a person's ID at the provider of single sign-on",
     "conversation.commands.EMOJI_SIZE_MAX_BYTES": "bytes of an emoji",
     "files.attachments.NAME_MAX_BYTES": "bytes of a file's name",
     "files.attachments.ALT_MAX_BYTES": "bytes of a picture's description",
     "files.attachments.PIXELS_MAX": "pixels of a picture's width or height",
     "addresses.URL_SIZE_MAX": "characters of an outgoing hook's URL",
-    "policy.POLICY_MAX": "milliseconds, bytes or items in a retention policy",
+    "retention.policy.POLICY_MAX": "milliseconds, bytes or items in a retention policy",
 }
 OLD = {
-    "edit_quotas.EDITS_MAX": "edits of one message; the edits and deletions of an account and of all have limits too",
+    "messages.edit_quotas.EDITS_MAX": "edits of one message; the edits and deletions of an account and of all have limits too",
     "conversation.store.ROWS_MAX": "rows of reactions (one each), pins and replies (two each)",
     "conversation.store.ROWS_FOR_REACTIONS_MAX": "such rows, for a new reaction",
     "conversation.store.OLD_PINS_MAX": "pins in one room",
@@ -98,8 +98,8 @@ SECTIONS = [
 ]
 """Heading, introduction and limits."""
 INTERNAL = {
-    "attempts.KEYS_MAX",
-    "attempts.FAMILIAR_MAX",
+    "accounts.attempts.KEYS_MAX",
+    "accounts.attempts.FAMILIAR_MAX",
     "files.uploads.POSTED_MAX",
     "rooms.removed_rooms.NUMBERS_MAX",
 }

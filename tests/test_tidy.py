@@ -22,7 +22,16 @@ from tests.sim.mutants.planted import MUTANTS
 PACKAGE = ROOT / "src" / "raftchat"
 
 DRIVERS = {"server.routes", "server.websocket", "server.fast_path", "server.hooks", "server.mcp", "server.slack"}
-BELOW_DRIVERS = {"chat", "ipc", "server.http", "server.services", "server.access", "server.actions", "server.views"}
+BELOW_DRIVERS = {
+    "chat",
+    "slack_text",
+    "ipc",
+    "server.http",
+    "server.services",
+    "server.access",
+    "server.actions",
+    "server.views",
+}
 # What each package may import of ours, besides itself and `FOR_ALL`. None of it makes a circle.
 MAY_IMPORT = {
     "log": set(),
@@ -30,6 +39,7 @@ MAY_IMPORT = {
     "raft": set(),
     "table": {"log"},
     "chat": {"table"},
+    "slack_text": {"chat"},
     "console": set(),
     "config": set(),
     "units": set(),
@@ -50,20 +60,21 @@ MAY_IMPORT = {
     "node": {"search", "raft", "chat", "datadir", "peers", "maintenance", "ipc", "_log", "console"},
     "supervisor": {"datadir", "peers", "ipc", "certificates", "console"},
     "backup": {"table", "search", "raft", "chat", "datadir", "maintenance", "_log", "log"},
-    "import_export": {"backup", "chat", "datadir", "_log", "console", "text_files"},
+    "import_export": {"backup", "chat", "slack_text", "datadir", "_log", "console", "text_files"},
     "server.http": {"chat", "ipc"},
     "server.monitoring": {"chat", "ipc", "certificates"},
     "server.services": {"datadir", "_log", "chat", "ipc", "log", "server.http", "server.monitoring"},
     "server.access": {"chat", "ipc", "server.http", "server.services"},
     "server.files": {"chat", "datadir", "ipc", "server.http", "server.services", "server.access"},
     "server.web_bundle": set(),
-    "server.actions": {"chat", "ipc", "server.http", "server.services", "server.access", "server.files"},
+    "server.actions": {"chat", "slack_text", "ipc", "server.http", "server.services", "server.access", "server.files"},
     "server.views": {"chat", "ipc", "search", "server.http", "server.services"},
     "server.routes": {
         "server.mcp",
         *("server.actions", "server.views", "server.hooks", "server.outgoing", "server.oidc", "server.push"),
         "server.files",
         "server.slack",
+        "slack_text",
         "search",
         "chat",
         "ipc",
@@ -90,7 +101,7 @@ MAY_IMPORT = {
     "server.slack": BELOW_DRIVERS | {"server.files", "server.websocket"},
     "server.websocket": BELOW_DRIVERS,
     "server.mcp": BELOW_DRIVERS,
-    "server.fast_path": BELOW_DRIVERS,
+    "server.fast_path": BELOW_DRIVERS | {"log"},
     "server": {
         *("chat", "datadir", "ipc", "certificates", "_log", "console", "server.http", "server.services"),
         *("server.access", "server.routes", "server.websocket", "server.fast_path", "server.hooks"),
@@ -104,7 +115,7 @@ MAY_IMPORT = {
     "__init__": set(),
 }
 FOR_ALL = {"config", "units", "retry_after", "dialling", "url_handler"}
-NEVER_ASYNCIO = {"raft", "chat", "table", "log", "_log", "config", "units"}
+NEVER_ASYNCIO = {"raft", "chat", "slack_text", "table", "log", "_log", "config", "units"}
 ENTRY_POINTS = {"raftchat", "raftchat.__main__", "raftchat.cli", "raftchat.client"}
 
 STATE_AS_TYPE = "if TYPE_CHECKING:\n    from raftchat.chat.state import ChatState\n"

@@ -15,15 +15,15 @@ import orjson
 
 from bench.history import vocabulary
 from raftchat import _log
-from raftchat.chat import account_commands
-from raftchat.chat.account_commands import LOOPBACK, By, Role, SessionKind
+from raftchat.chat.accounts import account_commands
+from raftchat.chat.accounts.account_commands import LOOPBACK, By, Role, SessionKind
 from raftchat.chat.attention.threads import BeginThread
 from raftchat.chat.commands import KIND_EDIT, Command
 from raftchat.chat.conversation.commands import KIND_REACTION
 from raftchat.chat.feature_level import KNOWN, raise_level
 from raftchat.chat.files.attachments import attachment
 from raftchat.chat.files.commands import note_upload
-from raftchat.chat.message import encode_post
+from raftchat.chat.messages.message import encode_post
 from raftchat.chat.rooms.direct import open_direct
 from raftchat.chat.rooms.my_rooms import Mark, create_room, set_marks
 from raftchat.server.access.identity import digest_of, new_token

@@ -150,7 +150,9 @@ def _trace_reclaim(module: Any) -> None:
 
 
 _MODULES = {
-    "raftchat.chat.retention": lambda module: _timed(module, "plan", "planned", lambda plan, *_: bool(plan.commands)),
+    "raftchat.chat.retention.retention": lambda module: _timed(
+        module, "plan", "planned", lambda plan, *_: bool(plan.commands)
+    ),
     "raftchat.chat.apply": _trace_apply,
     "raftchat.maintenance.files": _trace_files,
     "raftchat.maintenance.reclaim": _trace_reclaim,

@@ -14,7 +14,7 @@ KIB = 1024
 MIB = 1024 * KIB
 AUTH_MODES = ("open", "optional", "required")
 NAME_SIZE_MAX_BYTES = 255
-"""The longest name that can be compared with others (chat/names.py)."""
+"""The longest name that can be compared with others (chat/accounts/names.py)."""
 EMPTY_ROOM_AGE_DEFAULT_MS = 3_600_000
 """For a retention policy that does not say."""
 SEGMENT_HEADER_BYTES = 64
@@ -275,7 +275,7 @@ class Config:
     """Longest password, in UTF-8."""
     login_attempts_max: int = 10
     """Wrong passwords for one name from one address within `login_window_ms`, on all nodes together; 0: no limit. Ten
-    times as many from one address, and for one name (chat/attempts.py)."""
+    times as many from one address, and for one name (chat/accounts/attempts.py)."""
     login_window_ms: int = 60_000
     """Time in which wrong passwords are counted."""
     attempt_timeout_ms: int = 1_000

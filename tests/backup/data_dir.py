@@ -11,7 +11,7 @@ from raftchat import _log
 from raftchat.chat import keyspaces
 from raftchat.chat.apply import advance
 from raftchat.chat.commands import KIND_POST, KIND_REMOVE_ROOM
-from raftchat.chat.keys import Keys, meta_of
+from raftchat.chat.messages.keys import Keys, meta_of
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
 from raftchat.datadir import hard_state, identity, segment_files, snapshot, table_files

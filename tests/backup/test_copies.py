@@ -16,7 +16,7 @@ from raftchat.backup.directory_writer import DirectoryWriter, NewCluster
 from raftchat.backup.restore import Restored, restore
 from raftchat.backup.verify import verify
 from raftchat.chat.commands import set_retention
-from raftchat.chat.policy import Policy
+from raftchat.chat.retention.policy import Policy
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
 from raftchat.datadir import segment_files, snapshot

@@ -19,7 +19,7 @@ from raftchat.chat.commands import KIND_POST, Command, delete_message
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.files.attachments import attachment
 from raftchat.chat.files.commands import LOGO, set_picture
-from raftchat.chat.message import encode_post
+from raftchat.chat.messages.message import encode_post
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
 from raftchat.datadir import identity, snapshot

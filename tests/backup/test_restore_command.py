@@ -7,14 +7,14 @@ from pathlib import Path
 
 import pytest
 
-from raftchat.chat.account_commands import LOCAL_ADMIN, By, Role, SessionKind, begin_session, register
+from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, Role, SessionKind, begin_session, register
+from raftchat.chat.accounts.reset_links import create_link
 from raftchat.chat.attention.push import SetKey
-from raftchat.chat.bots import Tokens, create_bot
+from raftchat.chat.bots.bots import Tokens, create_bot
 from raftchat.chat.commands import set_retention
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.hooks.commands import create_hook
-from raftchat.chat.policy import Policy
-from raftchat.chat.reset_links import create_link
+from raftchat.chat.retention.policy import Policy
 from raftchat.chat.state import ChatState
 from raftchat.chat.team.commands import invite, set_closed
 from raftchat.datadir import snapshot

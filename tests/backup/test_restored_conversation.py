@@ -6,11 +6,11 @@ from pathlib import Path
 
 import pytest
 
-from raftchat.chat.account_commands import register
+from raftchat.chat.accounts.account_commands import register
 from raftchat.chat.commands import KIND_POST, Command
 from raftchat.chat.conversation.commands import pin, react
 from raftchat.chat.hooks.commands import create_hook
-from raftchat.chat.message import encode_post
+from raftchat.chat.messages.message import encode_post
 from raftchat.config import Config
 from raftchat.node.open_directory import open_directory
 from tests.backup.test_restore import restored

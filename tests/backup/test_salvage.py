@@ -12,7 +12,7 @@ import orjson
 import pytest
 
 from raftchat import _log
-from raftchat.chat.account_commands import LOCAL_ADMIN, By, Role, SessionKind, begin_session, register
+from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, Role, SessionKind, begin_session, register
 from raftchat.chat.commands import (
     KIND_EDIT,
     Command,

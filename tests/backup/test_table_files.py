@@ -15,13 +15,13 @@ from raftchat.backup.backup import backup
 from raftchat.backup.table_repair import LostKeys
 from raftchat.backup.verify import verify
 from raftchat.chat import feature_level
-from raftchat.chat.account_commands import SessionKind, begin_session, register
+from raftchat.chat.accounts.account_commands import SessionKind, begin_session, register
 from raftchat.chat.commands import KIND_POST, Command
 from raftchat.chat.conversation.commands import pin, react
 from raftchat.chat.keyspaces import Space
-from raftchat.chat.message import encode_post
+from raftchat.chat.messages.message import encode_post
+from raftchat.chat.messages.saved import save
 from raftchat.chat.rooms.my_rooms import Mark, set_marks
-from raftchat.chat.saved import save
 from raftchat.chat.state import ChatState
 from raftchat.cli.verify import oldest_message
 from raftchat.config import Config

@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from typing import NamedTuple
 
 from raftchat.chat.commands import KIND_NOOP, KIND_POST, Command
-from raftchat.chat.message import members_in
+from raftchat.chat.messages.message import members_in
 
 
 class Entry(NamedTuple):

@@ -1,6 +1,6 @@
 """Prints a random story of every kind of entry up to feature level 3, with the hash and the refusal after each.
 
-It uses only what release 0.3.0 has too, so that both versions can run it: `python -m tests.chat.random_story SEEDS`.
+It uses only what release 0.3.0 has too, so that both versions can run it (`test_released_state.py`).
 """
 
 from __future__ import annotations
@@ -9,22 +9,13 @@ import sys
 from collections.abc import Iterator
 from random import Random
 
-from raftchat.chat import account_commands as accounts
-from raftchat.chat import (
-    bot_passes,
-    bot_places,
-    bots,
-    commands,
-    leftovers,
-    profiles,
-    purges,
-    reset_links,
-    saved,
-    sign_on,
-)
-from raftchat.chat.account_commands import LOCAL_ADMIN, By, Role, SessionKind
+from raftchat.chat import commands
+from raftchat.chat.accounts import account_commands as accounts
+from raftchat.chat.accounts import profiles, purges, reset_links, sign_on
+from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, Role, SessionKind
 from raftchat.chat.apply import advance
 from raftchat.chat.attention import push, quiet, read_before, threads
+from raftchat.chat.bots import bot_passes, bot_places, bots
 from raftchat.chat.commands import KIND_POST, Command, RoomTrim
 from raftchat.chat.conversation.commands import pin, react
 from raftchat.chat.feature_level import raise_level
@@ -32,8 +23,9 @@ from raftchat.chat.files import commands as files
 from raftchat.chat.files.attachments import attachment
 from raftchat.chat.files.tickets import NoteTicket
 from raftchat.chat.hooks import commands as hooks
-from raftchat.chat.message import encode_post
-from raftchat.chat.policy import Policy
+from raftchat.chat.messages import leftovers, saved
+from raftchat.chat.messages.message import encode_post
+from raftchat.chat.retention.policy import Policy
 from raftchat.chat.rooms import access_commands as access
 from raftchat.chat.rooms.direct import open_direct
 from raftchat.chat.rooms.my_rooms import Mark, create_room, set_marks

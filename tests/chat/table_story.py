@@ -6,9 +6,9 @@ from raftchat.chat.apply import advance
 from raftchat.chat.attention.threads import BeginThread, mark_thread
 from raftchat.chat.commands import KIND_POST, Command
 from raftchat.chat.feature_level import raise_level
-from raftchat.chat.message import encode_post
+from raftchat.chat.messages.message import encode_post
+from raftchat.chat.messages.saved import save
 from raftchat.chat.rooms.my_rooms import Mark, set_marks
-from raftchat.chat.saved import save
 from raftchat.table.layers import Run
 from tests.chat.random_story import ROOMS, Story
 

@@ -7,12 +7,13 @@ from typing import Any
 import orjson
 import pytest
 
-from raftchat.chat import account_commands, commands
-from raftchat.chat.account_commands import LOCAL_ADMIN, LOOPBACK, By, Role
-from raftchat.chat.accounts import AccountChanged
+from raftchat.chat import commands
+from raftchat.chat.accounts import account_commands
+from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, LOOPBACK, By, Role
+from raftchat.chat.accounts.accounts import AccountChanged
 from raftchat.chat.apply import advance
 from raftchat.chat.errors import BadCommand
-from raftchat.chat.policy import Policy
+from raftchat.chat.retention.policy import Policy
 from raftchat.chat.rooms import access, access_commands
 from raftchat.chat.rooms.access_commands import KIND_ACCESS, RoomRole
 from raftchat.chat.state import ChatState

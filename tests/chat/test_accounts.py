@@ -5,14 +5,14 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from raftchat.chat import account_commands as commands
-from raftchat.chat import accounts as accounts_module
-from raftchat.chat.account_commands import KIND_ACCOUNT, LOCAL_ADMIN, LOOPBACK, By, Role, SessionKind
-from raftchat.chat.accounts import AUDIT_MAX, SESSIONS_MAX, Accounts
+from raftchat.chat.accounts import account_commands as commands
+from raftchat.chat.accounts import accounts as accounts_module
+from raftchat.chat.accounts.account_commands import KIND_ACCOUNT, LOCAL_ADMIN, LOOPBACK, By, Role, SessionKind
+from raftchat.chat.accounts.accounts import AUDIT_MAX, SESSIONS_MAX, Accounts
+from raftchat.chat.accounts.names import skeletons
 from raftchat.chat.apply import advance
 from raftchat.chat.errors import NewerState, UnknownKind
 from raftchat.chat.events import Restored
-from raftchat.chat.names import skeletons
 from raftchat.chat.state import VERSION, ChatState
 
 from .memory_log import MemoryLog

@@ -8,8 +8,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from raftchat.chat import attempts
-from raftchat.chat.attempts import AGGREGATE_FACTOR, Attempts, LoginSource, Window
+from raftchat.chat.accounts import attempts
+from raftchat.chat.accounts.attempts import AGGREGATE_FACTOR, Attempts, LoginSource, Window
 
 LIMIT, WINDOW_S = 10, 60.0
 

@@ -8,7 +8,7 @@ from hypothesis import strategies as st
 from raftchat import _log
 from raftchat.chat import commands, invisible
 from raftchat.chat.errors import Refused
-from raftchat.chat.message import post_value
+from raftchat.chat.messages.message import post_value
 from raftchat.chat.text import check_text, room_key
 from raftchat.config import Config
 from tests.reference_log import log as log_reference

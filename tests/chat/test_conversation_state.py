@@ -9,7 +9,7 @@ from typing import Any
 import orjson
 import pytest
 
-from raftchat.chat import account_commands as accounts
+from raftchat.chat.accounts import account_commands as accounts
 from raftchat.chat.apply import advance
 from raftchat.chat.commands import KIND_POST, Command, RoomTrim, delete_message, remove_room, trim_json, trim_rooms
 from raftchat.chat.conversation import store
@@ -19,8 +19,8 @@ from raftchat.chat.conversation.store import Changed
 from raftchat.chat.events import MessagesRemoved
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.keyspaces import Space
-from raftchat.chat.message import encode_post
-from raftchat.chat.rendering import name_json
+from raftchat.chat.messages.message import encode_post
+from raftchat.chat.messages.rendering import name_json
 from raftchat.chat.state import ChatState
 from raftchat.table.keyspace import Keyspace
 from raftchat.table.table import Table

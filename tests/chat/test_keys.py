@@ -8,8 +8,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from raftchat.chat._keys import KeyRows
-from raftchat.chat.keys import META_SIZE_BYTES, Keys, Known, meta_of
+from raftchat.chat.messages._keys import KeyRows
+from raftchat.chat.messages.keys import META_SIZE_BYTES, Keys, Known, meta_of
 from raftchat.config import Config
 
 CONFIG = dataclasses.replace(Config(), key_age_ms=100, key_age_min_ms=20, keys_max=8)

@@ -10,10 +10,10 @@ import orjson
 import pytest
 
 from raftchat.chat import long_json
-from raftchat.chat.account_commands import LOOPBACK
+from raftchat.chat.accounts.account_commands import LOOPBACK
 from raftchat.chat.apply import apply_runs
 from raftchat.chat.commands import delete_message
-from raftchat.chat.policy import Policy
+from raftchat.chat.retention.policy import Policy
 from raftchat.chat.rooms.access import Member, PrivateRoom
 from raftchat.chat.rooms.access_commands import RoomRole
 from raftchat.chat.state import ChatState

@@ -6,9 +6,9 @@ from random import Random
 
 import pytest
 
-from raftchat.chat.change_rows import Change
 from raftchat.chat.commands import RoomTrim, delete_message, remove_room, trim_json, trim_rooms
 from raftchat.chat.feature_level import raise_level
+from raftchat.chat.messages.change_rows import Change
 from raftchat.chat.state import ChatState
 from tests.chat.test_message_edits import ANNA, edit, posted, say
 from tests.table.test_table import flush

@@ -12,12 +12,12 @@ from pathlib import Path
 
 import pytest
 
-from raftchat.chat import account_commands
-from raftchat.chat.accounts import Accounts
+from raftchat.chat.accounts import account_commands
+from raftchat.chat.accounts.accounts import Accounts
+from raftchat.chat.accounts.names import check_account_name
 from raftchat.chat.conversation import markdown
 from raftchat.chat.conversation.markdown import texts_with_at
 from raftchat.chat.conversation.mentions import mentions_in
-from raftchat.chat.names import check_account_name
 from tests.chat.test_accounts import HERE, Story
 from tests.chat.test_names import CONFIG
 from tests.fresh import FRESH

@@ -8,9 +8,8 @@ from typing import Any
 import orjson
 import pytest
 
-from raftchat.chat import account_commands as accounts
-from raftchat.chat import edit_quotas
-from raftchat.chat.account_commands import LOOPBACK, By, Role
+from raftchat.chat.accounts import account_commands as accounts
+from raftchat.chat.accounts.account_commands import LOOPBACK, By, Role
 from raftchat.chat.apply import apply_command, apply_runs
 from raftchat.chat.commands import (
     KIND_DELETE,
@@ -24,9 +23,10 @@ from raftchat.chat.commands import (
     trim_json,
     trim_rooms,
 )
-from raftchat.chat.edit_quotas import EDITS_MAX, Quota, Right
 from raftchat.chat.errors import BadCommand, NewerState, Refused
 from raftchat.chat.feature_level import raise_level
+from raftchat.chat.messages import edit_quotas
+from raftchat.chat.messages.edit_quotas import EDITS_MAX, Quota, Right
 from raftchat.chat.rooms import access_commands as access
 from raftchat.chat.rooms.access_commands import RoomRole
 from raftchat.chat.state import VERSION, ChatState

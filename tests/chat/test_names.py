@@ -4,8 +4,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from raftchat.chat.accounts.names import check_account_name, guards, looks, skeletons
 from raftchat.chat.errors import Refused
-from raftchat.chat.names import check_account_name, guards, looks, skeletons
 from raftchat.config import Config
 
 CONFIG = Config()

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from raftchat.chat.namesakes import mistakable
+from raftchat.chat.accounts.namesakes import mistakable
 
 TEAM = {"ann": "Ann Lee", "ben": "Ben Okafor", "carla": "", "max": "Max Cope", "ivan": "Иван Петров", "ali": "علي"}
 

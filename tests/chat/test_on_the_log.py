@@ -6,11 +6,12 @@ from random import Random
 import pytest
 
 from raftchat import _log
-from raftchat.chat import commands, pagination
+from raftchat.chat import commands
 from raftchat.chat.apply import advance
 from raftchat.chat.commands import remove_room
-from raftchat.chat.policy import Policy
-from raftchat.chat.retention import plan
+from raftchat.chat.messages import pagination
+from raftchat.chat.retention.policy import Policy
+from raftchat.chat.retention.retention import plan
 from raftchat.chat.state import ChatState
 from tests.reference_log import log
 

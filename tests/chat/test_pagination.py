@@ -6,9 +6,9 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from raftchat.chat import pagination
-from raftchat.chat.change_rows import Change
-from raftchat.chat.pagination import Page
+from raftchat.chat.messages import pagination
+from raftchat.chat.messages.change_rows import Change
+from raftchat.chat.messages.pagination import Page
 from raftchat.chat.rooms.room import Room
 
 KEY = b"a"

@@ -8,7 +8,7 @@ from hypothesis import strategies as st
 
 from raftchat.chat.commands import KIND_RETENTION, parse_retention, set_retention
 from raftchat.chat.errors import Refused
-from raftchat.chat.policy import Policy
+from raftchat.chat.retention.policy import Policy
 
 
 def test_missing_members_are_no_limit_but_for_the_age_of_empty_rooms():

@@ -6,12 +6,12 @@ from random import Random
 
 import pytest
 
-from raftchat.chat import account_commands, profiles
-from raftchat.chat.account_commands import LOCAL_ADMIN, By
+from raftchat.chat.accounts import account_commands, profiles
+from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By
+from raftchat.chat.accounts.profiles import Profile, set_profile
 from raftchat.chat.apply import advance
 from raftchat.chat.commands import Command
 from raftchat.chat.errors import Refused
-from raftchat.chat.profiles import Profile, set_profile
 from raftchat.chat.state import ChatState
 from tests.chat.random_story import Story
 

@@ -6,14 +6,14 @@ from collections import Counter
 
 import pytest
 
-from raftchat.chat import account_commands
-from raftchat.chat.account_commands import SessionKind
+from raftchat.chat.accounts import account_commands
+from raftchat.chat.accounts.account_commands import SessionKind
 from raftchat.chat.attention import thread_rows
 from raftchat.chat.attention.thread_rows import Place, Thread
 from raftchat.chat.attention.threads import BeginThread, mark_thread
 from raftchat.chat.commands import KIND_POST, Command, remove_room
 from raftchat.chat.keyspaces import Space
-from raftchat.chat.message import encode_post
+from raftchat.chat.messages.message import encode_post
 from raftchat.chat.rooms import my_rooms
 from raftchat.chat.rooms.my_rooms import Mark, set_marks
 from raftchat.chat.state import ChatState

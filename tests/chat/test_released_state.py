@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import os
+import re
 import subprocess
 import sys
+from pathlib import Path
 
 import pytest
 
@@ -14,12 +16,18 @@ from tests.released import LATEST, ROOT
 
 pytestmark = pytest.mark.process
 
+# The release has the modules of these packages directly in `chat/`.
+FLAT_IN_THE_RELEASE = re.compile(r"raftchat\.chat\.(accounts|bots|messages|retention)\b")
+
 
 @pytest.mark.parametrize("seeds", [15, pytest.param(100, marks=pytest.mark.deep)])
-def test_each_entry_gives_the_released_bytes_refusal_and_hash(seeds: int) -> None:
-    command = [sys.executable, "-m", "tests.chat.random_story", str(seeds)]
+def test_each_entry_gives_the_released_bytes_refusal_and_hash(seeds: int, tmp_path: Path) -> None:
+    for name in ("random_story.py", "memory_log.py"):
+        source = (ROOT / "tests/chat" / name).read_text().replace("from tests.chat.", "from ")
+        (tmp_path / name).write_text(FLAT_IN_THE_RELEASE.sub("raftchat.chat", source))
+    command = [sys.executable, "random_story.py", str(seeds)]
     environment = os.environ | {"PYTHONPATH": str(LATEST.build())}
-    released = subprocess.run(command, cwd=ROOT, env=environment, capture_output=True, text=True, check=True)
+    released = subprocess.run(command, cwd=tmp_path, env=environment, capture_output=True, text=True, check=True)
     ours = stories(seeds)
     for line, theirs in zip(ours, released.stdout.rstrip("\n").split("\n"), strict=True):
         assert line == theirs

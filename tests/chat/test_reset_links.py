@@ -6,13 +6,10 @@ import os
 
 import pytest
 
-from raftchat.chat import account_commands as accounts
-from raftchat.chat.account_commands import LOOPBACK, By, Role, SessionKind
-from raftchat.chat.apply import apply_command
-from raftchat.chat.commands import Command
-from raftchat.chat.events import Restored
-from raftchat.chat.purges import begin_purge
-from raftchat.chat.reset_links import (
+from raftchat.chat.accounts import account_commands as accounts
+from raftchat.chat.accounts.account_commands import LOOPBACK, By, Role, SessionKind
+from raftchat.chat.accounts.purges import begin_purge
+from raftchat.chat.accounts.reset_links import (
     NewLogin,
     create_link,
     import_code_expires_ms,
@@ -20,6 +17,9 @@ from raftchat.chat.reset_links import (
     new_import_code,
     use_link,
 )
+from raftchat.chat.apply import apply_command
+from raftchat.chat.commands import Command
+from raftchat.chat.events import Restored
 from raftchat.chat.state import ChatState
 from tests.reference_log.log import Entry
 

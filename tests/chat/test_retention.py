@@ -7,8 +7,8 @@ import pytest
 
 from raftchat.chat.apply import advance
 from raftchat.chat.commands import KIND_REMOVE_ROOM, KIND_TRIM, parse_trims
-from raftchat.chat.policy import Policy
-from raftchat.chat.retention import plan
+from raftchat.chat.retention.policy import Policy
+from raftchat.chat.retention.retention import plan
 from raftchat.chat.state import ChatState
 
 from .memory_log import MemoryLog

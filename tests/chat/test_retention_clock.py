@@ -2,7 +2,7 @@
 
 import pytest
 
-from raftchat.chat.retention_clock import Doubt, RetentionClock
+from raftchat.chat.retention.retention_clock import Doubt, RetentionClock
 
 MINUTE_MS, DAY_MS, YEAR_MS = 60_000, 86_400_000, 365 * 86_400_000
 WALL_MS = 1_700_000_000_000

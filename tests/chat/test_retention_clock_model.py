@@ -15,7 +15,7 @@ from random import Random
 
 import pytest
 
-from raftchat.chat.retention_clock import RetentionClock
+from raftchat.chat.retention.retention_clock import RetentionClock
 
 SECOND_MS, MINUTE_MS, HOUR_MS, DAY_MS = 1000, 60_000, 3_600_000, 86_400_000
 LEAP_MAX_MS, SETTLE_MS = MINUTE_MS, 10 * MINUTE_MS

@@ -6,9 +6,9 @@ import pytest
 
 from raftchat.chat.apply import advance
 from raftchat.chat.commands import KIND_NOOP, KIND_TRIM
-from raftchat.chat.policy import Policy
-from raftchat.chat.retention import plan
-from raftchat.chat.retention_clock import RetentionClock
+from raftchat.chat.retention.policy import Policy
+from raftchat.chat.retention.retention import plan
+from raftchat.chat.retention.retention_clock import RetentionClock
 from raftchat.chat.state import ChatState
 
 from .memory_log import MemoryLog

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 
-from raftchat.chat.saved import KIND_SAVE, save
+from raftchat.chat.messages.saved import KIND_SAVE, save
 from raftchat.chat.state import ChatState
 from tests.chat.random_story import ROOMS, Story
 from tests.chat.table_story import TableStory

@@ -8,7 +8,7 @@ import pytest
 
 from raftchat.chat.apply import advance
 from raftchat.chat.commands import RoomTrim, remove_room, set_retention, trim_json, trim_rooms
-from raftchat.chat.policy import Policy
+from raftchat.chat.retention.policy import Policy
 from raftchat.chat.state import ChatState
 
 from .memory_log import MemoryLog

@@ -19,7 +19,7 @@ from raftchat.chat.commands import (
     trim_rooms,
 )
 from raftchat.chat.errors import NewerState, UnknownKind
-from raftchat.chat.policy import Policy
+from raftchat.chat.retention.policy import Policy
 from raftchat.chat.state import VERSION, ChatState
 
 from .memory_log import MemoryLog

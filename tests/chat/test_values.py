@@ -3,7 +3,7 @@
 import orjson
 import pytest
 
-from raftchat.chat.account_commands import bind_to_session
+from raftchat.chat.accounts.account_commands import bind_to_session
 from raftchat.chat.commands import Command
 from raftchat.chat.files.commands import SetPicture
 from raftchat.chat.rooms.my_rooms import Mark, parse_marks, set_marks

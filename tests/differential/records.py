@@ -13,8 +13,8 @@ import orjson
 
 from raftchat import _log
 from raftchat.chat.commands import KIND_DELETE, KIND_EDIT
-from raftchat.chat.keys import META_SIZE_BYTES, Keyed, Keys, Known, digest_of, meta_of
-from raftchat.chat.message import encode_post, members_in
+from raftchat.chat.messages.keys import META_SIZE_BYTES, Keyed, Keys, Known, digest_of, meta_of
+from raftchat.chat.messages.message import encode_post, members_in
 from raftchat.config import Config
 from tests.fuzz import Mutator
 

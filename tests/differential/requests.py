@@ -15,8 +15,8 @@ from pathlib import Path
 
 import orjson
 
-from raftchat.chat import account_commands as accounts
-from raftchat.chat.account_commands import LOCAL_ADMIN, By, Role, SessionKind
+from raftchat.chat.accounts import account_commands as accounts
+from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, Role, SessionKind
 from raftchat.chat.commands import Command, delete_message, remove_room
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.rooms import access_commands as access

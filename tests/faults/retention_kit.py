@@ -16,7 +16,7 @@ import httpx2
 
 from raftchat import _log
 from raftchat._log import TERMS_SUFFIX
-from raftchat.chat.message import post_value
+from raftchat.chat.messages.message import post_value
 from raftchat.config import Config
 from tests.faults.cluster import Node, wait_for
 from tests.plain import NO_TLS

@@ -43,7 +43,7 @@ CANNOT_BE_SAID = {
     "user_invisible_character",
     "retention_out_of_range",  # of quantities with a unit
     "url_invalid",  # a port above 65535
-    "user_space",  # which names may be registered (chat/names.py)
+    "user_space",  # which names may be registered (chat/accounts/names.py)
     "user_dot",
     "user_mixed_scripts",
     "password_too_long",

@@ -19,7 +19,7 @@ from raftchat import _log
 from raftchat.backup.copies import Copy
 from raftchat.backup.directory_writer import NewCluster
 from raftchat.backup.restore import restore
-from raftchat.chat.account_commands import register
+from raftchat.chat.accounts.account_commands import register
 from raftchat.chat.apply import advance
 from raftchat.chat.conversation.commands import react
 from raftchat.chat.feature_level import raise_level

@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from raftchat.chat.conversation.mentions import mentions_in
-from raftchat.chat.hooks.slack import converted, markdown_of
+from raftchat.slack_text.message import converted, markdown_of
 from tests.hooks.senders import mrkdwn, plain
 
 

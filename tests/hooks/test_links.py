@@ -6,8 +6,8 @@ from itertools import product
 from random import Random
 from typing import Any
 
-from raftchat.chat.hooks.markdown import shortened
-from raftchat.chat.hooks.slack import markdown_of
+from raftchat.slack_text.markdown import shortened
+from raftchat.slack_text.message import markdown_of
 from tests.hooks.page import shown
 from tests.hooks.senders import mrkdwn, plain
 

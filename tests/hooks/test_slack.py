@@ -8,8 +8,8 @@ import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
-from raftchat.chat.hooks.emoji_names import emoji_of
-from raftchat.chat.hooks.slack import markdown_of
+from raftchat.slack_text.emoji_names import emoji_of
+from raftchat.slack_text.message import markdown_of
 from tests.hooks.senders import SAMPLES, mrkdwn, plain
 
 

@@ -8,12 +8,14 @@ from random import Random
 
 import pytest
 
-from raftchat.chat import account_commands, bots, feature_level
-from raftchat.chat.account_commands import LOCAL_ADMIN, By, SessionKind
+from raftchat.chat import feature_level
+from raftchat.chat.accounts import account_commands
+from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, SessionKind
 from raftchat.chat.attention.quiet import SetQuiet
 from raftchat.chat.attention.threads import BeginThread, accounts_in, mark_thread
+from raftchat.chat.bots import bots
 from raftchat.chat.commands import KIND_POST, Command, RoomTrim, delete_message, trim_json, trim_rooms
-from raftchat.chat.message import encode_post
+from raftchat.chat.messages.message import encode_post
 from raftchat.chat.rooms.direct import open_direct
 from raftchat.chat.rooms.my_rooms import Mark, set_marks
 from raftchat.chat.rooms.record_rows import NOTIFY

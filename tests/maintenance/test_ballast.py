@@ -14,7 +14,7 @@ import pytest
 
 from raftchat import _log
 from raftchat.chat.commands import remove_room
-from raftchat.chat.policy import Policy
+from raftchat.chat.retention.policy import Policy
 from raftchat.config import KIB, Config
 from raftchat.datadir import ballast
 from raftchat.datadir.incoming import Incoming

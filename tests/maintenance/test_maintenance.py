@@ -13,7 +13,7 @@ import pytest
 
 from raftchat import _log
 from raftchat.chat.commands import remove_room, set_retention
-from raftchat.chat.policy import Policy
+from raftchat.chat.retention.policy import Policy
 from raftchat.chat.state import ChatState
 from raftchat.console.exits import CORRUPT, NodeFailed
 from raftchat.datadir import snapshot as snapshots

@@ -10,7 +10,7 @@ import pytest
 
 from raftchat import _log
 from raftchat.chat.commands import remove_room
-from raftchat.chat.policy import Policy
+from raftchat.chat.retention.policy import Policy
 from raftchat.config import KIB, Config
 from raftchat.maintenance.interfaces import Counters
 from raftchat.maintenance.recent_segments import RecentSegments

@@ -9,7 +9,7 @@ import pytest
 
 from raftchat import _log
 from raftchat.chat.commands import set_retention
-from raftchat.chat.policy import Policy
+from raftchat.chat.retention.policy import Policy
 from tests.maintenance.store_kit import DAY_MS, Store, open_store, post, small_config
 
 

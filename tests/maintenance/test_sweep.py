@@ -9,14 +9,14 @@ from pathlib import Path
 import pytest
 
 from raftchat import _log
-from raftchat.chat import leftovers
-from raftchat.chat.account_commands import register
+from raftchat.chat.accounts.account_commands import register
 from raftchat.chat.commands import KIND_POST, Command, remove_room
 from raftchat.chat.conversation.commands import react
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.files.commands import note_upload
-from raftchat.chat.message import encode_post
-from raftchat.chat.policy import Policy
+from raftchat.chat.messages import leftovers
+from raftchat.chat.messages.message import encode_post
+from raftchat.chat.retention.policy import Policy
 from raftchat.chat.rooms.my_rooms import KIND_CREATE_ROOM
 from raftchat.chat.rooms.topics import set_topic
 from raftchat.config import KIB

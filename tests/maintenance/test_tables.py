@@ -11,10 +11,10 @@ from pathlib import Path
 import pytest
 
 from raftchat import _log
-from raftchat.chat.account_commands import register
+from raftchat.chat.accounts.account_commands import register
 from raftchat.chat.commands import remove_room
 from raftchat.chat.feature_level import raise_level
-from raftchat.chat.policy import Policy
+from raftchat.chat.retention.policy import Policy
 from raftchat.chat.state import ChatState
 from raftchat.datadir import snapshot, table_files
 from raftchat.maintenance import tables

@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 
 from raftchat import _log
-from raftchat.chat.keys import Keys
+from raftchat.chat.messages.keys import Keys
 from raftchat.config import Config
 from raftchat.ipc.frames import Accepted, Leader, Refusal
 from raftchat.node.driver import Driver

@@ -17,8 +17,8 @@ import uvloop
 import xxhash
 
 from raftchat import _log
-from raftchat.chat.attempts import LoginSource
-from raftchat.chat.keys import meta_of
+from raftchat.chat.accounts.attempts import LoginSource
+from raftchat.chat.messages.keys import meta_of
 from raftchat.config import Config
 from raftchat.ipc import frames
 from raftchat.ipc.frames import SIZE, Accepted, BadFrame, FrameSplitter, Hello

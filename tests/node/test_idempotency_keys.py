@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from raftchat import _log
-from raftchat.chat.keys import Keys, meta_of
+from raftchat.chat.messages.keys import Keys, meta_of
 from raftchat.config import Config
 from raftchat.ipc.frames import Accepted, Refusal
 from raftchat.node.idempotency_keys import KeyTable

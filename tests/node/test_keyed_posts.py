@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from raftchat import _log
-from raftchat.chat.keys import meta_of
+from raftchat.chat.messages.keys import meta_of
 from raftchat.ipc.frames import Accepted, Refusal
 from raftchat.peers.codec import Forward, ForwardAccepted, ForwardRefused
 from raftchat.raft.messages import AppendEntries

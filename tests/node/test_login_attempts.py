@@ -7,7 +7,7 @@ from collections.abc import Callable
 
 import pytest
 
-from raftchat.chat.attempts import LoginSource
+from raftchat.chat.accounts.attempts import LoginSource
 from raftchat.config import Config
 from raftchat.node.login_attempts import LoginLimiter
 from raftchat.peers.codec import AnyMessage, Attempt, AttemptAnswer, AttemptEvent

@@ -10,7 +10,7 @@ import pytest
 
 from raftchat import _log
 from raftchat.chat.commands import Command, delete_message, edit_message, remove_room, set_retention
-from raftchat.chat.policy import Policy
+from raftchat.chat.retention.policy import Policy
 from raftchat.config import Config
 from raftchat.console.exits import CORRUPT, NodeFailed
 from raftchat.datadir import incarnation, segment_files, snapshot

@@ -7,7 +7,7 @@ from typing import Any
 from unittest.mock import Mock
 
 from raftchat import _log
-from raftchat.chat.keys import Keys
+from raftchat.chat.messages.keys import Keys
 from raftchat.chat.rooms.my_rooms import KIND_MARKS, Mark, create_room, parse_marks, set_marks
 from raftchat.config import Config
 from raftchat.ipc.frames import Accepted, Refusal

@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 from raftchat import _log
-from raftchat.chat.account_commands import SessionKind, begin_session, register
+from raftchat.chat.accounts.account_commands import SessionKind, begin_session, register
 from raftchat.chat.commands import Command
 from raftchat.config import Config
 from tests.maintenance.store_kit import DAY_MS, Store, open_store, small_config

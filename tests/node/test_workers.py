@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 import uvloop
 
-from raftchat.chat.attempts import LoginSource
+from raftchat.chat.accounts.attempts import LoginSource
 from raftchat.config import Config
 from raftchat.ipc import frames
 from raftchat.ipc.frames import Accepted, FrameReader, FrameType, Hello, Leader, Refusal

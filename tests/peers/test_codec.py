@@ -11,7 +11,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from raftchat import _log
-from raftchat.chat.attempts import LoginSource
+from raftchat.chat.accounts.attempts import LoginSource
 from raftchat.ipc.frames import SIZE, BadFrame, Refusal
 from raftchat.ipc.membership_requests import DONE, Action, Change, ChangeResult
 from raftchat.peers.codec import (

@@ -6,7 +6,7 @@ import struct
 from pathlib import Path
 from urllib.parse import urljoin
 
-from raftchat.chat.account_commands import LOCAL_ADMIN, By
+from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.files.commands import LOGO, set_picture
 from raftchat.chat.files.dimensions import dimensions

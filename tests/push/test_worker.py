@@ -12,12 +12,12 @@ from weakref import WeakSet
 
 import pytest
 
-from raftchat.chat.account_commands import LOCAL_ADMIN
+from raftchat.chat.accounts.account_commands import LOCAL_ADMIN
+from raftchat.chat.accounts.sign_on import Identity
 from raftchat.chat.addresses import allow_list, is_allowed, target_of
 from raftchat.chat.attention.push import SERVICES, SetPolicy
 from raftchat.chat.events import Restored
 from raftchat.chat.feature_level import raise_level
-from raftchat.chat.sign_on import Identity
 from raftchat.chat.state import ChatState
 from raftchat.server.outgoing import sender
 from raftchat.server.push import backlog, devices, logins

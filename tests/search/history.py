@@ -10,7 +10,7 @@ from typing import Any
 from raftchat import _log
 from raftchat.chat.apply import advance
 from raftchat.chat.commands import KIND_POST, Command, delete_message, edit_message
-from raftchat.chat.message import encode_post
+from raftchat.chat.messages.message import encode_post
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
 from raftchat.search.find import Search

@@ -12,7 +12,7 @@ from xxhash import xxh3_64_hexdigest
 
 from raftchat import _log
 from raftchat._log import CorruptLog
-from raftchat.chat.message import encode_post
+from raftchat.chat.messages.message import encode_post
 from raftchat.search import index_file, indexer
 from raftchat.search._runs import Damaged, build_tables
 from raftchat.search.index_file import IndexFile

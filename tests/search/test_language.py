@@ -11,7 +11,7 @@ import pytest
 
 from raftchat import _log
 from raftchat.chat.commands import KIND_POST, Command
-from raftchat.chat.message import encode_post
+from raftchat.chat.messages.message import encode_post
 from raftchat.chat.state import ChatState
 from raftchat.search._match import Matcher
 from raftchat.search._terms import words_of

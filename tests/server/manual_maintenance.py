@@ -12,8 +12,9 @@ from collections.abc import Mapping
 from contextlib import closing
 
 from raftchat import _log
-from raftchat.chat import apply, retention
-from raftchat.chat.policy import Policy
+from raftchat.chat import apply
+from raftchat.chat.retention import retention
+from raftchat.chat.retention.policy import Policy
 from raftchat.chat.state import ChatState
 from raftchat.datadir import snapshot
 from raftchat.datadir.snapshot import SegmentName, Snapshot

@@ -21,7 +21,7 @@ import httpx2
 import uvloop
 
 from raftchat import _log
-from raftchat.chat.keys import Keys
+from raftchat.chat.messages.keys import Keys
 from raftchat.config import Config
 from raftchat.ipc import frames
 from raftchat.ipc.frames import Accepted, FrameType, Hello, Leader, Refusal, decode_propose_keyed

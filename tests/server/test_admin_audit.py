@@ -8,8 +8,8 @@ from pathlib import Path
 
 import pytest
 
-from raftchat.chat import account_commands as commands
-from raftchat.chat.account_commands import LOOPBACK, By, Role
+from raftchat.chat.accounts import account_commands as commands
+from raftchat.chat.accounts.account_commands import LOOPBACK, By, Role
 from raftchat.chat.commands import KIND_POST, KIND_REMOVE_ROOM
 from tests.server.support import TIME_MS, Worker, running
 from tests.server.test_login import FAST, bearer, member

@@ -9,7 +9,7 @@ from typing import Any
 import httpx2
 import pytest
 
-from raftchat.chat import accounts
+from raftchat.chat.accounts import accounts
 from tests.server.support import Worker, running
 from tests.server.test_login import FAST, PASSWORD, bearer, login, member, register
 from tests.server.test_posts import problem

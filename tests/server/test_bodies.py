@@ -10,7 +10,7 @@ from typing import Any
 import httpx2
 import pytest
 
-from raftchat.chat.account_commands import LOCAL_ADMIN, By
+from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.team.commands import invite
 from raftchat.config import Config

@@ -12,9 +12,10 @@ import pytest
 from click.testing import CliRunner
 from websockets.exceptions import ConnectionClosed
 
-from raftchat.chat import account_commands, bots
-from raftchat.chat.account_commands import SessionKind
+from raftchat.chat.accounts import account_commands
+from raftchat.chat.accounts.account_commands import SessionKind
 from raftchat.chat.apply import apply_command
+from raftchat.chat.bots import bots
 from raftchat.chat.events import Restored
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.state import ChatState

@@ -17,7 +17,7 @@ import pytest
 from websockets.exceptions import ConnectionClosed
 from websockets.sync.client import ClientConnection
 
-from raftchat.chat.account_commands import LOCAL_ADMIN, By
+from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.state import ChatState
 from raftchat.chat.team.commands import set_closed

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 from websockets.sync.client import ClientConnection
 
-from raftchat.chat import account_commands
+from raftchat.chat.accounts import account_commands
 from raftchat.chat.commands import Command, remove_room
 from raftchat.chat.conversation.commands import react
 from raftchat.chat.rooms import my_rooms

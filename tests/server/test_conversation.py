@@ -13,7 +13,7 @@ import httpx2
 import pytest
 from websockets.sync.client import ClientConnection, connect
 
-from raftchat.chat import account_commands
+from raftchat.chat.accounts import account_commands
 from raftchat.chat.commands import RoomTrim, trim_json, trim_rooms
 from raftchat.chat.conversation import store
 from raftchat.chat.conversation.commands import react

@@ -9,8 +9,8 @@ import httpx2
 import pytest
 
 from raftchat import _log
-from raftchat.chat import account_commands as commands
-from raftchat.chat.account_commands import By
+from raftchat.chat.accounts import account_commands as commands
+from raftchat.chat.accounts.account_commands import By
 from tests.server.support import TIME_MS, Worker, running
 from tests.server.test_login import FAST, bearer, login, member, register, who
 from tests.server.test_message_edits import delete, edit, page, posted

@@ -12,8 +12,8 @@ from typing import Any
 
 import pytest
 
-from raftchat.chat import account_commands as accounts
-from raftchat.chat.account_commands import LOCAL_ADMIN, By, Role, SessionKind
+from raftchat.chat.accounts import account_commands as accounts
+from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, Role, SessionKind
 from raftchat.chat.commands import KIND_POST, remove_room
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.rooms.my_rooms import KIND_MARKS, Mark, set_marks

@@ -73,7 +73,9 @@ def hold_round(worker: Worker, readers: Sequence[Reader]) -> None:
     """They ask, and their round is under way until the test ends it. Later ones are answered as ever."""
     worker.raft.answer_reads = False
     in_one_turn(worker, readers)
-    wait_for("all in a round", lambda: worker.call(lambda: len(worker.server._link._rounds._in_flight)) == len(readers))
+    wait_for(
+        "all in a round", lambda: worker.call(lambda: len(worker.server._link.read_rounds._in_flight)) == len(readers)
+    )
     worker.raft.answer_reads = True
 
 
@@ -128,7 +130,7 @@ def test_one_who_leaves_and_one_with_more_to_ask_disturb_nobody(worker: Worker) 
     # Not only closed for writing: reset.
     gone.connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
     gone.connection.close()
-    lost = [read for _, read in worker.call(lambda: worker.server._link._rounds._in_flight.copy())]
+    lost = [read for _, read in worker.call(lambda: worker.server._link.read_rounds._in_flight.copy())]
     wait_for("a reader is gone", lambda: any(read.disconnected for read in lost))
     busy.connection.sendall(b"GET /rooms/nothing HTTP/1.1\r\nHost: x\r\n\r\n")
     time.sleep(0.05)

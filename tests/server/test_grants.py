@@ -10,8 +10,8 @@ import httpx2
 import pytest
 from click.testing import CliRunner, Result
 
-from raftchat.chat.account_commands import LOCAL_ADMIN, By, record
-from raftchat.chat.accounts import AUDIT_MAX
+from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, record
+from raftchat.chat.accounts.accounts import AUDIT_MAX
 from raftchat.chat.events import Restored
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.hooks.commands import allow_targets

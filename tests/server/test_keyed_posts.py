@@ -7,7 +7,7 @@ from pathlib import Path
 import httpx2
 import pytest
 
-from raftchat.chat.keys import meta_of
+from raftchat.chat.messages.keys import meta_of
 from raftchat.config import Config
 from raftchat.ipc.frames import Accepted, Refusal
 from raftchat.ipc.outcome import Outcome, Posted

@@ -13,8 +13,8 @@ from pathlib import Path
 import pytest
 from websockets.sync.client import connect
 
-from raftchat.chat.account_commands import Role, SessionKind
-from raftchat.chat.accounts import Account, Session
+from raftchat.chat.accounts.account_commands import Role, SessionKind
+from raftchat.chat.accounts.accounts import Account, Session
 from raftchat.config import Config
 from raftchat.ipc.frames import Refusal
 from raftchat.server import http_server, server

@@ -12,8 +12,8 @@ import httpx2
 import orjson
 import pytest
 
-from raftchat.chat.account_commands import KIND_ACCOUNT
-from raftchat.chat.names import skeletons
+from raftchat.chat.accounts.account_commands import KIND_ACCOUNT
+from raftchat.chat.accounts.names import skeletons
 from raftchat.config import Config
 from raftchat.ipc.frames import Refusal
 from tests.server.support import TIME_MS, Worker, record, running
@@ -127,7 +127,7 @@ def test_a_name_typed_on_a_phone_is_the_one_that_is_there(
     """`before`: it was registered when the log did not tell of this."""
     with monkeypatch.context() as patched:
         if before:
-            patched.setattr("raftchat.chat.account_commands.guards", skeletons)
+            patched.setattr("raftchat.chat.accounts.account_commands.guards", skeletons)
         member(worker, name)
     problem(register(worker, other), 409, "name_taken", retryable=False)
     problem(worker.post("general", "hello", user=other), 401, "name_registered", retryable=False)

@@ -12,9 +12,9 @@ import pytest
 from websockets.sync.client import connect
 
 from raftchat import _log
-from raftchat.chat import edit_quotas
 from raftchat.chat.commands import edit_message
-from raftchat.chat.edit_quotas import Quota, Right
+from raftchat.chat.messages import edit_quotas
+from raftchat.chat.messages.edit_quotas import Quota, Right
 from raftchat.config import Config
 from raftchat.ipc.frames import Accepted
 from tests.server.manual_maintenance import compact_all

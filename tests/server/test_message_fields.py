@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from raftchat.chat.message import MEMBERS
+from raftchat.chat.messages.message import MEMBERS
 from raftchat.client.types import Message
 from raftchat.server.routes.message_fields import served_schemas
 
@@ -26,7 +26,7 @@ def test_every_member_has_a_served_schema(name: str) -> None:
 
 def test_every_served_schema_is_of_a_member() -> None:
     unknown = served_schemas().keys() - MEMBERS.keys()
-    assert not unknown, f"add {sorted(unknown)} to `MEMBERS` in src/raftchat/chat/message.py"
+    assert not unknown, f"add {sorted(unknown)} to `MEMBERS` in src/raftchat/chat/messages/message.py"
 
 
 @pytest.mark.parametrize("name", MEMBERS)

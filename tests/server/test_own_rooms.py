@@ -12,8 +12,8 @@ from typing import Any
 import httpx2
 import pytest
 
-from raftchat.chat import account_commands
-from raftchat.chat.account_commands import LOCAL_ADMIN, By, Role
+from raftchat.chat.accounts import account_commands
+from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, Role
 from raftchat.chat.commands import Command, RoomTrim, remove_room, trim_json, trim_rooms
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.rooms import my_rooms

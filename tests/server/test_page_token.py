@@ -13,8 +13,8 @@ import pytest
 from websockets.exceptions import ConnectionClosed
 from websockets.sync.client import connect
 
-from raftchat.chat.account_commands import SessionKind
-from raftchat.chat.accounts import SESSIONS_MAX
+from raftchat.chat.accounts.account_commands import SessionKind
+from raftchat.chat.accounts.accounts import SESSIONS_MAX
 from raftchat.server.services.applying.applied import Slice
 from tests.server.support import Worker, running, wait_for
 from tests.server.test_login import FAST, PASSWORD, bearer, login, member, register, who

@@ -14,7 +14,7 @@ from typing import Any, TypeVar
 
 import pytest
 
-from raftchat.chat.policy import Policy
+from raftchat.chat.retention.policy import Policy
 from tests.server.manual_maintenance import ManualMaintenance
 from tests.server.support import TIME_MS, FakeRaft, Worker, record, running
 from tests.server.test_reads import links

@@ -10,8 +10,8 @@ from typing import Any
 
 import pytest
 
-from raftchat.chat import account_commands
-from raftchat.chat.account_commands import LOCAL_ADMIN, By, Role
+from raftchat.chat.accounts import account_commands
+from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, Role
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.state import ChatState
 from raftchat.server import purging

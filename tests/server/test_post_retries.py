@@ -15,7 +15,7 @@ import pytest
 from websockets.sync.client import connect
 
 from raftchat import _log
-from raftchat.chat.account_commands import By
+from raftchat.chat.accounts.account_commands import By
 from raftchat.chat.commands import Command, RoomTrim, delete_message, remove_room, trim_json, trim_rooms
 from raftchat.chat.rooms import access_commands
 from raftchat.config import Config

@@ -14,7 +14,7 @@ import pytest
 from websockets.sync.client import ClientConnection, connect
 
 from raftchat import _log
-from raftchat.chat.account_commands import By
+from raftchat.chat.accounts.account_commands import By
 from raftchat.chat.commands import RoomTrim, remove_room, trim_json, trim_rooms
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.rooms import access_commands

@@ -14,8 +14,8 @@ from typing import Any
 import pytest
 from click.testing import CliRunner
 
-from raftchat.chat import account_commands
-from raftchat.chat.accounts import Accounts
+from raftchat.chat.accounts import account_commands
+from raftchat.chat.accounts.accounts import Accounts
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.journal import Journal
 from raftchat.cli.token import token as token_command

@@ -8,9 +8,9 @@ from typing import Any
 
 import pytest
 
-from raftchat.chat.account_commands import KIND_ACCOUNT
+from raftchat.chat.accounts.account_commands import KIND_ACCOUNT
 from raftchat.chat.commands import KIND_RETENTION
-from raftchat.chat.policy import Policy
+from raftchat.chat.retention.policy import Policy
 from raftchat.config import Config
 from raftchat.ipc.frames import Refusal
 from tests.server.manual_maintenance import ManualMaintenance

@@ -15,8 +15,8 @@ import pytest
 from websockets.sync.client import connect
 
 from raftchat import _log
-from raftchat.chat import account_commands as commands
-from raftchat.chat.account_commands import By
+from raftchat.chat.accounts import account_commands as commands
+from raftchat.chat.accounts.account_commands import By
 from raftchat.chat.rooms.access_commands import RoomRole, set_member
 from raftchat.config import Config
 from raftchat.server.fast_path.posts import PostCycle

@@ -13,7 +13,7 @@ import pytest
 from click.testing import CliRunner
 
 from raftchat.chat import commands
-from raftchat.chat.account_commands import Role, disable, set_role
+from raftchat.chat.accounts.account_commands import Role, disable, set_role
 from raftchat.chat.conversation.commands import react
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.rooms.settings import ChangeSettings

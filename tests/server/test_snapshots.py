@@ -10,9 +10,9 @@ from pathlib import Path
 import pytest
 
 from raftchat import _log
-from raftchat.chat import account_commands
-from raftchat.chat.account_commands import LOOPBACK, By
-from raftchat.chat.policy import Policy
+from raftchat.chat.accounts import account_commands
+from raftchat.chat.accounts.account_commands import LOOPBACK, By
+from raftchat.chat.retention.policy import Policy
 from raftchat.server.services.applying.replica import UnusableSnapshot
 from tests.server.manual_maintenance import ManualMaintenance
 from tests.server.support import TIME_MS, FakeRaft, Worker, record, running, wait_for

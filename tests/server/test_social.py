@@ -14,10 +14,10 @@ import httpx2
 import pytest
 from websockets.sync.client import ClientConnection
 
-from raftchat.chat import account_commands
+from raftchat.chat.accounts import account_commands
 from raftchat.chat.commands import remove_room, set_retention
 from raftchat.chat.feature_level import raise_level
-from raftchat.chat.policy import Policy
+from raftchat.chat.retention.policy import Policy
 from raftchat.chat.rooms import access_commands, direct, topics
 from raftchat.chat.rooms.access_commands import RoomRole
 from raftchat.chat.state import ChatState

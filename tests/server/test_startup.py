@@ -15,7 +15,7 @@ from websockets.exceptions import InvalidStatus
 from websockets.sync.client import connect
 
 from raftchat import _log
-from raftchat.chat.account_commands import LOOPBACK, By, Role, register
+from raftchat.chat.accounts.account_commands import LOOPBACK, By, Role, register
 from raftchat.chat.rooms.access_commands import make_private
 from raftchat.server.services.applying import replica
 from tests.server.support import TIME_MS, FakeRaft, Worker, record, wait_for

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from raftchat.chat import apply
-from raftchat.chat.accounts import AccountChanged
+from raftchat.chat.accounts.accounts import AccountChanged
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.rooms.access import AccessChanged
 from raftchat.chat.rooms.my_rooms import RecordChanged

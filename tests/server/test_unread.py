@@ -11,11 +11,11 @@ from pathlib import Path
 import pytest
 
 from raftchat import _log
-from raftchat.chat import account_commands
-from raftchat.chat.accounts import Account
+from raftchat.chat.accounts import account_commands
+from raftchat.chat.accounts.accounts import Account
 from raftchat.chat.commands import KIND_POST, Command, delete_message, edit_message, remove_room
-from raftchat.chat.message import encode_post
-from raftchat.chat.policy import Policy
+from raftchat.chat.messages.message import encode_post
+from raftchat.chat.retention.policy import Policy
 from raftchat.server.services import tails, unread
 from raftchat.server.services.unread import TimeSlices, Unread
 from tests.server.manual_maintenance import ManualMaintenance

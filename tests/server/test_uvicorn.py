@@ -21,9 +21,9 @@ from uvicorn.server import ServerState
 
 from raftchat.server import http_server
 from raftchat.server.fast_path import http_protocol
+from raftchat.server.fast_path._fast_posts import FastPost
+from raftchat.server.fast_path._fast_reads import FastRead
 from raftchat.server.fast_path.cycle import FastCycle
-from raftchat.server.services._fast_posts import FastPost
-from raftchat.server.services._fast_reads import FastRead
 from raftchat.server.websocket import protocol
 
 TAKEN: dict[type, str] = {

@@ -8,11 +8,11 @@ from typing import Any
 import httpx2
 import pytest
 
-from raftchat.chat import account_commands as accounts
-from raftchat.chat import sign_on
-from raftchat.chat.account_commands import LOCAL_ADMIN, By, Role
-from raftchat.chat.profiles import set_profile
-from raftchat.chat.reset_links import create_link
+from raftchat.chat.accounts import account_commands as accounts
+from raftchat.chat.accounts import sign_on
+from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, Role
+from raftchat.chat.accounts.profiles import set_profile
+from raftchat.chat.accounts.reset_links import create_link
 from raftchat.config import Config
 from raftchat.server.oidc.failures import Failed
 from raftchat.server.oidc.people import Person

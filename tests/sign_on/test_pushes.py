@@ -7,7 +7,7 @@ from collections.abc import Callable
 
 import pytest
 
-from raftchat.chat.account_commands import LOCAL_ADMIN, By, Role, set_role
+from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, Role, set_role
 from raftchat.chat.attention.push import SetPolicy
 from raftchat.server.oidc import refreshing
 from raftchat.server.push import logins

@@ -10,8 +10,8 @@ from urllib.parse import parse_qsl, urlsplit
 import httpx2
 import pytest
 
-from raftchat.chat import account_commands, renewals
-from raftchat.chat.account_commands import LOCAL_ADMIN, By, Role
+from raftchat.chat.accounts import account_commands, renewals
+from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, Role
 from raftchat.chat.events import Restored
 from raftchat.server.oidc import refreshing
 from tests.sign_on.office import Office, code_of, who

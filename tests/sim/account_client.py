@@ -9,10 +9,10 @@ from __future__ import annotations
 from random import Random
 from typing import TYPE_CHECKING
 
-from raftchat.chat import account_commands as accounts
-from raftchat.chat.account_commands import LOOPBACK, MAKERS_LEVEL, By, Role, SessionKind
+from raftchat.chat.accounts import account_commands as accounts
+from raftchat.chat.accounts.account_commands import LOOPBACK, MAKERS_LEVEL, By, Role, SessionKind
+from raftchat.chat.accounts.reset_links import RevokeLink, create_link
 from raftchat.chat.commands import Command, remove_room
-from raftchat.chat.reset_links import RevokeLink, create_link
 from raftchat.chat.rooms import access_commands as access
 from raftchat.chat.rooms.access_commands import RoomRole
 from tests.reference_log.log import pack

@@ -16,8 +16,8 @@ from raftchat.chat.apply import apply_command
 from raftchat.chat.commands import KIND_POST
 from raftchat.chat.conversation.commands import LEVEL, pin, react
 from raftchat.chat.conversation.store import Changed
-from raftchat.chat.message import encode_post
-from raftchat.chat.rendering import name_json
+from raftchat.chat.messages.message import encode_post
+from raftchat.chat.messages.rendering import name_json
 from raftchat.chat.state import COMMANDS, ChatState
 from tests.chat.conversation_model import Model, members_by_id
 from tests.reference_log.log import pack

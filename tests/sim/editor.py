@@ -9,7 +9,7 @@ from random import Random
 from typing import TYPE_CHECKING
 
 from raftchat.chat.commands import delete_message, edit_message
-from raftchat.chat.keys import meta_of
+from raftchat.chat.messages.keys import meta_of
 from tests.reference_log.log import pack
 
 from .client import Client

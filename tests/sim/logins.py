@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from random import Random
 
-from raftchat.chat import renewals, sign_on
-from raftchat.chat.account_commands import LOCAL_ADMIN, By, Role
+from raftchat.chat.accounts import renewals, sign_on
+from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, Role
+from raftchat.chat.accounts.reset_links import NewLogin
 from raftchat.chat.commands import Command
-from raftchat.chat.reset_links import NewLogin
 from raftchat.chat.state import ChatState
 
 

@@ -10,7 +10,7 @@ from collections.abc import Callable
 from typing import TYPE_CHECKING, Any
 
 from raftchat import _log
-from raftchat.chat.keys import Keys
+from raftchat.chat.messages.keys import Keys
 from raftchat.ipc.membership_requests import Change
 from raftchat.node.catch_up import CatchUp
 from raftchat.node.driver import Driver

@@ -8,16 +8,16 @@ from __future__ import annotations
 from random import Random
 from typing import TYPE_CHECKING
 
-from raftchat.chat.account_commands import SessionKind, begin_session, bind_to_session
+from raftchat.chat.accounts.account_commands import SessionKind, begin_session, bind_to_session
+from raftchat.chat.accounts.profiles import set_profile
 from raftchat.chat.attention.push import WARNING_LEVEL, AddDevice, WarnDevices
 from raftchat.chat.commands import Command
-from raftchat.chat.profiles import set_profile
+from raftchat.chat.messages.saved import save
 from raftchat.chat.rooms import settings
 from raftchat.chat.rooms.direct import open_direct
 from raftchat.chat.rooms.my_rooms import LEVEL, Mark, create_room, set_marks
 from raftchat.chat.rooms.record_rows import NOTIFY
 from raftchat.chat.rooms.topics import set_topic
-from raftchat.chat.saved import save
 from tests.reference_log.log import pack
 
 from .client import Client

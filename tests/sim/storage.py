@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from raftchat.chat.keys import Keys
+from raftchat.chat.messages.keys import Keys
 from raftchat.chat.snapshot_references import references_of
 from raftchat.chat.state import ChatState
 from raftchat.datadir import snapshot as snapshots

@@ -7,16 +7,21 @@ from typing import Any
 import orjson
 import pytest
 
-from raftchat.chat import account_commands as accounts
-from raftchat.chat.account_commands import LOOPBACK, By, Role, SessionKind
+from raftchat.chat.accounts import account_commands as accounts
+from raftchat.chat.accounts.account_commands import LOOPBACK, By, Role, SessionKind
+from raftchat.chat.accounts.profiles import set_profile
+from raftchat.chat.accounts.purges import begin_purge
+from raftchat.chat.accounts.renewals import Token, Use
+from raftchat.chat.accounts.reset_links import NewLogin, create_link
+from raftchat.chat.accounts.sign_on import Arrival, Continue, Import
 from raftchat.chat.apply import apply_command, apply_runs
 from raftchat.chat.attention.push import SetKey
 from raftchat.chat.attention.quiet import SetQuiet
 from raftchat.chat.attention.read_before import ReadAll
 from raftchat.chat.attention.threads import BeginThread
-from raftchat.chat.bot_passes import IssuePass
-from raftchat.chat.bot_places import Connect
-from raftchat.chat.bots import KIND_BOT, Tokens, create_bot
+from raftchat.chat.bots.bot_passes import IssuePass
+from raftchat.chat.bots.bot_places import Connect
+from raftchat.chat.bots.bots import KIND_BOT, Tokens, create_bot
 from raftchat.chat.commands import KIND_POST, Command, delete_message, edit_message, remove_room, set_retention
 from raftchat.chat.conversation.commands import react
 from raftchat.chat.feature_level import raise_level
@@ -24,19 +29,14 @@ from raftchat.chat.files.commands import set_picture
 from raftchat.chat.files.tickets import NoteTicket
 from raftchat.chat.hooks.commands import create_hook
 from raftchat.chat.keyspaces import Space
-from raftchat.chat.policy import Policy
-from raftchat.chat.profiles import set_profile
-from raftchat.chat.purges import begin_purge
-from raftchat.chat.renewals import Token, Use
-from raftchat.chat.reset_links import NewLogin, create_link
+from raftchat.chat.messages.saved import save
+from raftchat.chat.retention.policy import Policy
 from raftchat.chat.rooms import access_commands as access
 from raftchat.chat.rooms.access_commands import RoomRole
 from raftchat.chat.rooms.direct import open_direct
 from raftchat.chat.rooms.my_rooms import Mark, create_room, set_marks
 from raftchat.chat.rooms.settings import ChangeSettings
 from raftchat.chat.rooms.topics import set_topic
-from raftchat.chat.saved import save
-from raftchat.chat.sign_on import Arrival, Continue, Import
 from raftchat.chat.state import ChatState
 from raftchat.chat.team import commands as team
 from raftchat.config import Config

@@ -15,8 +15,8 @@ from raftchat.chat.commands import KIND_POST, Command, delete_message, set_reten
 from raftchat.chat.files.attachments import attachment
 from raftchat.chat.files.commands import LEVEL, note_upload
 from raftchat.chat.long_json import dumps
-from raftchat.chat.message import encode_post
-from raftchat.chat.policy import Policy
+from raftchat.chat.messages.message import encode_post
+from raftchat.chat.retention.policy import Policy
 from raftchat.ipc.file_requests import Holding
 from raftchat.node.files.completeness import Completeness
 from raftchat.node.files.inventory import Inventory

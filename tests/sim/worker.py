@@ -10,7 +10,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
-from raftchat.chat.keys import key_after, meta_of
+from raftchat.chat.messages.keys import key_after, meta_of
 from raftchat.chat.state import ChatState
 from raftchat.ipc.frames import Accepted, Leader, Refusal
 from raftchat.ipc.membership_requests import ChangeResult

@@ -11,9 +11,9 @@ from typing import Any
 
 import pytest
 
-from raftchat.chat.account_commands import register
+from raftchat.chat.accounts.account_commands import register
 from raftchat.chat.commands import RoomTrim, trim_json, trim_rooms
-from raftchat.chat.leftovers import forget_leftovers
+from raftchat.chat.messages.leftovers import forget_leftovers
 from raftchat.server.slack.calls import METHODS
 from tests.repository import ROOT
 from tests.server.support import TIME_MS

@@ -12,7 +12,7 @@ import pytest
 from slack_sdk import WebClient
 from slack_sdk.errors import SlackApiError
 
-from raftchat.chat.account_commands import LOOPBACK, By
+from raftchat.chat.accounts.account_commands import LOOPBACK, By
 from raftchat.chat.files.attachments import ALT_MAX_BYTES
 from raftchat.chat.team.commands import set_closed
 from raftchat.server.slack import dispatch

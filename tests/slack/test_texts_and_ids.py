@@ -10,13 +10,13 @@ from random import Random
 import emoji
 import pytest
 
-from raftchat.chat.hooks.emoji_names import emoji_of, usual_form
-from raftchat.chat.hooks.slack import markdown_of
 from raftchat.chat.state import ChatState
 from raftchat.server.slack import ids
 from raftchat.server.slack.emoji_names import emoji_name
 from raftchat.server.slack.mrkdwn import Names, to_mrkdwn
 from raftchat.server.views.slack_ts import ts_of
+from raftchat.slack_text.emoji_names import emoji_of, usual_form
+from raftchat.slack_text.message import markdown_of
 
 USERS, CHANNELS = {"U1": "ann", "U2": "Bo Li", "U3": "a&b"}, {"C1": "hall", "C2": "dev-ops"}
 NAMES = Names({name: id for id, name in USERS.items()}.get, {name: id for id, name in CHANNELS.items()}.get)

@@ -7,7 +7,7 @@ from typing import Any
 
 from websockets.sync.client import connect
 
-from raftchat.chat.bot_places import Place
+from raftchat.chat.bots.bot_places import Place
 from raftchat.chat.feature_level import raise_level
 from raftchat.server.slack import ids
 from tests.bots import make_bot

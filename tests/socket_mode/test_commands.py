@@ -10,8 +10,8 @@ import httpx2
 import pytest
 from websockets.sync.client import ClientConnection
 
-from raftchat.chat.bot_passes import REPLY_MS, IssuePass
-from raftchat.chat.bot_places import Connect
+from raftchat.chat.bots.bot_passes import REPLY_MS, IssuePass
+from raftchat.chat.bots.bot_places import Connect
 from raftchat.client import Client, Ephemeral
 from raftchat.server.slack import ids
 from raftchat.server.slack.socket_mode import commands

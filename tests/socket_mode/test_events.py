@@ -7,11 +7,11 @@ import time
 import pytest
 from websockets.exceptions import ConnectionClosed, InvalidStatus
 
-from raftchat.chat import bot_places
-from raftchat.chat.bot_passes import TICKET_MS, IssuePass
-from raftchat.chat.bot_places import KEPT_MS, Connect
+from raftchat.chat.bots import bot_places
+from raftchat.chat.bots.bot_passes import TICKET_MS, IssuePass
+from raftchat.chat.bots.bot_places import KEPT_MS, Connect
 from raftchat.chat.events import Restored
-from raftchat.chat.policy import Policy
+from raftchat.chat.retention.policy import Policy
 from raftchat.chat.state import ChatState
 from raftchat.ipc.frames import encode_dropped
 from raftchat.server.slack import ids

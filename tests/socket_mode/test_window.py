@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from raftchat.chat.bot_places import UNACKNOWLEDGED_MAX, Place, Progress
+from raftchat.chat.bots.bot_places import UNACKNOWLEDGED_MAX, Place, Progress
 from raftchat.server.slack.socket_mode.window import PATIENCE_S, UNRECEIVED_MAX_BYTES, Window
 
 

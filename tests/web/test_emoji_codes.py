@@ -6,7 +6,7 @@ import json
 import subprocess
 from pathlib import Path
 
-from raftchat.chat.hooks.emoji_names import all_names, with_emoji
+from raftchat.slack_text.emoji_names import all_names, with_emoji
 from tests.web.nodejs import NODEJS
 
 SCRIPT = """import { readFileSync } from "node:fs";

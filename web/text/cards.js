@@ -1,5 +1,5 @@
 // Finds the cards in a program's message. The server writes an attachment as a quote, its colour as a dot at the start,
-// and each field as a line "**Name:** value" (chat/hooks/slack.py). A person's message must not be read so.
+// and each field as a line "**Name:** value" (slack_text/message.py). A person's message must not be read so.
 //
 // Adds these blocks to those of markdown.js:
 //   { kind: "card", colour, blocks }   { kind: "title", inline }   { kind: "fields", fields: [{ name, inline }] }

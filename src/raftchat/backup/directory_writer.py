@@ -23,7 +23,7 @@ from raftchat.chat.apply import apply_runs
 from raftchat.chat.commands import KIND_DELETE, KIND_EDIT, KIND_POST
 from raftchat.chat.errors import NewerState, UnknownKind
 from raftchat.chat.events import Restored
-from raftchat.chat.keys import META_SIZE_BYTES, Keys
+from raftchat.chat.messages.keys import META_SIZE_BYTES, Keys
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
 from raftchat.datadir import hard_state, identity, segment_files, snapshot, table_files

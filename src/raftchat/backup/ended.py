@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections import Counter
 from collections.abc import Iterator
 
-from raftchat.chat.account_commands import SessionKind
+from raftchat.chat.accounts.account_commands import SessionKind
 from raftchat.chat.state import ChatState
 
 

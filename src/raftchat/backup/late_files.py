@@ -19,7 +19,7 @@ from raftchat import _log
 from raftchat.backup.copies import Copy, RecoveryCandidate
 from raftchat.chat.files.attachments import sizes_of
 from raftchat.chat.files.commands import KIND_PICTURE, SetPicture
-from raftchat.chat.message import members_in
+from raftchat.chat.messages.message import members_in
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
 from raftchat.datadir import snapshot

@@ -17,12 +17,12 @@ from raftchat._log import LogReader, Segment
 from raftchat.backup.recount import records_of
 from raftchat.backup.table_repair import LostKeys
 from raftchat.chat.attention.thread_rows import ThreadRows
-from raftchat.chat.change_rows import Change
 from raftchat.chat.commands import KIND_DELETE, KIND_EDIT, KIND_POST, parse_change
 from raftchat.chat.conversation._rows import PINNED, REPLY, THREAD, Rows
 from raftchat.chat.files.references import References
 from raftchat.chat.keyspaces import Space
-from raftchat.chat.message_edits import Changes
+from raftchat.chat.messages.change_rows import Change
+from raftchat.chat.messages.message_edits import Changes
 from raftchat.chat.state import ChatState
 from raftchat.maintenance.old_text import has_text
 from raftchat.table.keyspace import Keyspace

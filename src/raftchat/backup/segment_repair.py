@@ -19,7 +19,7 @@ import xxhash
 
 from raftchat._log import KIND_NOOP, KIND_POST, RECORD_HEADER_BYTES
 from raftchat.chat.commands import KIND_EDIT
-from raftchat.chat.message import is_value
+from raftchat.chat.messages.message import is_value
 from raftchat.chat.state import COMMANDS
 from raftchat.datadir.segment_files import INDEX_MAX, SegmentFile, pack_header
 from raftchat.datadir.segment_records import WINDOW_BYTES, Records

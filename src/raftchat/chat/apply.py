@@ -8,7 +8,7 @@ from typing import Protocol
 from raftchat.chat.commands import KIND_POST, KINDS_IN_RUNS
 from raftchat.chat.entries import Entry, Run
 from raftchat.chat.errors import BadCommand, UnknownKind
-from raftchat.chat.message import members_in
+from raftchat.chat.messages.message import members_in
 from raftchat.chat.rooms.rooms import RichPost
 from raftchat.chat.state import COMMANDS, OWNERS, ChatState
 

@@ -10,8 +10,8 @@ import orjson
 from msgspec import convert
 
 from raftchat.chat.errors import Refused
-from raftchat.chat.message import MEMBERS, Members, checked_text, members_of
-from raftchat.chat.policy import Policy
+from raftchat.chat.messages.message import MEMBERS, Members, checked_text, members_of
+from raftchat.chat.retention.policy import Policy
 from raftchat.config import Config
 
 KIND_NOOP = 1

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from raftchat.chat.change_rows import ChangeRows
+from raftchat.chat.messages.change_rows import ChangeRows
 from raftchat.chat.state import ChatState
 
 

@@ -14,14 +14,20 @@ import msgspec
 import xxhash
 
 from raftchat.chat import keyspaces
-from raftchat.chat.accounts import Accounts
+from raftchat.chat.accounts.accounts import Accounts
+from raftchat.chat.accounts.makers import Makers
+from raftchat.chat.accounts.profiles import Profiles
+from raftchat.chat.accounts.purges import Purges
+from raftchat.chat.accounts.renewals import Renewals
+from raftchat.chat.accounts.reset_links import ResetLinks
+from raftchat.chat.accounts.sign_on import SignOn
 from raftchat.chat.attention.push import Push
 from raftchat.chat.attention.quiet import QuietTimes
 from raftchat.chat.attention.read_before import ReadBefore
 from raftchat.chat.attention.threads import Threads
-from raftchat.chat.bot_passes import BotPasses
-from raftchat.chat.bot_places import BotPlaces
-from raftchat.chat.bots import Bots
+from raftchat.chat.bots.bot_passes import BotPasses
+from raftchat.chat.bots.bot_places import BotPlaces
+from raftchat.chat.bots.bots import Bots
 from raftchat.chat.conversation.store import Conversation
 from raftchat.chat.errors import NewerState
 from raftchat.chat.feature_level import FeatureLevel
@@ -29,16 +35,12 @@ from raftchat.chat.files.state import Files
 from raftchat.chat.files.tickets import Tickets
 from raftchat.chat.hooks.registry import Hooks
 from raftchat.chat.journal import Journal
-from raftchat.chat.leftovers import Leftovers
 from raftchat.chat.long_json import LongObject, dumps
-from raftchat.chat.makers import Makers
-from raftchat.chat.message_edits import Changes
+from raftchat.chat.messages.leftovers import Leftovers
+from raftchat.chat.messages.message_edits import Changes
+from raftchat.chat.messages.saved import Saved
 from raftchat.chat.part import Handle, Part, TablePart
-from raftchat.chat.policies import Policies
-from raftchat.chat.profiles import Profiles
-from raftchat.chat.purges import Purges
-from raftchat.chat.renewals import Renewals
-from raftchat.chat.reset_links import ResetLinks
+from raftchat.chat.retention.policies import Policies
 from raftchat.chat.rooms.access import Access
 from raftchat.chat.rooms.direct import Directs
 from raftchat.chat.rooms.gaps import Gaps
@@ -48,8 +50,6 @@ from raftchat.chat.rooms.room import Room
 from raftchat.chat.rooms.rooms import Rooms
 from raftchat.chat.rooms.settings import RoomSettings
 from raftchat.chat.rooms.topics import Topics
-from raftchat.chat.saved import Saved
-from raftchat.chat.sign_on import SignOn
 from raftchat.chat.team.team import Team
 from raftchat.table.layers import Run
 from raftchat.table.table import Table

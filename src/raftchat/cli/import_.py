@@ -8,7 +8,7 @@ from urllib.parse import urlsplit
 
 import click
 
-from raftchat.chat.reset_links import IMPORT_LIFETIME_DAYS
+from raftchat.chat.accounts.reset_links import IMPORT_LIFETIME_DAYS
 from raftchat.cli import output
 from raftchat.cli.node_options import DEFAULT_PORT, check_new_cluster, data_dir_of, new_cluster_option, new_id_option
 from raftchat.cli.param_types import GivenPath, Number

@@ -12,7 +12,7 @@ from contextlib import contextmanager
 from itertools import islice
 from urllib.parse import urlencode
 
-from raftchat.chat import names
+from raftchat.chat.accounts import names
 from raftchat.cli import api
 from raftchat.config import Config
 from raftchat.console.terminal import escape

@@ -22,7 +22,7 @@ from raftchat.backup.uploaded_files import LATE, copied_files
 from raftchat.chat.apply import advance
 from raftchat.chat.errors import NewerState, UnknownKind
 from raftchat.chat.events import AccountExported, Exported, MessageExported, RoomExported, TeamExported
-from raftchat.chat.rendering import render_messages
+from raftchat.chat.messages.rendering import render_messages
 from raftchat.chat.state import ChatState
 from raftchat.datadir import snapshot
 from raftchat.datadir.errors import CorruptFile, StorageError

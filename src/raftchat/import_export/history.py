@@ -13,14 +13,14 @@ from raftchat.chat.conversation.commands import is_emoji, pin, react
 from raftchat.chat.conversation.mentions import EVERYBODY, MENTIONS_MAX, mentions_in
 from raftchat.chat.events import MessageImported
 from raftchat.chat.files.attachments import ATTACHMENTS_MAX
-from raftchat.chat.hooks.emoji_names import usual_form
-from raftchat.chat.hooks.markdown import without_half_link
-from raftchat.chat.message import encode_post
+from raftchat.chat.messages.message import encode_post
 from raftchat.import_export.model import MALFORMED, MISSING_FILE, UNREADABLE, Message
 from raftchat.import_export.new_log import NewLog
 from raftchat.import_export.overlap import Copies, distinct
 from raftchat.import_export.roster import Lose, Roster
 from raftchat.import_export.staging import Ref
+from raftchat.slack_text.emoji_names import usual_form
+from raftchat.slack_text.markdown import without_half_link
 from raftchat.units import rfc3339
 
 WITHOUT_ROOM = "message of a room that could not be made"

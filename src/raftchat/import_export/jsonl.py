@@ -7,9 +7,9 @@ from collections.abc import Iterable, Iterator
 from datetime import UTC, datetime, timedelta
 from typing import IO, Any
 
+from raftchat.chat.accounts.profiles import MEMBERS, Profile
 from raftchat.chat.addresses import URL_SIZE_MAX
-from raftchat.chat.policy import Policy
-from raftchat.chat.profiles import MEMBERS, Profile
+from raftchat.chat.retention.policy import Policy
 from raftchat.chat.rooms.record_rows import NOTIFY
 from raftchat.import_export.archive import Archive
 from raftchat.import_export.model import (

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
-from raftchat.chat.names import alike
+from raftchat.chat.accounts.names import alike
 
 
 def look_alikes(names: Iterable[str]) -> Iterator[str]:

@@ -10,8 +10,6 @@ import re
 from collections.abc import Iterable, Iterator
 from typing import IO, Any
 
-from raftchat.chat.hooks.emoji_names import emoji_of, with_emoji
-from raftchat.chat.hooks.slack import markdown_of
 from raftchat.import_export.archive import Archive
 from raftchat.import_export.model import (
     Item,
@@ -26,6 +24,8 @@ from raftchat.import_export.model import (
     text,
     topic_of,
 )
+from raftchat.slack_text.emoji_names import emoji_of, with_emoji
+from raftchat.slack_text.message import markdown_of
 
 _CODE = re.compile(r"(```.*?(?:```|\Z)|~~~.*?(?:~~~|\Z)|`[^`\n]+`)", re.DOTALL)
 _RANDOM_NAME = re.compile("[a-z0-9]{26}|[a-f0-9]{32}")

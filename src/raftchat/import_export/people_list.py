@@ -17,10 +17,10 @@ from contextlib import suppress
 from itertools import takewhile
 
 from raftchat import text_files
-from raftchat.chat import reset_links
-from raftchat.chat.accounts import Account
-from raftchat.chat.names import looks
-from raftchat.chat.profiles import Profile
+from raftchat.chat.accounts import reset_links
+from raftchat.chat.accounts.accounts import Account
+from raftchat.chat.accounts.names import looks
+from raftchat.chat.accounts.profiles import Profile
 from raftchat.import_export.model import BadExport
 from raftchat.import_export.passwords import private_opener
 

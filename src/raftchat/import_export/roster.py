@@ -15,17 +15,19 @@ from typing import Any
 
 import xxhash
 
-from raftchat.chat import account_commands, bots, commands, invisible, profiles, reset_links, sign_on
-from raftchat.chat.account_commands import DIGEST_SIZE_BYTES, LOCAL_ADMIN, By, Role, SessionKind
-from raftchat.chat.accounts import Account
+from raftchat.chat import commands, invisible
+from raftchat.chat.accounts import account_commands, profiles, reset_links, sign_on
+from raftchat.chat.accounts.account_commands import DIGEST_SIZE_BYTES, LOCAL_ADMIN, By, Role, SessionKind
+from raftchat.chat.accounts.accounts import Account
+from raftchat.chat.accounts.names import check_account_name
 from raftchat.chat.addresses import URL_SIZE_MAX
 from raftchat.chat.attention import quiet
-from raftchat.chat.bot_names import is_command
+from raftchat.chat.bots import bots
+from raftchat.chat.bots.command_names import is_command
 from raftchat.chat.errors import Refused
 from raftchat.chat.files.attachments import SIGNATURE_BYTES, picture_type
 from raftchat.chat.files.commands import LOGO, set_picture
-from raftchat.chat.names import check_account_name
-from raftchat.chat.policy import Policy
+from raftchat.chat.retention.policy import Policy
 from raftchat.chat.rooms import access_commands, direct, my_rooms, settings, topics
 from raftchat.chat.rooms.access_commands import RoomRole
 from raftchat.chat.team.commands import set_closed, set_name

@@ -20,10 +20,6 @@ from functools import partial
 from time import sleep
 from typing import IO, Any
 
-from raftchat.chat.hooks.emoji_names import emoji_of
-from raftchat.chat.hooks.markdown import fenced, finished, link, literal
-from raftchat.chat.hooks.mrkdwn import url_of
-from raftchat.chat.hooks.slack import markdown_of
 from raftchat.import_export.model import (
     DELETED,
     NAMELESS_BOT,
@@ -45,6 +41,10 @@ from raftchat.import_export.model import (
 )
 from raftchat.import_export.slack_export import DOCUMENTS, INTEGRATIONS, SlackExport
 from raftchat.retry_after import retry_after_s
+from raftchat.slack_text.emoji_names import emoji_of
+from raftchat.slack_text.markdown import fenced, finished, link, literal
+from raftchat.slack_text.message import markdown_of
+from raftchat.slack_text.mrkdwn import url_of
 from raftchat.url_handler import UrlHandler
 
 FILES_URL = "https://files.slack.com/"

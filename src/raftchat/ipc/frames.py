@@ -239,7 +239,7 @@ def encode_propose(batch: int, records: Iterable[Buffer]) -> bytes:
 
 
 def encode_propose_keyed(batch: int, records: Iterable[Buffer], others: Sequence[bytes]) -> bytes:
-    """`others`: for each record, the digest of its key's alternative form (`chat/keys.py`)."""
+    """`others`: for each record, the digest of its key's alternative form (`chat/messages/keys.py`)."""
     data = b"".join((*others, *records))
     return _HEAD_2_U64.pack(1 + _2_U64.size + len(data), FrameType.PROPOSE_KEYED, batch, len(others)) + data
 

@@ -7,10 +7,11 @@ from dataclasses import dataclass, field
 from typing import Any, NamedTuple, Protocol
 
 from raftchat._log import Mapped
-from raftchat.chat import apply, retention
+from raftchat.chat import apply
 from raftchat.chat.commands import Command
 from raftchat.chat.entries import Entry as ChatEntry
 from raftchat.chat.feature_level import FIRST
+from raftchat.chat.retention import retention
 from raftchat.chat.snapshot_references import SnapshotReferences
 from raftchat.datadir.snapshot import Snapshot
 from raftchat.table.layers import Run

@@ -1,11 +1,11 @@
-"""Has the cluster forget the names of removed files and unused emoji (`chat/leftovers.py`). Only the leader does."""
+"""On the leader, has the cluster forget names of removed files and unused emoji (`chat/messages/leftovers.py`)."""
 
 from __future__ import annotations
 
 from math import inf
 
-from raftchat.chat import leftovers
 from raftchat.chat.files.uploads import Upload
+from raftchat.chat.messages import leftovers
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
 from raftchat.maintenance.interfaces import Clock, LogOwner, LogView

@@ -10,8 +10,8 @@ from bisect import bisect_right
 from collections.abc import Callable, Iterator, Sequence
 from typing import Protocol
 
-from raftchat.chat.change_rows import ChangeRows
 from raftchat.chat.commands import KIND_POST
+from raftchat.chat.messages.change_rows import ChangeRows
 from raftchat.maintenance.interfaces import Entry, Files, Segment
 
 RECORD_HEADER_BYTES = 48

@@ -1,8 +1,8 @@
 """Enforces the retention policies on the leader: plans removals, proposes them, and waits until they are applied.
 
-At most one plan is in flight, so each starts from the result of the last. `chat/retention.py` makes the plans, and
-`chat/retention_clock.py` chooses their time. Expired sessions are revoked here too. They expire by log time, which on
-an idle cluster might not advance until long after the next start.
+At most one plan is in flight, so each starts from the result of the last. `chat/retention/retention.py` makes the
+plans, and `chat/retention/retention_clock.py` chooses their time. Expired sessions are revoked here too. They expire by
+log time, which on an idle cluster might not advance until long after the next start.
 """
 
 from __future__ import annotations
@@ -11,10 +11,11 @@ import logging
 from collections.abc import Mapping
 from math import inf
 
-from raftchat.chat import account_commands, retention
+from raftchat.chat.accounts import account_commands
 from raftchat.chat.commands import Command, set_retention
-from raftchat.chat.policy import Policy
-from raftchat.chat.retention_clock import Doubt, RetentionClock
+from raftchat.chat.retention import retention
+from raftchat.chat.retention.policy import Policy
+from raftchat.chat.retention.retention_clock import Doubt, RetentionClock
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
 from raftchat.maintenance.interfaces import Clock, Counters, Files, HeldBack, LogOwner, LogView, Reader

@@ -17,13 +17,13 @@ from raftchat import _log
 from raftchat.chat.attention.push import KIND_PUSH_WARNING
 from raftchat.chat.attention.read_before import KIND_READ_ALL
 from raftchat.chat.attention.threads import KIND_THREAD
-from raftchat.chat.bot_passes import KIND_BOT_PASS
-from raftchat.chat.bot_places import KIND_BOT_PLACE
+from raftchat.chat.bots.bot_passes import KIND_BOT_PASS
+from raftchat.chat.bots.bot_places import KIND_BOT_PLACE
 from raftchat.chat.commands import KIND_DELETE, KIND_MEMBERSHIP, KIND_POST, KIND_RETENTION, KIND_TRIM
 from raftchat.chat.conversation.commands import KIND_PIN
 from raftchat.chat.feature_level import KIND_LEVEL
 from raftchat.chat.hooks.commands import KIND_DELIVERIES
-from raftchat.chat.leftovers import KIND_FORGET
+from raftchat.chat.messages.leftovers import KIND_FORGET
 from raftchat.chat.rooms.access_commands import KIND_ACCESS
 from raftchat.chat.rooms.direct import KIND_DIRECT
 from raftchat.chat.rooms.my_rooms import KIND_CREATE_ROOM, KIND_MARKS

@@ -1,7 +1,7 @@
 """Tracks the idempotency keys in this node's log, so that a leader recognises repeated posts.
 
-Uncommitted entries are included: a leader must not append the same post to its own log twice. `chat/keys.py` stores the
-keys.
+Uncommitted entries are included: a leader must not append the same post to its own log twice. `chat/messages/keys.py`
+stores the keys.
 """
 
 from __future__ import annotations
@@ -11,7 +11,7 @@ from collections.abc import Callable
 from typing import Protocol
 
 from raftchat import _log
-from raftchat.chat.keys import KEY_SIZE_BYTES, META_SIZE_BYTES, Keys
+from raftchat.chat.messages.keys import KEY_SIZE_BYTES, META_SIZE_BYTES, Keys
 from raftchat.chat.state import COMMANDS
 from raftchat.config import Config
 from raftchat.ipc.frames import Accepted, Buffer, Refusal

@@ -18,7 +18,7 @@ from raftchat.config import Config
 log = logging.getLogger(__name__)
 
 _DRIFT_PER_MS = 0.001
-"""The drift between two clocks of one machine that does not count as a jump (`chat/retention_clock.py`)."""
+"""The drift between two clocks of one machine that does not count as a jump (`chat/retention/retention_clock.py`)."""
 _COMPARED_FROM_MS = 3_600_000
 """Maximum age of the reference point, which keeps the allowed drift small."""
 

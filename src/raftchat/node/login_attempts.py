@@ -12,7 +12,7 @@ import math
 from asyncio import TimerHandle
 from collections.abc import Callable
 
-from raftchat.chat.attempts import Attempts, LoginSource
+from raftchat.chat.accounts.attempts import Attempts, LoginSource
 from raftchat.config import Config
 from raftchat.node.driver_interfaces import Network
 from raftchat.peers.codec import Attempt, AttemptAnswer, AttemptEvent

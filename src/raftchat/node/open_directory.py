@@ -15,7 +15,7 @@ from dataclasses import dataclass
 
 from raftchat import _log
 from raftchat.chat.errors import NewerState
-from raftchat.chat.keys import Keys
+from raftchat.chat.messages.keys import Keys
 from raftchat.chat.snapshot_references import references_of
 from raftchat.chat.state import ChatState
 from raftchat.config import MIB, Config

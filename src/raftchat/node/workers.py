@@ -12,7 +12,7 @@ from math import inf
 from typing import Any, cast
 
 from raftchat._log import Segment
-from raftchat.chat.attempts import LoginSource
+from raftchat.chat.accounts.attempts import LoginSource
 from raftchat.config import MIB, Config
 from raftchat.ipc import file_requests, frames
 from raftchat.ipc.event_loop import serve_socket

@@ -25,7 +25,7 @@ from urllib.parse import urlsplit
 
 import xxhash
 
-from raftchat.chat.attempts import LoginSource
+from raftchat.chat.accounts.attempts import LoginSource
 from raftchat.ipc.frames import TIME_LIMIT_MS, WHO_SIZE_BYTES, BadFrame, Buffer, Refusal
 from raftchat.ipc.membership_requests import (
     Change,

@@ -14,8 +14,8 @@ from datetime import UTC, date, datetime, time, tzinfo
 from itertools import islice
 from typing import NamedTuple
 
-from raftchat.chat.accounts import Account
-from raftchat.chat.people_search import shown_as
+from raftchat.chat.accounts.accounts import Account
+from raftchat.chat.accounts.people_search import shown_as
 from raftchat.chat.state import ChatState
 from raftchat.search import spelling
 from raftchat.search._terms import character_ends, field_term, words_of

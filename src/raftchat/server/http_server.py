@@ -15,6 +15,7 @@ import uvicorn
 
 from raftchat.ipc.child import REMOVED_SIGNAL
 from raftchat.server.app import App
+from raftchat.server.fast_path._fast_reads import resolve_reads
 from raftchat.server.fast_path.http_protocol import HttpProtocol
 from raftchat.server.fast_path.posts import fast_posts
 from raftchat.server.fast_path.request_head_cache import RequestHeadCache
@@ -95,6 +96,7 @@ def _settings(services: Services, app: App) -> uvicorn.Config:
     head_cache = RequestHeadCache(config)
     fast = fast_posts(services, head_cache)
     services.link.pending.resolve_posts = fast.resolve_posts
+    services.link.read_rounds.resolve_reads = resolve_reads
     return uvicorn.Config(
         app,
         http=type(

@@ -1,4 +1,4 @@
-"""The leader's work on purges (`chat/purges.py`): it searches for the account's messages, and deletes them in batches.
+"""On the leader, finds a purged account's messages and deletes them in batches (`chat/accounts/purges.py`).
 
 Its place is not in the log. A new leader searches from the newest message again, and finds only what is left.
 """
@@ -10,8 +10,8 @@ import contextlib
 import logging
 from collections.abc import Callable
 
+from raftchat.chat.accounts.purges import Purge, end_purge
 from raftchat.chat.commands import Command, delete_message
-from raftchat.chat.purges import Purge, end_purge
 from raftchat.ipc.outcome import Failure, Outcome
 from raftchat.search import query
 from raftchat.search.find import Found, Search

@@ -14,7 +14,7 @@ from collections.abc import Sequence
 from raftchat.chat.apply import apply_command, apply_runs
 from raftchat.chat.commands import KIND_DELETE, KIND_EDIT, KIND_MEMBERSHIP, KIND_NOOP, KIND_POST, KIND_REMOVE_ROOM
 from raftchat.chat.keyspaces import Space
-from raftchat.chat.message import members_in
+from raftchat.chat.messages.message import members_in
 from raftchat.chat.rooms.access_commands import KIND_ACCESS, RoomAct
 from raftchat.chat.rooms.my_rooms import KIND_CREATE_ROOM
 from raftchat.chat.rooms.rooms import RichPost

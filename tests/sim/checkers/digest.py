@@ -9,13 +9,13 @@ from array import array
 from collections import deque
 from typing import Any, NamedTuple
 
-from raftchat.chat.accounts import Account, Session
+from raftchat.chat.accounts.accounts import Account, Session
 from raftchat.chat.commands import KIND_DELETE, KIND_EDIT, KIND_POST, KIND_REMOVE_ROOM, KIND_RETENTION, KIND_TRIM
 from raftchat.chat.conversation._rows import Rows
 from raftchat.chat.conversation.commands import KIND_PIN, KIND_REACTION
 from raftchat.chat.events import Joined, MessageDeleted, MessagesRemoved, ReactionChanged, RoomRemoved
 from raftchat.chat.long_json import dumps
-from raftchat.chat.policies import PolicyChanged
+from raftchat.chat.retention.policies import PolicyChanged
 from raftchat.chat.rooms.my_rooms import KIND_CREATE_ROOM, KIND_MARKS, MarkedBack
 from raftchat.chat.rooms.rooms import Discarding, RichPost, RoomAppeared
 from raftchat.chat.state import OWNERS, PARTS, ChatState

@@ -18,8 +18,8 @@ import orjson
 
 from raftchat.chat.apply import apply_command
 from raftchat.chat.commands import KIND_DELETE, KIND_EDIT, KIND_POST, parse_change
-from raftchat.chat.pagination import Undeleted, select
-from raftchat.chat.rendering import render_messages
+from raftchat.chat.messages.pagination import Undeleted, select
+from raftchat.chat.messages.rendering import render_messages
 from raftchat.chat.rooms.room import Room
 from raftchat.chat.state import COMMANDS, ChatState
 from raftchat.maintenance.sweep import period_ms

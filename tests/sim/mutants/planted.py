@@ -228,7 +228,11 @@ _ALL = (
     ),
     Mutant(
         "policies-missing-from-snapshot",  # What else than rooms the state machine must not forget.
-        (Edit("raftchat.chat.policies:Policies.members", "for key in in_order(self.rooms)", "for key in ()"),),
+        (
+            Edit(
+                "raftchat.chat.retention.policies:Policies.members", "for key in in_order(self.rooms)", "for key in ()"
+            ),
+        ),
     ),
     Mutant(
         "sessions-missing-from-snapshot",  # Dissertation 6.3: idempotency keys, which are in the place of sessions.

@@ -9,7 +9,7 @@ from collections.abc import Mapping
 from enum import StrEnum
 from typing import TYPE_CHECKING, Any
 
-from raftchat.chat.accounts import Account
+from raftchat.chat.accounts.accounts import Account
 from raftchat.chat.attention.thread_rows import NO_PLACE
 from raftchat.chat.conversation.mentions import EVERYBODY
 from raftchat.chat.rooms.record_rows import Record

@@ -28,8 +28,8 @@ from raftchat.chat.events import (
     RoomRemoved,
 )
 from raftchat.chat.journal import Journal
-from raftchat.chat.leftovers import Forgetting
 from raftchat.chat.long_json import in_order
+from raftchat.chat.messages.leftovers import Forgetting
 from raftchat.chat.part import TablePart, command, on
 from raftchat.chat.rooms.rooms import RichPost
 from raftchat.table.table import Table

@@ -5,7 +5,7 @@ from __future__ import annotations
 from bisect import bisect_left, bisect_right
 from collections.abc import Sequence
 
-from raftchat.chat.pagination import Page, select
+from raftchat.chat.messages.pagination import Page, select
 from raftchat.chat.rooms.room import Room
 
 

@@ -29,9 +29,9 @@ from raftchat.chat.files.commands import KIND_PICTURE, KIND_UPLOAD, LEVEL, LOGO,
 from raftchat.chat.files.references import References
 from raftchat.chat.files.uploads import GUESTS, WAITING_MAX, Upload, Uploads
 from raftchat.chat.journal import Journal
-from raftchat.chat.leftovers import Forgetting
+from raftchat.chat.messages.leftovers import Forgetting
 from raftchat.chat.part import TablePart, command, on
-from raftchat.chat.policies import Policies, PolicyChanged
+from raftchat.chat.retention.policies import Policies, PolicyChanged
 from raftchat.chat.rooms.rooms import RichPost
 from raftchat.table.table import Table
 

@@ -1,1 +1,1 @@
-"""Webhooks as chat state, and the conversion of Slack's message format. `server/hooks/` receives and sends them."""
+"""Webhooks as chat state. `server/hooks/` receives and sends their messages."""

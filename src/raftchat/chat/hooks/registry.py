@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, Any
 
 from msgspec import convert
 
-from raftchat.chat.account_commands import LOOPBACK
+from raftchat.chat.accounts.account_commands import LOOPBACK
 from raftchat.chat.addresses import target_of
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (

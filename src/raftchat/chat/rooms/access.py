@@ -18,7 +18,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 import msgspec
 
-from raftchat.chat.accounts import Account, Accounts, AuditRecord
+from raftchat.chat.accounts.accounts import Account, Accounts, AuditRecord
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
     AccountDeleted,

@@ -6,7 +6,7 @@ from enum import StrEnum
 
 from msgspec import field
 
-from raftchat.chat.account_commands import By, Requester, requester
+from raftchat.chat.accounts.account_commands import By, Requester, requester
 from raftchat.chat.commands import Command
 from raftchat.chat.values import Positive, Requested
 

@@ -12,7 +12,7 @@ from collections import Counter
 from collections.abc import Callable, Iterable
 from typing import TYPE_CHECKING, Any
 
-from raftchat.chat.accounts import Accounts
+from raftchat.chat.accounts.accounts import Accounts
 from raftchat.chat.commands import Command
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (

@@ -16,7 +16,7 @@ import msgspec
 import orjson
 
 from raftchat.chat import invisible
-from raftchat.chat.accounts import Account
+from raftchat.chat.accounts.accounts import Account
 from raftchat.chat.entries import Entry
 from raftchat.chat.errors import Refused
 from raftchat.chat.events import (
@@ -30,7 +30,7 @@ from raftchat.chat.events import (
 )
 from raftchat.chat.journal import Journal
 from raftchat.chat.long_json import in_order
-from raftchat.chat.message import members_in
+from raftchat.chat.messages.message import members_in
 from raftchat.chat.part import Part, command, on
 from raftchat.chat.rooms.access_commands import RoomRole
 from raftchat.chat.values import Omittable, Requested

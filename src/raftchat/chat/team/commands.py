@@ -10,7 +10,7 @@ from typing import Self
 import orjson
 from msgspec import field
 
-from raftchat.chat.account_commands import By, Register, Role, registration, requester
+from raftchat.chat.accounts.account_commands import By, Register, Role, registration, requester
 from raftchat.chat.commands import Command
 from raftchat.chat.entries import Entry
 from raftchat.chat.values import Natural, Positive, Requested

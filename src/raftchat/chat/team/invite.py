@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from raftchat.chat.accounts import Accounts
+from raftchat.chat.accounts.accounts import Accounts
 
 INVITES_MAX, OLD_INVITES_MAX = 20_000, 1_000
 """Valid at a time."""

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 from msgspec import convert
 
-from raftchat.chat.accounts import Account, AccountReset, AdminLost, AuditRecord, Granted, Means, Registering
+from raftchat.chat.accounts.accounts import Account, AccountReset, AdminLost, AuditRecord, Granted, Means, Registering
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
     AccountDeleted,

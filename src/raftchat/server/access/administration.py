@@ -7,8 +7,8 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from raftchat.chat.account_commands import LOCAL_ADMIN, LOOPBACK, By, record
-from raftchat.chat.accounts import Session
+from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, LOOPBACK, By, record
+from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.rooms.access_commands import RoomRole, note
 from raftchat.server.access.caller import Caller, Place
 from raftchat.server.access.commits import commit_account_change

@@ -6,8 +6,8 @@ from enum import Enum, auto
 
 from msgspec import Struct
 
-from raftchat.chat.account_commands import By
-from raftchat.chat.accounts import Session
+from raftchat.chat.accounts.account_commands import By
+from raftchat.chat.accounts.accounts import Session
 
 
 class Place(Enum):

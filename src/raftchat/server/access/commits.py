@@ -7,8 +7,8 @@ from collections.abc import Callable
 from typing import TypeVar
 
 from raftchat.chat import values
-from raftchat.chat.account_commands import bind_to_session
-from raftchat.chat.accounts import Session
+from raftchat.chat.accounts.account_commands import bind_to_session
+from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.commands import Command
 from raftchat.chat.state import COMMANDS
 from raftchat.ipc.outcome import Failure, Outcome, Posted

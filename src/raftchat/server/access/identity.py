@@ -15,7 +15,7 @@ from typing import NamedTuple
 
 from starlette.types import Scope
 
-from raftchat.chat.accounts import Session
+from raftchat.chat.accounts.accounts import Session
 from raftchat.server.access.caller import Caller
 from raftchat.server.access.local_clients import place_of
 from raftchat.server.http.cookies import (

@@ -10,8 +10,8 @@ import math
 from dataclasses import dataclass
 from hashlib import blake2b
 
+from raftchat.chat.accounts.names import alike
 from raftchat.chat.errors import Refused
-from raftchat.chat.names import alike
 from raftchat.ipc.frames import WHO_SIZE_BYTES
 from raftchat.server.access.caller import Caller
 from raftchat.server.http.problems import Problem, no_leader

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from raftchat.chat.account_commands import SessionKind
-from raftchat.chat.accounts import Session
+from raftchat.chat.accounts.account_commands import SessionKind
+from raftchat.chat.accounts.accounts import Session
 from raftchat.server.access.identity import require_current
 from raftchat.server.http.problems import Problem
 from raftchat.server.services.services import Services

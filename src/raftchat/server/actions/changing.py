@@ -2,7 +2,7 @@
 
 A post records only its author's name. The name proves authorship only if nobody else could have used it: `--auth` is
 optional or required, and the post is newer than the account. Does not know how an edited message is rendered
-(`chat/rendering.py`).
+(`chat/messages/rendering.py`).
 """
 
 from __future__ import annotations
@@ -11,11 +11,10 @@ from collections.abc import Awaitable, Callable
 from functools import partial
 from typing import Any
 
-from raftchat.chat.account_commands import LOOPBACK
-from raftchat.chat.accounts import Session
+from raftchat.chat.accounts.account_commands import LOOPBACK
+from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.commands import Command, delete_message, edit_message, parse_change
 from raftchat.chat.errors import Refused
-from raftchat.chat.hooks.slack import Converted
 from raftchat.ipc.outcome import Failure, Posted
 from raftchat.server.access.administration import room_manager
 from raftchat.server.access.commits import outcome_of
@@ -26,6 +25,7 @@ from raftchat.server.actions.reach import Message, find_message, message_not_fou
 from raftchat.server.actions.writing import Writer, failed, propose
 from raftchat.server.http.problems import Problem, refused_body, refused_command
 from raftchat.server.services.services import Services
+from raftchat.slack_text.message import Converted
 
 
 async def edit(

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from msgspec import Struct, to_builtins
 
-from raftchat.chat.accounts import Account
-from raftchat.chat.bot_passes import IssuePass
-from raftchat.chat.bots import Bot
+from raftchat.chat.accounts.accounts import Account
+from raftchat.chat.bots.bot_passes import IssuePass
+from raftchat.chat.bots.bots import Bot
 from raftchat.chat.errors import Refused
 from raftchat.chat.text import check_text
 from raftchat.server.access.commits import commit_account_change

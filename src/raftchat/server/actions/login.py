@@ -6,8 +6,8 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from raftchat.chat.accounts import Account, Session
-from raftchat.chat.reset_links import NewLogin, use_link
+from raftchat.chat.accounts.accounts import Account, Session
+from raftchat.chat.accounts.reset_links import NewLogin, use_link
 from raftchat.chat.team.commands import code_digest
 from raftchat.server.access.caller import Caller
 from raftchat.server.access.commits import commit_account_change

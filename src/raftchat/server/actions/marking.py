@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from raftchat.chat.accounts import Session
+from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.attention.rule import room_read_id
 from raftchat.chat.rooms.my_rooms import LEVEL, Mark, set_marks
 from raftchat.config import Config

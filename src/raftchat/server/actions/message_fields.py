@@ -8,11 +8,11 @@ from __future__ import annotations
 
 from typing import Any
 
-from raftchat.chat.accounts import Session
+from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.attention.threads import LEVEL as THREADS_LEVEL
 from raftchat.chat.conversation.mentions import EVERYBODY, may_mention, mentions_in
 from raftchat.chat.conversation.store import LATE_REPLIES_LEVEL
-from raftchat.chat.message import MEMBERS_LEVEL
+from raftchat.chat.messages.message import MEMBERS_LEVEL
 from raftchat.chat.state import ChatState
 from raftchat.server.actions.reach import stored_message
 from raftchat.server.files.storing import named_files, names_files

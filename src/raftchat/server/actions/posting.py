@@ -17,11 +17,11 @@ from typing import Any
 
 import orjson
 
-from raftchat.chat.accounts import Session
+from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.commands import KIND_POST, Command
 from raftchat.chat.errors import Refused
-from raftchat.chat.keys import key_after
-from raftchat.chat.message import MEMBERS_LEVEL, Members, post_value
+from raftchat.chat.messages.keys import key_after
+from raftchat.chat.messages.message import MEMBERS_LEVEL, Members, post_value
 from raftchat.ipc.outcome import Failure, Outcome, Posted
 from raftchat.server.access.commits import outcome_of
 from raftchat.server.access.identity import require_current

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import Any, NamedTuple, Protocol
 
-from raftchat.chat.message import members_of
+from raftchat.chat.messages.message import members_of
 from raftchat.chat.rooms.room import Room
 from raftchat.server.access.caller import Caller
 from raftchat.server.access.identity import require_current

@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-from raftchat.chat.account_commands import bind_to_session
-from raftchat.chat.accounts import Session
+from raftchat.chat.accounts.account_commands import bind_to_session
+from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.commands import Command
 from raftchat.chat.conversation import commands
-from raftchat.chat.hooks.emoji_names import usual_form
 from raftchat.ipc.outcome import Failure, Posted
 from raftchat.server.access.commits import outcome_of
 from raftchat.server.access.rights import require_room
@@ -14,6 +13,7 @@ from raftchat.server.actions.reach import find_message
 from raftchat.server.actions.writing import Writer, logged_in
 from raftchat.server.http.problems import Problem, failed_change, refused_command
 from raftchat.server.services.services import Services
+from raftchat.slack_text.emoji_names import usual_form
 
 
 async def react(services: Services, writer: Writer, room: bytes, message_id: int, emoji: str, *, on: bool) -> bool:

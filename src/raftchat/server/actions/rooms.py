@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from raftchat.chat.accounts import Account, Session
+from raftchat.chat.accounts.accounts import Account, Session
 from raftchat.chat.errors import Refused
 from raftchat.chat.rooms import direct, topics
 from raftchat.chat.rooms.access_commands import remove_member

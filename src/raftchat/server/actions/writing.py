@@ -1,16 +1,16 @@
 """What posts, edits, deletions and reactions share: the rate limit, idempotency keys, and the way into the log.
 
-Does not know how keys are stored (`chat/keys.py`).
+Does not know how keys are stored (`chat/messages/keys.py`).
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable
 
-from raftchat.chat.accounts import Session
+from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.commands import Command
-from raftchat.chat.keys import digest_of, meta_of, other_form
-from raftchat.chat.message import repeatable
+from raftchat.chat.messages.keys import digest_of, meta_of, other_form
+from raftchat.chat.messages.message import repeatable
 from raftchat.ipc.outcome import Failure, Outcome
 from raftchat.server.access.caller import Caller
 from raftchat.server.access.rights import login_required, require_writable

@@ -12,7 +12,7 @@ from collections.abc import Callable
 from http import HTTPStatus
 from typing import Any, Protocol
 
-from raftchat.chat.accounts import Session
+from raftchat.chat.accounts.accounts import Session
 from raftchat.server.access.identity import Credential, live_session, session_or_guest
 from raftchat.server.access.rights import require_login, settle_guest
 from raftchat.server.http.problems import Problem, internal_error

@@ -16,6 +16,8 @@ from uvicorn.protocols.http.flow_control import FlowControl
 from uvicorn.protocols.http.httptools_impl import HttpToolsProtocol
 
 from raftchat.config import Config
+from raftchat.server.fast_path._fast_connection import FastConnection
+from raftchat.server.fast_path._fast_posts import FastPosts
 from raftchat.server.fast_path.cycle import CycleSelector, FastCycle, MakeCycle, lines, status_line
 from raftchat.server.fast_path.posts import ParsedPost
 from raftchat.server.fast_path.request_head_cache import RequestHeadCache
@@ -27,8 +29,6 @@ from raftchat.server.http.security import API_HEADERS, Headers
 from raftchat.server.http.slow_clients import Progress, SlowClients
 from raftchat.server.http.socket_owner import PEER, Peer
 from raftchat.server.http.trusted_proxies import ForwardedClient, TrustedProxies
-from raftchat.server.services._fast_connection import FastConnection
-from raftchat.server.services._fast_posts import FastPosts
 
 log = logging.getLogger(__name__)
 

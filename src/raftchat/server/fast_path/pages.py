@@ -5,12 +5,12 @@ from __future__ import annotations
 import asyncio
 from functools import partial
 
-from raftchat.chat.accounts import Session
+from raftchat.chat.accounts.accounts import Session
 from raftchat.server.access.identity import Credential, is_current, live_session, token_invalid
 from raftchat.server.access.rights import require_login, require_room
+from raftchat.server.fast_path._fast_reads import PageHead
 from raftchat.server.fast_path.cycle import ANSWER, NO_EVENT, Connection, FastCycle, MakeCycle, lines
 from raftchat.server.http.problems import Problem, no_leader
-from raftchat.server.services._fast_reads import PageHead
 from raftchat.server.services.services import Services
 from raftchat.server.views.pages import PAGE, PageRequest, Pages
 

@@ -12,10 +12,10 @@ from typing import Any, NamedTuple
 import orjson
 from uvicorn.protocols.http.flow_control import HIGH_WATER_LIMIT
 
-from raftchat.chat.accounts import Session
+from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.commands import KIND_POST, Command
-from raftchat.chat.keys import content_of
-from raftchat.chat.message import MEMBERS_LEVEL, repeatable
+from raftchat.chat.messages.keys import content_of
+from raftchat.chat.messages.message import MEMBERS_LEVEL, repeatable
 from raftchat.config import Config
 from raftchat.ipc.outcome import Failure, Outcome
 from raftchat.server.access.caller import Caller
@@ -31,13 +31,13 @@ from raftchat.server.actions.posting import (
     prepare_caught_up,
 )
 from raftchat.server.actions.writing import Writer, admit, failed, propose
+from raftchat.server.fast_path._fast_posts import FastPosts, Permit, PostHead
 from raftchat.server.fast_path.cycle import NO_EVENT, Connection, FastCycle, lines
 from raftchat.server.fast_path.request_head_cache import RequestHeadCache
 from raftchat.server.http.json_body import json_of
 from raftchat.server.http.problems import Problem, no_leader
 from raftchat.server.http.security import Headers
 from raftchat.server.http.trusted_proxies import ForwardedClient
-from raftchat.server.services._fast_posts import FastPosts, Permit, PostHead
 from raftchat.server.services.applying.applied import Stage
 from raftchat.server.services.services import Services
 from raftchat.server.views.posted import CREATED, REPLAYED, created

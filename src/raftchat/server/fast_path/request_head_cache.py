@@ -1,15 +1,15 @@
 """Caches what was decided about request heads: those of reads by their bytes, those of posts by their shape.
 
 A keep-alive client sends the same head again and again, so it is parsed only the first time. A shape leaves out the
-room, the body's size and the idempotency key (`server/services/_post_parser.pyx`).
+room, the body's size and the idempotency key (`server/fast_path/_post_parser.pyx`).
 """
 
 from __future__ import annotations
 
 from raftchat.config import Config
+from raftchat.server.fast_path._fast_posts import PostHead
+from raftchat.server.fast_path._post_parser import shape_of
 from raftchat.server.fast_path.cycle import MakeCycle
-from raftchat.server.services._fast_posts import PostHead
-from raftchat.server.services._post_parser import shape_of
 
 HEAD_END = b"\r\n\r\n"
 

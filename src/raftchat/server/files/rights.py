@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from itertools import islice
 
-from raftchat.chat.accounts import Session
+from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.files.attachments import BINARY, Attachment
 from raftchat.chat.files.uploads import GUESTS
 from raftchat.server.http.problems import unreadable

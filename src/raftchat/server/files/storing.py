@@ -6,7 +6,7 @@ from collections.abc import Iterable, Sequence
 from typing import Any
 
 from raftchat.chat import keyspaces
-from raftchat.chat.accounts import Session
+from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.errors import Refused
 from raftchat.chat.files.attachments import ATTACHMENTS_MAX, Attachment, chosen_by_client, is_digest, sizes_of
 from raftchat.chat.files.commands import LEVEL

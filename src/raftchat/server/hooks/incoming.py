@@ -13,8 +13,6 @@ from starlette.responses import Response
 
 from raftchat.chat.addresses import URL_SIZE_MAX
 from raftchat.chat.errors import Refused
-from raftchat.chat.hooks.emoji_names import emoji_of
-from raftchat.chat.hooks.mrkdwn import string_of
 from raftchat.chat.hooks.registry import Hook
 from raftchat.chat.text import check_user
 from raftchat.config import Config
@@ -34,6 +32,8 @@ from raftchat.server.http.query import whole_number
 from raftchat.server.services.services import Services
 from raftchat.server.slack.conversion import to_message
 from raftchat.server.views.slack_ts import parent_of
+from raftchat.slack_text.emoji_names import emoji_of
+from raftchat.slack_text.mrkdwn import string_of
 
 HOOK_ID = api.path("id", api.INDEX | api.ID)
 

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from raftchat.chat.account_commands import SessionKind
-from raftchat.chat.accounts import Session
+from raftchat.chat.accounts.account_commands import SessionKind
+from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.addresses import target_of
 from raftchat.chat.hooks.registry import Hook
 from raftchat.server.services.services import Services

@@ -8,12 +8,12 @@ from typing import NamedTuple
 
 import orjson
 
-from raftchat.chat.accounts import ACCOUNTS_MAX, SESSIONS_MAX
-from raftchat.chat.bots import BOTS_MAX
+from raftchat.chat.accounts.accounts import ACCOUNTS_MAX, SESSIONS_MAX
+from raftchat.chat.bots.bots import BOTS_MAX
 from raftchat.chat.conversation._render import EMOJI_PER_MESSAGE_MAX
 from raftchat.chat.conversation.store import EMOJI_MAX
-from raftchat.chat.edit_quotas import EDITS_MAX
 from raftchat.chat.errors import Refused
+from raftchat.chat.messages.edit_quotas import EDITS_MAX
 from raftchat.config import KIB, Config
 from raftchat.ipc.outcome import Failure
 from raftchat.server.http.security import Headers

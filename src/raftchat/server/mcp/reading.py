@@ -9,7 +9,7 @@ from zoneinfo import ZoneInfo
 import orjson
 from msgspec import UNSET, Meta, UnsetType, field
 
-from raftchat.chat.profile_texts import fitted_time_zone
+from raftchat.chat.accounts.profile_texts import fitted_time_zone
 from raftchat.server.actions.reach import message_not_found, reach_room
 from raftchat.server.http import api
 from raftchat.server.http.api import Json

@@ -11,7 +11,6 @@ from typing import Annotated
 
 from msgspec import UNSET, Meta, UnsetType, field
 
-from raftchat.chat.hooks.emoji_names import emoji_of
 from raftchat.server.actions.posting import post
 from raftchat.server.actions.reach import reach_message, reach_room
 from raftchat.server.actions.reacting import react
@@ -21,6 +20,7 @@ from raftchat.server.http.api import Json
 from raftchat.server.http.shape import Rule, Shape
 from raftchat.server.mcp.bounds import FLAG, NUMBER, TEXT, described
 from raftchat.server.mcp.tool import Context, Id, RoomKey, Tool
+from raftchat.slack_text.emoji_names import emoji_of
 
 _MESSAGE = Rule(lambda config: f"Markdown, at most {config.message_size_max_bytes:,} bytes. @name notifies a person.")
 _KEY = Rule(

@@ -5,9 +5,9 @@ from __future__ import annotations
 import logging
 from typing import NamedTuple
 
-from raftchat.chat import names, renewals, sign_on
-from raftchat.chat.account_commands import Role
-from raftchat.chat.accounts import Session
+from raftchat.chat.accounts import names, renewals, sign_on
+from raftchat.chat.accounts.account_commands import Role
+from raftchat.chat.accounts.accounts import Session
 from raftchat.server.access.caller import Caller
 from raftchat.server.access.commits import commit_account_change
 from raftchat.server.actions.login import new_login

@@ -6,10 +6,10 @@ from collections.abc import Iterator
 from itertools import count
 from typing import Any
 
-from raftchat.chat.account_commands import Role
+from raftchat.chat.accounts.account_commands import Role
+from raftchat.chat.accounts.names import check_account_name
+from raftchat.chat.accounts.profile_texts import fitted_email, fitted_name
 from raftchat.chat.errors import Refused
-from raftchat.chat.names import check_account_name
-from raftchat.chat.profile_texts import fitted_email, fitted_name
 from raftchat.config import Config
 from raftchat.server.oidc.failures import Failed, quoted
 from raftchat.server.oidc.provider import GOOGLE, Claims

@@ -1,4 +1,4 @@
-"""The leader's work on refresh tokens (`chat/renewals.py`): it has the provider confirm each person again and again.
+"""On the leader, uses each refresh token periodically, so the provider confirms its person (`renewals.py`).
 
 A failure ends no login. It only leaves the login to expire, so a mistake at the provider logs nobody out at once.
 """
@@ -8,8 +8,8 @@ from __future__ import annotations
 import asyncio
 import logging
 
+from raftchat.chat.accounts.renewals import Confirm, Drop, OfGrant, Rotate, Token
 from raftchat.chat.rate_limit import RateLimit
-from raftchat.chat.renewals import Confirm, Drop, OfGrant, Rotate, Token
 from raftchat.server.access.commits import commit_change
 from raftchat.server.http.problems import Problem
 from raftchat.server.oidc.failures import Failed, invalid, unavailable

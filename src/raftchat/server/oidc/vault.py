@@ -7,7 +7,7 @@ from functools import lru_cache
 from hashlib import scrypt
 from typing import Any, NamedTuple
 
-from raftchat.chat.renewals import Token
+from raftchat.chat.accounts.renewals import Token
 from raftchat.server.oidc.failures import unavailable
 from raftchat.server.oidc.provider import Provider
 from raftchat.server.oidc.sealing import seal, unseal

@@ -5,8 +5,8 @@ from __future__ import annotations
 import asyncio
 from contextlib import suppress
 
-from raftchat.chat.account_commands import SessionKind
-from raftchat.chat.accounts import Session
+from raftchat.chat.accounts.account_commands import SessionKind
+from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.attention.push import WARNING_LEVEL, NoteProgress, Outcome, WarnDevices
 from raftchat.server.access.commits import commit_change
 from raftchat.server.actions.login import may_use_password

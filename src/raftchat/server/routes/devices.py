@@ -9,7 +9,7 @@ from msgspec import UNSET, UnsetType, field
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.chat.accounts import Session
+from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.addresses import is_allowed, target_of
 from raftchat.chat.attention.push import LEVEL, OWN_DEVICES_MAX, AddDevice, Device, NoteProgress, Outcome, RemoveDevice
 from raftchat.chat.errors import Refused

@@ -5,12 +5,12 @@ from __future__ import annotations
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.chat import account_commands as commands
-from raftchat.chat.account_commands import MAKERS_LEVEL, By, SessionKind
+from raftchat.chat.accounts import account_commands as commands
+from raftchat.chat.accounts.account_commands import MAKERS_LEVEL, By, SessionKind
+from raftchat.chat.accounts.reset_links import RevokeLink
+from raftchat.chat.accounts.sign_on import unlink
 from raftchat.chat.commands import Command
 from raftchat.chat.hooks.commands import remove_hook
-from raftchat.chat.reset_links import RevokeLink
-from raftchat.chat.sign_on import unlink
 from raftchat.chat.team import commands as team
 from raftchat.server.access.administration import administrator, cluster_manager
 from raftchat.server.access.caller import Caller

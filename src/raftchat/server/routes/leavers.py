@@ -7,11 +7,11 @@ from typing import Annotated
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.chat.account_commands import Role
+from raftchat.chat.accounts.account_commands import Role
+from raftchat.chat.accounts.purges import LEVEL, begin_purge
 from raftchat.chat.addresses import target_of
 from raftchat.chat.hooks.commands import TAKE_LEVEL, take_hook
 from raftchat.chat.hooks.registry import Hook
-from raftchat.chat.purges import LEVEL, begin_purge
 from raftchat.server.access.administration import cluster_manager, require_password_login
 from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.identity import caller_of, session_of

@@ -11,7 +11,7 @@ from msgspec import UNSET, Meta, UnsetType, to_builtins
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.chat.accounts import Account
+from raftchat.chat.accounts.accounts import Account
 from raftchat.chat.attention import rule
 from raftchat.chat.attention.threads import LEVEL, PlacesChanged, mark_thread
 from raftchat.server.access.commits import commit_account_change

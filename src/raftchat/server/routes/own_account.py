@@ -11,11 +11,11 @@ from urllib.parse import quote
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.chat import account_commands as commands
-from raftchat.chat.account_commands import By, Role
-from raftchat.chat.accounts import SESSIONS_MAX, Session
+from raftchat.chat.accounts import account_commands as commands
+from raftchat.chat.accounts.account_commands import By, Role
+from raftchat.chat.accounts.accounts import SESSIONS_MAX, Session
+from raftchat.chat.accounts.names import check_account_name
 from raftchat.chat.errors import Refused
-from raftchat.chat.names import check_account_name
 from raftchat.config import Config
 from raftchat.server.access.administration import administrator, require_password_login
 from raftchat.server.access.commits import commit_account_change

@@ -11,10 +11,10 @@ from msgspec import UNSET, UnsetType, to_builtins
 from starlette.requests import Request
 from starlette.responses import Response
 
+from raftchat.chat.accounts.profiles import ProfileChanged, set_profile
 from raftchat.chat.attention.quiet import TIME_OF_DAY, QuietChanged, SetQuiet
 from raftchat.chat.commands import Command
 from raftchat.chat.errors import Refused
-from raftchat.chat.profiles import ProfileChanged, set_profile
 from raftchat.config import Config
 from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.identity import caller_of

@@ -7,8 +7,8 @@ from functools import partial
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.chat.accounts import Account
-from raftchat.chat.people_search import plain
+from raftchat.chat.accounts.accounts import Account
+from raftchat.chat.accounts.people_search import plain
 from raftchat.config import NAME_SIZE_MAX_BYTES, Config
 from raftchat.server.access.identity import require_current
 from raftchat.server.access.respond import json_response

@@ -14,8 +14,8 @@ from starlette.requests import Request
 from starlette.responses import Response
 from starlette.types import Receive, Scope, Send
 
-from raftchat.chat.account_commands import By
-from raftchat.chat.accounts import Account, Session
+from raftchat.chat.accounts.account_commands import By
+from raftchat.chat.accounts.accounts import Account, Session
 from raftchat.chat.rooms import access_commands as commands
 from raftchat.chat.rooms import my_rooms
 from raftchat.chat.rooms.access import MADE_MAX, Member

@@ -8,11 +8,11 @@ from msgspec import UNSET, UnsetType, structs
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.chat.accounts import Account
+from raftchat.chat.accounts.accounts import Account
+from raftchat.chat.accounts.profile_texts import DISPLAY_NAME_MAX, EMAIL_MAX, STATUS_MAX, TITLE_MAX
+from raftchat.chat.accounts.profiles import LEVEL, set_profile
 from raftchat.chat.commands import Command
 from raftchat.chat.errors import Refused
-from raftchat.chat.profile_texts import DISPLAY_NAME_MAX, EMAIL_MAX, STATUS_MAX, TITLE_MAX
-from raftchat.chat.profiles import LEVEL, set_profile
 from raftchat.server.access.administration import administrator, cluster_manager
 from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.identity import caller_of, require_current, session_of

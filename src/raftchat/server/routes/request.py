@@ -7,7 +7,7 @@ from functools import partial
 
 from starlette.requests import Request
 
-from raftchat.chat.accounts import Session
+from raftchat.chat.accounts.accounts import Session
 from raftchat.server.access.identity import session_of
 from raftchat.server.access.rights import login_required, refuse_api_token
 from raftchat.server.http.body import ClientState, client_state

@@ -8,7 +8,7 @@ from msgspec import UNSET, field
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.chat.reset_links import create_link, link_url
+from raftchat.chat.accounts.reset_links import create_link, link_url
 from raftchat.chat.team.commands import new_code
 from raftchat.server.access.administration import administrator, require_password_login
 from raftchat.server.access.commits import commit_account_change

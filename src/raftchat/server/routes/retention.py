@@ -1,7 +1,7 @@
 """Retention policies and their dry runs: `/retention` and `/rooms/{room}/retention`.
 
-Does not know which policies are valid or what they remove (`chat/retention.py`), nor when the leader enforces them
-(`maintenance/`).
+Does not know which policies are valid or what they remove (`chat/retention/retention.py`), nor when the leader enforces
+them (`maintenance/`).
 """
 
 from __future__ import annotations
@@ -14,13 +14,13 @@ from starlette.requests import Request
 from starlette.responses import Response
 
 from raftchat import _log
-from raftchat.chat import retention
 from raftchat.chat.commands import set_retention
 from raftchat.chat.errors import Refused
 from raftchat.chat.files.commands import LEVEL as FILES_LEVEL
-from raftchat.chat.policy import POLICY_MAX, Policy
-from raftchat.chat.retention import Plan
-from raftchat.chat.retention_clock import RetentionClock
+from raftchat.chat.retention import retention
+from raftchat.chat.retention.policy import POLICY_MAX, Policy
+from raftchat.chat.retention.retention import Plan
+from raftchat.chat.retention.retention_clock import RetentionClock
 from raftchat.config import EMPTY_ROOM_AGE_DEFAULT_MS, Config
 from raftchat.server.access.administration import Manager, cluster_manager, room_manager
 from raftchat.server.access.commits import commit_change

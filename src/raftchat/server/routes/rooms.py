@@ -13,7 +13,7 @@ from starlette.responses import Response
 from starlette.types import Receive, Scope, Send
 
 from raftchat.chat import commands
-from raftchat.chat.retention import Plan, RoomLoss
+from raftchat.chat.retention.retention import Plan, RoomLoss
 from raftchat.chat.rooms.room import Room
 from raftchat.config import Config
 from raftchat.server.access.administration import room_manager, settled_administrator

@@ -9,7 +9,7 @@ import orjson
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.chat.saved import LEVEL, SavedChanged, save
+from raftchat.chat.messages.saved import LEVEL, SavedChanged, save
 from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.identity import caller_of, require_current
 from raftchat.server.access.respond import json_response, no_content

@@ -12,8 +12,8 @@ from urllib.parse import quote, urlencode
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.chat.pagination import Undeleted
-from raftchat.chat.profile_texts import fitted_time_zone
+from raftchat.chat.accounts.profile_texts import fitted_time_zone
+from raftchat.chat.messages.pagination import Undeleted
 from raftchat.config import Config
 from raftchat.search import query as language
 from raftchat.search.find import index_at

@@ -12,10 +12,10 @@ from msgspec import Meta, field
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.chat import account_commands as commands
-from raftchat.chat import renewals
-from raftchat.chat.account_commands import By, SessionKind
-from raftchat.chat.accounts import SESSIONS_MAX, Account, Session
+from raftchat.chat.accounts import account_commands as commands
+from raftchat.chat.accounts import renewals
+from raftchat.chat.accounts.account_commands import By, SessionKind
+from raftchat.chat.accounts.accounts import SESSIONS_MAX, Account, Session
 from raftchat.chat.errors import Refused
 from raftchat.chat.text import check_label, room_key
 from raftchat.config import Config

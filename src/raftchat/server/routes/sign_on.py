@@ -14,8 +14,8 @@ from msgspec.structs import replace
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.chat import renewals, sign_on
-from raftchat.chat.accounts import Session
+from raftchat.chat.accounts import renewals, sign_on
+from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.rate_limit import RateLimit
 from raftchat.chat.team.commands import code_digest
 from raftchat.server.access.administration import require_password_login

@@ -20,7 +20,6 @@ import orjson
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.chat.hooks.emoji_names import all_names
 from raftchat.config import Config
 from raftchat.server.access.respond import text_headers
 from raftchat.server.http import api
@@ -28,6 +27,7 @@ from raftchat.server.http.problems import Problem
 from raftchat.server.http.security import PAGE_HEADERS, content_security_policy
 from raftchat.server.web_bundle.bundle import ASSETS, PAGE, SERVICE_WORKER, bundle
 from raftchat.server.web_bundle.linker import LinkError
+from raftchat.slack_text.emoji_names import all_names
 
 _TYPES = {
     ".css": "text/css",

@@ -12,9 +12,9 @@ from msgspec import UNSET, UnsetType
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.chat import account_commands as commands
-from raftchat.chat.account_commands import By, Role
-from raftchat.chat.accounts import AUDIT_MAX, Account, AuditRecord
+from raftchat.chat.accounts import account_commands as commands
+from raftchat.chat.accounts.account_commands import By, Role
+from raftchat.chat.accounts.accounts import AUDIT_MAX, Account, AuditRecord
 from raftchat.chat.commands import Command
 from raftchat.chat.rooms.access import ACTS_MAX
 from raftchat.server.access.administration import administrator, require_password_login, settled_administrator

@@ -3,7 +3,6 @@
 | modules | do |
 |---|---|
 | `link/` | send posts and reads to the Raft process, and await them |
-| `_fast_*.pyx` | the same in C, for `server/fast_path/` |
 | `applying/`, `subscribers` | apply committed entries to this worker's chat state, and tell the subscribers |
 | `fanout/` | send the applied messages to WebSockets |
 | `sockets/` | keep each socket's login and rooms current, and send the frames about other changes |

@@ -13,9 +13,9 @@ from typing import Any
 import orjson
 import xxhash
 
-from raftchat.chat.accounts import Account, AccountChanged
-from raftchat.chat.namesakes import mistakable
-from raftchat.chat.profiles import Profile, ProfileChanged
+from raftchat.chat.accounts.accounts import Account, AccountChanged
+from raftchat.chat.accounts.namesakes import mistakable
+from raftchat.chat.accounts.profiles import Profile, ProfileChanged
 from raftchat.server.services.applying.applied import Slice, Stage
 from raftchat.server.services.applying.replica import Replica
 from raftchat.server.services.fanout.hub import Sink, text_frame

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Callable
 
-from raftchat.chat.accounts import Session
+from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.attention.read_before import AllRead
 from raftchat.chat.rooms.my_rooms import Mark, RecordChanged, set_marks
 from raftchat.server.services.applying.applied import Slice

@@ -7,7 +7,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any
 
-from raftchat.chat.message import GUEST_LEVEL
+from raftchat.chat.messages.message import GUEST_LEVEL
 from raftchat.config import Config
 from raftchat.server.http.passwords import Passwords
 from raftchat.server.http.problems import Problem, no_leader, unreadable, upgrade_pending

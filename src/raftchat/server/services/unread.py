@@ -11,7 +11,7 @@ from bisect import bisect_right
 from collections.abc import Callable
 from typing import NamedTuple
 
-from raftchat.chat.accounts import Account
+from raftchat.chat.accounts.accounts import Account
 from raftchat.chat.rooms.room import Room
 from raftchat.server.services._tally import EVERYONE, tally
 from raftchat.server.services.applying.replica import Replica

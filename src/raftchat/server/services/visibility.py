@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from collections.abc import Container, Sequence
 
-from raftchat.chat.accounts import Session
+from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.rooms.access import Access
 from raftchat.chat.rooms.access_commands import RoomRole
 from raftchat.server.services.applying.replica import Replica

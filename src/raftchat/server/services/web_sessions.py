@@ -7,8 +7,8 @@ login can have such a label: theirs are printable, and a no-break space is not.
 
 from __future__ import annotations
 
-from raftchat.chat.account_commands import SessionKind
-from raftchat.chat.accounts import Account, Session
+from raftchat.chat.accounts.account_commands import SessionKind
+from raftchat.chat.accounts.accounts import Account, Session
 from raftchat.server.services.applying.replica import Replica
 
 _LABEL = "page of login\u00a0"

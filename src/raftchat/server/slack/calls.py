@@ -20,8 +20,7 @@ from typing import Any, NamedTuple, TypeVar
 import orjson
 from starlette.types import Scope
 
-from raftchat.chat.accounts import Session
-from raftchat.chat.hooks.slack import Converted
+from raftchat.chat.accounts.accounts import Session
 from raftchat.server.access.caller import Caller
 from raftchat.server.actions.reach import reach_room, stored_message
 from raftchat.server.actions.writing import Writer, admit
@@ -37,6 +36,7 @@ from raftchat.server.slack.conversion import to_message
 from raftchat.server.slack.errors import SlackError, invalid_argument
 from raftchat.server.slack.shapes import Json, Shapes
 from raftchat.server.views.slack_ts import message_of
+from raftchat.slack_text.message import Converted
 
 T = TypeVar("T")
 Handler = Callable[["Call"], Awaitable[Json]]

@@ -13,14 +13,14 @@ from typing import Any
 
 import orjson
 
-from raftchat.chat.accounts import Session
-from raftchat.chat.bot_places import is_in_room
-from raftchat.chat.hooks.markdown import shortened
-from raftchat.chat.hooks.mrkdwn import GuestName
-from raftchat.chat.hooks.slack import FIELDS, Converted, converted
+from raftchat.chat.accounts.accounts import Session
+from raftchat.chat.bots.bot_places import is_in_room
 from raftchat.server.services.services import Services
 from raftchat.server.slack import ids
 from raftchat.server.slack.clipping import Clipper
+from raftchat.slack_text.markdown import shortened
+from raftchat.slack_text.message import FIELDS, Converted, converted
+from raftchat.slack_text.mrkdwn import GuestName
 
 _ID = re.compile(r"\b([UCDG][0-9A-Z]{10,})(\|[^>])?")
 _IDS_MAX = 2000

@@ -11,7 +11,7 @@ from functools import lru_cache
 from hashlib import sha256
 from string import ascii_uppercase, digits
 
-from raftchat.chat.accounts import Account
+from raftchat.chat.accounts.accounts import Account
 from raftchat.chat.state import ChatState
 from raftchat.config import NAME_SIZE_MAX_BYTES
 

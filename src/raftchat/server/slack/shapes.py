@@ -7,7 +7,7 @@ from pathlib import PurePosixPath
 from typing import Any
 from urllib.parse import quote
 
-from raftchat.chat.accounts import Account, Session
+from raftchat.chat.accounts.accounts import Account, Session
 from raftchat.chat.files.attachments import Attachment
 from raftchat.server.services.services import Services
 from raftchat.server.slack import ids

@@ -16,7 +16,7 @@ import msgspec
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.chat.accounts import Session
+from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.errors import Refused
 from raftchat.chat.files.attachments import ALT_MAX_BYTES, checked_name
 from raftchat.chat.files.tickets import NoteTicket

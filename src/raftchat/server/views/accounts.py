@@ -6,9 +6,9 @@ from typing import Annotated, Any, Self
 
 from msgspec import UNSET, UnsetType
 
-from raftchat.chat.account_commands import Role, SessionKind
-from raftchat.chat.accounts import Account, Session
-from raftchat.chat.makers import UNKNOWN
+from raftchat.chat.accounts.account_commands import Role, SessionKind
+from raftchat.chat.accounts.accounts import Account, Session
+from raftchat.chat.accounts.makers import UNKNOWN
 from raftchat.chat.state import ChatState
 from raftchat.server.http import api
 from raftchat.server.http.shape import Rule, Shape

@@ -9,10 +9,10 @@ from collections.abc import Iterator, Sequence
 from enum import StrEnum
 from typing import Annotated
 
-from raftchat.chat.account_commands import LOCAL_ADMIN, LOOPBACK, MAKERS_LEVEL, Role, SessionKind
-from raftchat.chat.accounts import Account, Means, Session
+from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, LOOPBACK, MAKERS_LEVEL, Role, SessionKind
+from raftchat.chat.accounts.accounts import Account, Means, Session
+from raftchat.chat.accounts.makers import UNKNOWN, Made, token_of
 from raftchat.chat.addresses import target_of
-from raftchat.chat.makers import UNKNOWN, Made, token_of
 from raftchat.chat.state import ChatState
 from raftchat.server.http import api
 from raftchat.server.http.shape import Rule, Shape

@@ -14,7 +14,7 @@ from typing import NamedTuple
 
 import orjson
 
-from raftchat.chat.accounts import Session
+from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.attention import rule
 from raftchat.chat.attention.rule import Reason
 from raftchat.chat.attention.thread_rows import Thread

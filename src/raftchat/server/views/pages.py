@@ -13,10 +13,10 @@ from functools import lru_cache
 from typing import NamedTuple
 from urllib.parse import quote
 
-from raftchat.chat import pagination
-from raftchat.chat.accounts import Session
+from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.conversation.threads import page_of_thread
-from raftchat.chat.pagination import Page
+from raftchat.chat.messages import pagination
+from raftchat.chat.messages.pagination import Page
 from raftchat.chat.rooms.room import Room
 from raftchat.server.http.problems import Problem, unreadable
 from raftchat.server.http.query import INDEX_MAX, Query

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
-from raftchat.chat.account_commands import Role
-from raftchat.chat.accounts import Account
+from raftchat.chat.accounts.account_commands import Role
+from raftchat.chat.accounts.accounts import Account
 from raftchat.config import Config
 from raftchat.server.http import api
 from raftchat.server.http.api import Json

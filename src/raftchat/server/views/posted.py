@@ -1,4 +1,4 @@
-"""The HTTP answer to a post. `server/services/_fast_posts.pyx` writes the same in C."""
+"""The HTTP answer to a post. `server/fast_path/_fast_posts.pyx` writes the same in C."""
 
 from __future__ import annotations
 

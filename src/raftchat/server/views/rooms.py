@@ -8,7 +8,7 @@ from typing import Any
 
 import orjson
 
-from raftchat.chat.accounts import Account, Session
+from raftchat.chat.accounts.accounts import Account, Session
 from raftchat.chat.rooms.my_rooms import LEVEL
 from raftchat.chat.rooms.room import Room
 from raftchat.server.http.body import ClientState

@@ -9,8 +9,8 @@ from functools import partial
 
 import orjson
 
-from raftchat.chat.accounts import Session
-from raftchat.chat.change_rows import Change
+from raftchat.chat.accounts.accounts import Session
+from raftchat.chat.messages.change_rows import Change
 from raftchat.search import query as language
 from raftchat.search.find import Found, Search
 from raftchat.server.http.body import ClientState

@@ -12,7 +12,7 @@ from functools import lru_cache, partial
 
 import orjson
 
-from raftchat.chat.accounts import Session
+from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.errors import Refused
 from raftchat.chat.rooms.my_rooms import LEVEL, Mark, set_marks
 from raftchat.chat.text import room_key

@@ -10,8 +10,8 @@ import asyncio
 import msgspec
 import orjson
 
-from raftchat.chat.account_commands import Role
-from raftchat.chat.accounts import Session
+from raftchat.chat.accounts.account_commands import Role
+from raftchat.chat.accounts.accounts import Session
 from raftchat.server.http.problems import Problem
 from raftchat.server.services.fanout.hub import Rooms, text_frame
 from raftchat.server.services.own_rooms import Watcher

@@ -11,7 +11,7 @@ from typing import Any, NamedTuple
 
 import orjson
 
-from raftchat.chat.accounts import Session
+from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.commands import KIND_POST, Command
 from raftchat.chat.errors import Refused
 from raftchat.chat.text import room_key

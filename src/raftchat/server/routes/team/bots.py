@@ -10,10 +10,10 @@ from msgspec import UNSET, Meta, UnsetType
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.chat import account_commands
-from raftchat.chat.account_commands import By, requester
-from raftchat.chat.bot_names import COMMAND_RULE, checked_commands
-from raftchat.chat.bots import BOTS_MAX, COMMANDS_MAX, Bot, ChangeBot, Tokens, create_bot
+from raftchat.chat.accounts import account_commands
+from raftchat.chat.accounts.account_commands import By, requester
+from raftchat.chat.bots.bots import BOTS_MAX, COMMANDS_MAX, Bot, ChangeBot, Tokens, create_bot
+from raftchat.chat.bots.command_names import COMMAND_RULE, checked_commands
 from raftchat.server.access.administration import administrator, require_password_login, settled_administrator
 from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.identity import TOKEN_SIZE_BYTES, caller_of, digest_of, session_of

@@ -6,7 +6,7 @@ from typing import Annotated, Any
 
 from msgspec import UNSET, UnsetType
 
-from raftchat.chat.accounts import Session
+from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.commands import Command
 from raftchat.chat.team.commands import CLOSED_LEVEL
 from raftchat.server.access.commits import commit_account_change

@@ -11,7 +11,7 @@ from msgspec import UNSET, Meta, UnsetType, field
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.chat.accounts import ACCOUNTS_MAX
+from raftchat.chat.accounts.accounts import ACCOUNTS_MAX
 from raftchat.chat.errors import Refused
 from raftchat.chat.team import commands
 from raftchat.chat.team.invite import INVITES_MAX, Invite

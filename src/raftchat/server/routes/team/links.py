@@ -13,7 +13,7 @@ from starlette.requests import Request
 from starlette.responses import Response
 from starlette.types import Scope
 
-from raftchat.chat.account_commands import LOOPBACK, Role, register
+from raftchat.chat.accounts.account_commands import LOOPBACK, Role, register
 from raftchat.chat.team.commands import CLOSED_LEVEL, accept, code_digest, set_up
 from raftchat.chat.team.invite import Invite
 from raftchat.server.access.commits import commit_account_change

@@ -19,11 +19,12 @@ from typing import Any, Protocol
 import orjson
 
 from raftchat._log import Entry, Mapped
-from raftchat.chat import apply, retention
+from raftchat.chat import apply
 from raftchat.chat.commands import KIND_POST
 from raftchat.chat.conversation.store import Changed
-from raftchat.chat.message import fields_of
-from raftchat.chat.rendering import name_json, render_messages
+from raftchat.chat.messages.message import fields_of
+from raftchat.chat.messages.rendering import name_json, render_messages
+from raftchat.chat.retention import retention
 from raftchat.chat.rooms.access_commands import KIND_ACCESS
 from raftchat.chat.state import ChatState
 from raftchat.config import Config

@@ -12,7 +12,7 @@ from math import inf
 
 import orjson
 
-from raftchat.chat.accounts import Session
+from raftchat.chat.accounts.accounts import Session
 from raftchat.server.services.applying.replica import Replica
 from raftchat.server.services.ephemeral.signals import Signals
 from raftchat.server.services.fanout.hub import Sink, text_frame

@@ -6,7 +6,7 @@ from collections import OrderedDict
 from collections.abc import Callable
 from typing import NamedTuple
 
-from raftchat.chat.accounts import Session
+from raftchat.chat.accounts.accounts import Session
 from raftchat.server.services.applying.replica import Replica
 from raftchat.server.services.ephemeral.presence import INTERVAL_S
 from raftchat.server.services.ephemeral.signals import Signals

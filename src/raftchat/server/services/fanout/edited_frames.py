@@ -7,9 +7,9 @@ from typing import Protocol
 
 import orjson
 
-from raftchat.chat import rendering
-from raftchat.chat.message_edits import Changes
-from raftchat.chat.rendering import render_edited
+from raftchat.chat.messages import rendering
+from raftchat.chat.messages.message_edits import Changes
+from raftchat.chat.messages.rendering import render_edited
 from raftchat.server.services.fanout.hub import FloorOf, FrameSource
 
 

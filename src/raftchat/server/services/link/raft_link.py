@@ -23,7 +23,7 @@ from raftchat.ipc.file_requests import Holding
 from raftchat.ipc.frames import FrameType, Hello, Leader, Refusal, encode_propose_keyed
 from raftchat.ipc.membership_requests import Change, ChangeResult
 from raftchat.ipc.outcome import Failure, Outcome, Posted
-from raftchat.server.services._fast_posts import Outbox
+from raftchat.server.services.link._queues import Outbox
 from raftchat.server.services.link.batch_timer import BatchTimer
 from raftchat.server.services.link.pending import PendingPosts
 from raftchat.server.services.link.read_rounds import ReadRounds
@@ -95,11 +95,11 @@ class RaftLink(asyncio.Protocol):
         self._flushing = False
         self._write_paused = False
         """The Raft process is not reading. Timed-out proposals are no longer pending, but still fill the buffer."""
-        self._rounds = ReadRounds(
+        self.read_rounds = ReadRounds(
             lambda context: self._send(frames.encode_read(context)),
-            BatchTimer(config, loop, lambda: self._rounds.start(), config.read_return_max_ms),
+            BatchTimer(config, loop, lambda: self.read_rounds.start(), config.read_return_max_ms),
         )
-        self.waiting = self._rounds.waiting
+        self.waiting = self.read_rounds.waiting
         """Reads for the next round."""
         self._answered: tuple[int, int] | None = None
         """(context, index) of a read round that was answered in the frames being processed."""
@@ -127,7 +127,7 @@ class RaftLink(asyncio.Protocol):
     @property
     def rounds(self) -> int:
         """Rounds of linearizable reads begun so far."""
-        return self._rounds.rounds
+        return self.read_rounds.rounds
 
     @property
     def leads(self) -> bool:
@@ -182,7 +182,7 @@ class RaftLink(asyncio.Protocol):
             resolve(0)
             return
         deadline_ms = self._deadline_ms()
-        self._rounds.join(deadline_ms, resolve)
+        self.read_rounds.join(deadline_ms, resolve)
         self._flush_soon()
         # For the rest of this loop turn, the fast path may add reads directly.
         self.waiting.deadline_ms = deadline_ms
@@ -302,7 +302,7 @@ class RaftLink(asyncio.Protocol):
         self._keyed_batches.clear()
         self.pending.abandon()
         self.waiting.deadline_ms = 0
-        self._rounds.expire(inf)
+        self.read_rounds.expire(inf)
         for future, error in self._requests.values():
             if not future.done():
                 future.set_exception(error("the Raft process is gone"))
@@ -324,7 +324,7 @@ class RaftLink(asyncio.Protocol):
         if self._answered is not None:
             # Answer after the listener's turn, which may have applied the entries that these reads need.
             answered, self._answered = self._answered, None
-            self._rounds.answer(*answered)
+            self.read_rounds.answer(*answered)
         if self._in_flight < in_flight:
             self._batch_timer.decided(in_flight - self._in_flight)
             if self.outbox or self._catching_up:
@@ -362,7 +362,7 @@ class RaftLink(asyncio.Protocol):
 
     def _on_read_at(self, body: memoryview) -> None:
         if self._answered is not None:
-            self._rounds.answer(*self._answered)
+            self.read_rounds.answer(*self._answered)
         self._answered = frames.decode_read_at(body)
 
     def _on_leader(self, body: memoryview) -> None:
@@ -392,7 +392,7 @@ class RaftLink(asyncio.Protocol):
         waiting = len(self.outbox) + len(self._catching_up)
         if waiting and not self._batch_timer.holds(waiting, self._in_flight):
             self._send_outbox()
-        self._rounds.begin()
+        self.read_rounds.begin()
 
     @property
     def _in_flight(self) -> int:
@@ -463,7 +463,7 @@ class RaftLink(asyncio.Protocol):
         if self.connected:
             now_ms = self._loop.time() * 1000
             self.pending.expire(now_ms)
-            self._rounds.expire(now_ms)
+            self.read_rounds.expire(now_ms)
             self._loop.call_later(_EXPIRE_INTERVAL_MS / 1000, self._expire)
 
 

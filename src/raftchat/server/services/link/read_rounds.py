@@ -8,10 +8,10 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Protocol
 
-from raftchat.server.services._fast_reads import Waiting, resolve_reads
+from raftchat.server.services.link._queues import Waiting
 
 if TYPE_CHECKING:
-    from raftchat.server.services._fast_reads import Read
+    from raftchat.server.services.link._queues import Read
 
 Resolve = Callable[[int], None]
 """Called with the index that must be applied before reading; 0: no leader confirmed one."""
@@ -24,10 +24,17 @@ class BatchTimer(Protocol):
     def holds(self, waiting: int, in_flight: int) -> bool: ...
 
 
+def _resolve_each(reads: list[Read], index: int) -> None:
+    for _, resolve in reads:
+        resolve(index)
+
+
 class ReadRounds:
     def __init__(self, send: Callable[[int], None], batch_timer: BatchTimer) -> None:
         """`send(context)` asks the Raft process, which replies through `answer`. `batch_timer` holds reads back so that
         more can join. It must call `start` when the wait ends."""
+        self.resolve_reads: Callable[[list[Read], int], None] = _resolve_each
+        """The fast path replaces it, to answer equal reads together."""
         self._send = send
         self._batch_timer = batch_timer
         self._context = 0
@@ -75,7 +82,7 @@ class ReadRounds:
 
     def _end(self, index: int) -> None:
         answered, self._in_flight = self._in_flight, []
-        resolve_reads(answered, index)
+        self.resolve_reads(answered, index)
         # Most of these clients ask again soon, so the next round briefly waits for them.
         self._batch_timer.decided(len(answered) + len(self.waiting.reads))
         self.begin()

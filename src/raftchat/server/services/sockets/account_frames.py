@@ -11,7 +11,7 @@ from dataclasses import dataclass
 
 import orjson
 
-from raftchat.chat.accounts import Session
+from raftchat.chat.accounts.accounts import Session
 from raftchat.server.services.fanout.hub import Rooms, Sink, text_frame
 from raftchat.server.services.visibility import RoomVisibility
 

@@ -10,7 +10,7 @@ from typing import Protocol, TypeVar
 
 import orjson
 
-from raftchat.chat.accounts import Session
+from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.rooms.access import AccessChanged
 from raftchat.chat.team.team import TeamChanged
 from raftchat.server.services.applying.applied import Slice, Stage

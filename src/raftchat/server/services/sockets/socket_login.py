@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Protocol
 
-from raftchat.chat.accounts import Session
+from raftchat.chat.accounts.accounts import Session
 from raftchat.server.services.applying.applied import Slice, Stage
 from raftchat.server.services.applying.replica import Replica
 from raftchat.server.services.web_sessions import is_alive

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from urllib.parse import urlencode
 
-from raftchat.chat.bot_passes import IssuePass
+from raftchat.chat.bots.bot_passes import IssuePass
 from raftchat.server.access.caller import Caller
 from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.identity import digest_of

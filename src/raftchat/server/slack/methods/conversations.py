@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from heapq import nsmallest
 
-from raftchat.chat.bot_places import is_in_room
+from raftchat.chat.bots.bot_places import is_in_room
 from raftchat.chat.rooms.direct import PEOPLE_MAX
 from raftchat.chat.rooms.my_rooms import Mark
 from raftchat.server.actions.marking import change_record

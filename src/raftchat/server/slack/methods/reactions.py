@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from raftchat.chat.hooks.emoji_names import emoji_of
 from raftchat.server.actions.reacting import pin, react
 from raftchat.server.slack.calls import Call, method
 from raftchat.server.slack.errors import SlackError
 from raftchat.server.slack.shapes import Json
+from raftchat.slack_text.emoji_names import emoji_of
 
 
 @method("reactions.add", writes=True)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from datetime import datetime
 from zoneinfo import ZoneInfo, ZoneInfoNotFoundError
 
-from raftchat.chat.accounts import Account
+from raftchat.chat.accounts.accounts import Account
 from raftchat.server.access.rights import require_all_rooms
 from raftchat.server.slack import ids
 from raftchat.server.slack.calls import Call, method

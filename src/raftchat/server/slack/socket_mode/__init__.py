@@ -8,5 +8,6 @@
 | `window` | what was sent and not acknowledged; no I/O |
 | `commands` | a slash command's envelope, and the bot's answers to it |
 
-`methods/apps.py` hands out the URL. What the cluster keeps is in `chat/bot_places.py` and `chat/bot_passes.py`.
+`methods/apps.py` hands out the URL. What the cluster keeps is in `chat/bots/bot_places.py` and
+`chat/bots/bot_passes.py`.
 """

@@ -13,8 +13,8 @@ from starlette.requests import Request
 from starlette.responses import Response
 from starlette.types import Scope
 
-from raftchat.chat.accounts import Session
-from raftchat.chat.bot_passes import Pass
+from raftchat.chat.accounts.accounts import Session
+from raftchat.chat.bots.bot_passes import Pass
 from raftchat.server.access.caller import Caller
 from raftchat.server.access.identity import digest_of
 from raftchat.server.access.respond import api_headers, json_response, text_headers

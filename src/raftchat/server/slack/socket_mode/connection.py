@@ -15,8 +15,8 @@ from contextlib import suppress
 import orjson
 from msgspec.structs import replace
 
-from raftchat.chat.accounts import Session
-from raftchat.chat.bot_places import Place, Progress, TakeOver, end_of
+from raftchat.chat.accounts.accounts import Session
+from raftchat.chat.bots.bot_places import Place, Progress, TakeOver, end_of
 from raftchat.server.access.commits import commit_change
 from raftchat.server.http.problems import Problem
 from raftchat.server.services.ephemeral.bot_calls import Call

@@ -1,4 +1,4 @@
-"""Finds a bot's events by their numbers (`chat/bot_places.py`), and renders them as Slack's Events API does.
+"""Finds a bot's events by their numbers (`chat/bots/bot_places.py`), and renders them as Slack's Events API does.
 
 An event is rendered when it is sent, from the state as it is then. So it has nothing that REST would not show to the
 bot at that moment: a message has its present text, and a deleted one, or an edit that was replaced, has no event.
@@ -10,11 +10,11 @@ from bisect import bisect_left
 
 import orjson
 
-from raftchat.chat.accounts import Session
-from raftchat.chat.bot_places import KEPT_MS, SLOTS, Note, end_of, is_in_room
+from raftchat.chat.accounts.accounts import Session
+from raftchat.chat.bots.bot_places import KEPT_MS, SLOTS, Note, end_of, is_in_room
 from raftchat.chat.commands import KIND_EDIT, KIND_POST
 from raftchat.chat.entries import Entry
-from raftchat.chat.message import fields_of
+from raftchat.chat.messages.message import fields_of
 from raftchat.config import KIB
 from raftchat.server.services.services import Services
 from raftchat.server.slack import ids

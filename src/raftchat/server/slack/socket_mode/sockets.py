@@ -10,8 +10,8 @@ from typing import Any
 import orjson
 from starlette.types import Receive, Scope, Send
 
-from raftchat.chat.accounts import Session
-from raftchat.chat.bot_places import Connect
+from raftchat.chat.accounts.accounts import Session
+from raftchat.chat.bots.bot_places import Connect
 from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.identity import digest_of
 from raftchat.server.access.respond import reject_socket

@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections import deque
 from dataclasses import dataclass
 
-from raftchat.chat.bot_places import UNACKNOWLEDGED_MAX, Place, Progress
+from raftchat.chat.bots.bot_places import UNACKNOWLEDGED_MAX, Place, Progress
 from raftchat.config import KIB
 
 UNRECEIVED_MAX_BYTES = 128 * KIB

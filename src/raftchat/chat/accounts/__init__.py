@@ -1,0 +1,1 @@
+"""Accounts and their ways in: names, profiles, sessions, reset links and sign-on."""

@@ -1,0 +1,214 @@
+"""Which administrator gave access to which other account: by a token, a bot's tokens, a password, a link or a role.
+
+Invites, reset links and hooks know their makers themselves. Below feature level 4 nothing is stored here, and the audit
+log tells as much as it still knows. `server/views/grants.py` lists all of these together.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+from msgspec import convert
+
+from raftchat.chat.accounts.account_commands import LOOPBACK, MAKERS_LEVEL, Revoke, SessionKind, requester
+from raftchat.chat.accounts.accounts import (
+    AUDIT_MAX,
+    AccountReset,
+    AdminGained,
+    AdminLost,
+    AuditRecord,
+    Granted,
+    Means,
+    Session,
+)
+from raftchat.chat.entries import Entry
+from raftchat.chat.events import OF_EVERY_PART, AccountDeleted
+from raftchat.chat.feature_level import LevelRaised
+from raftchat.chat.journal import Journal
+from raftchat.chat.part import Part, on
+
+if TYPE_CHECKING:
+    from raftchat.chat.state import ChatState
+
+UNKNOWN = -2
+"""In place of a maker whom the audit log had forgotten before feature level 4."""
+DELETED = -3
+"""In place of one whose account was deleted by then."""
+
+_TOKENS = (Means.TOKEN, Means.BOT_TOKENS)
+_AUDITED = {
+    "session": Means.TOKEN,
+    "create bot": Means.BOT_TOKENS,
+    "new tokens": Means.BOT_TOKENS,
+    "register by invite": Means.INVITED,
+    "register": Means.CREATED,
+    "password": Means.PASSWORD,
+    "log in by reset link": Means.RESET_LINK,
+    "role admin": Means.PROMOTED,
+    "enable": Means.ENABLED,
+}
+"""How the audit records of version 0.3.0 begin. The first match counts."""
+
+
+class Made(NamedTuple):
+    id: int
+    """Index of its entry, which is also the ID of a token's session."""
+    time_ms: int
+    account: int
+    means: Means
+    by: int
+    """As `By.account`, UNKNOWN or DELETED."""
+    is_bound: bool = False
+    """It is a token that ends when its maker is reset or stops administering."""
+    is_inherited: bool = False
+    """A deleted account did it, which `by` had let in."""
+
+
+class Makers(Part):
+    member = "Makers"
+    # A row holds no secret, so it outlasts a restore. An export leaves it out, as it does the audit log.
+    unaffected_by = tuple(event for event in OF_EVERY_PART if event is not AccountDeleted)
+
+    def __init__(self, journal: Journal) -> None:
+        super().__init__(journal)
+        self._rows: dict[int, list[Made]] = {}
+        """By the account that they give access to, oldest first. The token of a row may have ended."""
+
+    def __len__(self) -> int:
+        return len(self._rows)
+
+    def known(self, state: ChatState) -> Makers:
+        """For readers: the part itself, or below its feature level what the audit log tells."""
+        if state.level >= MAKERS_LEVEL:
+            return self
+        makers = Makers(self._journal)
+        makers._read_audit(state)
+        return makers
+
+    def rows(self) -> Iterable[Made]:
+        return (made for account in sorted(self._rows) for made in self._rows[account])
+
+    def of_token(self, account: int, session: int) -> int | None:
+        """As `Made.by`. None: the account began the session itself."""
+        rows = self._rows.get(account, ())
+        return next((made.by for made in rows if made.id == session and made.means is Means.TOKEN), None)
+
+    @on(Granted)
+    def _record(self, state: ChatState, granted: Granted) -> None:
+        if state.level < MAKERS_LEVEL:
+            return
+        made = Made(granted.entry.index, granted.entry.time_ms, granted.account, granted.means, granted.by)
+        self._add(state, made)
+        # What a token does in another administrator's name may be the work of the token's maker.
+        if granted.session is not None and (maker := self.of_token(*granted.session)) is not None:
+            self._add(state, made._replace(by=maker))
+
+    def _add(self, state: ChatState, made: Made) -> None:
+        accounts, account = state.accounts, state.accounts.by_id[made.account]
+        if made.by == account.id:
+            return
+        if made.means is Means.TOKEN:
+            if (token := token_of(state, made)) is None:
+                return
+            # If the maker left before the upgrade, the upgrade stops no member's program.
+            if state.level >= MAKERS_LEVEL and (accounts.may_administer(made.by) or account.is_admin):
+                made = _bound(made, token)
+        elif made.means is not Means.BOT_TOKENS and (account.is_bot or made.by not in accounts.by_id):
+            return
+
+        def is_outdated(old: Made) -> bool:
+            if old.means is Means.TOKEN:
+                return old.id not in account.sessions
+            is_same_maker = (old.by, old.is_inherited) == (made.by, made.is_inherited)
+            return old.means is made.means and (is_same_maker or old.means is Means.BOT_TOKENS)
+
+        self._rows[account.id] = [*(old for old in self._rows.get(account.id, ()) if not is_outdated(old)), made]
+
+    def _read_audit(self, state: ChatState) -> None:
+        audit, by_name = state.accounts.audit, {each.name: each for each in state.accounts.by_id.values()}
+        if len(audit) == AUDIT_MAX:
+            for account in by_name.values():
+                if account.is_bot:
+                    self._add(state, Made(account.id, account.created_ms, account.id, Means.BOT_TOKENS, UNKNOWN))
+                    continue
+                for id, session in sorted(account.sessions.items()):
+                    if session.kind is SessionKind.API and id < audit[0].id:
+                        self._add(state, Made(id, session.created_ms, account.id, Means.TOKEN, UNKNOWN))
+        for record in audit:
+            means = next((means for start, means in _AUDITED.items() if record.what.startswith(start)), None)
+            # An account that is younger than the record has only taken the name.
+            if means is None or (of := by_name.get(record.of)) is None or of.id > record.id:
+                continue
+            maker = by_name.get(record.by)
+            by = LOOPBACK if not record.by else DELETED if maker is None or maker.id > record.id else maker.id
+            self._add(state, Made(record.id, record.time_ms, of.id, means, by))
+
+    @on(LevelRaised)
+    def _begin(self, state: ChatState, raised: LevelRaised) -> None:
+        if raised.before < MAKERS_LEVEL <= state.level:
+            self._read_audit(state)
+            self._end_of_former_admins(state, raised.entry)
+
+    @on(AdminGained)
+    def _bind_tokens_of_admins(self, state: ChatState, gained: AdminGained) -> None:
+        """A token that the upgrade spared would now let its maker administer."""
+        for id, rows in self._rows.items():
+            if state.accounts.by_id[id].is_admin:
+                self._rows[id] = [
+                    _bound(made, token) if made.means is Means.TOKEN and (token := token_of(state, made)) else made
+                    for made in rows
+                ]
+        self._end_of_former_admins(state, gained.entry)
+
+    @on(AdminLost)
+    def _end_of_lost_admin(self, state: ChatState, lost: AdminLost) -> None:
+        self._end_of_former_admins(state, lost.entry)
+
+    def _end_of_former_admins(self, state: ChatState, entry: Entry) -> None:
+        self._end_tokens(state, entry, lambda by: not state.accounts.may_administer(by))
+
+    @on(AccountReset)
+    def _end_of_reset(self, state: ChatState, reset: AccountReset) -> None:
+        self._end_tokens(state, reset.entry, lambda by: by == reset.account)
+
+    def _end_tokens(self, state: ChatState, entry: Entry, is_out: Callable[[int], bool]) -> None:
+        accounts, ended = state.accounts, []
+        for made in self.rows():
+            if made.is_bound and is_out(made.by) and (token := token_of(state, made)) is not None:
+                accounts.apply(entry, Revoke(made.account, [made.id], **requester(None)))
+                ended.append(f"{made.id} of {token.account.name}")
+        if ended:
+            accounts.add_to_audit(AuditRecord(entry.index, entry.time_ms, "", "", f"end token {', '.join(ended)}", ""))
+
+    @on(AccountDeleted)
+    def _forget_account(self, state: ChatState, deleted: AccountDeleted) -> None:
+        """The makers of a deleted account inherit the accounts that it made.
+
+        Otherwise a thief could create an administrator, create a second one as the first, and delete the first.
+        """
+        heirs = sorted({made.by for made in self._rows.pop(deleted.account, ()) if made.means not in _TOKENS})
+        for made in [made for made in self.rows() if made.by == deleted.account and made.means not in _TOKENS]:
+            self._rows[made.account].remove(made)
+            for heir in heirs:
+                self._add(state, made._replace(by=heir, is_inherited=True))
+            if not self._rows[made.account]:
+                del self._rows[made.account]
+
+    def to_json(self) -> Iterable[Any]:
+        return (tuple(made) for made in self.rows())
+
+    def load(self, value: Any, state: ChatState) -> None:
+        for made in convert(value, list[Made]):
+            self._rows.setdefault(made.account, []).append(made)
+
+
+def _bound(made: Made, token: Session) -> Made:
+    """A token for certain rooms cannot administer. It is a program's, which should outlast its maker."""
+    return made._replace(is_bound=token.rooms is None and (made.by > LOOPBACK or made.by == DELETED))
+
+
+def token_of(state: ChatState, made: Made) -> Session | None:
+    """The session of a row about a token, unless a command has ended it."""
+    account = state.accounts.by_id.get(made.account)
+    return None if account is None else account.sessions.get(made.id)

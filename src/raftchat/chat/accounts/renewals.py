@@ -1,0 +1,172 @@
+"""Extends logins (kind 56): one by password while it is used, one by sign-on while the provider also confirms it.
+
+An account has one refresh token for all its logins, because Dex ends a person's token when it issues the next. The
+token is sealed (`server/oidc/vault.py`), and the leader uses it (`server/oidc/refreshing.py`).
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+import msgspec
+
+from raftchat.chat.accounts.account_commands import Role
+from raftchat.chat.accounts.accounts import Session
+from raftchat.chat.entries import Entry
+from raftchat.chat.events import (
+    AccountDeleted,
+    Exported,
+    MessageDeleted,
+    MessagesRemoved,
+    ReadersChanged,
+    Restored,
+    RoomRemoved,
+)
+from raftchat.chat.journal import Journal
+from raftchat.chat.long_json import in_order
+from raftchat.chat.part import Part, command, on
+from raftchat.chat.values import Filled, Omittable, Positive, Requested
+
+if TYPE_CHECKING:
+    from raftchat.chat.state import ChatState
+
+KIND_RENEWAL = 56
+LEVEL = 4
+
+
+class Token(NamedTuple):
+    sealed: Filled
+    due_ms: int
+    """The log time at which the leader uses it."""
+
+
+class RenewalAct(Requested, tag_field="Act"):
+    kind = KIND_RENEWAL
+
+
+class Use(RenewalAct, tag="use"):
+    """Somebody uses the login that the command is bound to."""
+
+    idle_ms: Positive
+    """The login ends after this time without another use."""
+    token: Omittable[Token] = None
+    """From a sign-on. It replaces the account's token."""
+
+
+class OfGrant(RenewalAct):
+    account: Positive
+    revision: Positive
+    """The command has no effect if a sign-on or another leader has replaced the token since."""
+
+
+class Rotate(OfGrant, tag="rotate"):
+    token: Token
+
+
+class Confirm(OfGrant, tag="confirm"):
+    """The provider has vouched for the person again. The other fields are those of `sign_on.Arrival`."""
+
+    until_ms: int
+    name: str
+    email: str
+    role: Omittable[Role] = None
+
+
+class Drop(OfGrant, tag="drop"):
+    """The grant's logins last until they expire."""
+
+
+class Grant(NamedTuple):
+    """A refresh token, and the logins that it renews."""
+
+    revision: int
+    """Index of the entry that stored the token."""
+    token: Token
+    until_ms: int
+    """How long the provider's last confirmation holds."""
+    logins: dict[int, int]
+    """By a session's ID, the time at which it counts as abandoned. Some may have ended."""
+
+
+class Renewals(Part):
+    member = "Renewals"
+    # Grants belong to logins, so no export has them.
+    unaffected_by = (ReadersChanged, MessageDeleted, MessagesRemoved, RoomRemoved, Exported)
+
+    def __init__(self, journal: Journal) -> None:
+        super().__init__(journal)
+        self.grants: dict[int, Grant] = {}
+        """By account."""
+
+    def __bool__(self) -> bool:
+        return bool(self.grants)
+
+    def live_logins(self, state: ChatState, account: int, time_ms: int) -> dict[int, int]:
+        """Those of `Grant.logins` that have not ended, and still belong to the account's sign-on."""
+        grant, identity = self.grants.get(account), state.sign_on.identities.get(account)
+        if grant is None or identity is None:
+            return {}
+        live = (id for id in identity.logins if not state.accounts.session_ended((account, id), time_ms))
+        return {id: grant.logins[id] for id in live if id in grant.logins}
+
+    def abandoned_ms(self, state: ChatState, login: Session) -> int | None:
+        """The time that a use of the login puts off. None: only a sign-on can extend it."""
+        if not state.sign_on.has_login(login):
+            return login.expires_ms
+        grant = self.grants.get(login.account.id)
+        return None if grant is None else grant.logins.get(login.id)
+
+    @command(KIND_RENEWAL, since_level=LEVEL)
+    def _apply(self, state: ChatState, entry: Entry) -> str | None:
+        given = RenewalAct.parse(entry)
+        if isinstance(given, Use):
+            if given.session is None or state.accounts.session_ended(given.session, entry.time_ms):
+                return "token_invalid"
+            self._use(state, entry, given, state.accounts.by_id[given.session[0]].sessions[given.session[1]])
+            return None
+        assert isinstance(given, OfGrant)
+        grant = self.grants.get(given.account)
+        if grant is None or grant.revision != given.revision:
+            return None
+        if isinstance(given, Drop) or not self.live_logins(state, given.account, entry.time_ms):
+            del self.grants[given.account]
+        elif isinstance(given, Rotate):
+            self.grants[given.account] = grant._replace(revision=entry.index, token=given.token)
+        elif isinstance(given, Confirm):
+            self.grants[given.account] = grant._replace(until_ms=given.until_ms)
+            self._extend(state, entry, given.account)
+            state.sign_on.update(state, entry, given.account, given.name, given.email, given.role)
+        return None
+
+    def _use(self, state: ChatState, entry: Entry, given: Use, login: Session) -> None:
+        account, abandoned_ms = login.account.id, entry.time_ms + given.idle_ms
+        if not state.sign_on.has_login(login):
+            state.accounts.set_expiry(login, abandoned_ms)
+        elif given.token is not None:
+            logins = self.live_logins(state, account, entry.time_ms) | {login.id: abandoned_ms}
+            self.grants[account] = Grant(entry.index, given.token, login.expires_ms, logins)
+        elif (grant := self.grants.get(account)) and login.id in grant.logins:
+            self.grants[account] = grant._replace(logins=grant.logins | {login.id: abandoned_ms})
+            self._extend(state, entry, account)
+
+    def _extend(self, state: ChatState, entry: Entry, account: int) -> None:
+        for id, abandoned_ms in self.live_logins(state, account, entry.time_ms).items():
+            login = state.accounts.by_id[account].sessions[id]
+            if (expires_ms := min(self.grants[account].until_ms, abandoned_ms)) > login.expires_ms:
+                state.accounts.set_expiry(login, expires_ms)
+
+    @on(AccountDeleted)
+    def _forget_account(self, state: ChatState, deleted: AccountDeleted) -> None:
+        self.grants.pop(deleted.account, None)
+
+    @on(Restored)
+    def _forget_all(self, state: ChatState, restored: Restored) -> None:
+        self.grants.clear()
+
+    def to_json(self) -> Any:
+        return ((id, msgspec.to_builtins(self.grants[id], str_keys=True)) for id in in_order(self.grants))
+
+    def load(self, value: Any, state: ChatState) -> None:
+        self.grants = dict(msgspec.convert(row, tuple[int, Grant], str_keys=True) for row in value)
+        if not self.grants.keys() <= state.accounts.by_id.keys():
+            raise ValueError("corrupt snapshot: refresh token of an unknown account")

@@ -1,0 +1,275 @@
+"""Reset links (kind 37): each lets its holder into one account, once. Only the SHA-256 of its code is in the log.
+
+An account has at most one link. It ends when it is used, replaced or revoked, when the account gets another password
+or is disabled, when its creator is reset or stops being an administrator, and at a restore.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterable
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+from msgspec import convert, field
+
+from raftchat.chat.accounts.account_commands import (
+    LOCAL_ADMIN,
+    MAKERS_LEVEL,
+    BeginSession,
+    By,
+    Revoke,
+    SessionKind,
+    SetPassword,
+    requester,
+)
+from raftchat.chat.accounts.accounts import (
+    Account,
+    AccountDisabled,
+    AccountReset,
+    Accounts,
+    AdminLost,
+    AuditRecord,
+    Granted,
+    Means,
+)
+from raftchat.chat.commands import Command
+from raftchat.chat.entries import Entry
+from raftchat.chat.events import (
+    AccountDeleted,
+    Exported,
+    MessageDeleted,
+    MessagesRemoved,
+    ReadersChanged,
+    Restored,
+    RoomRemoved,
+)
+from raftchat.chat.journal import Journal
+from raftchat.chat.part import Part, command, on
+from raftchat.chat.team.commands import code_digest, new_code
+from raftchat.chat.values import Digest, Filled, Positive, Requested, Value
+
+if TYPE_CHECKING:
+    from raftchat.chat.state import ChatState
+
+KIND_RESET_LINK = 37
+LEVEL = 3
+IMPORT_LIFETIME_DAYS = 30
+_DAY_MS = 86_400_000
+_IMPORT_CODE = re.compile("([0-9]{5})[a-z2-7]{32}")
+_NO_ADMINISTRATOR = requester(None)
+
+
+class NewLogin(Value):
+    """The session that a command begins if it has its effect."""
+
+    digest: Digest
+    label: str
+    lifetime_ms: Positive = field(name="Lifetime")
+
+    def of(self, account: int) -> BeginSession:
+        kind = SessionKind.LOGIN
+        return BeginSession(account, None, self.digest, kind, self.label, None, self.lifetime_ms, **_NO_ADMINISTRATOR)
+
+
+class LinkAct(Requested, tag_field="Act"):
+    kind = KIND_RESET_LINK
+
+
+class CreateLink(LinkAct, tag="create"):
+    account: Positive
+    digest: Digest
+    expires_ms: Positive = field(name="Expires")
+    by: int
+    """As `By.account`."""
+    address: str = field(name="From")
+
+
+class UseLink(LinkAct, tag="use"):
+    digest: Digest
+    hash: Filled
+    login: NewLogin
+    address: str = field(name="From")
+
+
+class RevokeLink(LinkAct, tag="revoke"):
+    """Needs MAKERS_LEVEL."""
+
+    account: Positive
+    by: int
+    address: str = field(name="From")
+
+
+def create_link(account: int, code: str, expires_ms: int, by: By) -> Command:
+    """Replaces the account's link. Has no effect if the account is disabled."""
+    return CreateLink(account, code_digest(code), expires_ms, by.account, by.address).command()
+
+
+def use_link(code: str, password_hash: str, login: NewLogin, address: str) -> Command:
+    """Set the password, end all sessions and begin a login, or do nothing."""
+    return UseLink(code_digest(code), password_hash, login, address).command()
+
+
+def link_url(address: str, code: str) -> str:
+    """`address`: of the web client. The code is in the fragment, which browsers send to no server or proxy."""
+    return f"{address.rstrip('/')}/#//reset/{code}"
+
+
+# For imports. Every node imports for itself, perhaps days later, and must write the same log. So the day on which the
+# link expires is part of its code, and the command follows from the code alone.
+
+
+def new_import_code(random_bytes: Callable[[int], bytes], now_ms: int) -> str:
+    return f"{now_ms // _DAY_MS + 1 + IMPORT_LIFETIME_DAYS:05}{new_code(random_bytes)}"
+
+
+def import_code_expires_ms(code: str) -> int:
+    """Raises ValueError unless `new_import_code` made the code. The error does not quote it."""
+    if (found := _IMPORT_CODE.fullmatch(code)) is None or not int(found[1]):
+        raise ValueError("the link is incomplete, or is not from an import")
+    return int(found[1]) * _DAY_MS
+
+
+def import_link(account: int, code: str) -> Command:
+    """Raises as `import_code_expires_ms`."""
+    return create_link(account, code, import_code_expires_ms(code), By(LOCAL_ADMIN, "import"))
+
+
+class ResetLink(NamedTuple):
+    account: int
+    by: int
+    """As `By.account`."""
+    password_id: int
+    """The account's, when the link was created."""
+    expires_ms: int
+    """Log time. An expired link stays, so that it can say what happened."""
+
+
+class ResetLinks(Part):
+    member = "ResetLinks"
+    unaffected_by = (ReadersChanged, MessageDeleted, MessagesRemoved, RoomRemoved, Exported)
+
+    def __init__(self, journal: Journal) -> None:
+        super().__init__(journal)
+        self.links: dict[str, ResetLink] = {}
+        """By the digest of the code."""
+        self._digests: dict[int, str] = {}
+        """By account."""
+
+    def __len__(self) -> int:
+        return len(self.links)
+
+    def refusal(self, accounts: Accounts, digest: str, time_ms: float) -> str | None:
+        """Why the link lets nobody in at that log time."""
+        link = self.links.get(digest)
+        if link is None or accounts.by_id[link.account].password_id != link.password_id:
+            return "reset_link_invalid"
+        if not accounts.may_administer(link.by):  # A client on the node's machine, before the first administrator.
+            return "reset_link_invalid"
+        return "reset_link_expired" if link.expires_ms <= time_ms else None
+
+    def spend(self, state: ChatState, entry: Entry, digest: str, address: str, password_hash: str = "") -> Account:
+        """End a valid link, and the password and all sessions of its account: a thief may have them."""
+        link = self.links[digest]
+        self._drop(link.account)
+        state.accounts.apply(entry, Revoke(link.account, None, **_NO_ADMINISTRATOR))
+        state.accounts.apply(entry, SetPassword(link.account, password_hash, None, 0, **_NO_ADMINISTRATOR))
+        _audit(state, entry, link.by, address, "log in by reset link", link.account)
+        if state.level >= MAKERS_LEVEL:
+            state.tell(Granted(link.account, Means.RESET_LINK, link.by, entry))
+            state.tell(AccountReset(link.account, entry))
+        return state.accounts.by_id[link.account]
+
+    @command(KIND_RESET_LINK, since_level=LEVEL)
+    def _apply(self, state: ChatState, entry: Entry) -> str | None:
+        given = LinkAct.parse(entry)
+        if state.accounts.session_ended(given.session, entry.time_ms):
+            return "token_invalid"
+        if isinstance(given, CreateLink):
+            return self._create(state, entry, given)
+        if isinstance(given, RevokeLink):
+            return self._revoke(state, entry, given)
+        assert isinstance(given, UseLink)
+        return self._use(state, entry, given)
+
+    def _create(self, state: ChatState, entry: Entry, given: CreateLink) -> str | None:
+        if not state.accounts.may_administer(given.by):
+            return "forbidden"
+        account = state.accounts.by_id.get(given.account)
+        if account is None:
+            return "account_not_found"
+        if account.is_bot:
+            return "not_for_bots"
+        if account.disabled:
+            return "account_disabled"
+        if given.digest in self.links:
+            return "token_in_use"
+        self._drop(account.id)
+        self._add(given.digest, ResetLink(account.id, given.by, account.password_id, given.expires_ms))
+        _audit(state, entry, given.by, given.address, "create reset link", account.id)
+        return None
+
+    def _revoke(self, state: ChatState, entry: Entry, given: RevokeLink) -> str | None:
+        if not state.accounts.may_administer(given.by):
+            return "forbidden"
+        if given.account in self._digests:
+            self._drop(given.account)
+            _audit(state, entry, given.by, given.address, "revoke reset link", given.account)
+        return None
+
+    def _use(self, state: ChatState, entry: Entry, given: UseLink) -> str | None:
+        accounts = state.accounts
+        if refusal := self.refusal(accounts, given.digest, entry.time_ms):
+            return refusal
+        if bytes.fromhex(given.login.digest) in accounts.sessions:
+            return "token_in_use"
+        account = self.spend(state, entry, given.digest, given.address, given.hash)
+        return accounts.apply(entry, given.login.of(account.id))
+
+    def _add(self, digest: str, link: ResetLink) -> None:
+        self.links[digest] = link
+        self._digests[link.account] = digest
+
+    def _drop(self, account: int) -> None:
+        if account in self._digests:
+            del self.links[self._digests.pop(account)]
+
+    @on(AccountDeleted)
+    def _forget_deleted(self, state: ChatState, deleted: AccountDeleted) -> None:
+        self._drop(deleted.account)
+
+    @on(AccountDisabled)
+    def _forget_disabled(self, state: ChatState, disabled: AccountDisabled) -> None:
+        """Its link must not come back with it."""
+        self._drop(disabled.account)
+
+    @on(AdminLost)
+    def _forget_former_admins(self, state: ChatState, lost: AdminLost) -> None:
+        for link in [link for link in self.links.values() if not state.accounts.may_administer(link.by)]:
+            self._drop(link.account)
+
+    @on(AccountReset)
+    def _forget_reset(self, state: ChatState, reset: AccountReset) -> None:
+        for link in [link for link in self.links.values() if link.by == reset.account]:
+            self._drop(link.account)
+
+    @on(Restored)
+    def _end_all(self, state: ChatState, restored: Restored) -> None:
+        if not restored.is_import:
+            self.links.clear()
+            self._digests.clear()
+
+    def to_json(self) -> Iterable[Any]:
+        return ((digest, *self.links[digest]) for _, digest in sorted(self._digests.items()))
+
+    def load(self, value: Any, state: ChatState) -> None:
+        for digest, *members in convert(value, list[tuple[str, int, int, int, int]]):
+            link = ResetLink(*members)
+            if link.account not in state.accounts.by_id or link.account in self._digests or digest in self.links:
+                raise ValueError("not a chat state: a reset link has no account, or is there twice")
+            self._add(digest, link)
+
+
+def _audit(state: ChatState, entry: Entry, by: int, address: str, what: str, account: int) -> None:
+    by_id = state.accounts.by_id
+    name = by_id[by].name if by in by_id else ""
+    state.accounts.audit.append(AuditRecord(entry.index, entry.time_ms, name, address, what, by_id[account].name))

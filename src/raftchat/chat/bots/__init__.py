@@ -1,0 +1,1 @@
+"""Bots: their tokens, slash commands, short-lived URLs and event cursors."""

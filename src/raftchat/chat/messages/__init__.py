@@ -1,0 +1,1 @@
+"""Single messages: their fields, idempotency keys, edits, pages and saved lists."""

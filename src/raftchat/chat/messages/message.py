@@ -1,0 +1,110 @@
+"""The members of a message: their validation and their encoding.
+
+A post record's value holds the JSON members that clients receive, so a message is encoded only once. A *plain* post is
+`"User":…,"Message":…`, whose text `server/fast_path/_post_parser.pyx` also writes. A *rich* post has `MEMBERS` before
+these, so its first bytes tell it apart. An edit holds all members again, because compaction blanks the post.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+import orjson
+
+from raftchat.chat.errors import Refused, missing_member_detail
+from raftchat.chat.text import check_text, check_user
+from raftchat.config import Config
+
+MEMBERS: dict[str, type] = {
+    "ReplyTo": int,
+    "Thread": int,
+    "ThreadOnly": bool,
+    "Mentions": list,
+    "Files": list,
+    "Hook": dict,
+    "Guest": bool,
+    "EditedAt": str,
+}
+"""In encoding order. Workers resolve them; they are never copied from a client. A node halts at an edit with a member
+that it does not know, so a new one needs a feature level. Only imported posts store `EditedAt`."""
+MEMBERS_LEVEL = 2
+GUEST_LEVEL = 3
+_FROM_STATE = ("ReplyTo", "Thread", "ThreadOnly", "Mentions", "Guest")
+"""These may resolve differently when a client repeats its request."""
+
+Members = Mapping[str, Any]
+
+
+def encode_post(user: str, text: str, members: Members | None = None) -> bytes:
+    """The value of a post record. Checks nothing."""
+    value = {"User": user, "Message": text}
+    return orjson.dumps(members_of(members) | value if members else value)[1:-1]
+
+
+def post_value(body: Any, config: Config, members: Members | None = None) -> bytes:
+    """The value of a post record, from the `User` and `Message` of a decoded JSON body.
+
+    Other members of the body are ignored: existing clients send what they once received. Raises Refused:
+    `body_wrong_type`, `…_missing` and `…_wrong_type` of both, and those of their checks.
+    """
+    if type(body) is not dict:
+        raise Refused("body_wrong_type", "The body must be a JSON object with the members Message and User.")
+    if type(text := body.get("Message", "" if members and members.get("Files") else None)) is not str:
+        raise _not_a_string("Message", body)
+    if type(user := body.get("User")) is not str:
+        raise _not_a_string("User", body)
+    text = checked_text(text, config, members)
+    check_user(user, config)
+    return encode_post(user, text, members)
+
+
+def checked_text(text: str, config: Config, members: Members | None) -> str:
+    """The text to store. A message with files needs none. Raises as `check_text`."""
+    if members and members.get("Files") and not text.strip():
+        return ""
+    check_text(text, config)
+    return text
+
+
+def _not_a_string(name: str, body: dict[str, Any]) -> Refused:
+    if name not in body:
+        return Refused(f"{name.lower()}_missing", missing_member_detail(name, body))
+    return Refused(f"{name.lower()}_wrong_type", f"{name} must be a string.")
+
+
+def members_of(decoded: Members) -> dict[str, Any]:
+    """Those of `MEMBERS` that a decoded post or edit has, in order, unless they are empty or of the wrong type."""
+    return {
+        name: member
+        for name, kind in MEMBERS.items()
+        if name in decoded and type(member := decoded[name]) is kind and member
+    }
+
+
+def members_in(value: bytes) -> dict[str, Any]:
+    """`members_of` a post record's value. No version halts at a malformed post, so such a post has none."""
+    try:
+        return members_of(orjson.loads(b"{%b}" % value))
+    except ValueError:
+        return {}
+
+
+def fields_of(decoded: Members) -> dict[str, Any]:
+    """The members, user and text of a decoded post or edit, in order."""
+    return members_of(decoded) | {"User": decoded["User"], "Message": decoded["Message"]}
+
+
+def is_value(value: Any) -> bool:
+    """Whether this decoded object has the members of a message, and no others."""
+    return type(value) is dict and value.keys() - MEMBERS.keys() == {"User", "Message"}
+
+
+def repeatable(value: bytes) -> bytes:
+    """The value of a post or change without the members that may differ in a retry. Idempotency keys compare this."""
+    if value.startswith(b'"User"'):
+        return value
+    is_post = not value.startswith(b"{")
+    decoded = orjson.loads(b"{%b}" % value if is_post else value)
+    rest = orjson.dumps({name: member for name, member in decoded.items() if name not in _FROM_STATE})
+    return rest[1:-1] if is_post else rest

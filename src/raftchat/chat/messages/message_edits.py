@@ -1,0 +1,179 @@
+"""Tracks which messages were edited or deleted, and by which entry last. Holds no texts.
+
+A post stays in the log. Readers look up its last change here, and so does compaction, which erases the old text. A
+deleted message still counts until retention removes it, so no count depends on what a node has compacted. Its change is
+forgotten at that point.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator
+from typing import TYPE_CHECKING, Any
+
+import msgspec
+
+from raftchat.chat.accounts.account_commands import LOOPBACK
+from raftchat.chat.commands import KIND_DELETE, KIND_EDIT, MessageChange, parse_change
+from raftchat.chat.entries import Entry
+from raftchat.chat.events import (
+    AccountDeleted,
+    Exported,
+    MessageDeleted,
+    MessagesRemoved,
+    ReadersChanged,
+    Restored,
+    RoomRemoved,
+)
+from raftchat.chat.journal import Journal
+from raftchat.chat.long_json import element, in_order
+from raftchat.chat.messages.change_rows import Change, ChangeRows
+from raftchat.chat.messages.edit_quotas import Quotas, Right, charged_to
+from raftchat.chat.part import TablePart, command, on
+from raftchat.chat.rooms.access_commands import RoomRole
+from raftchat.chat.rooms.room import Room
+from raftchat.table.table import Table
+
+if TYPE_CHECKING:
+    from raftchat.chat.state import ChatState
+
+
+class Changes(TablePart, ChangeRows):
+    member = "Changes"
+    version = 3
+    # An export has each message as it is served, with its last text.
+    unaffected_by = (AccountDeleted, ReadersChanged, MessageDeleted, RoomRemoved, Restored, Exported)
+
+    def __init__(self, journal: Journal, table: Table) -> None:
+        TablePart.__init__(self, journal, table)
+        ChangeRows.__init__(self, table)
+        self._changed: Counter[bytes] = Counter()
+        """By room key: how many of its messages were changed."""
+        self._deleted: Counter[bytes] = Counter()
+        """How many of these are deleted."""
+        self.quotas: Quotas | None = Quotas()
+        """None from feature level 3 on."""
+
+    def __bool__(self) -> bool:
+        return bool(self._changed)
+
+    def in_room(self, key: bytes) -> bool:
+        """Whether a message of this room was changed."""
+        return key in self._changed
+
+    def deleted_in(self, key: bytes) -> int:
+        """How many messages of a room are deleted and still counted."""
+        return self._deleted.get(key, 0)
+
+    def deleted_ids(self, key: bytes) -> list[int]:
+        """The IDs of the room's messages that somebody deleted. A refused post is none: it may be sent again."""
+        changes = self.of_room(key) if self.deleted_in(key) else ()
+        return [number for number, change in changes if change.deleted and change.entry != number]
+
+    def change_refusal(self, state: ChatState, key: bytes, change: MessageChange) -> str | None:
+        """Why a change of an existing message would have no effect."""
+        if change.text is not None and state.room_settings.is_archived(key):
+            return "room_archived"
+        return None if self.quotas is None else self.quotas.refusal(change.id, change.by, _right(state, key, change))
+
+    def end_limits(self) -> None:
+        self.quotas = None
+
+    @command(KIND_EDIT)
+    @command(KIND_DELETE)
+    def _apply(self, state: ChatState, entry: Entry) -> None:
+        key, given = entry.key, parse_change(entry.kind, entry.key, entry.value)
+        if given.id >= entry.index:
+            raise ValueError("a change of a message that is not posted yet")
+        room, deletes = state.room(key), given.text is None
+        if room is None or not room.floor <= given.id <= room.last_id or self.change_refusal(state, key, given):
+            return
+        has_effect = self.set(given.id, Change(key, entry.index, deletes))
+        # Older versions also count an edit that comes after the deletion.
+        if self.quotas is not None and (has_effect or not deletes):
+            self.quotas.charge(given.id, entry.index, charged_to(given.by, _right(state, key, given)))
+        if has_effect and deletes:
+            state.tell(MessageDeleted(key, given.id, entry.index))
+
+    def set(self, message_id: int, change: Change) -> bool:
+        """Returns False, and has no effect, if the message is deleted."""
+        before = self.of(message_id)
+        if before is not None and (before.deleted or before.key != change.key):
+            return False
+        self._put(message_id, change, before)
+        self._changed[change.key] += before is None
+        if change.deleted:
+            self._deleted[change.key] += 1
+        return True
+
+    def void(self, room: Room | None, key: bytes, message_id: int) -> None:
+        """Have a post that its room refuses delete itself."""
+        if room is not None and room.floor <= message_id <= room.last_id:
+            self.set(message_id, Change(key, message_id, True))
+
+    @on(MessagesRemoved)
+    def _forget_removed(self, state: ChatState, removed: MessagesRemoved) -> None:
+        if removed.key in self._changed:
+            for number, change in self.of_room(removed.key, removed.below):
+                self.forget(number, change)
+
+    def forget(self, message_id: int, change: Change) -> None:
+        """Drop the change of a message that is gone."""
+        self._remove(message_id, change)
+        for counts in (self._changed, self._deleted)[: 1 + change.deleted]:
+            counts[change.key] -= 1
+            if not counts[change.key]:
+                del counts[change.key]
+        if self.quotas is not None:
+            self.quotas.forget(message_id)
+
+    # Snapshots
+
+    def summary(self) -> Iterator[tuple[str, int, int]]:
+        return ((key.decode(), self._changed[key], self.deleted_in(key)) for key in in_order(self._changed))
+
+    def load_summary(self, value: Any, state: ChatState) -> None:
+        for name, changed, deleted in msgspec.convert(value, list[tuple[str, int, int]]):
+            if (key := name.encode()) not in state.rooms or not 0 <= deleted <= changed > 0:
+                raise ValueError(f"not a chat state: the changes of room {name!r} do not fit")
+            self._changed[key] = changed
+            if deleted:
+                self._deleted[key] = deleted
+
+    def to_json(self) -> Iterator[Any]:
+        """For each room, in order of key: its name, `[ID, entry, deleted]` of each message, and
+        `[entry, ID, charged_to]` of all their changes, in order."""
+        assert self.quotas is not None
+        charged = self.quotas.charged
+        for key in in_order(self._changed):
+            messages = [(number, change.entry, change.deleted) for number, change in self.of_room(key)]
+            made = sorted((entry, number, account) for number, _, _ in messages for entry, account in charged[number])
+            yield element(key.decode(), messages, made, rows=len(made))
+
+    def load(self, value: Any, state: ChatState) -> None:
+        quotas, seen = self.quotas, set[int]()
+        assert quotas is not None
+        rooms = msgspec.convert(value, list[tuple[str, list[tuple[int, int, bool]], list[tuple[int, int, int]]]])
+        for name, messages, entries in rooms:
+            key = name.encode()
+            room, fits = state.rooms[key], bool(messages) and key not in self._changed
+            for index, number, account in sorted(entries):
+                fits &= number < index <= state.applied_index and index not in seen and account >= 0
+                seen.add(index)
+                quotas.charge(number, index, account)
+            for number, index, deleted in messages:
+                fits &= room.floor <= number <= room.last_id and self.of(number) is None
+                fits &= index in dict(quotas.charged[number])
+                self.set(number, Change(key, index, deleted))
+            if not fits or {number for _, number, _ in entries} != {number for number, _, _ in messages}:
+                raise ValueError(f"not a chat state: the changes of room {name!r} do not fit")
+
+
+def _right(state: ChatState, key: bytes, change: MessageChange) -> Right:
+    """Choose the quota for a change. The permission itself is checked by the workers."""
+    if change.text is not None:
+        return Right.EDIT
+    account = state.accounts.by_id.get(change.by)
+    if change.by == LOOPBACK or (account is not None and account.is_admin):
+        return Right.ADMIN
+    return Right.OWNER if state.access.role(key, change.by) is RoomRole.OWNER else Right.DELETE

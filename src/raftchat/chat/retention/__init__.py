@@ -1,0 +1,1 @@
+"""Retention: the policies, and the plan of what they remove."""

@@ -1,0 +1,104 @@
+"""The retention policies in force (kind 19). `retention.py` enforces them."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import replace
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+from raftchat.chat.commands import KIND_RETENTION, parse_retention
+from raftchat.chat.entries import Entry
+from raftchat.chat.events import (
+    AccountDeleted,
+    MessageDeleted,
+    MessagesRemoved,
+    ReadersChanged,
+    Restored,
+    RoomExported,
+    RoomRemoved,
+    TeamExported,
+)
+from raftchat.chat.journal import Journal
+from raftchat.chat.long_json import in_order
+from raftchat.chat.part import Part, command, on
+from raftchat.chat.retention.policy import Policy
+
+if TYPE_CHECKING:
+    from raftchat.chat.state import ChatState
+
+
+class PolicyChanged(NamedTuple):
+    """An event: a policy was set or removed."""
+
+    key: bytes
+    """Of the room. Empty: the cluster's."""
+
+
+class Policies(Part):
+    unaffected_by = (AccountDeleted, ReadersChanged, MessageDeleted, MessagesRemoved)
+
+    def __init__(self, journal: Journal) -> None:
+        super().__init__(journal)
+        self.cluster: Policy | None = None
+        self.cluster_was_set = False
+        """A cluster policy was set or removed at some time, so the bootstrap flags no longer apply."""
+        self.rooms: dict[bytes, Policy] = {}
+        """By room key; the room need not exist."""
+
+    @command(KIND_RETENTION)
+    def _set(self, state: ChatState, entry: Entry) -> None:
+        policy, if_unset = parse_retention(entry.key, entry.value)
+        if if_unset and self.cluster_was_set:
+            return
+        if not entry.key:
+            self.cluster, self.cluster_was_set = policy, True
+        elif policy is not None:
+            self.rooms[entry.key] = policy
+        else:
+            self.rooms.pop(entry.key, None)
+        state.tell(PolicyChanged(entry.key))
+
+    @on(RoomRemoved)
+    def _forget_room(self, state: ChatState, removed: RoomRemoved) -> None:
+        if not removed.by_retention:
+            self.rooms.pop(removed.key, None)
+
+    @on(Restored)
+    def _drop_if_asked(self, state: ChatState, restored: Restored) -> None:
+        if not restored.keeps_retention:
+            # Explicitly set to none: otherwise the flags of the first start would apply.
+            self.cluster, self.cluster_was_set, self.rooms = None, True, {}
+
+    @on(TeamExported)
+    def _export_cluster(self, state: ChatState, exported: TeamExported) -> None:
+        exported.line["Retention"] = self.cluster and self.cluster.to_json(cluster=True)
+
+    @on(RoomExported)
+    def _export_room(self, state: ChatState, exported: RoomExported) -> None:
+        policy = self.rooms.get(exported.key)
+        exported.line["Retention"] = policy and policy.to_json(cluster=False)
+
+    def members(self) -> dict[str, Any]:
+        return {
+            "ClusterPolicy": None if self.cluster is None else self.cluster.to_json(cluster=True),
+            "ClusterPolicyWasSet": self.cluster_was_set,
+            "RoomPolicies": (
+                (key.decode(), self.rooms[key].to_json(cluster=False), self.rooms[key].by_owner)
+                for key in in_order(self.rooms)
+            ),
+        }
+
+    def load_members(self, document: Mapping[str, Any], rows: memoryview, state: ChatState) -> None:
+        cluster = document["ClusterPolicy"]
+        self.cluster = None if cluster is None else Policy.from_json(cluster, cluster=True)
+        self.cluster_was_set = _true_or_false(document["ClusterPolicyWasSet"])
+        self.rooms = {
+            name.encode(): replace(Policy.from_json(policy, cluster=False), by_owner=_true_or_false(by_owner))
+            for name, policy, by_owner in document["RoomPolicies"]
+        }
+
+
+def _true_or_false(value: Any) -> bool:
+    if type(value) is not bool:
+        raise ValueError("not a chat state: expected true or false")
+    return value

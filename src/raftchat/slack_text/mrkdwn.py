@@ -1,0 +1,234 @@
+"""Turns Slack's text markup, "mrkdwn", into Markdown. Takes linear time."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from datetime import UTC, datetime
+from typing import Any
+
+from raftchat.chat.conversation.markdown_inline import AFTER_URL, HOST_IN_SENTENCE
+from raftchat.chat.conversation.mentions import may_mention
+from raftchat.config import NAME_SIZE_MAX_BYTES
+from raftchat.slack_text.emoji_names import with_emoji
+from raftchat.slack_text.markdown import (
+    code,
+    everybody_silenced,
+    fenced,
+    joined,
+    link,
+    literal,
+    marks_escaped,
+    no_headings,
+    quoted,
+    silenced,
+)
+
+Part = Mapping[str, Any]
+"""A JSON object in a Slack message."""
+
+_CONTROL = re.compile(r"\x1b\[[0-9;]*m|[\x00-\x08\x0b-\x1f\x7f-\x9f\ud800-\udfff]")
+"""Build logs bring colour codes along. Terminals would obey these and other control characters."""
+_HAS_MARKUP = re.compile("[`<*~&:#>@]")
+_ADDRESS = r"[A-Za-z][A-Za-z0-9+.-]{0,30}://|mailto:|tel:|sms:"
+_LABEL = r"(?:\|(?P<label>(?:[^<>]|<(?=[\s=\d-]))*+))?"
+_REFERENCE = re.compile(rf"<(?P<target>(?:[@#!]|{_ADDRESS})[^<>|\n]+|(?=\|)){_LABEL}>")
+_VERBATIM = re.compile(
+    rf"```(?P<block>.+?)``` ?|`(?P<code>[^`\n]+)`|{_REFERENCE.pattern}"
+    rf"""|(?P<url>{HOST_IN_SENTENCE}|https?://(?:[^\s<>`"&'{AFTER_URL}]|&(?![lg]t;)|(?<=\w)'(?=\w))++)""",
+    re.DOTALL,
+)
+_LINK_IN_CODE = re.compile(rf"<(?P<target>(?:{_ADDRESS})[^<>|\s]+){_LABEL}>")
+_BOLD = re.compile(r"(?<![^\W_])(?<![*/\\])\*(?![\s.])([^*\n]+)(?<![\s/])\*(?![^\W_]|\*)")
+_STRUCK = re.compile(r"(?<![^\W_])(?<!~)~(?![\s/])([^~\n]+)(?<!\s)~(?![^\W_]|~)")
+_LONG_QUOTE = re.compile(r"^>>> ?(.*)", re.MULTILINE | re.DOTALL)
+_STRAY_FENCE = re.compile(r"`{3,}|^~~~(?=\w*$)", re.MULTILINE)
+"""Slack shows it as typed. Here it could turn all up to the next fence into code."""
+_PLACEHOLDER = re.compile("\0([0-9]+)\0")
+_FAR_FROM_AT = re.compile(rf"(?<![^@])([^@]{{{NAME_SIZE_MAX_BYTES}}})[^@]+([^@]{{100}})")
+"""A long stretch without an @. Only its ends can decide whether there is a mention."""
+_TYPED_ALL = re.compile(r"@(?=all(?![^\W_]))", re.IGNORECASE)
+_EVERYBODY = {"here": "here", "channel": "all", "everyone": "all", "group": "all", "all": "all"}
+
+
+class GuestName(str):
+    """A name in `Reading.users` that mentions nobody. A guest may be called "all"."""
+
+
+@dataclass
+class Reading:
+    """What is known, and what was found, while one message is read."""
+
+    users: Mapping[str, str]
+    """Names by Slack's IDs."""
+    channels: Mapping[str, str]
+    link_names: bool = False
+    """The sender asked that a typed `@channel` be a mention."""
+    groups_mention: bool = False
+    """A typed `@channel` is a mention in this part of the message, though the sender did not ask."""
+    mentions: list[str] = field(default_factory=list)
+    """Pieces of Markdown with what Slack would have taken for a mention."""
+    is_incomplete: bool = False
+    """A block is unknown or showed nothing, so the message's `text` has to speak for it."""
+
+
+def string_of(value: Any) -> str:
+    """A member that should be a string, without control characters. Empty for null, arrays and objects."""
+    if isinstance(value, str):
+        return _CONTROL.sub("", value)
+    return str(value).lower() if isinstance(value, int | float) else ""
+
+
+def url_of(value: Any) -> str:
+    """Slack stores some URLs with `&amp;` and others with `&`, even in one export."""
+    return unescaped(string_of(value))
+
+
+def parts_of(value: Any) -> list[Part]:
+    return [each for each in (value if isinstance(value, list) else [value]) if isinstance(each, dict)]
+
+
+def unescaped(text: str) -> str:
+    """Slack has only these three entities."""
+    return text.replace("&lt;", "<").replace("&gt;", ">").replace("&amp;", "&")
+
+
+def from_plain(text: str) -> str:
+    return literal(unescaped(with_emoji(text)))
+
+
+def from_unformatted(text: str, reading: Reading) -> str:
+    """Of a text with `"mrkdwn": false`, in which `<…>` still counts."""
+
+    def plain(piece: str) -> str:
+        if not (reading.link_names or reading.groups_mention):
+            return from_plain(piece)
+        piece = unescaped(with_emoji(piece)).replace("<@", "<\\@")
+        _note_mentions(_VERBATIM.sub("…", piece), reading)
+        return marks_escaped(piece)
+
+    pieces: list[str] = []
+    end = 0
+    for found in _REFERENCE.finditer(text):
+        pieces += (plain(text[end : found.start()]), _verbatim(found, reading))
+        end = found.end()
+    return "".join(pieces) + plain(text[end:])
+
+
+def from_mrkdwn(text: str, reading: Reading, *, finds_names: bool = False) -> str:
+    """`text` is from `string_of`. `finds_names`: as in a block, a typed `@here` counts without `link_names`."""
+    if not _HAS_MARKUP.search(text):
+        return text
+    if text.startswith("```") and text.count("```") == 1 and not _REFERENCE.search(text):
+        text += "\n```"  # The sender has shortened it.
+    kept: list[str] = []
+
+    def set_aside(found: re.Match[str]) -> str:
+        # Marks may surround code and links, but mean nothing inside them.
+        rest = ""
+        if found.lastgroup == "url":
+            url, rest = _trimmed(unescaped(found[0]))
+            kept.append(link(url, "") if "'" in url else url)
+        else:
+            kept.append(_verbatim(found, reading))
+        return f"\0{len(kept) - 1}\0{rest}"
+
+    text = _marks(_VERBATIM.sub(set_aside, text))
+    if not (reading.link_names or reading.groups_mention):
+        # Slack would not notify a typed name either, but scripts that page somebody rely on it here.
+        text = _TYPED_ALL.sub(r"\\@", text) if finds_names else everybody_silenced(text)
+    if not reading.link_names:
+        text = text.replace("<@", "<\\@")  # The sender escaped this reference.
+    _note_mentions(_PLACEHOLDER.sub("…", text), reading)
+    text = no_headings(_STRAY_FENCE.sub(lambda found: "\\" + "\\".join(found[0]), text))
+    before, *quotation = _LONG_QUOTE.split(text)
+    before, *quotation = (_PLACEHOLDER.sub(lambda found: kept[int(found[1])], part) for part in (before, *quotation))
+    return before + quoted("".join(quotation))
+
+
+def _note_mentions(text: str, reading: Reading) -> None:
+    """Keep the lines that may mention somebody, for `mentions_in` to judge. The text must contain no code."""
+    for line in filter(may_mention, text.split("\n")):
+        reading.mentions.append(_FAR_FROM_AT.sub(r"\1 \2", _STRAY_FENCE.sub("…", line.strip())))
+
+
+def _trimmed(url: str) -> tuple[str, str]:
+    """A URL in a sentence, and the punctuation after it."""
+    end, surplus = len(url), url.count(")") - url.count("(")
+    while url[end - 1] in ".,;:!?*_~" or (url[end - 1] == ")" and (surplus := surplus - 1) >= 0):
+        end -= 1
+    return url[:end], url[end:]
+
+
+def _marks(text: str) -> str:
+    return unescaped(_STRUCK.sub(r"~~\1~~", _BOLD.sub(r"**\1**", with_emoji(text))))
+
+
+def _verbatim(found: re.Match[str], reading: Reading) -> str:
+    if found["target"] is not None:
+        return reference(unescaped(found["target"]), found["label"] or "", reading)
+    typed = found["block"] or found["code"]
+    links = [(unescaped(url), unescaped(label)) for url, label in _LINK_IN_CODE.findall(typed)]
+    text = unescaped(_LINK_IN_CODE.sub(lambda url: url["label"] or url["target"], typed))
+    if found["block"] is None:
+        if _LINK_IN_CODE.fullmatch(typed):
+            return linked_code(links[0][0], text)
+        return joined((f"`{text}`", hidden_links(links)), " ")
+    before, after = found.string[found.start() - 1 : found.start()], found.string[found.end() : found.end() + 1]
+    block = joined((fenced(text), hidden_links(links)))
+    return ("" if before in "\n" else "\n") + block + ("" if after in "\n" else "\n")
+
+
+def linked_code(url: str, text: str) -> str:
+    """A link in the style of code."""
+    return code(text) if text == url.removeprefix("mailto:") and "://" not in url else link(url, code(text))
+
+
+def hidden_links(links: list[tuple[str, str]]) -> str:
+    """Code cannot hold links. Those whose label does not tell the URL, such as "here", come after it."""
+    hidden = ((url, label) for url, label in dict.fromkeys(links) if label and not _tells(label, url))
+    return " · ".join(link(url, literal(label)) for url, label in hidden)
+
+
+def _tells(label: str, url: str) -> bool:
+    """Slack makes a link of `logger.info`, and of whatever else looks like an address."""
+    return url.rstrip("/") in (scheme + label.rstrip("/") for scheme in ("", "http://", "https://", "mailto:", "tel:"))
+
+
+def reference(target: str, label: str, reading: Reading) -> str:
+    """What `<target|label>` stands for: a person, a room, everybody, a date or a link."""
+    sign, name = target[:1], target[1:]
+    if sign == "#":
+        return sign + (string_of(reading.channels.get(name)) or silenced(unescaped(label)).removeprefix(sign) or name)
+    if sign == "@":
+        if isinstance(guest := reading.users.get(name), GuestName):
+            return "".join(f"\\@{literal(part)}" for part in string_of(guest).split("@"))
+        return _mention(string_of(reading.users.get(name)) or unescaped(label) or name, reading)
+    if sign != "!":
+        # A label that repeats the URL is no markup, whatever stars it has.
+        return link(target, "" if unescaped(label) == target else _label(label))
+    if name.startswith("subteam^"):
+        return _mention(unescaped(label) or name.removeprefix("subteam^"), reading)
+    if name in _EVERYBODY:
+        return _mention(_EVERYBODY[name], reading)
+    if name.startswith("date^"):
+        _, seconds, _, url, *_ = *name.split("^", 3), "", ""
+        return link(url, _label(label) or date_of(seconds))
+    return _label(label) or silenced(f"<{target}>")
+
+
+def _label(label: str) -> str:
+    return silenced(_marks(label)) if "`" not in label else _marks(label)
+
+
+def _mention(name: str, reading: Reading) -> str:
+    reading.mentions.append("@" + name.removeprefix("@"))
+    return reading.mentions[-1]
+
+
+def date_of(seconds: str) -> str:
+    """For a date without a text of its own."""
+    if not re.fullmatch("[0-9]{1,10}", seconds):
+        return literal(seconds)
+    return f"{datetime.fromtimestamp(int(seconds), UTC):%Y-%m-%d %H:%M} UTC"
