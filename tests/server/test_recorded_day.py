@@ -1,0 +1,164 @@
+"""A team's day gives each kind of socket the frames in `recorded_day.txt`, byte for byte, and the recorded state.
+
+Clients depend on these bytes. After an intended addition, record the day again with RAFTCHAT_TEST_RECORD=1.
+"""
+
+from __future__ import annotations
+
+import json
+import os
+from collections.abc import Iterator
+from contextlib import ExitStack, suppress
+from pathlib import Path
+from typing import Any
+
+import pytest
+from websockets.exceptions import ConnectionClosed
+from websockets.sync.client import ClientConnection, connect
+
+from raftchat.chat.accounts import account_commands as accounts
+from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, Role, SessionKind
+from raftchat.chat.commands import Command
+from raftchat.chat.feature_level import raise_level
+from raftchat.chat.files.commands import set_picture
+from raftchat.ipc.frames import encode_signal
+from raftchat.server import server
+from raftchat.server.access.identity import digest_of, new_token
+from tests.server.support import Worker, running
+
+RECORDING = Path(__file__).with_name("recorded_day.txt")
+FLAGS = "conversation settings presence pictures team people me saved threads inbox ephemeral"
+EVERYTHING = "&".join(f"{flag}=true" for flag in FLAGS.split())
+TEXT = 'a "quoted" \\ / ü \U0001f600'
+TOKENS = {name: new_token(name.encode().ljust(32)) for name in ("ada", "bob", "script")}
+
+
+class Day:
+    def __init__(self, worker: Worker, closing: ExitStack) -> None:
+        self.worker, self.services, self.closing = worker, worker.server._services, closing
+        self.sockets: dict[str, ClientConnection] = {}
+        self.lines: list[str] = []
+
+    def account(self, name: str) -> int:
+        return self.services.replica.state.accounts.named(name).id
+
+    def commit(self, *commands: Command) -> None:
+        def append() -> None:
+            for command in commands:
+                self.worker.raft.append(self.services.pack(*command))
+            self.worker.raft.commit()
+
+        self.worker.call(append)
+        self.note("commands")
+
+    def log_in(self, token: str, user: str, kind: SessionKind, rooms: list[str] | None = None) -> None:
+        digest = digest_of(TOKENS[token].encode())
+        self.commit(accounts.begin_session(self.account(user), digest, kind, lifetime_ms=10**12, rooms=rooms))
+
+    def ask(self, user: str, request: str, **body: Any) -> Any:
+        headers = {"Authorization": f"Bearer {TOKENS[user]}"}
+        response = self.worker.client.request(*request.split(), json=body or None, headers=headers)
+        assert response.is_success, response.text
+        self.note(f"{user}: {request}")
+        return response.json() if response.content else None
+
+    def open(self, name: str, user: str, query: str) -> None:
+        headers = {"Authorization": f"Bearer {TOKENS[user]}"} if user else {}
+        url = f"ws://127.0.0.1:{self.worker.port}/ws?{query}"
+        self.sockets[name] = self.closing.enter_context(connect(url, additional_headers=headers))
+        self.note(f"{name} opens")
+
+    def send(self, name: str, *, answers: int = 0, **frame: Any) -> None:
+        """`answers`: how many frames to wait for, because a timer holds them back."""
+        self.sockets[name].send(json.dumps(frame))
+        awaited = [f"{name} {self.sockets[name].recv(timeout=20)}" for _ in range(answers)]
+        self.note(f"{name} sends {next(iter(frame))}", *awaited)
+
+    def tick(self) -> None:
+        for each in (self.services.files.pictures, self.services.directory, self.services.presence):
+            self.worker.call(each.tick)
+        self.note("a second passes")
+
+    def note(self, step: str, *awaited: str) -> None:
+        frames: dict[str, list[str]] = {name: [] for name in self.sockets}
+        # A client's frame is taken in the first round, committed in the second, and told in the third.
+        for _ in range(3):
+            self.worker.client.get("/rooms")
+            for name, socket in self.sockets.items():
+                with suppress(ConnectionClosed):
+                    socket.send('{"Key":"end"}')
+                with suppress(ConnectionClosed):
+                    while not (frame := socket.recv(timeout=20)).endswith('"Key":"end"}'):
+                        frames[name].append(frame)
+        self.lines += [f"# {step}", *awaited, *(f"{name} {frame}" for name in frames for frame in frames[name])]
+
+
+@pytest.fixture
+def day(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Day]:
+    monkeypatch.setattr(server, "_SWEEP_INTERVAL_S", 3600)
+    monkeypatch.setattr(server.WorkerServer, "_send_heartbeats", server.WorkerServer._sweep)
+    with running(tmp_path, clock_s=lambda: 1000.0) as worker, ExitStack() as closing:
+        yield Day(worker, closing)
+
+
+def live(day: Day) -> None:
+    ada = accounts.register("ada", "hash", Role.ADMIN, By(LOCAL_ADMIN, "::1"))
+    day.commit(raise_level(4), ada, accounts.register("bob", "hash"))
+    day.log_in("ada", "ada", SessionKind.LOGIN)
+    day.log_in("bob", "bob", SessionKind.LOGIN)
+    day.log_in("script", "bob", SessionKind.API, ["hall"])
+    root = day.ask("ada", "POST /rooms/hall", Message=TEXT)["ID"]
+    day.open("page", "ada", f"{EVERYTHING}&compact=true")
+    day.open("old-page", "bob", EVERYTHING)
+    day.open("script", "script", f"{EVERYTHING}&room=hall")
+    day.open("guest", "", EVERYTHING)
+    day.open("plain", "ada", "")
+    day.tick()
+    day.send("page", Typing={"RoomName": "hall"})
+    day.send("old-page", RoomName="hall", Message="@ada a reply", ReplyTo=root, Key="k")
+    day.send("page", Read={"RoomName": "hall", "ID": root}, answers=1)
+    day.send("page", Read={"RoomName": "hall"})
+    day.ask("bob", f"PUT /rooms/hall/messages/{root}/reactions/👍")
+    day.ask("ada", f"PUT /rooms/hall/pins/{root}")
+    day.ask("ada", f"PATCH /rooms/hall/messages/{root}", Message="edited")
+    day.ask("ada", "PUT /rooms/hall/topic", Topic=TEXT)
+    day.ask("ada", "PUT /rooms/hall/settings", Title=TEXT)
+    day.ask("bob", f"PUT /me/saved/hall/{root}")
+    day.ask("bob", f"PUT /me/threads/hall/{root}", Following=False)
+    day.ask("bob", "PUT /me/settings", QuietFrom="19:00", QuietTo="07:00")
+    day.ask("ada", "POST /me/read", UpTo=root + 4)
+    day.ask("ada", "PUT /rooms/vault", Private=True)
+    day.ask("ada", "PUT /rooms/vault/topic", Topic="only for members")
+    day.ask("ada", "PUT /rooms/vault/members/bob", Role="member")
+    day.send("old-page", Typing={"RoomName": "vault"})
+    secret = day.ask("bob", "POST /rooms/vault", Message="secret")["ID"]
+    day.ask("bob", f"DELETE /rooms/vault/messages/{secret}")
+    day.ask("ada", "DELETE /rooms/vault/members/bob")
+    day.ask("ada", "PUT /rooms/vault/settings", Announcements=True)
+    for thread in (0, root):
+        signal = json.dumps(["ephemeral", 0, day.account("bob"), "hall", "bot", TEXT, thread]).encode()
+        day.worker.call(lambda signal=signal: day.worker.raft.send(encode_signal(signal)))
+        day.note("a bot shows a message to bob")
+    day.ask("bob", "PUT /me/profile", DisplayName="Bob B.")
+    day.tick()
+    day.commit(set_picture(day.account("bob"), "a" * 64, 10))
+    day.tick()
+    day.ask("ada", "PUT /users/bob/role", Role="admin")
+    day.ask("ada", "PUT /team/profile", Name=TEXT)
+    day.send("guest", Token=TOKENS["bob"])
+    day.send("guest", Token=TOKENS["ada"])
+    day.ask("ada", f"PUT /me/saved/hall/{root}")
+    day.ask("ada", "DELETE /rooms/vault")
+    day.ask("ada", "PUT /rooms/vault", Private=False)
+    day.open("resumed", "ada", f"{EVERYTHING}&compact=true&since={root}&epoch=1")
+    day.open("restored", "bob", f"since={root}&epoch=2")
+    day.open("stranger", "", "team=true")
+    day.ask("ada", "PUT /team/profile", Closed=True)
+    day.lines.append(f"# state {day.worker.call(day.services.replica.state.state_hash)}")
+
+
+def test_frames_and_state_are_as_recorded(day: Day) -> None:
+    live(day)
+    if os.environ.get("RAFTCHAT_TEST_RECORD"):
+        RECORDING.write_text("\n".join(day.lines) + "\n", "utf-8")
+    assert day.lines == RECORDING.read_text("utf-8").splitlines()
