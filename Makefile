@@ -239,6 +239,7 @@ bench-peers: $(VENV)/.installed-test
 
 reference: $(VENV)/.installed
 	$(BIN)/python scripts/reference.py
+	$(BIN)/python scripts/protocol_types.py
 
 clean:
 	rm -rf $(VENV) node_modules build dist test-output .pytest_cache .mypy_cache .ruff_cache .hypothesis .benchmarks

@@ -13,7 +13,9 @@ import raftchat.chat
 
 REFUSING = {
     "accounts.accounts.ACCOUNTS_MAX": "accounts",
-    "accounts.accounts.SESSIONS_MAX": "API tokens of one account; it has as many logins, and a further one ends another",
+    "accounts.accounts.SESSIONS_MAX": (
+        "API tokens of one account; it has as many logins, and a further one ends another"
+    ),
     "bots.bots.BOTS_MAX": "bots",
     "bots.bots.COMMANDS_MAX": "slash commands of one bot",
     "team.invite.INVITES_MAX": "invites that are valid at a time",
@@ -61,7 +63,9 @@ SIZES = {
     "retention.policy.POLICY_MAX": "milliseconds, bytes or items in a retention policy",
 }
 OLD = {
-    "messages.edit_quotas.EDITS_MAX": "edits of one message; the edits and deletions of an account and of all have limits too",
+    "messages.edit_quotas.EDITS_MAX": (
+        "edits of one message; the edits and deletions of an account and of all have limits too"
+    ),
     "conversation.store.ROWS_MAX": "rows of reactions (one each), pins and replies (two each)",
     "conversation.store.ROWS_FOR_REACTIONS_MAX": "such rows, for a new reaction",
     "conversation.store.OLD_PINS_MAX": "pins in one room",

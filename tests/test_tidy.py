@@ -13,6 +13,7 @@ from pathlib import Path
 import pytest
 
 from raftchat import __version__
+from raftchat.server.feeds.feed import declared_feeds
 from raftchat.server.routing import declared_routes
 from tests import known_faults
 from tests.released import RELEASES
@@ -23,14 +24,8 @@ PACKAGE = ROOT / "src" / "raftchat"
 
 DRIVERS = {"server.routes", "server.websocket", "server.fast_path", "server.hooks", "server.mcp", "server.slack"}
 BELOW_DRIVERS = {
-    "chat",
-    "slack_text",
-    "ipc",
-    "server.http",
-    "server.services",
-    "server.access",
-    "server.actions",
-    "server.views",
+    *("chat", "slack_text", "ipc", "server.http", "server.services", "server.access"),
+    *("server.actions", "server.views", "server.feeds"),
 }
 # What each package may import of ours, besides itself and `FOR_ALL`. None of it makes a circle.
 MAY_IMPORT = {
@@ -67,11 +62,13 @@ MAY_IMPORT = {
     "server.access": {"chat", "ipc", "server.http", "server.services"},
     "server.files": {"chat", "datadir", "ipc", "server.http", "server.services", "server.access"},
     "server.web_bundle": set(),
-    "server.actions": {"chat", "slack_text", "ipc", "server.http", "server.services", "server.access", "server.files"},
+    "server.feeds": {"chat", "server.http", "server.services", "server.views"},
+    "server.actions": BELOW_DRIVERS | {"server.files"},
     "server.views": {"chat", "ipc", "search", "server.http", "server.services"},
     "server.routes": {
         "server.mcp",
         *("server.actions", "server.views", "server.hooks", "server.outgoing", "server.oidc", "server.push"),
+        "server.feeds",
         "server.files",
         "server.slack",
         "slack_text",
@@ -106,6 +103,7 @@ MAY_IMPORT = {
         *("chat", "datadir", "ipc", "certificates", "_log", "console", "server.http", "server.services"),
         *("server.access", "server.routes", "server.websocket", "server.fast_path", "server.hooks"),
         *("server.slack", "server.monitoring", "server.outgoing", "server.push", "server.oidc", "search"),
+        "server.files",
     },
     "cli": {
         *("node", "supervisor", "backup", "datadir", "peers", "ipc", "chat", "certificates", "_log", "console"),
@@ -250,9 +248,10 @@ def test_every_module_opens_with_what_it_is() -> None:
 
 
 def test_no_module_is_dead() -> None:
-    """Each is imported by another, is an entry point, is started as `python -m`, or has a route that is found."""
+    """Each is imported by another, is an entry point, is started as `python -m`, or has a route or a feed."""
     known = modules()
     alive = ENTRY_POINTS | {handler.__module__ for _, handler in declared_routes()}
+    alive |= {feed.__module__ for feed in declared_feeds()}
     started = re.compile(r'"(raftchat(?:\.\w+)+)"')
     for module, path in known.items():
         names = imported(path, module) | set(started.findall(path.read_text()))

@@ -156,6 +156,13 @@ export class Stream {
     this.#barred = false;
   }
 
+  // Adds a flag of /ws. An open socket is replaced.
+  request(flag) {
+    if (this.#query[flag]) return;
+    this.#query[flag] = true;
+    if (this.#socket) this.wake(true);
+  }
+
   typing(room) {
     if (!this.#query.presence || this.#socket?.readyState !== OPEN) return;
     if (Math.abs(this.#io.now() - this.#typedAt) < TYPING_MS) return;
@@ -217,6 +224,7 @@ export class Stream {
       if (frame.Hello?.Heartbeat) patience = frame.Hello.Heartbeat * 1000 * BEATS_MISSED;
       this.#listen(socket, patience);
       this.#take(frame);
+      this.#tell("frame", frame);
     };
     socket.onclose = ({ code } = {}) => {
       if (socket !== this.#socket) return;

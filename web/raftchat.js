@@ -154,6 +154,12 @@ export class RaftChat extends Calls {
     return () => listeners.delete(listener);
   }
 
+  // Like `on`, for the frames of this name as the node sends them. It turns on the flag of /ws that they need.
+  onFrame(flag, name, listener) {
+    this.#stream.request(flag);
+    return this.on("frame", (frame) => name in frame && listener(frame));
+  }
+
   #tell(event, ...details) {
     for (const listener of this.#listeners.get(event) ?? []) listener(...details);
   }

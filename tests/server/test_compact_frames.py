@@ -13,8 +13,8 @@ from raftchat.chat.commands import Command, remove_room
 from raftchat.chat.conversation.commands import react
 from raftchat.chat.rooms import my_rooms
 from raftchat.ipc.frames import Refusal
-from raftchat.server.services.ephemeral import presence
-from raftchat.server.services.sockets import reaction_frames
+from raftchat.server.feeds import presence
+from raftchat.server.services.fanout import reaction_frames
 from raftchat.server.websocket import marks
 from tests.server.support import record, wait_for
 from tests.server.test_own_rooms import ADMIN

@@ -16,7 +16,7 @@ import pytest
 from raftchat.chat.files.commands import LOGO, set_picture
 from raftchat.ipc.file_requests import PIECE_MAX_BYTES
 from raftchat.server.files import reading
-from raftchat.server.services.file_checksums import Checksums, KnownFiles
+from raftchat.server.files.checksums import Checksums, KnownFiles
 from tests.server.test_file_promises import Archive, running_archive
 from tests.server.test_login import bearer
 from tests.server.test_posts import problem

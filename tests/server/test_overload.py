@@ -19,7 +19,8 @@ from raftchat.server.http.body import ClientGone, ClientState
 from raftchat.server.http.problems import Problem
 from raftchat.server.monitoring.counters import Counters
 from raftchat.server.services.read_queue import ReadQueue
-from raftchat.server.services.unread import TimeSlices
+from raftchat.server.services.time_slices import TimeSlices
+from raftchat.server.websocket.sockets import OpenSockets
 from tests.server.support import read_answer, running, wait_for
 from tests.server.test_login import FAST
 from tests.server.test_own_rooms import Team
@@ -181,7 +182,7 @@ def test_a_full_queue_refuses_reads_while_posts_go_on(team: Team, code: str, pat
 
 
 def test_a_long_resume_waits_for_its_turn_and_a_short_one_does_not(team: Team) -> None:
-    turns, last = team.worker.server._services.resumes, team.say("hall", *["x"] * 100)
+    turns, last = OpenSockets.of(team.worker.server._services).resumes, team.say("hall", *["x"] * 100)
 
     async def take_all() -> None:
         while not turns.locked():

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from raftchat.chat.rooms.room import Room
-from raftchat.server.services.page_cache import PageCache
+from raftchat.server.views.page_cache import PageCache
 from tests.server.support import FakeRaft, Worker, running
 
 

@@ -16,6 +16,7 @@ from websockets.sync.client import connect
 from raftchat.chat.accounts.account_commands import SessionKind
 from raftchat.chat.accounts.accounts import SESSIONS_MAX
 from raftchat.server.services.applying.applied import Slice
+from raftchat.server.websocket.sockets import OpenSockets
 from tests.server.support import Worker, running, wait_for
 from tests.server.test_login import FAST, PASSWORD, bearer, login, member, register, who
 from tests.server.test_posts import problem
@@ -173,7 +174,7 @@ def end_at_a_node_of_before(worker: Worker, cookie: str, token: str) -> None:
         account = accounts.named("ada")
         assert account is not None
         accounts._end(min(account.sessions.values(), key=lambda session: session.id))
-        worker.server._services.logins._close_ended(Slice(1, 0, (), ()))
+        OpenSockets.of(worker.server._services).logins._close_ended(Slice(1, 0, (), ()))
 
     worker.call(end)
 
@@ -294,4 +295,4 @@ def test_a_socket_takes_it_as_a_frame(worker: Worker) -> None:
     with connect(f"ws://127.0.0.1:{worker.port}/ws") as stream:
         stream.send(json.dumps({"Token": token}))
         assert json.loads(stream.recv(30)) == {"Login": {"User": "ada"}}
-        wait_for("a socket", lambda: worker.server._services.logins._open)
+        wait_for("a socket", lambda: OpenSockets.of(worker.server._services).logins._open)

@@ -15,6 +15,7 @@ from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, Role
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.state import ChatState
 from raftchat.server import purging
+from raftchat.server.views.directory import Directory
 from tests.server.support import running, wait_for
 from tests.server.test_login import FAST
 from tests.server.test_own_rooms import Team
@@ -36,7 +37,7 @@ class Office(Team):
         return made["ID"], made["URL"][made["URL"].index("/hooks/") :]
 
     def tick(self) -> None:
-        self.worker.call(self.worker.server._services.directory.tick)
+        self.worker.call(Directory.of(self.worker.server._services).tick)
 
 
 @pytest.fixture

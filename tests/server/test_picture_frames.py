@@ -10,7 +10,7 @@ import pytest
 
 from raftchat.chat.files.commands import remove_picture, set_picture
 from raftchat.config import Config
-from raftchat.server.services import pictures
+from raftchat.server.feeds import pictures
 from tests.chat.test_conversation_state import Chat
 
 

@@ -21,6 +21,8 @@ from raftchat.chat.journal import Journal
 from raftchat.cli.token import token as token_command
 from raftchat.client import Client, Refused
 from raftchat.server.access.commits import commit_account_change
+from raftchat.server.feeds.presence import PresenceFeed
+from raftchat.server.feeds.typing import TypingFeed
 from raftchat.server.http.api import Access
 from raftchat.server.http.problems import Problem
 from raftchat.server.routes import sessions
@@ -93,14 +95,14 @@ def test_a_read_only_socket_hears_posts_but_does_not_mark_type_or_count_as_onlin
     team: Team, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     services, signals = team.worker.server._services, []
-    monkeypatch.setattr(services.typing._signals, "send", lambda *values: signals.append(values))
+    monkeypatch.setattr(TypingFeed.of(services)._signals, "send", lambda *values: signals.append(values))
     with team.socket(read_only(team, team.yan), "?compact=true&presence=true") as stream:
         stream.send(json.dumps({"Typing": {"RoomName": NAME}}))
         stream.send(json.dumps({"Read": {"RoomName": NAME, "ID": team.message}}))
         while "Error" not in (frame := json.loads(stream.recv(15))):
             pass
         assert frame["Error"]["code"] == "token_read_only"
-        team.worker.call(services.presence.tick)
+        team.worker.call(PresenceFeed.of(services).tick)
         team.post(team.zoe, "news")
         assert [frame["Post"]["Message"] for frame in frames(stream) if "Post" in frame] == ["news"]
     assert {(values[0], *values[2]) for values in signals} == {("online",)}

@@ -12,6 +12,7 @@ from contextlib import ExitStack, suppress
 from pathlib import Path
 from typing import Any
 
+import jsonschema_rs
 import pytest
 from websockets.exceptions import ConnectionClosed
 from websockets.sync.client import ClientConnection, connect
@@ -21,9 +22,13 @@ from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, Role, Sessi
 from raftchat.chat.commands import Command
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.files.commands import set_picture
+from raftchat.config import Config
 from raftchat.ipc.frames import encode_signal
 from raftchat.server import server
 from raftchat.server.access.identity import digest_of, new_token
+from raftchat.server.feeds.feed import declared_feeds
+from raftchat.server.openapi import document
+from raftchat.server.websocket.frames import FROM_NODE
 from tests.server.support import Worker, running
 
 RECORDING = Path(__file__).with_name("recorded_day.txt")
@@ -75,8 +80,7 @@ class Day:
         self.note(f"{name} sends {next(iter(frame))}", *awaited)
 
     def tick(self) -> None:
-        for each in (self.services.files.pictures, self.services.directory, self.services.presence):
-            self.worker.call(each.tick)
+        self.worker.call(self.worker.server.tick)
         self.note("a second passes")
 
     def note(self, step: str, *awaited: str) -> None:
@@ -162,3 +166,27 @@ def test_frames_and_state_are_as_recorded(day: Day) -> None:
     if os.environ.get("RAFTCHAT_TEST_RECORD"):
         RECORDING.write_text("\n".join(day.lines) + "\n", "utf-8")
     assert day.lines == RECORDING.read_text("utf-8").splitlines()
+
+
+def closed(schema: Any) -> Any:
+    """The schema, with no fields allowed beyond those that it names."""
+    if not isinstance(schema, dict):
+        return schema
+    inner = {key: closed(value) for key, value in schema.items()}
+    return inner | {"additionalProperties": False} if "properties" in schema else inner
+
+
+def test_each_frame_has_one_declared_shape_and_the_day_has_each() -> None:
+    components = {"schemas": closed(document(Config())["components"]["schemas"])}
+    shapes = {
+        frame.__name__: jsonschema_rs.validator_for(
+            {"$ref": f"#/components/schemas/{frame.__name__}", "components": components}
+        )
+        for frame in (*FROM_NODE, *(frame for feed in declared_feeds() for frame in feed.frames))
+    }
+    # The day has no heartbeats, because they come by the clock.
+    lines = [*RECORDING.read_text("utf-8").splitlines(), 'any {"Heartbeat":1}']
+    frames = [json.loads(line.partition(" ")[2]) for line in lines if not line.startswith("#")]
+    found = [[name for name, shape in shapes.items() if shape.is_valid(frame)] for frame in frames]
+    assert [frame for frame, names in zip(frames, found, strict=True) if len(names) != 1] == []
+    assert {name for (name,) in found} == set(shapes)

@@ -23,9 +23,9 @@ from raftchat.chat.state import ChatState
 from raftchat.config import Config
 from raftchat.ipc.outcome import Posted
 from raftchat.server.services.fanout.hub import Hub
-from raftchat.server.services.sockets.audience import Audience
 from raftchat.server.services.visibility import RoomVisibility
 from raftchat.server.websocket.answers import SocketAnswers
+from raftchat.server.websocket.audience import Audience
 from raftchat.server.websocket.resume import Resume
 from tests.server.support import TIME_MS, record
 from tests.server.test_hub import unframed

@@ -20,6 +20,7 @@ from raftchat.chat.accounts.account_commands import By
 from raftchat.chat.rooms.access_commands import RoomRole, set_member
 from raftchat.config import Config
 from raftchat.server.fast_path.posts import PostCycle
+from raftchat.server.websocket.sockets import OpenSockets
 from tests.server.support import TIME_MS, Worker, read_answer, running, wait_for
 from tests.server.test_login import FAST, PASSWORD, bearer, login, member, register, who
 from tests.server.test_posts import problem
@@ -265,7 +266,7 @@ def test_what_a_socket_had_sent_before_its_token_ended_is_not_posted_after_that(
             worker.raft.commit_at_once = False
             for text in ("first", "second"):
                 stream.send(json.dumps({"RoomName": "a", "Message": text}))
-            logins = worker.server._services.logins
+            logins = OpenSockets.of(worker.server._services).logins
             # One is proposed; the other waits for that, as no more may be under way.
             wait_for("both", lambda: worker.call(lambda: [s.socket.queue.qsize() for s in logins._open] == [1]))  # type: ignore[attr-defined]
             worker.raft.commit_at_once = True

@@ -16,6 +16,7 @@ from websockets.exceptions import InvalidStatus
 from websockets.sync.client import ClientConnection, connect
 
 from raftchat.config import Config
+from raftchat.server.websocket.sockets import OpenSockets
 from tests.server.support import TIME_MS, Worker, read_answer, record, running, wait_for
 from tests.server.test_login import PASSWORD, bearer, login, member, register, time_passes
 from tests.server.test_posts import problem
@@ -284,7 +285,7 @@ def test_sockets_end_with_their_token(start: Start) -> None:
         assert [closed(stream) for stream in (by_head, by_frame)] == [1008, 1008]
         for stream in (guest, other, stranger):
             assert say_post(stream, {guest: "guest", other: "alice", stranger: "bob"}[stream]) == "done"
-    wait_for("forgotten", lambda: worker.call(lambda: not worker.server._services.logins._open))
+    wait_for("forgotten", lambda: worker.call(lambda: not OpenSockets.of(worker.server._services).logins._open))
 
 
 def test_sockets_end_when_their_token_does_and_nothing_is_posted(start: Start) -> None:

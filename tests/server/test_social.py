@@ -22,8 +22,9 @@ from raftchat.chat.rooms import access_commands, direct, topics
 from raftchat.chat.rooms.access_commands import RoomRole
 from raftchat.chat.state import ChatState
 from raftchat.ipc.frames import encode_signal
-from raftchat.server.services.ephemeral import notifications
-from raftchat.server.services.ephemeral.presence import EXPIRY_S, INTERVAL_S
+from raftchat.server.feeds.presence import EXPIRY_S, INTERVAL_S, PresenceFeed
+from raftchat.server.push import claims as notifications
+from raftchat.server.push.claims import Claims
 from tests.server.support import running
 from tests.server.test_login import FAST, member
 from tests.server.test_own_rooms import ADMIN, Team
@@ -56,7 +57,7 @@ class People(Team):
     def wait(self, seconds: int) -> None:
         for _ in range(seconds):
             self.clock.now_s += 1
-            self.worker.call(self.worker.server._services.presence.tick)
+            self.worker.call(PresenceFeed.of(self.worker.server._services).tick)
             self.ask("GET", "/rooms")
 
     def told(self, stream: ClientConnection, member: str) -> list[Any]:
@@ -237,7 +238,7 @@ def test_a_claim_whose_signal_is_lost_is_repeated(team: People, monkeypatch: pyt
     monkeypatch.setattr(services.link, "send_signal", lambda *a, **k: next(lost, False) or send(*a, **k))
     assert claim() == {"Show": True}
     lost = itertools.repeat(True)
-    monkeypatch.setattr(services.notifications, "_timeout_s", 0.03)
+    monkeypatch.setattr(Claims.of(services), "_timeout_s", 0.03)
     assert claim()["code"] == "overloaded"
 
 

@@ -17,8 +17,8 @@ from raftchat.ipc.outcome import Outcome, Posted
 from raftchat.server.http.problems import no_leader
 from raftchat.server.monitoring.counters import Counters
 from raftchat.server.services.services import Services
-from raftchat.server.services.sockets.socket_login import SocketLogin
 from raftchat.server.websocket.posts import SocketPosts, WaitingBytes
+from raftchat.server.websocket.socket_login import SocketLogin
 from tests.server.test_hub import unframed
 
 

@@ -16,8 +16,9 @@ from raftchat.chat.accounts.accounts import Account
 from raftchat.chat.commands import KIND_POST, Command, delete_message, edit_message, remove_room
 from raftchat.chat.messages.message import encode_post
 from raftchat.chat.retention.policy import Policy
-from raftchat.server.services import tails, unread
-from raftchat.server.services.unread import TimeSlices, Unread
+from raftchat.server.services.time_slices import TimeSlices
+from raftchat.server.views import tails, unread
+from raftchat.server.views.unread import Unread, UnreadCounts
 from tests.server.manual_maintenance import ManualMaintenance
 from tests.server.support import TIME_MS, Worker, running
 from tests.server.test_own_rooms import ADMIN
@@ -37,7 +38,7 @@ class Story:
 
     def __init__(self, worker: Worker, seed: int = 0) -> None:
         self.raft, self.config = worker.raft, worker.config
-        self.replica, self.counts = worker.server._replica, worker.server._services.unread
+        self.replica, self.counts = worker.server._replica, UnreadCounts.of(worker.server._services)
         self.maintenance = ManualMaintenance(worker.raft)
         self.random = random.Random(seed)
 

@@ -14,7 +14,7 @@ from tests.socket_mode.office import Office
 @pytest.fixture
 def office(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Office]:
     monkeypatch.setattr("raftchat.server.slack.socket_mode.connection.TICK_S", 0.05)
-    monkeypatch.setattr("raftchat.server.services.ephemeral.bot_calls.REPEAT_S", 0.05)
+    monkeypatch.setattr("raftchat.server.actions.bot_calls.REPEAT_S", 0.05)
     with running(tmp_path, config=FAST) as worker:
         office = Office(worker)
         yield office

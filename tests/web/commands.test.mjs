@@ -23,7 +23,7 @@ function page() {
     /** @type {object[]} */
     calls: [],
     say: (/** @type {object} */ said) => void said,
-    on: (/** @type {string} */ _, /** @type {(said: object) => undefined} */ listener) => (chat.say = listener),
+    onFrame: (flag, name, listener) => (chat.say = (said) => listener({ [name]: said })),
     commands: async () => {
       chat.lists += 1;
       return chat.offered;

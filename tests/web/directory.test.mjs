@@ -58,7 +58,7 @@ test("the list is fetched once, changes during the fetch are kept, and a reconne
   const [store, directory] = [new Store(), new People()];
   /** @type {any} */
   const chat = { answers: [], zones: [] };
-  chat.on = (/** @type {string} */ _, /** @type {Function} */ listener) => (chat.tell = listener);
+  chat.onFrame = (flag, name, listener) => (chat.tell = (changes) => listener({ [name]: changes }));
   chat.allPeople = () => new Promise((resolve) => chat.answers.push(resolve));
   chat.setSettings = async (/** @type {object} */ settings) => chat.zones.push(settings);
   new PeopleFeed(store, chat, directory);

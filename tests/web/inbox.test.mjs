@@ -18,7 +18,8 @@ function connected({ mock }) {
   mock.timers.enable({ apis: ["setTimeout", "Date"] });
   const [store, events, lists, summaries, marks] = [new Store(), new Store(), answered(), answered(), answered()];
   const on = (event, listener) => events.on(event, (details) => listener(...details));
-  const chat = { on, inbox: lists.call, myThreads: summaries.call, setThread: marks.call };
+  const onFrame = (flag, name, listener) => on(name, (value) => listener({ [name]: value }));
+  const chat = { on, onFrame, inbox: lists.call, myThreads: summaries.call, setThread: marks.call };
   const threads = new Threads(store, chat);
   new Inbox(store, chat, threads, () => {});
   store.setAccount({ ID: 1, User: "me" });
@@ -56,13 +57,13 @@ test("the inbox's number takes in what overtook its answer, and then needs no re
   await lists.answer({ results, next: null, index: 10 });
   assert.equal(store.inboxCount, 3);
   tell("message", "r", { ...quiet(12), Mentions: ["all"] });
-  tell("mythread", { ID: 2, Following: true, ReadID: 0 });
+  tell("MyThread", { ID: 2, Following: true, ReadID: 0 });
   tell("message", "r", quiet(13));
   store.rooms.get("r").readID = 13;
   store.changed("read", "r");
   assert.equal(store.inboxCount, 1);
   store.on("inbox", (gone) => left.push(...gone.map(({ message }) => message.ID)));
-  tell("mythread", { ID: 2, Following: false, ReadID: 0 });
+  tell("MyThread", { ID: 2, Following: false, ReadID: 0 });
   await pass(60_000);
   assert.deepEqual([store.inboxCount, lists.calls.length, left], [0, 1, [13]]);
 });

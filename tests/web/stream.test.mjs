@@ -230,3 +230,18 @@ test("after a time without network no connection is believed, however lately it 
   assert.ok(socket.closed);
   assert.deepEqual([world.sockets.length, world.socket.url.href], [2, "ws://a:1/ws?since=5"]);
 });
+
+test("a listener for frames turns their flag on, also on a stream that is open", async () => {
+  const world = new World();
+  const { chat } = client(world, { since: 7 });
+  const [first, heard] = [world.socket, []];
+  const stop = chat.onFrame("stars", "Starred", (frame) => heard.push(frame));
+  const second = world.socket;
+  assert.deepEqual([first, second].map(({ url }) => url.searchParams.get("stars")), [null, "true"]);
+  chat.onFrame("stars", "Unstarred", () => {});
+  assert.equal(world.socket, second);
+  for (const frame of [{ RoomName: "a", Starred: false }, { RoomName: "a", Topic: "Starred" }]) second.says(frame);
+  stop();
+  second.says({ RoomName: "b", Starred: true });
+  assert.deepEqual(heard, [{ RoomName: "a", Starred: false }]);
+});

@@ -15,6 +15,9 @@ LAST_COMMIT_WITHOUT_CHECKS = "78a7450"
 LINT = ["node_modules/.bin/eslint"]
 TYPES = [sys.executable, "scripts/js_types.py"]
 
+LISTENER = """/** @param {import("./app.js").App} app */
+export const follow = (app) => app.chat.onFrame("saved", "Saved", (frame) => frame.Saved.ID);
+"""
 GOOD = """import { RaftChat } from "./raftchat.js";
 
 /** @param {unknown} value */
@@ -41,7 +44,7 @@ def check(project: Path, command: list[str], name: str, text: str) -> subprocess
 
 @pytest.mark.parametrize("command", [LINT, TYPES], ids=["lint", "types"])
 def test_a_correct_new_file_passes_although_it_imports_an_exempt_one(project: Path, command: list[str]) -> None:
-    done = check(project, command, "web/new.js", GOOD)
+    done = check(project, command, "web/new.js", GOOD + LISTENER)
     assert done.returncode == 0, done.stdout + done.stderr
 
 
@@ -52,8 +55,10 @@ def test_a_correct_new_file_passes_although_it_imports_an_exempt_one(project: Pa
         (LINT, "tests/web/new.test.mjs", "const unused = 1;", "no-unused-vars"),
         (TYPES, "web/ui/new.js", '/** @type {number} */\nexport const count = "one";', "TS2322"),
         (TYPES, "web/new.js", "export const same = (untyped) => untyped;", "TS7006"),
+        (TYPES, "web/new.js", LISTENER.replace("frame.Saved.ID", "frame.Saved.Id"), "'Id' does not exist"),
+        (TYPES, "web/new.js", LISTENER.replace('"saved"', '"threads"'), "TS2345"),
     ],
-    ids=["unknown name", "unused name in a test", "wrong type", "no annotation"],
+    ids=["unknown name", "unused name in a test", "wrong type", "no annotation", "misspelt field", "wrong flag"],
 )
 def test_a_mistake_in_a_new_file_fails(project: Path, command: list[str], name: str, text: str, error: str) -> None:
     done = check(project, command, name, text)

@@ -14,11 +14,7 @@ import { html, keyed } from "../ui/render.js";
 /** @typedef {import("../raftchat-calls.js").Bot} Bot */
 /** @typedef {Bot & import("../raftchat-calls.js").BotTokens} BotWithTokens */
 /** @typedef {Record<string, string>} Values */
-/**
- * @typedef {object} App
- * @property {import("../raftchat-calls.js").Calls} chat
- * @property {(question: string, options: object) => Promise<unknown>} ask
- */
+/** @typedef {import("../app.js").App} App */
 
 const NAME = { name: "name", label: "Name", maxlength: 255, codes: /^(user_|name_|account_)/ };
 const COMMANDS = {

@@ -15,7 +15,7 @@ const SHOWN_MAX = 200;
 
 /**
  * Returns the function that opens it for the open room.
- * @param {{ store: import("../state/store.js").Store, chat: import("../raftchat.js").RaftChat }} app
+ * @param {import("../app.js").App} app
  */
 export function mountJoined({ store, chat }) {
   /** @type {string[] | null} */

@@ -11,12 +11,7 @@ import { addDialog } from "./parts.js";
 const LOOK_MS = 60_000;
 
 /** @typedef {{ RoomName: string, Post: { ID: number }, parts?: unknown }} Result */
-/**
- * @typedef {object} App
- * @property {import("../state/store.js").Store} store
- * @property {import("../raftchat.js").RaftChat} chat
- * @property {import("../state/saved.js").Saved} saved
- */
+/** @typedef {import("../app.js").App} App */
 
 export class SavedDialog {
   #app;
@@ -43,7 +38,8 @@ export class SavedDialog {
     });
     store.on("lost", (/** @type {string} */ room) => this.#drop(({ RoomName }) => RoomName === room));
     // A resumed stream does not repeat saves.
-    for (const event of ["hello", "reset"]) chat.on(event, () => this.#refresh());
+    chat.on("hello", () => this.#refresh());
+    chat.on("reset", () => this.#refresh());
     // No frame tells of retention, or that a public room was deleted.
     const look = () => !document.hidden && this.#results.length > 0 && this.#refresh();
     document.addEventListener("visibilitychange", look);

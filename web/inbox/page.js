@@ -17,7 +17,7 @@ const REASONS = { direct: "Direct message", mention: "Mention", reply: "Reply" }
  * @typedef {{ RoomName: string, Post: { ID: number }, Reason: keyof typeof REASONS, Read: boolean, parts?: unknown }} Item
  * @typedef {object} App
  * @property {import("../state/store.js").Store} store
- * @property {import("../raftchat.js").RaftChat} chat
+ * @property {import("../app.js").Chat} chat
  * @property {import("../state/inbox.js").Inbox} inbox
  * @property {() => void} showMentions
  */

@@ -14,13 +14,7 @@ import { html, render } from "../ui/render.js";
 const CLOCK_MS = 10_000;
 
 /** @typedef {import("../state/people.js").Signed} Signed */
-/**
- * @typedef {object} App
- * @property {import("../state/store.js").Store} store
- * @property {(users: string[]) => void} openDirect
- * @property {(query: string) => void} showSwitcher
- * @property {() => void} editProfile
- */
+/** @typedef {import("../app.js").App} App */
 
 /** @param {(string | false | undefined)[]} parts */
 const line = (parts) => parts.filter(Boolean).map((part, n) => html`${n > 0 && " · "}<bdi>${part}</bdi>`);

@@ -9,7 +9,7 @@ import { html, keyed } from "../ui/render.js";
  * @typedef {{ ID: string, Kind: string, Description: string, CreatedAt: string | null, StoppedBy: string[],
  *   Orphaned: boolean }} Grant
  */
-/** @typedef {import("../sign-on/provider.js").App} App */
+/** @typedef {import("../app.js").App} App */
 
 const ABOUT = "Revoke what a thief or a leaver may still use. For a bot that you need, create new tokens instead.";
 const UNLISTED = "What the account made for others could not be listed, and may go on working.";
@@ -67,7 +67,7 @@ class GrantsDialog {
   #dialog = new Dialog({ name: "grants", aboutID: "grants-about", view: () => this.#view() });
   #form = new Form("grants", () => this.#dialog.draw());
 
-  /** @param {any} app */
+  /** @param {import("../app.js").App} app */
   constructor(app) {
     this.#app = app;
     app.store.on("account", () => app.store.account || this.#dialog.close());

@@ -16,7 +16,7 @@ function hookView({ ID, RoomName, Label, Target, MayTake }) {
   return MayTake ? checkbox(`hook-${ID}`, text) : html`<p class="help">${text}: you are not in this private room.</p>`;
 }
 
-/** @typedef {import("../raftchat.js").RaftChat} Chat */
+/** @typedef {import("../app.js").Chat} Chat */
 /** @typedef {Record<string, string>} Chosen */
 
 /** The choice of hooks, and `take`, which comes first so that they miss no post. @param {Chat} chat @param {string} user */

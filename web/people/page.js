@@ -21,7 +21,7 @@ export class PeoplePage {
   #limit = STEP;
   #isShown = false;
 
-  /** @param {import("./card.js").App} app @param {() => void} draw */
+  /** @param {import("../app.js").App} app @param {() => void} draw */
   constructor(app, draw) {
     this.#app = app;
     this.#draw = draw;

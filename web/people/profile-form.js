@@ -33,12 +33,7 @@ function zoneField(form, chosen) {
 }
 
 /**
- * @param {object} app
- * @param {import("../state/store.js").Store} app.store
- * @param {import("../raftchat.js").RaftChat} app.chat
- * @param {import("../state/people-feed.js").PeopleFeed} app.peopleFeed
- * @param {(text: string) => void} app.notice
- * @returns {() => void} Opens the dialog.
+ * @param {import("../app.js").App} app
  */
 export function mountProfileForm({ store, chat, peopleFeed, notice }) {
   /** @type {Partial<import("../state/people.js").Person>} As it was when the dialog opened. */

@@ -6,7 +6,7 @@ const REPEAT_MS = 60_000;
 const SETTLE_MS = 1000;
 
 /**
- * @param {import("../state/store.js").Store} store @param {import("../raftchat.js").RaftChat} chat
+ * @param {import("../state/store.js").Store} store @param {import("../app.js").Chat} chat
  * @param {import("../state/attention.js").Attention} attention
  */
 export function reportActivity(store, chat, attention) {

@@ -45,7 +45,7 @@ export class PushesPage {
   #refusal = null;
   #loads = 0;
 
-  /** @param {import("./index.js").App} app @param {() => void} draw */
+  /** @param {import("../app.js").App} app @param {() => void} draw */
   constructor({ chat }, draw) {
     this.#chat = chat;
     this.#draw = draw;

@@ -21,7 +21,7 @@ export class Device {
   #queue = Promise.resolve();
 
   /**
-   * @param {import("../state/store.js").Store} store @param {import("../raftchat.js").RaftChat} chat
+   * @param {import("../state/store.js").Store} store @param {import("../app.js").Chat} chat
    * @param {() => Promise<Browser>} load
    */
   constructor(store, chat, load = () => import("./subscription.js")) {

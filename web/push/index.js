@@ -12,14 +12,7 @@ import { mountOffer } from "./offer.js";
 import { Quiet } from "./quiet.js";
 import { obstacle, OBSTACLES } from "./support.js";
 
-/**
- * @typedef {object} App
- * @property {import("../state/store.js").Store} store
- * @property {import("../raftchat.js").RaftChat} chat
- * @property {import("../state/inbox.js").Inbox} inbox
- * @property {(id: string) => HTMLElement} find
- * @property {(text: string) => void} notice
- */
+/** @typedef {import("../app.js").App} App */
 /** @typedef {{ state(): string, toggle(): Promise<unknown> }} Notifier */
 
 /** @param {App} app */
@@ -109,7 +102,7 @@ function keepDevice({ store, chat, inbox }, device) {
     for (const { room, message } of gone) if (message.Thread) withdraw(room, (id) => id === message.ID);
   });
   store.on("lost", (/** @type {string} */ room) => withdraw(room, () => true));
-  chat.on("deleted", (/** @type {string} */ room, /** @type {number} */ gone) => withdraw(room, (id) => id === gone));
+  chat.on("deleted", (room, gone) => withdraw(room, (id) => id === gone));
 }
 
 /** @param {App["store"]} store */

@@ -11,7 +11,7 @@ export const LOSSES = {
   team: "Pushes are off for the whole team. An administrator can turn them on.",
 };
 
-/** @param {import("./index.js").App} app @param {import("./device.js").Device} device */
+/** @param {import("../app.js").App} app @param {import("./device.js").Device} device */
 export function tellOfLoss({ store, chat, notice }, device) {
   let hasStarted = false; // before that, everybody looks like a guest
   let isShown = false;

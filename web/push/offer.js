@@ -6,7 +6,7 @@ import { html } from "../ui/render.js";
 import { obstacle, OBSTACLES } from "./support.js";
 
 /**
- * @param {import("./index.js").App} app @param {import("./device.js").Device} device @param {() => void} turnOn
+ * @param {import("../app.js").App} app @param {import("./device.js").Device} device @param {() => void} turnOn
  * @returns {() => unknown} The view.
  */
 export function mountOffer({ store, chat, find }, device, turnOn) {

@@ -6,7 +6,7 @@ import { iconButton } from "../ui/controls.js";
 import { clockText, dateText } from "../ui/element.js";
 import { showMenu } from "../ui/menu.js";
 
-/** @typedef {{ TimeZone?: string, QuietFrom?: string, QuietTo?: string, PausedUntil?: string | null }} Settings */
+/** @typedef {import("../protocol.js").OwnSettings} Settings */
 
 const DAY_MS = 24 * 3_600_000;
 const MORNING_HOUR = 8;
@@ -34,11 +34,11 @@ export class Quiet {
   #changes = 0;
   #timer = 0;
 
-  /** @param {import("../state/store.js").Store} store @param {import("../raftchat.js").RaftChat} chat */
+  /** @param {import("../state/store.js").Store} store @param {import("../app.js").Chat} chat */
   constructor(store, chat) {
     this.#store = store;
     this.#chat = chat;
-    chat.on("mysettings", (/** @type {Settings} */ settings) => this.#take(settings));
+    chat.onFrame("settings", "Settings", (frame) => "RoomName" in frame || this.#take(frame.Settings));
     store.on("account", () => this.#tell());
     store.on("logout", () => write("quiet", null));
   }
@@ -64,7 +64,7 @@ export class Quiet {
     if (this.#store.account) await this.#ask(this.#chat.settings());
   }
 
-  /** @param {Parameters<import("../raftchat.js").RaftChat["setSettings"]>[0]} change */
+  /** @param {Parameters<import("../app.js").Chat["setSettings"]>[0]} change */
   change(change) {
     return this.#ask(this.#chat.setSettings(change));
   }

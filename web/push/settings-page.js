@@ -31,7 +31,7 @@ export class NotificationsPage {
   #loads = 0;
 
   /**
-   * @param {import("./index.js").App & { push: ReturnType<typeof import("./index.js").mountPush> }} app
+   * @param {import("../app.js").App} app
    * @param {() => void} draw
    */
   constructor(app, draw) {

@@ -13,7 +13,7 @@ export class FilesView {
   #app;
   #files;
 
-  /** @param {HTMLElement} parent @param {any} app */
+  /** @param {HTMLElement} parent @param {import("../app.js").App} app */
   constructor(parent, app) {
     this.#app = app;
     this.#files = new RoomFiles(app.store, app.chat, () => this.#draw());

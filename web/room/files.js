@@ -2,7 +2,7 @@
 
 import { iconButton } from "../ui/controls.js";
 
-/** @param {any} app */
+/** @param {import("../app.js").App} app */
 export function filesButton({ store, beside }) {
   const run = () => (beside.shown === "files" ? beside.close() : beside.open("files"));
   return iconButton({ id: "to-files", sign: "file", label: "Files of this room", run, hidden: store.shown !== "room" });
@@ -13,7 +13,7 @@ export class LazyFilesView {
   #view = null;
   #isDestroyed = false;
 
-  /** @param {HTMLElement} parent @param {any} app */
+  /** @param {HTMLElement} parent @param {import("../app.js").App} app */
   constructor(parent, app) {
     import("./files-view.js").then(
       ({ FilesView }) => this.#isDestroyed || (this.#view = new FilesView(parent, app)),

@@ -38,7 +38,7 @@ export function linksOf(message) {
   return found;
 }
 
-/** Those of them that can be shown now. @param {any} message @param {any} app @returns {Quote[]} */
+/** Those of them that can be shown now. @param {any} message @param {import("../app.js").App} app @returns {Quote[]} */
 export function quotesOf(message, { store, linked }) {
   return linksOf(message).flatMap((link) => {
     const quoted = linked.get(link);

@@ -30,7 +30,7 @@ function view() {
     </div>`;
 }
 
-/** Throws Problem. @param {import("./provider.js").App} app @param {string} user */
+/** Throws Problem. @param {import("../app.js").App} app @param {string} user */
 export async function showResetLink(app, user) {
   const { store, chat } = app;
   const grants = await foresee(app, user, "reset", "Using the link stops:");

@@ -27,7 +27,7 @@ export class OutcomePage {
   #draw;
   #form;
 
-  /** @param {import("./provider.js").App} app @param {() => void} draw */
+  /** @param {import("../app.js").App} app @param {() => void} draw */
   constructor(app, draw) {
     this.#app = app;
     this.#draw = draw;

@@ -7,12 +7,7 @@ import { permalink } from "../ui/element.js";
 import { html } from "../ui/render.js";
 import { keepAlive } from "./keep-alive.js";
 
-/**
- * @typedef {object} App
- * @property {import("../state/store.js").Store} store
- * @property {import("../raftchat.js").RaftChat} chat
- * @property {SignOn} signOn
- */
+/** @typedef {import("../app.js").App} App */
 /** @typedef {{ purpose?: "login" | "link", code?: string }} Wish `code`: of a reset link. */
 
 const TIMEOUT_MS = 20_000;

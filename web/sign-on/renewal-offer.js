@@ -5,7 +5,7 @@ import { Renewal } from "./renewal.js";
 
 const WHEN = new Intl.DateTimeFormat(undefined, { month: "long", day: "numeric", hour: "numeric", minute: "2-digit" });
 
-/** @param {import("./provider.js").App} app @param {URL} base */
+/** @param {import("../app.js").App} app @param {URL} base */
 export function offerRenewal({ store, signOn }, base) {
   const parent = document.body.appendChild(document.createElement("div"));
   parent.setAttribute("aria-live", "polite");

@@ -27,7 +27,7 @@ export class ResetPage {
   /** The password may be set, although the answer was lost. */
   #isUnsure = false;
 
-  /** @param {import("./provider.js").App} app @param {() => void} draw */
+  /** @param {import("../app.js").App} app @param {() => void} draw */
   constructor(app, draw) {
     this.#app = app;
     this.#draw = draw;

@@ -30,11 +30,11 @@ export class Commands {
   #store;
   #chat;
 
-  /** @param {import("./store.js").Store} store @param {any} chat */
+  /** @param {import("./store.js").Store} store @param {import("../app.js").Chat} chat */
   constructor(store, chat) {
     this.#store = store;
     this.#chat = chat;
-    chat.on("ephemeral", (/** @type {{ RoomName: string, User: string, Text: string, Thread?: number }} */ said) =>
+    chat.onFrame("ephemeral", "Ephemeral", ({ Ephemeral: said }) =>
       this.#add({ room: said.RoomName, thread: said.Thread ?? 0, user: said.User, text: said.Text }));
     // The next person at this browser must not see them.
     let owner = store.account?.ID;

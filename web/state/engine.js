@@ -39,9 +39,8 @@ export class Engine {
     const tab = tabName(page);
     const tabs = browserTabs(tab);
     const outbox = new StoredOutbox(tab, storedOwner());
-    const streamed = { me: true, team: true, pictures: true, presence: true, conversation: true, saved: true };
-    const options = { nodes: [base], outbox, home: base, heartbeat: HEARTBEAT_S, compact: true, settings: true };
-    this.chat = new RaftChat({ ...options, ...streamed, people: true, threads: true, inbox: true, ephemeral: true });
+    const streamed = { me: true, team: true, pictures: true, presence: true, conversation: true };
+    this.chat = new RaftChat({ nodes: [base], outbox, home: base, heartbeat: HEARTBEAT_S, compact: true, ...streamed });
     this.store = new Store({ user: read("user", ""), owner: storedOwner() });
     this.session = new Session(this.store, this.chat, new ReadMarks(), () => this.#readiness.checkReady());
     this.saved = new Saved(this.store, this.chat, this.session.conversation);

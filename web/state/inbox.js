@@ -40,7 +40,7 @@ export class Inbox {
 
   /**
    * @param {import("./store.js").Store} store
-   * @param {import("../raftchat.js").RaftChat} chat
+   * @param {import("../app.js").Chat} chat
    * @param {import("./threads.js").Threads} threads
    * @param {() => unknown} loadRooms
    */
@@ -91,20 +91,20 @@ export class Inbox {
 
   #followMessages() {
     const [store, chat] = [this.#store, this.#chat];
-    chat.on("message", (/** @type {string} */ room, /** @type {Message} */ message) => {
+    chat.on("message", (room, message) => {
       const item = { room, message, isFollowed: Boolean(this.#threads.follows(message.Thread)) };
       if (!this.#isSupported || !this.#belongs(item)) return;
       this.#items.set(message.ID, item);
       this.#update(true);
     });
-    chat.on("edited", (/** @type {string} */ room, /** @type {Message} */ message) => {
+    chat.on("edited", (room, message) => {
       const item = this.#items.get(message.ID);
       if (item) item.message = message;
       if (item) this.#update();
       // Whether an old reply was read, only the cluster knows.
       else if (this.#belongs({ room, message, isFollowed: false })) this.#want(SPREAD_MS);
     });
-    chat.on("deleted", (/** @type {string} */ room, /** @type {number} */ id) => {
+    chat.on("deleted", (room, id) => {
       this.#deleted?.add(id);
       if (this.#items.has(id)) this.#update(false, ({ message }) => message.ID === id);
     });
@@ -120,18 +120,18 @@ export class Inbox {
       this.#update();
     });
     // Marking as unread and unmuting bring back what is not kept here.
-    chat.on("myroom", (/** @type {{ Name: string, Notify: string }} */ { Name, Notify }) => {
+    chat.on("myroom", ({ Name, Notify }) => {
       const readID = store.rooms.get(Name)?.readID ?? 0;
       if (Notify === "nothing") this.#muted.add(Name);
       else if (this.#muted.delete(Name) || readID < (this.#readIDs.get(Name) ?? 0)) this.#want();
       this.#readIDs.set(Name, readID);
     });
-    chat.on("mythread", (/** @type {{ ID: number, Following: boolean }} */ { ID, Following }) => {
+    chat.onFrame("threads", "MyThread", ({ MyThread: { ID, Following } }) => {
       if (Following) return;
       for (const item of this.#items.values()) item.isFollowed &&= item.message.Thread !== ID;
       this.#update();
     });
-    chat.on("allread", () => this.#loadRooms());
+    chat.onFrame("inbox", "AllRead", () => this.#loadRooms());
   }
 
   // Nothing that is older than an account is meant for it.

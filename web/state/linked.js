@@ -19,7 +19,7 @@ export class LinkedMessages {
   #known = new Map();
   #fetching = 0;
 
-  /** @param {any} store @param {any} chat */
+  /** @param {any} store @param {import("../app.js").Chat} chat */
   constructor(store, chat, now = () => Date.now()) {
     this.#store = store;
     this.#chat = chat;

@@ -5,7 +5,7 @@ import { coalesced } from "./coalesce.js";
 const RETRY_MS = 3000;
 
 /** @typedef {import("./people.js").Person} Person */
-/** @typedef {{ Version: string, AsOf: number, Changed?: Person[], Removed?: string[], All?: Person[] }} Frame */
+/** @typedef {import("../protocol.js").PeopleChanges} Frame */
 
 export class PeopleFeed {
   #store;
@@ -23,7 +23,7 @@ export class PeopleFeed {
 
   /**
    * @param {import("./store.js").Store} store
-   * @param {import("../raftchat.js").RaftChat} chat
+   * @param {import("../app.js").Chat} chat
    * @param {import("./people.js").People} people
    */
   constructor(store, chat, people) {
@@ -42,7 +42,7 @@ export class PeopleFeed {
     });
     // Behind a proxy without WebSockets, no frame comes.
     store.on("connection", () => store.connection.name === "waiting" && !people.size && this.#load());
-    chat.on("people", (/** @type {Frame} */ frame) => {
+    chat.onFrame("people", "People", ({ People: frame }) => {
       if (this.#meanwhile) this.#meanwhile.push(frame);
       else this.#take(frame);
     });

@@ -1,7 +1,7 @@
 // Applies the stream's differences of reactions to a message.
 
 /** @typedef {{ Emoji: string, Count: number, Users: string[] }} Reaction */
-/** @typedef {{ ID: number, Emoji: string, Added: string[], Removed: string[] }} Difference */
+/** @typedef {import("../protocol.js").ReactionChange} Difference */
 
 /**
  * A copy of the message, because rows are drawn again only for a new object. Applying a difference twice is harmless.

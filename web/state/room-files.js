@@ -21,7 +21,7 @@ export class RoomFiles {
   loading = false;
   problem = "";
 
-  /** @param {any} store @param {any} chat @param {() => void} changed */
+  /** @param {any} store @param {import("../app.js").Chat} chat @param {() => void} changed */
   constructor(store, chat, changed) {
     const { room } = store;
     this.#read = () => chat.roomFiles(room, { limit: PAGE, before: this.#next });
@@ -53,7 +53,8 @@ export class RoomFiles {
     this.loading = true;
     this.#told.clear();
     this.#changed();
-    const { results = [], next, problem } = await this.#read().catch((/** @type {any} */ problem) => ({ problem }));
+    /** @type {{ results?: any[], next?: number | null, problem?: any }} */
+    const { results = [], next = null, problem } = await this.#read().catch((problem) => ({ problem }));
     if (generation !== this.#generation) return;
     this.loading = false;
     // Older nodes do not have the route.

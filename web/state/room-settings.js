@@ -5,7 +5,7 @@ import { people } from "./people.js";
 import { read, write } from "./storage.js";
 
 /** @typedef {import("./store.js").Store} Store */
-/** @typedef {{ Title?: string, Archived?: boolean, Announcements?: boolean }} Settings */
+/** @typedef {Partial<import("../protocol.js").RoomSettings>} Settings */
 
 /** @param {Store} store @param {string} name @param {Settings} settings */
 export function takeSettings(store, name, { Title = "", Archived = false, Announcements = false }) {
@@ -16,13 +16,13 @@ export function takeSettings(store, name, { Title = "", Archived = false, Announ
 
 /**
  * Once a connection has told settings, it tells all later ones, so a slower room list must not replace them.
- * @param {Store} store @param {import("../raftchat.js").RaftChat} chat
+ * @param {Store} store @param {import("../app.js").Chat} chat
  */
 export function followSettings(store, chat) {
-  chat.on("settings", (/** @type {string} */ name, /** @type {Settings} */ settings) => {
-    if (!store.rooms.has(name)) return;
-    takeSettings(store, name, settings);
-    store.rooms.get(name).areSettingsLive = true;
+  chat.onFrame("settings", "Settings", (frame) => {
+    if (!("RoomName" in frame) || !store.rooms.has(frame.RoomName)) return;
+    takeSettings(store, frame.RoomName, frame.Settings);
+    store.rooms.get(frame.RoomName).areSettingsLive = true;
     store.changed("rooms");
   });
   chat.on("hello", () => store.rooms.forEach((room) => (room.areSettingsLive = false)));

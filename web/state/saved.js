@@ -24,7 +24,7 @@ export class Saved {
 
   /**
    * @param {import("./store.js").Store} store
-   * @param {import("../raftchat.js").RaftChat} chat
+   * @param {import("../app.js").Chat} chat
    * @param {import("./conversation.js").Conversation} conversation
    */
   constructor(store, chat, conversation) {
@@ -43,7 +43,7 @@ export class Saved {
     // A resumed stream does not repeat saves.
     chat.on("hello", this.#load);
     chat.on("reset", this.#load);
-    chat.on("saved", (/** @type {string} */ room, /** @type {number} */ id, /** @type {boolean} */ on) => {
+    chat.onFrame("saved", "Saved", ({ Saved: { RoomName: room, ID: id, On: on } }) => {
       this.#frames += 1;
       this.#apply({ room, id, on });
     });

@@ -53,7 +53,7 @@ export class Threads {
   #load = coalesced(() => this.#readWanted());
   #send = coalesced(() => this.#sendMarks());
 
-  /** @param {import("./store.js").Store} store @param {import("../raftchat.js").RaftChat} chat */
+  /** @param {import("./store.js").Store} store @param {import("../app.js").Chat} chat */
   constructor(store, chat) {
     this.#store = store;
     this.#chat = chat;
@@ -70,28 +70,28 @@ export class Threads {
       if (!isFirst) this.#doubt(() => true);
       [isFirst, this.#isSupported] = [false, true];
     });
-    chat.on("message", (/** @type {string} */ room, /** @type {Message} */ message) => {
+    chat.on("message", (room, message) => {
       if (room !== store.room || !message.Thread) return;
       const { ID, User, PostedAt, Thread, ThreadOnly } = message;
       remember(this.#live, Thread, [...(this.#live.get(Thread) ?? []), { ID, User, PostedAt, Thread, ThreadOnly }]);
       store.changed("threads");
     });
-    chat.on("deleted", (/** @type {string} */ room, /** @type {number} */ id) => {
+    chat.on("deleted", (room, id) => {
       if (room !== store.room) return;
       for (const [root, replies] of this.#live) this.#live.set(root, replies.filter(({ ID }) => ID !== id));
       store.changed("threads");
     });
-    chat.on("mythread", (/** @type {MyThread} */ thread) => {
+    chat.onFrame("threads", "MyThread", ({ MyThread: thread }) => {
       const isNews = thread.ReadID > this.#readID(thread.ID);
       this.#note(thread.ID, thread.ReadID, thread.Following);
       this.#doubt((known) => isNews && known.thread.ID === thread.ID && this.#unreadOf(known) > 0);
     });
-    chat.on("myroom", (/** @type {{ Name: string, Unread: number }} */ { Name, Unread }) => {
+    chat.on("myroom", ({ Name, Unread }) => {
       if (Name !== store.room || Unread || this.#isRoomRead) return;
       this.#isRoomRead = true;
       store.changed("threads");
     });
-    chat.on("allread", (/** @type {number} */ upTo) => this.allRead(upTo));
+    chat.onFrame("inbox", "AllRead", ({ AllRead }) => this.allRead(AllRead.UpTo));
   }
 
   /** @param {number} [root] @returns {boolean | undefined} Undefined if that is not known. */

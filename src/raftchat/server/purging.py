@@ -18,7 +18,7 @@ from raftchat.search.find import Found, Search
 from raftchat.server.http.problems import Problem, failed_change, no_leader
 from raftchat.server.services.search import reading
 from raftchat.server.services.services import Services
-from raftchat.server.services.unread import TimeSlices
+from raftchat.server.services.time_slices import TimeSlices
 
 log = logging.getLogger(__name__)
 

@@ -22,7 +22,7 @@ from raftchat.server.http.api import Access, Handler
 from raftchat.server.http.paths import is_room
 from raftchat.server.services.services import Services
 
-PACKAGES = ("raftchat.server.routes", "raftchat.server.hooks", "raftchat.server.websocket")
+PACKAGES = ("raftchat.server.routes", "raftchat.server.hooks", "raftchat.server.websocket", "raftchat.server.feeds")
 """Every module in these is imported at a worker's start."""
 ROOM_PATH = "/rooms/{room}"
 """The busiest path. Its handlers bypass Starlette: they take `scope, receive, send, segment` instead of a request."""

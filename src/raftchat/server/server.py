@@ -12,9 +12,8 @@ from collections.abc import Callable
 from datetime import UTC, datetime
 from importlib.resources.abc import Traversable
 from typing import Any
-from uuid import uuid4
 
-import orjson
+import msgspec
 
 from raftchat._log import CorruptLog
 from raftchat.certificates import BadCertificate, Renewable, renewed_server_context, server_context
@@ -28,10 +27,11 @@ from raftchat.ipc.event_loop import serve_socket
 from raftchat.ipc.frames import Hello
 from raftchat.server.app import App
 from raftchat.server.fast_path.http_protocol import HttpProtocol
+from raftchat.server.files.worker_files import WorkerFiles
 from raftchat.server.hooks.outgoing import OutgoingHooks
 from raftchat.server.http.passwords import Passwords
 from raftchat.server.http.query import segment_decoder
-from raftchat.server.http.rate_limits import PostLimit, RegistrationLimit
+from raftchat.server.http.rate_limits import PostLimit
 from raftchat.server.http.slow_clients import SlowClients
 from raftchat.server.http_server import HttpServer
 from raftchat.server.monitoring.counters import Counters, Sums
@@ -39,41 +39,23 @@ from raftchat.server.oidc.refreshing import Refreshing
 from raftchat.server.outgoing.sender import Sender
 from raftchat.server.purging import Purging
 from raftchat.server.push.devices import Devices
+from raftchat.server.routes.health import Health
 from raftchat.server.routes.team.links import announce_setup
 from raftchat.server.services.applying.replica import Reader, Replica
 from raftchat.server.services.audit_log import log_actions
-from raftchat.server.services.directory import Directory
-from raftchat.server.services.ephemeral.activity import Activity
-from raftchat.server.services.ephemeral.bot_calls import BotCalls
-from raftchat.server.services.ephemeral.messages import EphemeralMessages
-from raftchat.server.services.ephemeral.notifications import Notifications
-from raftchat.server.services.ephemeral.presence import Presence
-from raftchat.server.services.ephemeral.signals import Signals
-from raftchat.server.services.ephemeral.typing_frames import TypingFrames
 from raftchat.server.services.fanout.hub import Hub
-from raftchat.server.services.files import WorkerFiles
+from raftchat.server.services.feature import start_features
 from raftchat.server.services.link.pending import PendingPosts
 from raftchat.server.services.link.raft_link import Listener, RaftLink
-from raftchat.server.services.own_rooms import OwnRooms
-from raftchat.server.services.own_threads import OwnThreads
-from raftchat.server.services.page_cache import PageCache
 from raftchat.server.services.read_queue import ReadQueue
 from raftchat.server.services.services import Services
-from raftchat.server.services.sockets.account_frames import AccountSockets
-from raftchat.server.services.sockets.audience import Audience
-from raftchat.server.services.sockets.reaction_frames import ReactionFrames
-from raftchat.server.services.sockets.settings_frames import SettingsFrames
-from raftchat.server.services.sockets.socket_login import SocketLogins
-from raftchat.server.services.sockets.team_frames import TeamFrames
-from raftchat.server.services.sockets.topic_frames import TopicFrames
-from raftchat.server.services.subscribers import subscribe_declared
-from raftchat.server.services.unread import UnreadCounts
+from raftchat.server.services.signals import Signals
 from raftchat.server.services.visibility import RoomVisibility
+from raftchat.server.websocket.frames import HeartbeatFrame
 
 log = logging.getLogger(__name__)
 
 _SWEEP_INTERVAL_S = 1.0
-_RESUMES_PER_TURN = 32
 
 
 class WorkerServer:
@@ -122,47 +104,22 @@ class WorkerServer:
         )
         self._link = RaftLink(config, self._loop, pending, listener)
         self._signals: Signals = Signals(self._link, replica)
-        worker_name = uuid4().hex
         self._sent: dict[str, int | float] = {}
         self._reported_indexes: set[int] = set()
-        visibility = RoomVisibility(replica, config.auth)
-        audience = Audience(self._hub, replica, visibility)
         counters = Counters()
-        account_sockets = AccountSockets(visibility)
+        self._sums = sums or Sums()
         self._services = services = Services(
             config=config,
             link=self._link,
             replica=replica,
             hub=self._hub,
-            audience=audience,
-            reactions=ReactionFrames(replica, visibility, audience.sockets_of),
-            visibility=visibility,
-            account_sockets=account_sockets,
-            own_rooms=OwnRooms(replica, self._link, pack),
-            unread=UnreadCounts(replica),
-            directory=Directory(replica),
-            team_frames=TeamFrames(replica),
-            topic_frames=TopicFrames(replica, visibility),
-            settings_frames=SettingsFrames(replica, visibility),
-            typing=TypingFrames(replica, visibility, self._signals, clock_s),
-            presence=Presence(replica, self._signals, clock_s, worker_name),
-            notifications=Notifications(self._signals, worker_name, config.request_timeout_ms / 1000),
-            bot_calls=BotCalls(self._signals, worker_name),
-            ephemeral_messages=EphemeralMessages(replica, self._signals, account_sockets),
+            signals=self._signals,
+            visibility=RoomVisibility(replica, config.auth),
             searches=ReadQueue(config, counters, clock_s, config.searches_max, "search_busy"),
             lists=ReadQueue(config, counters, clock_s, config.lists_max, "lists_busy"),
-            resumes=asyncio.Semaphore(_RESUMES_PER_TURN),
-            activity=Activity(self._signals, clock_s),
-            own_threads=OwnThreads(replica, self._link, pack),
-            files=WorkerFiles(config, replica),
             counters=counters,
-            sums=sums or Sums(),
-            read_vitals=read_vitals,
-            page_cache=PageCache(config.known_pages_max_bytes).follow(replica),
             passwords=Passwords(config),
-            logins=SocketLogins(replica),
             post_limit=PostLimit(config, clock_s),
-            registration_limit=RegistrationLimit(config, clock_s),
             slow_clients=SlowClients(config),
             pack=pack,
             room_of_segment=segment_decoder(config),
@@ -174,8 +131,9 @@ class WorkerServer:
         if is_primary:
             log_actions(replica)
         self._is_primary = is_primary
-        self._server = HttpServer(services, App(services, web), self._announce, self._tls_context)
-        subscribe_declared(services)
+        app = App(services, web, Health(services, self._sums, read_vitals))
+        self._server = HttpServer(services, app, self._announce, self._tls_context)
+        self._features = start_features(services)
         self._stopping = False
         self._snapshots = ""
         self._adopted_index = 0
@@ -227,7 +185,7 @@ class WorkerServer:
 
     def _on_hello(self, hello: Hello) -> None:
         self._replica.open(hello.log_directory, hello.epoch, hello.cluster_id, hello.snapshot)
-        self._services.files.open(hello.log_directory)
+        WorkerFiles.of(self._services).open(hello.log_directory)
         self._snapshots = snapshots_directory(os.path.dirname(hello.log_directory))
 
     def _announce(self) -> None:
@@ -264,6 +222,10 @@ class WorkerServer:
 
     # Periodic tasks
 
+    def tick(self) -> None:
+        for feature in self._features:
+            feature.tick()
+
     async def _sweep(self) -> None:
         while True:
             await asyncio.sleep(_SWEEP_INTERVAL_S)
@@ -271,10 +233,7 @@ class WorkerServer:
             for connection in list(self._server.server_state.connections):
                 if isinstance(connection, HttpProtocol):
                     connection.expire(now_s)
-            self._services.logins.sweep()
-            self._services.files.pictures.tick()
-            self._services.directory.tick()
-            self._services.presence.tick()
+            self.tick()
             self._send_counters()
             self._send_bad_indexes()
             await self._adopt_table_files()
@@ -303,7 +262,7 @@ class WorkerServer:
             await asyncio.sleep(due_s or self._config.socket_heartbeat_ms / 1000)
             if await self._services.keeps_up():
                 due_s = 0.0
-                self._hub.broadcast(orjson.dumps({"Heartbeat": self._replica.applied_index}))
+                self._hub.broadcast(msgspec.json.encode(HeartbeatFrame(self._replica.applied_index)))
             else:
                 due_s = _SWEEP_INTERVAL_S
 
@@ -318,5 +277,5 @@ class WorkerServer:
         counters = self._services.counted()
         if counters != self._sent:
             self._sent = counters
-            self._services.sums.update(counters)
+            self._sums.update(counters)
             self._link.send_counters(counters)

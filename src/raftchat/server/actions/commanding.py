@@ -12,8 +12,10 @@ from raftchat.chat.text import check_text
 from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.identity import TOKEN_SIZE_BYTES, digest_of
 from raftchat.server.access.rights import login_required, require_unarchived
+from raftchat.server.actions.bot_calls import BotCalls
 from raftchat.server.actions.reach import reach_room, stored_message
 from raftchat.server.actions.writing import Writer
+from raftchat.server.feeds.ephemeral import EphemeralFeed
 from raftchat.server.http.problems import Kind, Problem, declare, refused_body
 from raftchat.server.services.services import Services
 
@@ -58,7 +60,7 @@ async def run_command(services: Services, writer: Writer, room: bytes, name: str
     secret, digest = new_secret(services)
     issue = IssuePass(digest, bot.id, writer.session.account.id, _thread_of(services, room, thread))
     index = await commit_account_change(services, writer.session, issue.command(room))
-    if not await services.bot_calls.call(_holder(services, bot), to_builtins(Use(index, secret, name, text))):
+    if not await BotCalls.of(services).call(_holder(services, bot), to_builtins(Use(index, secret, name, text))):
         raise _offline(bot)
 
 
@@ -72,7 +74,7 @@ async def show_to(services: Services, writer: Writer, room: bytes, person: Accou
     if not services.replica.state.may_read(person.id, room):
         raise Problem("account_not_found", "That account cannot read this room.")
     author = writer.session.account.name
-    services.ephemeral_messages.send(person.id, room, author, text, _thread_of(services, room, thread))
+    EphemeralFeed.of(services).show(person.id, room, author, text, _thread_of(services, room, thread))
 
 
 def _check(services: Services, text: str) -> None:

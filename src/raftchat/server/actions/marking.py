@@ -11,7 +11,8 @@ from raftchat.server.access.identity import require_current
 from raftchat.server.access.rights import require_writable
 from raftchat.server.http.problems import Problem
 from raftchat.server.services.services import Services
-from raftchat.server.services.unread import TimeSlices
+from raftchat.server.services.time_slices import TimeSlices
+from raftchat.server.views.unread import UnreadCounts
 
 _MARK_EXTRA_BYTES = 200
 """More than a stored mark has besides its room's name, which escapes can double."""
@@ -45,7 +46,9 @@ async def prepare_mark(services: Services, session: Session, key: bytes, mark: M
         return None
     if mark.read_id is not None and not record.joined:
         # A room that was joined by a mention must stay when the mention is read.
-        unread = await services.unread.count(session.account, key, record.read_id, TimeSlices(services.clock_s))
+        unread = await UnreadCounts.of(services).count(
+            session.account, key, record.read_id, TimeSlices(services.clock_s)
+        )
         mark = mark._replace(invited_by=unread.last_personal)
     require_space(services, mark.account, key)
     return mark
@@ -61,7 +64,7 @@ async def keep_invitations(services: Services, session: Session) -> None:
     state.my_rooms.read_ahead(account.id)
     for key in services.visibility.public_keys():
         if not (record := state.my_rooms.record(account.id, key)).joined:
-            unread = await services.unread.count(account, key, room_read_id(state, account.id, key), slices)
+            unread = await UnreadCounts.of(services).count(account, key, room_read_id(state, account.id, key), slices)
             if unread.last_personal > record.left_at:
                 marks.append(Mark(account.id, session.id, key.decode(), joined=True))
         await slices.pause_if_due()

@@ -14,6 +14,7 @@ from raftchat.chat.conversation.mentions import EVERYBODY, may_mention, mentions
 from raftchat.chat.conversation.store import LATE_REPLIES_LEVEL
 from raftchat.chat.messages.message import MEMBERS_LEVEL
 from raftchat.chat.state import ChatState
+from raftchat.server.actions.following import Following
 from raftchat.server.actions.reach import stored_message
 from raftchat.server.files.storing import named_files, names_files
 from raftchat.server.http.problems import Problem, upgrade_pending
@@ -69,7 +70,7 @@ def conversation_members(
                 raise upgrade_pending()
             members["ThreadOnly"] = True
         with reading():
-            services.own_threads.begin_to_reply(room, root)
+            Following.of(services).begin_to_reply(room, root)
     text = body.get("Message") if mentioning is None else mentioning
     # A longer text is about to be refused.
     if type(text) is str and "@" in text and len(text) <= services.config.message_size_max_bytes:

@@ -35,6 +35,7 @@ from raftchat.server.access.rights import (
     require_visible,
     settle_if_refused,
 )
+from raftchat.server.actions.joining import Joining
 from raftchat.server.actions.message_fields import conversation_members, needs_preparing, prepare_members
 from raftchat.server.actions.writing import Writer, failed, propose
 from raftchat.server.files.receiving import IncomingFile
@@ -116,7 +117,7 @@ def check(
         if state.room_settings.post_refusal(state, room, user, as_first) is not None:
             value = post_value(body, services.config, {**members, "ThreadOnly": True})
     if session is not None:
-        services.own_rooms.join_to_post(session, room)
+        Joining.of(services).join_to_post(session, room)
     return value
 
 

@@ -21,6 +21,7 @@ from raftchat.ipc.outcome import Failure, Outcome
 from raftchat.server.access.caller import Caller
 from raftchat.server.access.identity import Credential, live_session
 from raftchat.server.access.origins import Cors, login_is_on
+from raftchat.server.actions.joining import Joining
 from raftchat.server.actions.message_fields import mentions_of
 from raftchat.server.actions.posting import (
     check,
@@ -216,7 +217,7 @@ def permit(services: Services, credential: Credential | None, segment: bytes, sk
     try:
         writer = admit(services, Caller(session, None))
         room, body = services.room_of_segment(segment), json_of(skeleton)
-        if must_wait(services, writer, room, body) or (session and services.own_rooms.must_join(session, room)):
+        if must_wait(services, writer, room, body) or (session and Joining.of(services).must_join(session, room)):
             return None
         value = check(services, writer, room, body)
     except Problem:

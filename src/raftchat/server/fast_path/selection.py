@@ -26,7 +26,7 @@ def cycle_selector(services: Services, proxies: TrustedProxies) -> CycleSelector
     requests go through ASGI and wait there. The caller ensures that all earlier requests of the connection are
     answered and that the client is reading: only an ASGI task can wait for a slow client.
     """
-    pages = Pages(services)
+    pages = Pages.of(services)
     config, replica = services.config, services.replica
     size_max_bytes = body_max_bytes(config)
 

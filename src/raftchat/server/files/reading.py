@@ -13,8 +13,9 @@ from functools import partial
 
 from raftchat.chat.files.attachments import Attachment
 from raftchat.ipc.file_requests import PIECE_MAX_BYTES, Holding
+from raftchat.server.files.checksums import Checksums, Examination, Stamp
+from raftchat.server.files.worker_files import WorkerFiles
 from raftchat.server.http.problems import Problem
-from raftchat.server.services.file_checksums import Checksums, Examination, Stamp
 from raftchat.server.services.services import Services
 
 
@@ -23,10 +24,10 @@ class FileReader:
 
     def __init__(self, services: Services, file: Attachment) -> None:
         self._link = services.link
-        self._known = services.files.known
+        self._known = WorkerFiles.of(services).known
         self._digest: str = file["Hash"]
         self._size_bytes: int = file["Size"]
-        self._path = services.files.store.path(self._digest)
+        self._path = WorkerFiles.of(services).store.path(self._digest)
         self._numbers = range(-(-self._size_bytes // PIECE_MAX_BYTES))
         self._checksums: Checksums | None = None
         self._damaged: Stamp | None = None

@@ -18,6 +18,7 @@ from raftchat.datadir.errors import DISK_FULL
 from raftchat.datadir.file_store import STEP_BYTES, NewFile
 from raftchat.server.access.identity import session_of
 from raftchat.server.access.origins import header_of
+from raftchat.server.files.worker_files import WorkerFiles
 from raftchat.server.http.body import IS_UPLOAD, ClientGone, closing_headers, require_unencoded
 from raftchat.server.http.problems import Problem, refused_body
 from raftchat.server.http.query import whole_number
@@ -90,12 +91,12 @@ class IncomingFile:
             await asyncio.shield(self._writing)  # The descriptor must stay open while the thread uses it.
 
     def _in_thread(self, function: Callable[..., T], *arguments: Any) -> asyncio.Future[T]:
-        return asyncio.get_running_loop().run_in_executor(self._services.files.writers, function, *arguments)
+        return asyncio.get_running_loop().run_in_executor(WorkerFiles.of(self._services).writers, function, *arguments)
 
     def _write(self, pieces: list[bytes], is_last: bool) -> None:
         if self._file is None:
             replica = self._services.replica
-            self._file = NewFile(self._services.files.store, lambda: replica.committed_index)
+            self._file = NewFile(WorkerFiles.of(self._services).store, lambda: replica.committed_index)
         self._file.write(*pieces)
         if is_last:
             self.digest, self.path = self._file.finish(), self._file.path
@@ -120,7 +121,7 @@ class IncomingFiles:
             require_unencoded(scope, name, value)
         self._require_fits(declared_bytes - extra_bytes)
         await self._services.require_level(LEVEL)
-        self._services.files.store.require_space(declared_bytes)
+        WorkerFiles.of(self._services).store.require_space(declared_bytes)
         scope[IS_UPLOAD] = more = True
         size_bytes = 0
         while more:
@@ -161,7 +162,7 @@ async def receiving(services: Services, scope: Scope, receive: Receive, max_byte
     """Removes the temporary files at the end, and turns the block's Refused and OSError into Problem."""
     session, upload = session_of(scope), IncomingFiles(services, scope, receive, max_bytes)
     client = address_key(str((scope.get("client") or [""])[0])) if session is None else session.account.id
-    with services.files.uploading(client):
+    with WorkerFiles.of(services).uploading(client):
         try:
             yield upload
         except Refused as refused:

@@ -102,7 +102,7 @@ async def _read_thread(context: Context, wish: _ReadThread) -> Json:
 
 
 async def _page(context: Context, key: bytes, how: str, cursor: int, limit: int, thread: int | None = None) -> Json:
-    services, pages = context.services, Pages(context.services)
+    services, pages = context.services, Pages.of(context.services)
     await reach_room(services, context.caller, key)
     try:
         page = pages.select(PageRequest(key, min(limit, LIMIT_MAX), how, cursor, False, 0, thread), context.session)

@@ -20,6 +20,7 @@ from raftchat.chat.commands import KIND_POST
 from raftchat.chat.conversation.mentions import EVERYBODY
 from raftchat.config import KIB
 from raftchat.search.find import index_at
+from raftchat.server.push.activity import ActivePeople
 from raftchat.server.push.protocol import TTL_S
 from raftchat.server.services.services import Services
 
@@ -147,7 +148,7 @@ class Backlog:
             del self.queues[device.id]
             return False
         if queue.due_id < messages[-1].id:
-            wait_ms = UNREAD_FOR_S * 1000 if self._services.activity.is_active(device.account) else None
+            wait_ms = UNREAD_FOR_S * 1000 if ActivePeople.of(self._services).is_active(device.account) else None
             since_ms = self._replica.log_time_ms
             for waiting in messages:
                 if wait_ms is not None and waiting.time_ms + wait_ms > since_ms:

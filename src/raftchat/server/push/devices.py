@@ -22,7 +22,7 @@ from raftchat.server.push import logins, notification
 from raftchat.server.push.backlog import Backlog, Waiting
 from raftchat.server.push.protocol import TTL_S
 from raftchat.server.services.services import Services
-from raftchat.server.services.unread import TimeSlices
+from raftchat.server.services.time_slices import TimeSlices
 from raftchat.server.views.inbox import unread_count
 
 log = logging.getLogger(__name__)

@@ -14,6 +14,7 @@ from raftchat.chat.state import ChatState
 from raftchat.server.outgoing.request import Headers
 from raftchat.server.push import protocol
 from raftchat.server.services.services import Services
+from raftchat.server.views.directory import Directory
 
 _BODY_MAX = 300
 """Characters. No phone shows more."""
@@ -72,7 +73,7 @@ def _author(services: Services, message_id: int, fields: Fields) -> str:
     account = services.replica.state.accounts.named(user)
     if "Guest" in fields or account is None or account.id > message_id:
         return f"{user} (guest)"
-    (row,) = services.directory.rows([account])
+    (row,) = Directory.of(services).rows([account])
     shown = row.get("DisplayName", user)
     return f"{shown} (@{user})" if row.get("Ambiguous") else shown
 

@@ -26,12 +26,12 @@ from raftchat.server.http.query import whole_number
 from raftchat.server.http.shape import Rule, Shape
 from raftchat.server.outgoing import request as outgoing
 from raftchat.server.push import notification, protocol
+from raftchat.server.push.activity import LASTS_S, ActivePeople
 from raftchat.server.push.backlog import UNREAD_FOR_S
 from raftchat.server.push.devices import GONE
 from raftchat.server.routes.request import own_session, settle_read
 from raftchat.server.routes.team.invites import own_address
 from raftchat.server.routes.team.push import ensure_key
-from raftchat.server.services.ephemeral.activity import LASTS_S
 from raftchat.server.services.link.pending import rfc3339
 from raftchat.server.services.services import Services
 from raftchat.server.services.web_sessions import login_of
@@ -258,5 +258,5 @@ class _Tests:
 )
 async def _put_activity(services: Services, request: Request) -> Response:
     session = _session(request)
-    services.activity.tell(session, active=(await read_shape(request, services.config, Activity)).active)
+    ActivePeople.of(services).tell(session, active=(await read_shape(request, services.config, Activity)).active)
     return no_content(services)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+from collections.abc import Callable
 from importlib import import_module
 from typing import Any
 
@@ -13,6 +14,7 @@ from raftchat.config import Config
 from raftchat.server.http import api
 from raftchat.server.http.api import Json
 from raftchat.server.http.problems import Problem
+from raftchat.server.monitoring.counters import Sums
 from raftchat.server.routes.cluster import raft_status
 from raftchat.server.services.services import BEHIND, Services
 
@@ -20,9 +22,12 @@ LAG_MAX = 1000
 """A node with more committed but unapplied entries than this is not ready: its answers would be late."""
 
 
-class _Health:
-    def __init__(self, services: Services) -> None:
+class Health:
+    def __init__(self, services: Services, sums: Sums, read_vitals: Callable[[], dict[str, Any]]) -> None:
+        """`read_vitals()`: disk space and certificates (`monitoring/resource_gauges.py`). It blocks."""
         self._services = services
+        self._sums = sums
+        self._read_vitals = read_vitals
         self._reading: asyncio.Task[dict[str, Any]] | None = None
 
     @api.Route(
@@ -108,15 +113,15 @@ class _Health:
         from raftchat.server.monitoring import metrics
 
         vitals = await self._vitals()
-        services.sums.update(services.counted())
-        counters = {**(status["Counters"] if status is not None else {}), **services.sums.read()}
+        self._sums.update(services.counted())
+        counters = {**(status["Counters"] if status is not None else {}), **self._sums.read()}
         body = metrics.render(status, counters, services.replica.state, vitals)
         return Response(body, headers={"Cache-Control": "no-store", "Content-Type": metrics.CONTENT_TYPE})
 
     async def _vitals(self) -> dict[str, Any]:
         """Empty while the disk hangs. Requests share one reading, so that such a disk holds one thread only."""
         if self._reading is None or self._reading.done():
-            self._reading = asyncio.create_task(asyncio.to_thread(self._services.read_vitals))
+            self._reading = asyncio.create_task(asyncio.to_thread(self._read_vitals))
         done, _ = await asyncio.wait([self._reading], timeout=self._services.config.status_timeout_ms / 1000)
         return done.pop().result() if done else {}
 

@@ -25,7 +25,7 @@ _CURSORS = {
 class History:
     def __init__(self, services: Services) -> None:
         self._services = services
-        self._pages = Pages(services)
+        self._pages = Pages.of(services)
 
     @api.Route(
         "GET /rooms/{room}",

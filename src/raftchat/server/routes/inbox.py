@@ -9,7 +9,7 @@ from urllib.parse import urlencode
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.chat.attention.read_before import LEVEL, AllRead, ReadAll
+from raftchat.chat.attention.read_before import LEVEL, ReadAll
 from raftchat.chat.attention.rule import Reason
 from raftchat.config import Config
 from raftchat.server.access.commits import commit_account_change
@@ -23,14 +23,9 @@ from raftchat.server.http.api import Json
 from raftchat.server.http.query import INDEX_MAX
 from raftchat.server.http.shape import Rule, Shape
 from raftchat.server.routes.request import client_of, own_session, query_of, settle_read
-from raftchat.server.services.applying.applied import Slice
 from raftchat.server.services.services import Services
-from raftchat.server.services.sockets.account_frames import AccountFrame
-from raftchat.server.services.subscribers import subscriber
-from raftchat.server.services.unread import UNREAD_MAX
 from raftchat.server.views.inbox import COUNT_MAX, inbox_page, unread_count
-
-_FRAME = AccountFrame("inbox", "AllRead", "the account marked everything as read, up to the ID `UpTo`.")
+from raftchat.server.views.unread import UNREAD_MAX
 
 
 class InboxCount(Shape):
@@ -114,12 +109,6 @@ async def _read_all(services: Services, request: Request) -> Response:
     await keep_invitations(services, session)
     await commit_account_change(services, session, ReadAll(session.account.id, up_to).command())
     return no_content(services)
-
-
-@subscriber
-def _tell_sockets(services: Services, applied: Slice) -> None:
-    for account, up_to in applied.events(AllRead):
-        services.account_sockets.send(_FRAME, account, {"UpTo": up_to}, room=None)
 
 
 @api.schemas

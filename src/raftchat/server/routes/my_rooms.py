@@ -28,8 +28,9 @@ from raftchat.server.http.shape import Rule, Shape, given, schema_of
 from raftchat.server.routes.request import client_of, own_session, query_of, room_of
 from raftchat.server.routes.rooms import details_shape, page_parameters
 from raftchat.server.services.services import Services
-from raftchat.server.services.unread import EXAMINED_MAX, UNREAD_MAX, TimeSlices
+from raftchat.server.services.time_slices import TimeSlices
 from raftchat.server.views.rooms import my_room_json, my_rooms_page
+from raftchat.server.views.unread import EXAMINED_MAX, UNREAD_MAX
 
 
 class MyRoomChange(Shape):

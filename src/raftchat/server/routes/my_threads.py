@@ -13,7 +13,7 @@ from starlette.responses import Response
 
 from raftchat.chat.accounts.accounts import Account
 from raftchat.chat.attention import rule
-from raftchat.chat.attention.threads import LEVEL, PlacesChanged, mark_thread
+from raftchat.chat.attention.threads import LEVEL, mark_thread
 from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.identity import caller_of, require_current
 from raftchat.server.access.respond import json_response
@@ -26,24 +26,14 @@ from raftchat.server.http.query import INDEX_MAX, whole_number
 from raftchat.server.http.shape import Rule, Shape, given
 from raftchat.server.routes.message_by_id import MESSAGE_ID, message_in_path
 from raftchat.server.routes.request import own_session, query_of, room_of
-from raftchat.server.services.applying.applied import Slice
 from raftchat.server.services.link.pending import rfc3339
 from raftchat.server.services.search import reading
 from raftchat.server.services.services import Services
-from raftchat.server.services.sockets.account_frames import AccountFrame
-from raftchat.server.services.subscribers import subscriber
-from raftchat.server.services.unread import TimeSlices
+from raftchat.server.services.time_slices import TimeSlices
 
 IDS_MAX = 100
 UNREAD_MAX = 100
 _PEOPLE_MAX, _LOOKED_AT = 3, 10
-
-_FRAME = AccountFrame(
-    "threads",
-    "MyThread",
-    "a thread that the account follows or has read has a new reply, or the account changed its place in it. It has"
-    " `RoomName`, `ID`, `Following` and `ReadID`, and comes before that reply.",
-)
 
 
 class ThreadChange(Shape):
@@ -152,15 +142,3 @@ async def _put_my_thread(services: Services, request: Request) -> Response:
         raise message_not_found(key, message_id)
     with reading():
         return json_response(services, _my_thread(services, session.account, key, root))
-
-
-@subscriber
-def _tell_sockets(services: Services, applied: Slice) -> None:
-    state, sockets = services.replica.state, services.account_sockets
-    for key, root, by in dict.fromkeys(applied.events(PlacesChanged)) if sockets else ():
-        places = state.threads.places(key, root) if by is None else {by: state.threads.place(by, key, root)}
-        for account, place in places.items():
-            if account in sockets:
-                read_id = max(state.read_before.of(account), place.read_id)
-                value = {"RoomName": key.decode(), "ID": root, "Following": place.following, "ReadID": read_id}
-                sockets.send(_FRAME, account, value, room=key)

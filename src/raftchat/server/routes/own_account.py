@@ -39,11 +39,13 @@ from raftchat.server.http.body import read_object, read_shape
 from raftchat.server.http.cookies import has_own
 from raftchat.server.http.passwords import ChosenPassword, TypedPassword
 from raftchat.server.http.problems import Problem, refused_name
+from raftchat.server.http.rate_limits import RegistrationLimit
 from raftchat.server.http.security import Headers
 from raftchat.server.http.shape import Rule, Shape, parse
 from raftchat.server.routes.request import own_session, settle_read
 from raftchat.server.routes.team.closing import Closing
 from raftchat.server.routes.team.links import LinkCode, has_code, register_by_link
+from raftchat.server.services.feature import Feature
 from raftchat.server.services.link.pending import rfc3339
 from raftchat.server.services.services import Services
 from raftchat.server.services.web_sessions import login_of, together
@@ -82,6 +84,12 @@ class Login(AccountShape):
     expires_at: api.Time
 
 
+class _Registrations(Feature):
+    def __init__(self, services: Services) -> None:
+        super().__init__(services)
+        self.limit = RegistrationLimit(services.config, services.clock_s)
+
+
 @api.Route(
     "POST /users",
     "register",
@@ -114,7 +122,7 @@ async def _register(services: Services, request: Request) -> Response:
         services.post_limit.check(request.scope.get("client"), session_of(request.scope))
     if services.replica.state.accounts.guards(name) is not None:
         raise name_taken(services, name)
-    with services.registration_limit.one(request.scope.get("client") if by is None else None):
+    with _Registrations.of(services).limit.one(request.scope.get("client") if by is None else None):
         password_hash = await services.passwords.hash(password)
         command = commands.register(name, password_hash, role, by)
         index = await commit_account_change(services, session_of(request.scope), command)

@@ -7,12 +7,12 @@ from contextlib import suppress
 from datetime import UTC, datetime
 from typing import Annotated
 
-from msgspec import UNSET, UnsetType, to_builtins
+from msgspec import UNSET, UnsetType
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.chat.accounts.profiles import ProfileChanged, set_profile
-from raftchat.chat.attention.quiet import TIME_OF_DAY, QuietChanged, SetQuiet
+from raftchat.chat.accounts.profiles import set_profile
+from raftchat.chat.attention.quiet import TIME_OF_DAY, SetQuiet
 from raftchat.chat.commands import Command
 from raftchat.chat.errors import Refused
 from raftchat.config import Config
@@ -26,15 +26,9 @@ from raftchat.server.http.body import read_shape
 from raftchat.server.http.problems import refused_body
 from raftchat.server.http.shape import Rule, Shape, given
 from raftchat.server.routes.request import own_session, settle_read
-from raftchat.server.services.applying.applied import Slice
 from raftchat.server.services.services import Services
-from raftchat.server.services.sockets.account_frames import AccountFrame
-from raftchat.server.services.subscribers import subscriber
-from raftchat.units import rfc3339
+from raftchat.server.views.accounts import settings_json
 
-_FRAME = AccountFrame(
-    "settings", "Settings", "the account changed its settings or profile. It is as `GET /me/settings` has them."
-)
 _TIME_OF_DAY = f"^({TIME_OF_DAY})?$"
 
 
@@ -65,13 +59,6 @@ class OwnSettings(Shape):
     ] = UNSET
 
 
-def _settings(services: Services, account: int) -> OwnSettings:
-    state = services.replica.state
-    quiet_from, quiet_to, until_ms = state.quiet.of(account)
-    paused_until = rfc3339(until_ms).decode() if until_ms > services.time_ms() else None
-    return OwnSettings(state.profiles.of(account).time_zone, quiet_from, quiet_to, paused_until)
-
-
 def _commands(account: int, new: OwnSettings) -> list[Command]:
     """Raises Problem before any is committed."""
     until_ms = None if new.paused_until is UNSET else 0
@@ -96,7 +83,7 @@ def _commands(account: int, new: OwnSettings) -> list[Command]:
 async def _get_settings(services: Services, request: Request) -> Response:
     require_all_rooms(session := own_session(request))
     await settle_read(services, request)
-    return json_response(services, _settings(services, session.account.id))
+    return json_response(services, settings_json(services, session.account.id))
 
 
 @api.Route(
@@ -114,10 +101,4 @@ async def _put_settings(services: Services, request: Request) -> Response:
     new = await read_shape(request, services.config, OwnSettings)
     for command in _commands(session.account.id, new):
         await commit_account_change(services, session, command)
-    return json_response(services, _settings(services, session.account.id))
-
-
-@subscriber
-def _tell_sockets(services: Services, applied: Slice) -> None:
-    for (account,) in {*applied.events(ProfileChanged), *applied.events(QuietChanged)}:
-        services.account_sockets.send(_FRAME, account, to_builtins(_settings(services, account)), room=None)
+    return json_response(services, settings_json(services, session.account.id))

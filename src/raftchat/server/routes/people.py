@@ -17,9 +17,9 @@ from raftchat.server.http import api
 from raftchat.server.http.api import Json
 from raftchat.server.routes.request import client_of, own_session, query_of, settle_read
 from raftchat.server.routes.static import accepts_gzip
-from raftchat.server.services.directory import LISTED_MAX
 from raftchat.server.services.services import Services
-from raftchat.server.services.unread import TimeSlices
+from raftchat.server.services.time_slices import TimeSlices
+from raftchat.server.views.directory import LISTED_MAX, Directory
 from raftchat.server.views.people import people_json, sees_email
 
 CONTAINS = api.query(
@@ -75,7 +75,7 @@ async def _get_people(services: Services, request: Request) -> Response:
     require_current(services, session)
     gzip = accepts_gzip(request)
     headers = [(b"content-encoding", b"gzip")] if gzip else []
-    return json_response(services, services.directory.body(gzip=gzip), headers=headers)
+    return json_response(services, Directory.of(services).body(gzip=gzip), headers=headers)
 
 
 async def find_accounts(

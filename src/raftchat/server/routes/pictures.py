@@ -13,6 +13,7 @@ from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.identity import caller_of, session_of
 from raftchat.server.access.respond import json_response, no_content
 from raftchat.server.access.rights import require_all_rooms
+from raftchat.server.feeds.pictures import PictureFeed
 from raftchat.server.files.download import Download
 from raftchat.server.files.receiving import receiving
 from raftchat.server.files.rights import readable_file
@@ -46,7 +47,7 @@ def _formats(config: Config) -> str:
 )
 async def _get_pictures(services: Services, request: Request) -> Response:
     await settle_read(services, request)
-    return json_response(services, services.files.pictures.body())
+    return json_response(services, PictureFeed.of(services).body())
 
 
 @api.Route(

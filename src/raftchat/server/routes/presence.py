@@ -13,13 +13,14 @@ from raftchat.server.access.identity import caller_of
 from raftchat.server.access.respond import json_response, no_content
 from raftchat.server.access.rights import require_all_rooms, require_room, settle_if_refused
 from raftchat.server.actions.reach import find_room, stored_message
+from raftchat.server.feeds.presence import EXPIRY_S, INTERVAL_S, PresenceFeed
+from raftchat.server.feeds.typing import TypingFeed
 from raftchat.server.http import api
 from raftchat.server.http.body import read_shape
 from raftchat.server.http.problems import Problem, no_leader
 from raftchat.server.http.shape import Rule, Shape
+from raftchat.server.push.claims import REMEMBERED_MAX, Claims
 from raftchat.server.routes.request import own_session, room_of
-from raftchat.server.services.ephemeral.notifications import REMEMBERED_MAX
-from raftchat.server.services.ephemeral.presence import EXPIRY_S, INTERVAL_S
 from raftchat.server.services.services import Services
 
 
@@ -49,7 +50,7 @@ class Notification(Shape):
 async def _get_presence(services: Services, request: Request) -> Response:
     require_all_rooms(own_session(request))
     await services.require_level(SIGNAL_LEVEL)
-    return json_response(services, [{"User": name} for name in sorted(services.presence.online.values())])
+    return json_response(services, [{"User": name} for name in sorted(PresenceFeed.of(services).online.values())])
 
 
 @api.Route(
@@ -69,7 +70,7 @@ async def _post_typing(services: Services, request: Request) -> Response:
     require_room(session, key)
     await services.require_level(SIGNAL_LEVEL)
     await settle_if_refused(services, session, key)
-    services.typing.types(session, key)
+    TypingFeed.of(services).types(session, key)
     return no_content(services)
 
 
@@ -98,7 +99,7 @@ async def _claim_notification(services: Services, request: Request) -> Response:
     else:
         is_unread = found is not None and not rule.is_read(state, account, key, message_id, fields)
     try:
-        show = is_unread and await services.notifications.claim(account, message_id)
+        show = is_unread and await Claims.of(services).claim(account, message_id)
     except TimeoutError:
         if not services.link.leader.ready:
             raise no_leader() from None

@@ -29,7 +29,7 @@ from raftchat.server.http.security import Headers
 from raftchat.server.routes.request import client_of, query_of
 from raftchat.server.routes.retention import DRY_RUN, DRY_RUN_ANSWER, plan_json
 from raftchat.server.services.services import Services
-from raftchat.server.services.unread import TimeSlices
+from raftchat.server.services.time_slices import TimeSlices
 from raftchat.server.views.rooms import NEW_DAYS, page_of_rooms, room_json
 
 _REDIRECT = {

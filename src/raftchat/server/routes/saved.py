@@ -9,7 +9,7 @@ import orjson
 from starlette.requests import Request
 from starlette.responses import Response
 
-from raftchat.chat.messages.saved import LEVEL, SavedChanged, save
+from raftchat.chat.messages.saved import LEVEL, save
 from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.identity import caller_of, require_current
 from raftchat.server.access.respond import json_response, no_content
@@ -19,13 +19,9 @@ from raftchat.server.http import api
 from raftchat.server.http.query import INDEX_MAX
 from raftchat.server.routes.message_by_id import MESSAGE_ID, message_in_path
 from raftchat.server.routes.request import own_session, query_of, room_of
-from raftchat.server.services.applying.applied import Slice
 from raftchat.server.services.search import reading
 from raftchat.server.services.services import Services
-from raftchat.server.services.sockets.account_frames import AccountFrame
-from raftchat.server.services.subscribers import subscriber
 
-_FRAME = AccountFrame("saved", "Saved", "the account saved a message or removed it. It has `RoomName`, `ID` and `On`.")
 _ERRORS = (400, 401, 403, 409, 422, 429, 503, 507)
 
 
@@ -114,10 +110,3 @@ async def _get_saved_in(services: Services, request: Request) -> Response:
     found = await find_room(services, caller_of(request.scope), room, query_of(services, request))
     ids = [] if found is None else services.replica.state.saved.in_room(session.account.id, room)
     return json_response(services, orjson.dumps(ids))
-
-
-@subscriber
-def _tell_sockets(services: Services, applied: Slice) -> None:
-    for changed in applied.events(SavedChanged):
-        value = {"RoomName": changed.key.decode(), "ID": changed.id, "On": changed.on}
-        services.account_sockets.send(_FRAME, changed.account, value, room=changed.key)

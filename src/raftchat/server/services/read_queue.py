@@ -17,7 +17,7 @@ from raftchat.config import Config
 from raftchat.server.http.body import ClientGone, ClientState
 from raftchat.server.http.problems import Problem
 from raftchat.server.monitoring.counters import Counters
-from raftchat.server.services.unread import TimeSlices
+from raftchat.server.services.time_slices import TimeSlices
 
 T = TypeVar("T")
 

@@ -4,39 +4,20 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable
-from dataclasses import dataclass
-from typing import Any
+from dataclasses import dataclass, field
 
 from raftchat.chat.messages.message import GUEST_LEVEL
 from raftchat.config import Config
 from raftchat.server.http.passwords import Passwords
 from raftchat.server.http.problems import Problem, no_leader, unreadable, upgrade_pending
-from raftchat.server.http.rate_limits import PostLimit, RegistrationLimit
+from raftchat.server.http.rate_limits import PostLimit
 from raftchat.server.http.slow_clients import SlowClients
-from raftchat.server.monitoring.counters import Counters, Sums
+from raftchat.server.monitoring.counters import Counters
 from raftchat.server.services.applying.replica import NotApplied, Replica
-from raftchat.server.services.directory import Directory
-from raftchat.server.services.ephemeral.activity import Activity
-from raftchat.server.services.ephemeral.bot_calls import BotCalls
-from raftchat.server.services.ephemeral.messages import EphemeralMessages
-from raftchat.server.services.ephemeral.notifications import Notifications
-from raftchat.server.services.ephemeral.presence import Presence
-from raftchat.server.services.ephemeral.typing_frames import TypingFrames
 from raftchat.server.services.fanout.hub import Hub
-from raftchat.server.services.files import WorkerFiles
 from raftchat.server.services.link.raft_link import RaftLink
-from raftchat.server.services.own_rooms import OwnRooms
-from raftchat.server.services.own_threads import OwnThreads
-from raftchat.server.services.page_cache import PageCache
 from raftchat.server.services.read_queue import ReadQueue
-from raftchat.server.services.sockets.account_frames import AccountSockets
-from raftchat.server.services.sockets.audience import Audience
-from raftchat.server.services.sockets.reaction_frames import ReactionFrames
-from raftchat.server.services.sockets.settings_frames import SettingsFrames
-from raftchat.server.services.sockets.socket_login import SocketLogins
-from raftchat.server.services.sockets.team_frames import TeamFrames
-from raftchat.server.services.sockets.topic_frames import TopicFrames
-from raftchat.server.services.unread import UnreadCounts
+from raftchat.server.services.signals import Signals
 from raftchat.server.services.visibility import RoomVisibility, auth_mode
 
 _LEVEL_PAUSE_S = 0.05
@@ -50,38 +31,14 @@ class Services:
     link: RaftLink
     replica: Replica
     hub: Hub
-    audience: Audience
-    reactions: ReactionFrames
+    signals: Signals
     visibility: RoomVisibility
-    account_sockets: AccountSockets
-    own_rooms: OwnRooms
-    unread: UnreadCounts
-    files: WorkerFiles
-    directory: Directory
-    team_frames: TeamFrames
-    topic_frames: TopicFrames
-    settings_frames: SettingsFrames
-    typing: TypingFrames
-    presence: Presence
-    notifications: Notifications
-    bot_calls: BotCalls
-    ephemeral_messages: EphemeralMessages
     searches: ReadQueue
     lists: ReadQueue
     """Of rooms and accounts. A page needs them to start, so they do not wait behind searches."""
-    resumes: asyncio.Semaphore
-    """Limits the sockets that read history in one turn of the event loop."""
-    activity: Activity
-    own_threads: OwnThreads
     counters: Counters
-    sums: Sums
-    read_vitals: Callable[[], dict[str, Any]]
-    """Disk space and certificates (`server/monitoring/resource_gauges.py`). Blocks."""
-    page_cache: PageCache
     passwords: Passwords
-    logins: SocketLogins
     post_limit: PostLimit
-    registration_limit: RegistrationLimit
     slow_clients: SlowClients
     pack: Callable[..., bytes]
     """`_log.pack`: kind, key, value, and meta if there is any → unstamped record."""
@@ -93,6 +50,8 @@ class Services:
     """Time of day, milliseconds since 1970-01-01 UTC."""
     random_bytes: Callable[[int], bytes]
     """Cryptographically secure."""
+    features: dict[type, object] = field(default_factory=dict)
+    """Everything else. Ask `Feature.of` for it."""
 
     @property
     def auth(self) -> str:

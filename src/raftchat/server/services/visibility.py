@@ -6,12 +6,22 @@ Callers ask when they send data, not when the request arrives, because rights ma
 from __future__ import annotations
 
 from collections.abc import Container, Sequence
+from typing import Protocol
 
 from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.rooms.access import Access
 from raftchat.chat.rooms.access_commands import RoomRole
 from raftchat.server.services.applying.replica import Replica
 from raftchat.server.services.fanout.hub import NONE
+
+
+class Login(Protocol):
+    """A socket's login, which can change while it is open."""
+
+    @property
+    def session(self) -> Session | None: ...
+    @property
+    def revoked(self) -> bool: ...
 
 
 def auth_mode(replica: Replica, flag: str) -> str:

@@ -30,7 +30,7 @@ from raftchat.server.http.paths import proxy_prefix
 from raftchat.server.http.query import whole_number
 from raftchat.server.services.read_queue import ReadQueue
 from raftchat.server.services.services import Services
-from raftchat.server.services.unread import TimeSlices
+from raftchat.server.services.time_slices import TimeSlices
 from raftchat.server.slack import ids
 from raftchat.server.slack.conversion import to_message
 from raftchat.server.slack.errors import SlackError, invalid_argument

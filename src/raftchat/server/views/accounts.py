@@ -13,6 +13,7 @@ from raftchat.chat.state import ChatState
 from raftchat.server.http import api
 from raftchat.server.http.shape import Rule, Shape
 from raftchat.server.services.link.pending import rfc3339
+from raftchat.server.services.services import Services
 from raftchat.server.services.web_sessions import listed, login_of
 
 UserName = Annotated[
@@ -86,3 +87,15 @@ class Me(AccountShape):
 def me_of(session: Session) -> Me:
     login = login_of(session) or session
     return Me.of(session.account, session=SessionShape.of(login, login))
+
+
+def settings_json(services: Services, account: int) -> dict[str, str | None]:
+    """The answer of `GET /me/settings`."""
+    state = services.replica.state
+    quiet_from, quiet_to, until_ms = state.quiet.of(account)
+    return {
+        "TimeZone": state.profiles.of(account).time_zone,
+        "QuietFrom": quiet_from,
+        "QuietTo": quiet_to,
+        "PausedUntil": rfc3339(until_ms).decode() if until_ms > services.time_ms() else None,
+    }

@@ -23,7 +23,8 @@ from raftchat.search.query import mentions_of
 from raftchat.server.http.body import ClientState
 from raftchat.server.services.search import reading
 from raftchat.server.services.services import Services
-from raftchat.server.services.unread import EXAMINED_MAX, TimeSlices
+from raftchat.server.services.time_slices import TimeSlices
+from raftchat.server.views.unread import EXAMINED_MAX, UnreadCounts
 
 COUNT_MAX = 100
 """Of unread messages. The page shows it as 99+."""
@@ -173,7 +174,7 @@ class Inbox:
     async def _offer_unread_mentions(self, candidates: Candidates) -> None:
         state, account = self._state, self._account
         private = [key for key in state.access.of(account.id) if key not in state.directs.people]
-        unread = self._services.unread
+        unread = UnreadCounts.of(self._services)
         for number, key in enumerate((*self._services.visibility.public_keys(), *private), 1):
             if number % _ROOMS_PER_STEP == 0:
                 await self._slices.pause_if_due()

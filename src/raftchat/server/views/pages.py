@@ -21,7 +21,9 @@ from raftchat.chat.rooms.room import Room
 from raftchat.server.http.problems import Problem, unreadable
 from raftchat.server.http.query import INDEX_MAX, Query
 from raftchat.server.http.security import API_HEADERS, Headers
+from raftchat.server.services.feature import Feature
 from raftchat.server.services.services import Services
+from raftchat.server.views.page_cache import PageCache
 
 log = logging.getLogger(__name__)
 
@@ -44,9 +46,10 @@ class PageRequest(NamedTuple):
     thread: int | None
 
 
-class Pages:
+class Pages(Feature):
     def __init__(self, services: Services) -> None:
-        self._services = services
+        super().__init__(services)
+        self._cache = PageCache(services.config.known_pages_max_bytes).follow(services.replica)
         self._parse_cached = lru_cache(maxsize=4096)(self._parse)
 
     def request(self, segment: bytes, query_string: bytes) -> PageRequest:
@@ -88,12 +91,12 @@ class Pages:
         room = replica.state.room(request.key)
         if room is None or services.visibility.is_hidden(session, request.key):
             return b"[]", b""
-        known = services.page_cache.find(request, room)
+        known = self._cache.find(request, room)
         if known is not None:
             return known.body, known.link
         page = self._select(request, room)
         body, link = self._render(request, page)
-        services.page_cache.store(request, room, body, link, page.ids)
+        self._cache.store(request, room, body, link, page.ids)
         return body, link
 
     def select(self, request: PageRequest, session: Session | None) -> Page:

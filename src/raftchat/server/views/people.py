@@ -10,6 +10,7 @@ from raftchat.config import Config
 from raftchat.server.http import api
 from raftchat.server.http.api import Json
 from raftchat.server.services.services import Services
+from raftchat.server.views.directory import Directory
 
 
 def sees_email(reader: Account) -> Callable[[Account], bool]:
@@ -21,7 +22,7 @@ def people_json(services: Services, accounts: list[Account], sees_email: Callabl
     profiles = services.replica.state.profiles
     return [
         row | {"Email": email} if (email := profiles.of(account.id).email) and sees_email(account) else row
-        for account, row in zip(accounts, services.directory.rows(accounts), strict=True)
+        for account, row in zip(accounts, Directory.of(services).rows(accounts), strict=True)
     ]
 
 

@@ -14,7 +14,8 @@ from raftchat.chat.rooms.room import Room
 from raftchat.server.http.body import ClientState
 from raftchat.server.services.link.pending import rfc3339
 from raftchat.server.services.services import Services
-from raftchat.server.services.unread import TimeSlices
+from raftchat.server.services.time_slices import TimeSlices
+from raftchat.server.views.unread import UnreadCounts
 
 
 @lru_cache(maxsize=4096)
@@ -92,7 +93,7 @@ async def my_room_json(services: Services, session: Session, key: bytes, slices:
         read_before := state.read_before.in_room(session.account.id, key, read_id)
     ):
         read_id = min(read_before, room.last_id)
-    unread = await services.unread.count(session.account, key, read_id, slices)
+    unread = await UnreadCounts.of(services).count(session.account, key, read_id, slices)
     if state.applied_index != index and not services.visibility.sees(session, key):
         return None
     if not record.changed_at and not record.joined and is_recent(services, key):

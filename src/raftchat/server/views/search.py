@@ -18,7 +18,7 @@ from raftchat.server.http.problems import Problem
 from raftchat.server.http.query import INDEX_MAX
 from raftchat.server.services.search import reading
 from raftchat.server.services.services import Services
-from raftchat.server.services.unread import TimeSlices
+from raftchat.server.services.time_slices import TimeSlices
 
 _SHARES_MAX = 40
 

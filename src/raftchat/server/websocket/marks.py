@@ -1,6 +1,6 @@
 """The `Read` frames of compact sockets. The marks of all sockets share one round with the leader, and one proposal.
 
-A mark is answered by its record's `MyRoom` frame (`optional_frames.py`), or by an `Error`.
+A mark is answered by its record's `MyRoom` frame (`feeds/me.py`), or by an `Error`.
 """
 
 from __future__ import annotations
@@ -23,9 +23,9 @@ from raftchat.server.http.problems import Problem, failed_change, refused_name
 from raftchat.server.http.query import INDEX_MAX
 from raftchat.server.services.fanout.hub import Sink, text_frame
 from raftchat.server.services.services import Services
-from raftchat.server.services.sockets.socket_login import SocketLogin
-from raftchat.server.services.unread import TimeSlices
+from raftchat.server.services.time_slices import TimeSlices
 from raftchat.server.websocket.posts import parsed
+from raftchat.server.websocket.socket_login import SocketLogin
 
 WAITING_MAX = 1_000
 """Rooms whose marks wait on one socket."""

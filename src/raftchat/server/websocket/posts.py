@@ -25,8 +25,8 @@ from raftchat.server.http.idempotency import check_key
 from raftchat.server.http.problems import Problem, refused_name
 from raftchat.server.services.fanout.hub import Sink
 from raftchat.server.services.services import Services
-from raftchat.server.services.sockets.socket_login import SocketLogin
 from raftchat.server.websocket.answers import SocketAnswers
+from raftchat.server.websocket.socket_login import SocketLogin
 
 _TOKEN = re.compile(rb'\s*\{\s*"Token"')
 

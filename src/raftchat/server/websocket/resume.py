@@ -17,9 +17,10 @@ from raftchat.server.services.fanout.conversation_frames import ConversationFram
 from raftchat.server.services.fanout.edited_frames import EditedFrames
 from raftchat.server.services.fanout.hub import Detail, FrameSource, Rooms, frame_head, text_frame
 from raftchat.server.services.services import Services
-from raftchat.server.services.sockets.socket_login import SocketLogin
 from raftchat.server.websocket.answers import SocketAnswers
 from raftchat.server.websocket.protocol import SocketProtocol
+from raftchat.server.websocket.socket_login import SocketLogin
+from raftchat.server.websocket.sockets import OpenSockets
 
 _ENTRIES_MIN = 16
 _ENTRIES_MAX = 256
@@ -89,7 +90,7 @@ class Resume:
                 self._skip()
             # Many resuming clients must not starve posts. One that has caught up must not fall behind again.
             if self._position < self._replica.applied_index:
-                async with self._services.resumes:
+                async with OpenSockets.of(self._services).resumes:
                     await asyncio.sleep(0)
 
     def _changed_ahead(self, limit: int, last_index: int) -> list[Changed]:
@@ -165,9 +166,9 @@ class Resume:
 
 def go_live(services: Services, socket: SocketProtocol, rooms: Rooms, login: SocketLogin) -> None:
     """Send the socket what is applied from now on."""
-    services.audience.subscribe(socket, rooms, login, socket.conversation)
+    OpenSockets.of(services).audience.subscribe(socket, rooms, login, socket.conversation)
     if socket.conversation is Detail.COMPACT:
-        services.reactions.add(socket, rooms, login)
+        OpenSockets.of(services).reactions.add(socket, rooms, login)
 
 
 def reset_frame(reason: str, since: int, epoch: int) -> bytes:

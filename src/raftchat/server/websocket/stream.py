@@ -1,16 +1,21 @@
 """The ASGI application of `/ws`: runs a WebSocket from handshake and login to its close.
 
-`resume.py` sends history, `server/services/fanout/` sends live messages, and `posts.py` handles the client's posts.
+`resume.py` sends history, `server/services/fanout/` live messages, and `server/feeds/` the optional frames. `posts.py`
+handles the client's posts.
 """
 
 from __future__ import annotations
 
 import asyncio
 import logging
-from contextlib import ExitStack, closing, suppress
+import re
+from contextlib import ExitStack, suppress
+from functools import partial
 from typing import NamedTuple
 
+import msgspec
 import orjson
+from msgspec import UNSET
 from starlette.types import Receive, Scope, Send
 
 from raftchat.chat.errors import Refused
@@ -19,23 +24,26 @@ from raftchat.server.access.identity import Credential, credential_in, digest_of
 from raftchat.server.access.origins import require_origin
 from raftchat.server.access.respond import reject_socket
 from raftchat.server.access.rights import covers, require_rooms, settle_guest
+from raftchat.server.feeds.conversation import ConversationFeed
+from raftchat.server.feeds.feed import Feed, Subscription, declared_feeds
+from raftchat.server.feeds.me import MeFeed
 from raftchat.server.http.problems import Problem, no_leader, refused_name
 from raftchat.server.http.query import Query
-from raftchat.server.services.fanout.hub import Detail, Rooms, text_frame
+from raftchat.server.services.fanout.hub import Detail, Rooms
 from raftchat.server.services.services import Services
-from raftchat.server.services.sockets.account_frames import ACCOUNT_FRAMES, AccountFrame
-from raftchat.server.services.sockets.socket_login import POLICY_VIOLATION, SocketLogin
 from raftchat.server.websocket.answers import SocketAnswers
+from raftchat.server.websocket.frames import HeartbeatFrame, HelloFrame, LoginFrame, LoginUser, StreamStart
 from raftchat.server.websocket.marks import MarkBatches, SocketMarks
-from raftchat.server.websocket.optional_frames import OptionalFrames
 from raftchat.server.websocket.posts import SocketPosts, WaitingBytes, is_token, token_of
 from raftchat.server.websocket.protocol import EXTENSION, INTERNAL_ERROR, TRY_AGAIN_LATER, SocketProtocol
 from raftchat.server.websocket.resume import Resume, go_live, reset_frame
-from raftchat.server.websocket.social import SocketSocial
+from raftchat.server.websocket.socket_login import POLICY_VIOLATION, SocketLogin
+from raftchat.server.websocket.sockets import OpenSockets
 
 log = logging.getLogger(__name__)
 
 HEARTBEAT_MAX_S = 60
+_FIRST_FIELD = re.compile(r'\s*\{\s*"(\w+)"')
 
 
 class _StreamOptions(NamedTuple):
@@ -46,21 +54,16 @@ class _StreamOptions(NamedTuple):
     """The epoch that `since` belongs to. 0: the client does not know it. None: not given."""
     login: bool
     """The first frame must be a token."""
-    me: bool
-    team: bool
     heartbeat_s: int | None
-    conversation: bool
-    settings: bool
-    presence: bool
-    pictures: bool
-    people: bool
     compact: bool
-    account_frames: list[AccountFrame]
+    feeds: list[Feed]
 
 
 class Stream:
     def __init__(self, services: Services) -> None:
         self._services = services
+        self._sockets = OpenSockets.of(services)
+        self._feeds = [feed.of(services) for feed in declared_feeds()]
         self._open = 0
         self._waiting_bytes = WaitingBytes()
         self._marks = MarkBatches(services)
@@ -86,12 +89,12 @@ class Stream:
             await reject_socket(send, problem)
             return
         socket: SocketProtocol = scope["extensions"][EXTENSION]
-        if options.conversation:
+        if ConversationFeed.of(services) in options.feeds:
             socket.conversation = Detail.COMPACT if options.compact else Detail.WHOLE
         await send({"type": "websocket.accept"})
         services.counters.sockets_opened += 1
         self._open += 1
-        login = SocketLogin(services.logins, socket)
+        login = SocketLogin(self._sockets.logins, socket)
         try:
             if session is not None:
                 login.begin(session)
@@ -119,38 +122,21 @@ class Stream:
         since = options.since if options.since is not None and reset is None else services.replica.applied_index
         posts = SocketPosts(services, socket, login, scope.get("client"), self._waiting_bytes)
         with ExitStack() as cleanup:
-            cleanup.callback(services.audience.unsubscribe, socket)
-            cleanup.callback(services.reactions.discard, socket)
-            history = self._feed(socket, login, options, since, reset, posts.answers)
+            cleanup.callback(self._sockets.audience.unsubscribe, socket)
+            cleanup.callback(self._sockets.reactions.discard, socket)
+            history = self._start_messages(socket, login, options, since, reset, posts.answers)
             if history is not None:
                 cleanup.callback(history.cancel)
-            social = cleanup.enter_context(closing(SocketSocial(services, socket, options.rooms, login)))
-            social.begin(
-                since,
-                topics=options.conversation,
-                settings=options.settings,
-                presence=options.presence,
-                compact=options.compact,
-            )
-            optional = cleanup.enter_context(closing(OptionalFrames(services, socket, options.rooms, history)))
-            if options.pictures:
-                optional.follow_pictures(compact=options.compact)
-            if options.team:
-                optional.follow_team()
+            subscription = Subscription(socket, login, options.rooms, since, options.compact, history)
+            cleanup.callback(subscription.close)
+            for feed in options.feeds:
+                cleanup.callback(feed.closed, subscription)
+                feed.opened(subscription)
+                _tell_login(subscription, [feed])
             if options.heartbeat_s is not None:
-                optional.send_heartbeats(options.heartbeat_s)
-            cleanup.callback(services.account_sockets.unwatch, socket)
-
-            def follow_account() -> None:
-                if options.people:
-                    optional.follow_people(login.session)
-                if login.session is not None and options.me:
-                    optional.follow_account(login.session, since)
-                if login.session is not None and options.account_frames:
-                    services.account_sockets.watch(socket, login.session, options.rooms, options.account_frames)
-
-            follow_account()
-            take_mark = SocketMarks(self._marks, socket, login, optional.send_record).take if options.compact else None
+                subscription.start(self._send_heartbeats(subscription, options.heartbeat_s))
+            send_record = partial(MeFeed.of(services).send_record, subscription)
+            take_mark = SocketMarks(self._marks, socket, login, send_record).take if options.compact else None
             socket.shortcut = take_mark
             cleanup.callback(setattr, socket, "shortcut", None)
             while (payload := await _next_frame(receive)) is not None:
@@ -158,12 +144,23 @@ class Stream:
                     socket.shortcut = None  # The marks that follow belong to the new login.
                     await posts.caught_up()
                     await self._log_in(socket, login, payload, options)
-                    social.logged_in()
-                    follow_account()
+                    _tell_login(subscription, options.feeds)
                     socket.shortcut = take_mark
-                elif not social.take(payload) and not (take_mark and take_mark(payload)):
+                elif not _feed_takes(subscription, options.feeds, payload) and not (take_mark and take_mark(payload)):
                     await posts.take(payload)
             await posts.caught_up()
+
+    async def _send_heartbeats(self, subscription: Subscription, interval_s: int) -> None:
+        services, loop = self._services, asyncio.get_running_loop()
+        keeps_up = services.is_ready
+        await subscription.history_sent()
+        while True:
+            # All sockets wake together, so that they share one confirmation by the leader. Timers may fire early.
+            period_s = interval_s if keeps_up else 1
+            await asyncio.sleep(period_s - (loop.time() + 0.01) % period_s + 0.01)
+            keeps_up = await services.keeps_up()
+            if keeps_up:
+                subscription.send(HeartbeatFrame(services.replica.applied_index))
 
     async def _first_frame(
         self, socket: SocketProtocol, login: SocketLogin, receive: Receive, options: _StreamOptions
@@ -197,10 +194,10 @@ class Stream:
         login.begin(session)
         if not covers(session, options.rooms):
             login.listen_as_guest()
-        self._services.audience.logged_in(socket)
-        socket.write(text_frame(orjson.dumps({"Login": {"User": session.account.name}})))
+        self._sockets.audience.logged_in(socket)
+        socket.write(LoginFrame(LoginUser(session.account.name)).encoded())
 
-    def _feed(
+    def _start_messages(
         self,
         socket: SocketProtocol,
         login: SocketLogin,
@@ -212,13 +209,11 @@ class Stream:
         """Send `Hello` and `Reset` as needed, then subscribe the socket or start the task that sends history."""
         services = self._services
         replica = services.replica
-        hello = {"Epoch": replica.epoch, "Since": since}
+        hello = StreamStart(replica.epoch, since, compact=options.compact or UNSET)
         if options.heartbeat_s is not None:
-            hello |= {"Heartbeat": options.heartbeat_s, "Ready": services.is_ready}
-        if options.compact:
-            hello["Compact"] = True
+            hello.heartbeat, hello.ready = options.heartbeat_s, services.is_ready
         if options.compact or (options.epoch, options.since, options.heartbeat_s) != (None, None, None):
-            socket.write(text_frame(orjson.dumps({"Hello": hello})))
+            socket.write(HelloFrame(hello).encoded())
         if reset is not None:
             socket.write(reset_frame(reset, since, replica.epoch))
         if since == replica.applied_index:
@@ -258,22 +253,8 @@ class Stream:
         heartbeat_s = query.position("heartbeat")
         if heartbeat_s is not None and not 1 <= heartbeat_s <= HEARTBEAT_MAX_S:
             raise Problem("invalid_query", f"heartbeat must be from 1 to {HEARTBEAT_MAX_S} seconds.")
-        return _StreamOptions(
-            rooms,
-            since,
-            epoch,
-            query.flag("login"),
-            query.flag("me"),
-            query.flag("team"),
-            heartbeat_s,
-            query.flag("conversation"),
-            query.flag("settings"),
-            query.flag("presence"),
-            query.flag("pictures"),
-            query.flag("people"),
-            query.flag("compact"),
-            [frame for flag, frame in ACCOUNT_FRAMES.items() if query.flag(flag)],
-        )
+        feeds = [feed for feed in self._feeds if query.flag(feed.flag)]
+        return _StreamOptions(rooms, since, epoch, query.flag("login"), heartbeat_s, query.flag("compact"), feeds)
 
     def _rooms(self, query: Query) -> Rooms:
         names = query.all("room")
@@ -285,6 +266,27 @@ class Stream:
             return frozenset(room_key(name, self._services.config) for name in names)
         except Refused as refused:
             raise refused_name(refused) from None
+
+
+def _tell_login(subscription: Subscription, feeds: list[Feed]) -> None:
+    if (session := subscription.login.session) is not None:
+        for feed in feeds:
+            feed.logged_in(subscription, session)
+
+
+def _feed_takes(subscription: Subscription, feeds: list[Feed], payload: str | bytes) -> bool:
+    """Hand a client's frame to the feed that takes it. Returns False if there is none, or the frame is malformed."""
+    for feed in feeds:
+        if feed.takes and isinstance(payload, str) and (first := _FIRST_FIELD.match(payload)):
+            if first[1] != feed.takes.name():
+                continue
+            try:
+                frame = msgspec.convert(orjson.loads(payload), feed.takes)
+            except (ValueError, msgspec.ValidationError):
+                return False
+            feed.received(subscription, frame)
+            return True
+    return False
 
 
 async def _next_frame(receive: Receive) -> str | bytes | None:

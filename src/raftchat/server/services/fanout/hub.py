@@ -51,7 +51,7 @@ class Detail(IntEnum):
     WHOLE = 1
     """The whole message."""
     COMPACT = 2
-    """Likewise, but reactions come as differences (`sockets/reaction_frames.py`)."""
+    """Likewise, but reactions come as differences (`reaction_frames.py`)."""
 
 
 def frame_head(size: int) -> bytes:

@@ -9,7 +9,7 @@ from raftchat.chat.rooms.direct import PEOPLE_MAX
 from raftchat.chat.rooms.my_rooms import Mark
 from raftchat.server.actions.marking import change_record
 from raftchat.server.actions.rooms import leave_private, open_direct, set_topic
-from raftchat.server.services.unread import TimeSlices
+from raftchat.server.services.time_slices import TimeSlices
 from raftchat.server.slack import ids
 from raftchat.server.slack.calls import Call, method
 from raftchat.server.slack.cursors import cursor_of, limit_of, next_cursor

@@ -7,7 +7,7 @@ from typing import NamedTuple
 import orjson
 
 from raftchat.server.http.query import whole_number
-from raftchat.server.services.unread import TimeSlices
+from raftchat.server.services.time_slices import TimeSlices
 from raftchat.server.slack.calls import Call, method
 from raftchat.server.slack.cursors import cursor_of, limit_of, next_cursor
 from raftchat.server.slack.errors import SlackError
@@ -85,7 +85,7 @@ async def _page(
     call: Call, room: bytes, span: _Span, thread: int | None, *, forward: bool
 ) -> tuple[list[Json], int | None]:
     """The messages in the order of the walk, and the last ID that it passed, if more follow."""
-    services, limit, pages = call.services, limit_of(call), Pages(call.services)
+    services, limit, pages = call.services, limit_of(call), Pages.of(call.services)
     how, messages = "after" if forward else "before", list[Json]()
 
     async def walk(slices: TimeSlices) -> int | None:

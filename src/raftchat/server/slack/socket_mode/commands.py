@@ -18,13 +18,14 @@ from raftchat.chat.bots.bot_passes import Pass
 from raftchat.server.access.caller import Caller
 from raftchat.server.access.identity import digest_of
 from raftchat.server.access.respond import api_headers, json_response, text_headers
+from raftchat.server.actions import bot_calls
 from raftchat.server.actions.commanding import Use, show_to
 from raftchat.server.actions.posting import post_converted
 from raftchat.server.actions.writing import admit
+from raftchat.server.feeds.ephemeral import EphemeralFeed
 from raftchat.server.http.body import read_body
 from raftchat.server.http.json_body import json_of
 from raftchat.server.http.problems import Problem
-from raftchat.server.services.ephemeral import bot_calls
 from raftchat.server.services.fanout.hub import Sink, text_frame
 from raftchat.server.services.services import Services
 from raftchat.server.slack import ids
@@ -80,13 +81,13 @@ class Commands:
                 await _reply(services, scope, use.secret, payload)
         except TimeoutError:
             notice = f"`{use.command}` got no answer in time. It may or may not have run."
-            services.ephemeral_messages.send(given.person, room, session.account.name, notice, given.thread)
+            EphemeralFeed.of(services).show(given.person, room, session.account.name, notice, given.thread)
         except (Problem, SlackError) as error:
             # An acknowledgement gets no answer, so the bot cannot be told.
             if (name := name_of(error) if isinstance(error, Problem) else error.name) != "no_text":
                 log.warning("A bot's answer to a command was refused", extra={"bot": session.account.name, "why": name})
                 notice = f"The answer to `{use.command}` was refused: `{name}`."
-                services.ephemeral_messages.send(given.person, room, session.account.name, notice, given.thread)
+                EphemeralFeed.of(services).show(given.person, room, session.account.name, notice, given.thread)
         finally:
             del self._waiting[given.bot, envelope]
 

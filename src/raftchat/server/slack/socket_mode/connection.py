@@ -18,8 +18,8 @@ from msgspec.structs import replace
 from raftchat.chat.accounts.accounts import Session
 from raftchat.chat.bots.bot_places import Place, Progress, TakeOver, end_of
 from raftchat.server.access.commits import commit_change
+from raftchat.server.actions.bot_calls import BotCalls, Call
 from raftchat.server.http.problems import Problem
-from raftchat.server.services.ephemeral.bot_calls import Call
 from raftchat.server.services.fanout.hub import text_frame
 from raftchat.server.services.services import Services
 from raftchat.server.slack.shapes import Json, Shapes
@@ -112,7 +112,7 @@ class Connection:
                 self._socket.end(TRY_AGAIN_LATER, "this node has no leader")
 
     async def _take_turns(self, handover_s: float) -> None:
-        holders = self._services.bot_calls.holders
+        holders = BotCalls.of(self._services).holders
         while True:
             holders[self._holder] = self._take_command
             try:
@@ -127,7 +127,7 @@ class Connection:
         """Until this socket is the holder again."""
         while self._place.holder != self._holder:
             await asyncio.sleep(TICK_S)
-            if not (holder := self._place.holder) or not await self._services.bot_calls.call(holder, {}):
+            if not (holder := self._place.holder) or not await BotCalls.of(self._services).call(holder, {}):
                 with suppress(Problem):
                     self._holder = (await commit_change(self._services, TakeOver(self.bot, holder).command())).id
 

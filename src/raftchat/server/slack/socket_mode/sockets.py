@@ -20,13 +20,14 @@ from raftchat.server.http.query import Query
 from raftchat.server.services.applying.applied import Slice
 from raftchat.server.services.fanout.hub import text_frame
 from raftchat.server.services.services import Services
-from raftchat.server.services.sockets.socket_login import SocketLogin
 from raftchat.server.slack import ids
 from raftchat.server.slack.calls import base_url_of
 from raftchat.server.slack.shapes import Shapes
 from raftchat.server.slack.socket_mode.commands import Commands, find_pass
 from raftchat.server.slack.socket_mode.connection import Connection
 from raftchat.server.websocket.protocol import EXTENSION, SocketProtocol
+from raftchat.server.websocket.socket_login import SocketLogin
+from raftchat.server.websocket.sockets import OpenSockets
 
 SOCKETS_MAX = 10
 """Of one bot on one worker. Slack allows as many in all."""
@@ -89,7 +90,7 @@ class Sockets:
         shapes = Shapes(services, session, base_url)
         take_command = partial(self._commands.take, socket, scope, shapes)
         connection = Connection(services, socket, session, shapes, holder, take_command)
-        login = SocketLogin(services.logins, socket)
+        login = SocketLogin(OpenSockets.of(services).logins, socket)
         login.begin(session)
         about = {"connection_info": {"app_id": ids.app_id(connection.bot)}, "debug_info": {"host": "raft-chat"}}
         socket.write(text_frame(orjson.dumps({"type": "hello", "num_connections": 1 + has_predecessor, **about})))

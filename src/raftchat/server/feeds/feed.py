@@ -1,0 +1,227 @@
+"""A feed declares a flag of `/ws`, its frames, and who gets them. Any module of this package is found by itself.
+
+    class StarredFrame(Frame):
+        meaning = "somebody starred the room."
+        room_name: str
+        starred: bool
+
+    class Stars(RoomFeed):
+        flag, frames = "stars", (StarredFrame,)
+
+        def applied(self, applied: Slice) -> None:
+            for event in applied.events(RoomStarred):
+                self.send(event.key, StarredFrame(event.key.decode(), event.on))
+
+`make reference` then writes its row of the reference and its type in `web/protocol.d.ts`. The page listens with
+`chat.onFrame("stars", "Starred", listener)`.
+
+| base class | who gets a frame |
+|---|---|
+| `RoomFeed` | the sockets that watch a room and may read it |
+| `RoomValueFeed` | the same, for one value of a room. A resumed socket gets the values that changed meanwhile |
+| `AccountFeed` | the sockets of one account |
+| `Feed` | whoever the feed chooses, such as all sockets |
+"""
+
+from __future__ import annotations
+
+import asyncio
+import pkgutil
+from collections.abc import Coroutine, Iterable, Sequence
+from dataclasses import dataclass, field
+from importlib import import_module
+from typing import Any, ClassVar, Protocol
+
+from raftchat.chat.accounts.accounts import Session
+from raftchat.server.feeds.frame import Frame
+from raftchat.server.http import api
+from raftchat.server.services.applying.applied import Slice, Stage
+from raftchat.server.services.fanout.hub import Rooms, Sink
+from raftchat.server.services.feature import FEATURES, Feature
+from raftchat.server.services.services import Services
+from raftchat.server.services.visibility import Login
+
+_RELEASED_ORDER = ("conversation", "settings", "presence", "pictures", "team", "people")
+"""Sockets get the first frames of these feeds in this order. The other feeds follow by their flags."""
+_NAMES = {"room", "since", "epoch", "login", "compact", "heartbeat"}
+"""The parameters of `/ws` and the fields of frames that are taken."""
+_SHARED_NAMES = {"RoomName", "Index", "AsOf", "Settings", "conversation", "settings", "presence"}
+"""No client tells a frame by the first three. The others were released with two uses each."""
+
+
+class Socket(Sink, Protocol):
+    async def drained(self) -> None: ...
+    def end(self, code: int, reason: str) -> None: ...
+
+
+@dataclass(eq=False, slots=True)
+class Subscription:
+    """One socket, as its feeds see it."""
+
+    socket: Socket
+    login: Login
+    rooms: Rooms
+    since: int
+    """The index after which it gets everything."""
+    is_compact: bool
+    history: asyncio.Task[None] | None
+    """Sends the messages after `since`."""
+    _tasks: list[asyncio.Task[None]] = field(default_factory=list)
+
+    def watches(self, key: bytes) -> bool:
+        return self.rooms is None or key in self.rooms
+
+    def send(self, frame: Frame) -> None:
+        self.socket.write(frame.encoded())
+
+    async def history_sent(self) -> None:
+        """A frame with an index that clients resume from must wait for this."""
+        if self.history is not None:
+            await asyncio.wait([self.history])
+
+    def start(self, work: Coroutine[Any, Any, None]) -> asyncio.Task[None]:
+        """Run `work` until the socket closes."""
+        self._tasks = [*(task for task in self._tasks if not task.done()), asyncio.create_task(work)]
+        return self._tasks[-1]
+
+    def close(self) -> None:
+        for task in self._tasks:
+            task.cancel()
+
+
+def declare(frames: Sequence[type[Frame]], *flags: str) -> None:
+    """Add frames of the node to the API. Raises ValueError if a field or a flag is taken.
+
+    Released clients tell frames apart by the fields that they have, so a second use would mislead them.
+    """
+    for names in (flags, *(frame.__struct_encode_fields__ for frame in frames)):
+        if taken := _NAMES.intersection(names) - _SHARED_NAMES:
+            raise ValueError(f"/ws already has {taken.pop()}")
+        _NAMES.update(names)
+    for frame in frames:
+        api.ref(frame)
+
+
+class Feed(Feature, abstract=True):
+    """Only `Subscription.start` may wait. What a method raises ends the socket, or in `applied` the worker."""
+
+    flag: ClassVar[str]
+    frames: ClassVar[tuple[type[Frame], ...]]
+    takes: ClassVar[type[Frame] | None] = None
+    """The frame that clients with the flag may send."""
+    note: ClassVar[str] = ""
+    """More about the flag, for the reference."""
+    stage: ClassVar[Stage] = Stage.FEATURES
+    """When `applied` is called."""
+
+    def __init_subclass__(cls, *, abstract: bool = False) -> None:
+        if not abstract:
+            declare(cls.frames, cls.flag)
+            if cls.takes is not None:
+                api.ref(cls.takes)
+        super().__init_subclass__(abstract=abstract)
+
+    def __init__(self, services: Services) -> None:
+        super().__init__(services)
+        self._subscriptions: dict[Subscription, None] = {}
+        if type(self).applied is not Feed.applied:
+            services.replica.subscribe(self.applied, self.stage)
+
+    def applied(self, applied: Slice) -> None:
+        """Called with each slice that has a command or an event, before its messages go to the sockets."""
+
+    def opened(self, subscription: Subscription) -> None:
+        self._subscriptions[subscription] = None
+
+    def logged_in(self, subscription: Subscription, session: Session) -> None:
+        """Called after `opened` if the socket has a login, and after each later `Token` frame."""
+
+    def received(self, subscription: Subscription, frame: Any) -> None:
+        """Called with each frame of the class `takes`."""
+
+    def closed(self, subscription: Subscription) -> None:
+        self._subscriptions.pop(subscription, None)
+
+    def _broadcast(self, frame: Frame) -> None:
+        data = frame.encoded()
+        for each in list(self._subscriptions):
+            each.socket.write(data)
+
+
+class RoomFeed(Feed, abstract=True):
+    def send(self, key: bytes, frame: Frame, only: Subscription | None = None) -> None:
+        """Send to the sockets that watch the room and may see it now."""
+        data, sees = frame.encoded(), self._services.visibility.sees
+        for each in list(self._subscriptions) if only is None else [only]:
+            if each.watches(key) and sees(each.login.session, key):
+                each.socket.write(data)
+
+
+class RoomValueFeed(RoomFeed, abstract=True):
+    event: ClassVar[type[Any]]
+    """The journal's event for a change. Its `key` is the room's."""
+
+    def frame_of(self, key: bytes) -> Frame:
+        """The room's present value."""
+        raise NotImplementedError
+
+    def changed_after(self, index: int) -> Iterable[bytes]:
+        raise NotImplementedError
+
+    def applied(self, applied: Slice) -> None:
+        for key in dict.fromkeys(event.key for event in applied.events(self.event)):
+            self.send(key, self.frame_of(key))
+
+    def opened(self, subscription: Subscription) -> None:
+        super().opened(subscription)
+        if subscription.since < self._services.replica.applied_index:
+            subscription.start(self._send_missed(subscription, list(self.changed_after(subscription.since))))
+
+    async def _send_missed(self, subscription: Subscription, keys: list[bytes]) -> None:
+        for key in keys:
+            await subscription.socket.drained()
+            # Read after the wait, or an old value could follow a newer one.
+            self.send(key, self.frame_of(key), subscription)
+
+
+class AccountFeed(Feed, abstract=True):
+    note = "It needs a login, and nothing is repeated after `since`."
+
+    def __init__(self, services: Services) -> None:
+        super().__init__(services)
+        self._account_of: dict[Subscription, int] = {}
+        self._by_account: dict[int, dict[Subscription, Session]] = {}
+
+    def opened(self, subscription: Subscription) -> None:
+        """A guest gets nothing."""
+
+    def logged_in(self, subscription: Subscription, session: Session) -> None:
+        self.closed(subscription)
+        self._account_of[subscription] = session.account.id
+        self._by_account.setdefault(session.account.id, {})[subscription] = session
+
+    def closed(self, subscription: Subscription) -> None:
+        if (account := self._account_of.pop(subscription, None)) is not None:
+            del self._by_account[account][subscription]
+            if not self._by_account[account]:
+                del self._by_account[account]
+
+    def send(self, account: int, frame: Frame, *, room: bytes | None) -> None:
+        """`room`: the key of the room that the frame is about. Only sockets that watch it and may see it get the frame.
+
+        None: it is about no single room. Then tokens that are limited to rooms do not get it.
+        """
+        sees = self._services.visibility.sees
+        for each, session in list(self._by_account.get(account, {}).items()):
+            if session.rooms is None if room is None else each.watches(room) and sees(session, room):
+                each.send(frame)
+
+
+def declared_feeds() -> list[type[Feed]]:
+    """All feeds, in the order in which they are told of a socket or a slice."""
+    package = import_module(__name__.rpartition(".")[0])
+    for module in pkgutil.iter_modules(package.__path__, f"{package.__name__}."):
+        import_module(module.name)
+    rank = {flag: place for place, flag in enumerate(_RELEASED_ORDER)}
+    feeds = [feature for feature in FEATURES if issubclass(feature, Feed)]
+    return sorted(feeds, key=lambda feed: (rank.get(feed.flag, len(rank)), feed.flag, feed.__name__))

@@ -1,0 +1,28 @@
+"""An account's time zone and quiet hours."""
+
+from __future__ import annotations
+
+from typing import Annotated, Any
+
+from raftchat.chat.accounts.profiles import ProfileChanged
+from raftchat.chat.attention.quiet import QuietChanged
+from raftchat.server.feeds.feed import AccountFeed
+from raftchat.server.feeds.frame import Frame
+from raftchat.server.http import api
+from raftchat.server.http.shape import Rule
+from raftchat.server.services.applying.applied import Slice
+from raftchat.server.views.accounts import settings_json
+
+
+class OwnSettingsFrame(Frame):
+    meaning = "`GET /me/settings`, because the account changed its settings or profile. It has no `RoomName`."
+    settings: Annotated[Any, Rule(schema=api.ref("OwnSettings"))]
+
+
+class OwnSettingsFeed(AccountFeed):
+    flag, frames = "settings", (OwnSettingsFrame,)
+    note = "Those of the account need a login."
+
+    def applied(self, applied: Slice) -> None:
+        for (account,) in {*applied.events(ProfileChanged), *applied.events(QuietChanged)}:
+            self.send(account, OwnSettingsFrame(settings_json(self._services, account)), room=None)

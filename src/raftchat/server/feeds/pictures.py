@@ -1,0 +1,122 @@
+"""The list of the logo and the avatars, and the sockets that follow it.
+
+A large team's list does not fit into the queue of a socket. A compact socket gets it in parts, and then only changes.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from itertools import islice
+from typing import Annotated, Any
+
+import orjson
+from msgspec import Raw
+
+from raftchat.chat.files.commands import LOGO
+from raftchat.server.feeds.feed import Feed, Subscription
+from raftchat.server.feeds.frame import Frame
+from raftchat.server.http import api
+from raftchat.server.http.shape import Rule, Shape
+from raftchat.server.services.services import Services
+
+FRAME_AVATARS_MAX = 3_000
+_PART = 1_000
+"""Further avatars for one socket in a second: about 85 KB."""
+
+
+class PicturesFrame(Frame):
+    meaning = (
+        f"`GET /team/pictures`, at the start and within a second of a change. It has at most {FRAME_AVATARS_MAX:,}"
+        " avatars."
+    )
+    pictures: Annotated[Any, Rule(schema=api.ref("Pictures"))]
+
+
+class PictureChanges(Shape):
+    logo: str | None
+    avatars: dict[str, str | None]
+
+
+class PicturesChangedFrame(Frame):
+    meaning = (
+        "it replaces each `Pictures` but the first, and has the avatars that changed or did not fit into that."
+        " `null`: the account has none."
+    )
+    is_compact = True
+    pictures_changed: PictureChanges
+
+
+class PictureFeed(Feed):
+    flag, frames = "pictures", (PicturesFrame, PicturesChangedFrame)
+
+    def __init__(self, services: Services) -> None:
+        super().__init__(services)
+        self._config = services.config
+        self._replica = services.replica
+        self._owed: dict[Subscription, tuple[list[str], int]] = {}
+        """Names, and the position from which a socket has not got their avatars yet."""
+        self._revision = -1
+        self._avatars: dict[str, str] = {}
+        self._names: list[str] = []
+        self._body = self._frame = b""
+        self._sent_revision = -1
+        self._sent: dict[str, str] = {}
+
+    def body(self) -> bytes:
+        """The answer of `GET /team/pictures`."""
+        self._refresh()
+        return self._body
+
+    def opened(self, subscription: Subscription) -> None:
+        self._send_changes()  # So that all sockets' next changes have the same base.
+        super().opened(subscription)
+        if subscription.is_compact and len(self._names) > FRAME_AVATARS_MAX:
+            self._owed[subscription] = self._names, FRAME_AVATARS_MAX
+        subscription.socket.write(self._frame)
+
+    def closed(self, subscription: Subscription) -> None:
+        super().closed(subscription)
+        self._owed.pop(subscription, None)
+
+    def tick(self) -> None:
+        """All changes of a second share one frame."""
+        if not self._subscriptions:
+            return
+        self._send_changes()
+        frames: dict[tuple[int, int], bytes] = {}
+        owed, self._owed = self._owed, {}
+        for each, (names, start) in owed.items():
+            if start + _PART < len(names):
+                self._owed[each] = names, start + _PART
+            if (key := (id(names), start)) not in frames:
+                frames[key] = self._changes(names[start : start + _PART])
+            each.socket.write(frames[key])
+
+    def _send_changes(self) -> None:
+        self._refresh()
+        if self._sent_revision == self._revision:
+            return
+        before, now = self._sent, self._avatars
+        self._sent_revision, self._sent = self._revision, now
+        if self._subscriptions:
+            changes = self._changes(name for name in before.keys() | now.keys() if before.get(name) != now.get(name))
+            for each in list(self._subscriptions):
+                each.socket.write(changes if each.is_compact else self._frame)
+
+    def _changes(self, names: Iterable[str]) -> bytes:
+        avatars = {name: self._avatars.get(name) for name in names}
+        return PicturesChangedFrame(PictureChanges(self._replica.state.files.logo, avatars)).encoded()
+
+    def _refresh(self) -> None:
+        files, accounts = self._replica.state.files, self._replica.state.accounts.by_id
+        if self._revision == files.pictures_revision:
+            return
+        self._revision = files.pictures_revision
+        # People who have left come last.
+        owners = sorted(files.pictures.keys() - {LOGO}, key=lambda owner: (accounts[owner].disabled, owner))
+        self._avatars = {accounts[owner].name: files.pictures[owner][0] for owner in owners}
+        self._names = list(self._avatars)
+        shown = {"Logo": files.logo, "Avatars": self._avatars, "MaxUpload": self._config.upload_max_bytes}
+        self._body = orjson.dumps(shown, option=orjson.OPT_SORT_KEYS)
+        first = shown | {"Avatars": dict(islice(self._avatars.items(), FRAME_AVATARS_MAX))}
+        self._frame = PicturesFrame(Raw(orjson.dumps(first, option=orjson.OPT_SORT_KEYS))).encoded()

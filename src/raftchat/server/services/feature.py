@@ -1,0 +1,44 @@
+"""How a feature keeps state in a worker, without a line outside its own module.
+
+    class ActivePeople(Feature):
+        def __init__(self, services: Services) -> None:
+            super().__init__(services)
+            self.until_s: dict[int, float] = {}
+
+    ActivePeople.of(services).until_s
+
+A worker creates all features at its start, so a constructor can subscribe to `Replica` and `Signals` and miss nothing.
+"""
+
+from __future__ import annotations
+
+from typing import Self, cast
+
+from raftchat.server.services.services import Services
+
+FEATURES: list[type[Feature]] = []
+"""Those of all imported modules."""
+
+
+class Feature:
+    def __init_subclass__(cls, *, abstract: bool = False) -> None:
+        if not abstract:
+            FEATURES.append(cls)
+
+    def __init__(self, services: Services) -> None:
+        self._services = services
+
+    @classmethod
+    def of(cls, services: Services) -> Self:
+        """The worker's one instance."""
+        if cls not in services.features:
+            services.features[cls] = cls(services)
+        return cast("Self", services.features[cls])
+
+    def tick(self) -> None:
+        """Called once a second."""
+
+
+def start_features(services: Services) -> list[Feature]:
+    """Create and return them all. Call it once the routes are imported, and before the first entry is applied."""
+    return [feature.of(services) for feature in FEATURES]

@@ -1,0 +1,20 @@
+"""Lets a long computation share the event loop."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable
+
+_SLICE_S = 0.001
+
+
+class TimeSlices:
+    def __init__(self, clock_s: Callable[[], float]) -> None:
+        self._clock_s = clock_s
+        self._until_s = clock_s() + _SLICE_S
+
+    async def pause_if_due(self) -> None:
+        """The state may have changed when this returns."""
+        if self._clock_s() >= self._until_s:
+            await asyncio.sleep(0)
+            self._until_s = self._clock_s() + _SLICE_S

@@ -1,0 +1,108 @@
+"""Derives an account's unread messages and mentions in a room from its read mark and the room's tail (`tails.py`).
+
+Nothing is counted along, and nothing is kept for an account. Does not know who may see the room.
+"""
+
+from __future__ import annotations
+
+import logging
+from bisect import bisect_right
+from typing import NamedTuple
+
+from raftchat.chat.accounts.accounts import Account
+from raftchat.chat.rooms.room import Room
+from raftchat.server.services.feature import Feature
+from raftchat.server.services.services import Services
+from raftchat.server.services.time_slices import TimeSlices
+from raftchat.server.views._tally import EVERYONE, tally
+from raftchat.server.views.tails import Tail, Tails, name_hash
+
+log = logging.getLogger(__name__)
+
+UNREAD_MAX = 1_000
+EXAMINED_MAX = 20_000
+"""Messages per room, own and deleted ones included. A bot that never reads must not cost its whole history."""
+
+
+class Unread(NamedTuple):
+    messages: int = 0
+    mentions: int = 0
+    last_mention: int = 0
+    """ID of the newest one. 0: none."""
+    last_personal: int = 0
+    """ID of the newest message that the account wrote, or that mentions it by name. 0: none."""
+
+
+_ALL_READ = Unread()
+
+
+class UnreadCounts(Feature):
+    def __init__(self, services: Services) -> None:
+        super().__init__(services)
+        self._replica = services.replica
+        self.tails = Tails(services.replica)
+
+    async def count(self, account: Account, key: bytes, read_id: int, slices: TimeSlices) -> Unread:
+        """Count from the room's present last message back to `read_id`. Pauses only if the tail lacks something.
+
+        The count ends where the log is unreadable: one damaged room must not cost an account its list of rooms.
+        """
+        state, tails = self._replica.state, self.tails
+        room = state.rooms.get(key)
+        if room is None or room.last_id <= read_id or not room.count:
+            return _ALL_READ
+        last_id, name, unread, tail = room.last_id, name_hash(account.name), _ALL_READ, None
+        while state.rooms.get(key) is room:
+            floor = max(room.floor, read_id + 1)
+            try:
+                tail = tail or tails.newest(key, room, floor)
+                if tail.changed:
+                    tails.revise(key, tail)
+                if not tail.changed:
+                    counted = tally(tail, floor - 1, last_id, name, account.id, UNREAD_MAX, EXAMINED_MAX)
+                    unread = Unread._make(counted[:4])
+                    if tail.floor <= floor or counted[4]:
+                        if state.threads.last_shared.get(key, 0) >= floor and not counted[4]:
+                            unread = self._less_seen_in_threads(unread, account, key, tail, floor - 1)
+                        break
+                    tails.deepen(key, tail, floor, UNREAD_MAX - unread.messages)
+            except Exception as error:
+                log.error("Unread messages cannot be counted: %s", error, extra={"error": type(error).__name__})
+                return unread._replace(messages=max(1, unread.messages))
+            await slices.pause_if_due()
+        return unread
+
+    def _less_seen_in_threads(self, unread: Unread, account: Account, key: bytes, tail: Tail, read_id: int) -> Unread:
+        """Without the replies that the room shows too, and that the account has read in their threads."""
+        threads, messages, mentions = self._replica.state.threads, unread.messages, unread.mentions
+        for root, thread in threads.replied_after(account.id, key, read_id):
+            if thread.last_shared <= read_id:
+                continue
+            seen_id = min(threads.place(account.id, key, root).read_id, thread.last_shared, tail.last_id)
+            if seen_id > read_id:
+                ids, name = self._replica.replies(key, root), name_hash(account.name)
+                for reply in ids[bisect_right(ids, read_id) : bisect_right(ids, seen_id)]:
+                    counted = tally(tail, reply - 1, reply, name, account.id, 1, 1)
+                    messages, mentions = messages - counted[0], mentions - counted[1]
+        return Unread(max(0, messages), max(0, mentions), unread.last_mention, unread.last_personal)
+
+    def may_mention(self, account: Account, key: bytes, room: Room, read_id: int) -> bool:
+        """False only if `mentions` has none. Most rooms have none, and this tells it at a fraction of the cost."""
+        if (tail := self.tails.current(key, room)) is None:
+            return True
+        counted = tally(tail, read_id, room.last_id, name_hash(account.name), account.id, UNREAD_MAX, EXAMINED_MAX)
+        return bool(counted[1]) or not (counted[4] or tail.floor <= read_id + 1 or tail.floor <= room.floor)
+
+    async def mentions(self, account: Account, key: bytes, read_id: int, slices: TimeSlices) -> list[int]:
+        """The IDs above `read_id` that may mention the account: at least those that `count` counts."""
+        if not (await self.count(account, key, read_id, slices)).mentions:
+            return []
+        if (room := self._replica.state.rooms.get(key)) is None:
+            return []
+        tail, wanted = self.tails.newest(key, room, max(room.floor, read_id + 1)), (name_hash(account.name), EVERYONE)
+        first = bisect_right(tail.mention_ids, read_id)
+        return [
+            number
+            for number, name in zip(tail.mention_ids[first:], tail.mentioned[first:], strict=True)
+            if name in wanted
+        ]

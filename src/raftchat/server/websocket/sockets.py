@@ -1,0 +1,26 @@
+"""What a worker keeps for all its WebSockets together."""
+
+from __future__ import annotations
+
+import asyncio
+
+from raftchat.server.services.fanout.reaction_frames import ReactionFrames
+from raftchat.server.services.feature import Feature
+from raftchat.server.services.services import Services
+from raftchat.server.websocket.audience import Audience
+from raftchat.server.websocket.socket_login import SocketLogins
+
+_RESUMES_PER_TURN = 32
+
+
+class OpenSockets(Feature):
+    def __init__(self, services: Services) -> None:
+        super().__init__(services)
+        self.logins = SocketLogins(services.replica)
+        self.audience = Audience(services.hub, services.replica, services.visibility)
+        self.reactions = ReactionFrames(services.replica, services.visibility, self.audience.sockets_of)
+        self.resumes = asyncio.Semaphore(_RESUMES_PER_TURN)
+        """Limits the sockets that read history in one turn of the event loop."""
+
+    def tick(self) -> None:
+        self.logins.sweep()

@@ -1,0 +1,46 @@
+// The types that checked modules share: the client with its events, and the `app` that main.js composes.
+
+import type * as frames from "./protocol.js";
+import type { RaftChat } from "./raftchat.js";
+
+/** The arguments of each event of `RaftChat.on` that the page uses. The frames of feeds come by `onFrame`. */
+type Events = {
+  message: [room: string, message: frames.Message];
+  edited: [room: string, message: frames.Message];
+  deleted: [room: string, id: number];
+  myroom: [record: frames.MyRoom, index: number];
+  hello: [hello: frames.StreamStart];
+  reset: [reset: frames.StreamGap];
+  login: [];
+};
+
+type Unsubscribe = () => void;
+
+export type Chat = Omit<RaftChat, "on" | "onFrame"> & {
+  on<Event extends keyof Events>(event: Event, listener: (...details: Events[Event]) => unknown): Unsubscribe;
+  onFrame<Flag extends keyof frames.Feeds, Name extends keyof frames.Feeds[Flag]>(
+    flag: Flag,
+    name: Name,
+    listener: (frame: frames.Feeds[Flag][Name]) => unknown,
+  ): Unsubscribe;
+};
+
+/** Add a part here when a checked module first uses it. */
+export type App = {
+  store: import("./state/store.js").Store;
+  chat: Chat;
+  saved: import("./state/saved.js").Saved;
+  inbox: import("./state/inbox.js").Inbox;
+  linked: import("./state/linked.js").LinkedMessages;
+  peopleFeed: import("./state/people-feed.js").PeopleFeed;
+  signOn: import("./sign-on/provider.js").SignOn;
+  beside: import("./room/side.js").SideView;
+  push: ReturnType<typeof import("./push/index.js").mountPush>;
+  find(id: string): HTMLElement;
+  ask(question: string, options: object): Promise<unknown>;
+  notice(text: string): void;
+  editProfile(): void;
+  openDirect(users: string[]): void;
+  showMentions(): void;
+  showSwitcher(query: string): void;
+};

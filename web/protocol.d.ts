@@ -1,0 +1,392 @@
+// The frames of the WebSocket. `make reference` writes this file from the server's declarations.
+
+/** By flag of `/ws`, and by name. */
+export type Feeds = {
+  conversation: {
+    Changed: ChangedFrame;
+    Reacted: ReactedFrame;
+    Topic: TopicFrame;
+  };
+  settings: {
+    Settings: OwnSettingsFrame | RoomSettingsFrame;
+  };
+  presence: {
+    Presence: PresenceFrame;
+    Present: PresentFrame;
+    Typing: TypingFrame;
+  };
+  pictures: {
+    Pictures: PicturesFrame;
+    PicturesChanged: PicturesChangedFrame;
+  };
+  team: {
+    Team: TeamFrame;
+  };
+  people: {
+    People: PeopleFrame;
+  };
+  ephemeral: {
+    Ephemeral: EphemeralFrame;
+  };
+  inbox: {
+    AllRead: AllReadFrame;
+  };
+  me: {
+    MyRoom: MyRoomFrame;
+    Account: AccountFrame;
+  };
+  saved: {
+    Saved: SavedFrame;
+  };
+  threads: {
+    MyThread: MyThreadFrame;
+  };
+};
+
+export type AccountFrame = {
+  Account: Me;
+};
+
+export type AckFrame = {
+  Ack: string | null;
+  ID: number;
+  PostedAt: string;
+};
+
+export type AllReadFrame = {
+  AllRead: AllReadMark;
+};
+
+export type AllReadMark = {
+  UpTo: number;
+};
+
+export type ChangedFrame = {
+  RoomName: string;
+  Changed: Message;
+  Index: number;
+};
+
+export type DeletedFrame = {
+  RoomName: string;
+  Deleted: DeletedMessage;
+  Index: number;
+};
+
+export type DeletedMessage = {
+  ID: number;
+};
+
+export type EditedFrame = {
+  RoomName: string;
+  Edited: Message;
+  Index: number;
+};
+
+export type EphemeralFrame = {
+  Ephemeral: EphemeralMessage;
+};
+
+export type EphemeralMessage = {
+  RoomName: string;
+  User: string;
+  Text: string;
+  Thread?: number;
+};
+
+export type ErrorFrame = {
+  Error: FrameProblem;
+  Key: string | null;
+  Read?: ReadMark | null;
+};
+
+export type File = {
+  Hash: string;
+  Name: string;
+  Type: string;
+  Size: number;
+  Alt?: string;
+  Width?: number;
+  Height?: number;
+  Preview?: string;
+  PreviewSize?: number;
+};
+
+export type FrameProblem = {
+  status: number;
+  code: string;
+  detail: string;
+  retryable: boolean;
+};
+
+export type HeartbeatFrame = {
+  Heartbeat: number;
+};
+
+export type HelloFrame = {
+  Hello: StreamStart;
+};
+
+export type LoginFrame = {
+  Login: LoginUser;
+};
+
+export type LoginUser = {
+  User: string;
+};
+
+export type Me = {
+  ID: number;
+  User: string;
+  Role: "admin" | "member";
+  Disabled: boolean;
+  CreatedAt: string;
+  Session: Session;
+};
+
+export type Message = {
+  ID: number;
+  PostedAt: string;
+  User: string;
+  Message: string;
+  EditedAt?: string;
+  ReplyTo?: number;
+  Thread?: number;
+  ThreadOnly?: boolean;
+  Mentions?: string[];
+  Hook?: {
+    ID: number;
+    Icon?: string;
+    IconURL?: string;
+  };
+  Guest?: boolean;
+  Files?: File[];
+  Pinned?: boolean;
+  Replies?: number;
+  LastReplyID?: number;
+  Reactions?: {
+    Emoji: string;
+    Count: number;
+    Users: string[];
+  }[];
+};
+
+export type MyRoom = {
+  Name: string;
+  Messages: number;
+  Bytes: number;
+  FirstID: number;
+  LastID: number;
+  LastPostedAt: string;
+  Joined: boolean;
+  Starred: boolean;
+  Notify: "all" | "mentions" | "nothing";
+  ReadID: number;
+  Unread: number;
+  Mentions: number;
+  Direct: string[] | null;
+  Title?: string;
+  Archived?: boolean;
+  Announcements?: boolean;
+  Notes?: boolean;
+  New?: boolean;
+  Topic?: string;
+  Private?: boolean;
+  Role?: "owner" | "member" | null;
+};
+
+export type MyRoomFrame = {
+  MyRoom: MyRoom;
+  Index: number;
+};
+
+export type MyThreadFrame = {
+  MyThread: ThreadCursor;
+};
+
+export type OwnSettings = {
+  TimeZone?: string;
+  QuietFrom?: string;
+  QuietTo?: string;
+  PausedUntil?: string | null;
+};
+
+export type OwnSettingsFrame = {
+  Settings: OwnSettings;
+};
+
+export type PeopleChanges = {
+  Version: string;
+  AsOf: number;
+  All?: Profile[];
+  Changed?: Profile[];
+  Removed?: string[];
+};
+
+export type PeopleFrame = {
+  People: PeopleChanges;
+};
+
+export type PictureChanges = {
+  Logo: string | null;
+  Avatars: Record<string, string | null>;
+};
+
+export type Pictures = {
+  Logo: string | null;
+  Avatars: Record<string, string>;
+  MaxUpload: number;
+};
+
+export type PicturesChangedFrame = {
+  PicturesChanged: PictureChanges;
+};
+
+export type PicturesFrame = {
+  Pictures: Pictures;
+};
+
+export type PostFrame = {
+  RoomName: string;
+  Post: Message;
+};
+
+export type PresenceChange = {
+  User: string;
+  Online: boolean;
+};
+
+export type PresenceChanges = {
+  Online: string[];
+  Offline: string[];
+};
+
+export type PresenceFrame = {
+  Presence: PresenceChange;
+};
+
+export type PresentFrame = {
+  Present: PresenceChanges;
+};
+
+export type Profile = {
+  ID: number;
+  User: string;
+  Role: "admin" | "member";
+  DisplayName?: string;
+  Title?: string;
+  Status?: string;
+  TimeZone?: string;
+  Email?: string;
+  Disabled?: boolean;
+  Bot?: boolean;
+  Ambiguous?: boolean;
+};
+
+export type PublicFrame = {
+  RoomName: string;
+  Private: boolean;
+};
+
+export type ReactedFrame = {
+  RoomName: string;
+  Reacted: ReactionChange;
+  AsOf: number;
+};
+
+export type ReactionChange = {
+  ID: number;
+  Emoji: string;
+  Added: string[];
+  Removed: string[];
+};
+
+export type ReadMark = {
+  RoomName: string;
+  ID: number;
+};
+
+export type ResetFrame = {
+  Reset: StreamGap;
+};
+
+export type RoleFrame = {
+  RoomName: string;
+  Role: "member" | "owner" | null;
+};
+
+export type RoomSettings = {
+  Title: string;
+  Archived: boolean;
+  Announcements: boolean;
+};
+
+export type RoomSettingsFrame = {
+  RoomName: string;
+  Settings: RoomSettings;
+};
+
+export type SavedChange = {
+  RoomName: string;
+  ID: number;
+  On: boolean;
+};
+
+export type SavedFrame = {
+  Saved: SavedChange;
+};
+
+export type Session = {
+  ID: number;
+  Kind: "api" | "login";
+  Label: string;
+  Rooms: string[] | null;
+  CreatedAt: string;
+  ExpiresAt: string;
+  Current: boolean;
+  ReadOnly: boolean;
+};
+
+export type StreamGap = {
+  Reason: "ahead" | "epoch" | "trimmed";
+  Since: number;
+  Epoch: number;
+};
+
+export type StreamStart = {
+  Epoch: number;
+  Since: number;
+  Heartbeat?: number;
+  Ready?: boolean;
+  Compact?: boolean;
+};
+
+export type TeamFrame = {
+  Team: TeamState;
+};
+
+export type TeamState = {
+  Name: string;
+  Closed?: boolean;
+};
+
+export type ThreadCursor = {
+  RoomName: string;
+  ID: number;
+  Following: boolean;
+  ReadID: number;
+};
+
+export type TopicFrame = {
+  RoomName: string;
+  Topic: string;
+};
+
+export type TypingFrame = {
+  Typing: Typist;
+};
+
+export type Typist = {
+  RoomName: string;
+  User: string;
+};
