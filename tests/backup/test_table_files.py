@@ -21,6 +21,7 @@ from raftchat.chat.conversation.commands import pin, react
 from raftchat.chat.keyspaces import Space
 from raftchat.chat.messages.message import encode_post
 from raftchat.chat.messages.saved import save
+from raftchat.chat.part import TablePart
 from raftchat.chat.rooms.my_rooms import Mark, set_marks
 from raftchat.chat.state import ChatState
 from raftchat.cli.verify import oldest_message
@@ -252,12 +253,15 @@ def test_each_part_is_refilled_from_its_remaining_rows(tmp_path: Path) -> None:
         assert Keyspace(state.table, space).count(), space
         Keyspace(state.table, space).cut()
     lost = [LostKeys(bytes([space]), bytes([space + 1])) for space in derived]
-    assert lost_rows.LostRows(state, lost, lambda: None).mend(_log.LogReader(str(tmp_path)), [], has_gaps=False) == []
+    reader = _log.LogReader(str(tmp_path))
+    assert lost_rows.salvage_rows(state, lost, reader, [], has_gaps=False, spill=lambda: None) == []
     assert state.encode() == before
 
 
 def test_salvage_knows_every_keyspace() -> None:
-    assert all(any(space in spaces for spaces in lost_rows.KNOWN) for space in Space)
+    parts = [part for part in ChatState().parts() if isinstance(part, TablePart)]
+    assert [sum(space in part.spaces for part in parts) for space in Space] == [1] * len(Space)
+    assert all(type(part).salvage is not TablePart.salvage for part in parts)
 
 
 def test_a_start_removes_the_files_that_no_snapshot_names(original: Path) -> None:

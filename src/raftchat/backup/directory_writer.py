@@ -9,12 +9,13 @@ import shutil
 from collections.abc import Callable, Sequence
 from contextlib import closing
 from dataclasses import dataclass
+from functools import partial
 
 from raftchat import _log
 from raftchat.backup.backup import OnProgress
 from raftchat.backup.copies import Copy, RecoveryCandidate
 from raftchat.backup.ended import ended_by_restore
-from raftchat.backup.lost_rows import LostRows
+from raftchat.backup.lost_rows import salvage_rows
 from raftchat.backup.recount import recounted, replay
 from raftchat.backup.segment_repair import Gap
 from raftchat.backup.spill import advance_spilling, settle, spill
@@ -202,8 +203,8 @@ class DirectoryWriter:
         with closing(_log.LogReader(self._copy.log_directory)) as reader:
             for segment in segments:
                 reader.add_segment(segment.sequence, segment.base_index, segment.revision)
-            rows = LostRows(state, self._lost_keys, lambda: spill(state, self._snapshots_directory))
-            self.lost_rows = rows.mend(reader, segments, has_gaps=has_gaps)
+            to_file = partial(spill, state, self._snapshots_directory)
+            self.lost_rows = salvage_rows(state, self._lost_keys, reader, segments, has_gaps=has_gaps, spill=to_file)
 
     def _write_log(self, state: ChatState) -> None:
         candidate = self._candidate

@@ -26,6 +26,7 @@ from typing import TYPE_CHECKING, Any, ClassVar, NamedTuple, TypeVar
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import OF_EVERY_PART, Exported, MessageDeleted
 from raftchat.chat.journal import Journal
+from raftchat.chat.remains import Remains
 from raftchat.config import FEATURE_LEVEL_FIRST
 from raftchat.table.table import Table
 
@@ -155,11 +156,18 @@ class TablePart(Part):
     share the table's files. Below feature level 3, `to_json` and `load` still cover the rows, as older versions expect.
     """
 
+    spaces: ClassVar[range]
+    """The numbers of its keyspaces."""
+
     def __init__(self, journal: Journal, table: Table) -> None:
         super().__init__(journal)
 
     def end_limits(self) -> None:
         """The cluster has reached feature level 3, so the number of rows is no longer limited."""
+
+    def salvage(self, state: ChatState, remains: Remains) -> str:
+        """Refill its emptied keyspaces from what a damaged table has left. Returns what is lost, for the user."""
+        raise NotImplementedError
 
     def summary(self) -> Any:
         """The value of `member` from feature level 3 on: all but the rows. None leaves the member out."""

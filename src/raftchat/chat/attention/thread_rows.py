@@ -8,8 +8,8 @@ Readers sort the few threads for which that makes a difference.
 from __future__ import annotations
 
 import heapq
-from collections.abc import Container, Iterable, Iterator, Mapping
-from typing import Any, NamedTuple
+from collections.abc import Container, Iterator, Mapping
+from typing import NamedTuple
 
 from raftchat.chat.keyspaces import Space
 from raftchat.table.keyspace import Keyspace
@@ -126,11 +126,6 @@ class ThreadRows:
             yield heapq.heappop(waiting)[1:]
 
     # Changing
-
-    def refill(self, rows: Iterable[tuple[Any, ...]], old: ThreadRows) -> None:
-        """Fill the empty keyspaces from rows of `THREAD` that were salvaged, and from the places that `old` has."""
-        for key, root, *thread in rows:
-            self._store(key, root, Thread(*thread), old.places(key, root))
 
     def _store(self, key: bytes, root: int, thread: Thread, changed: Mapping[int, Place]) -> None:
         """Write a thread and the `changed` places. A new quiet reply, or one beyond the bound, reads all its places."""

@@ -26,8 +26,10 @@ from raftchat.chat.events import (
     RoomRemoved,
 )
 from raftchat.chat.journal import Journal
+from raftchat.chat.keyspaces import Space
 from raftchat.chat.long_json import in_order
 from raftchat.chat.part import TablePart, command, on
+from raftchat.chat.remains import Remains
 from raftchat.chat.rooms.my_rooms import RecordChanged
 from raftchat.chat.rooms.rooms import RichPost
 from raftchat.chat.values import Natural, Omittable, Positive, Requested
@@ -84,12 +86,20 @@ def accounts_in(state: ChatState, message_id: int, fields: Mapping[str, Any]) ->
 
 class Threads(TablePart, ThreadRows):
     member = "Threads"
+    spaces = range(24, 32)
     # A thread outlives its first message.
     unaffected_by = (MessageDeleted, RoomRemoved, Restored)
 
     def __init__(self, journal: Journal, table: Table) -> None:
         TablePart.__init__(self, journal, table)
         ThreadRows.__init__(self, table)
+
+    def salvage(self, state: ChatState, remains: Remains) -> str:
+        old = ThreadRows(remains.table)
+        for key, root, *thread in remains.rows(Space.THREAD):
+            self._store(key, root, Thread(*thread), old.places(key, root))
+        has_lost = remains.has_lost(Space.THREAD, Space.THREAD_PLACE)
+        return "perhaps who follows and has read some threads" if has_lost else ""
 
     @on(RichPost)
     def _follow_by_reply(self, state: ChatState, post: RichPost) -> None:

@@ -28,9 +28,11 @@ from raftchat.chat.events import (
     RoomRemoved,
 )
 from raftchat.chat.journal import Journal
+from raftchat.chat.keyspaces import Space
 from raftchat.chat.long_json import in_order
 from raftchat.chat.messages.leftovers import Forgetting
 from raftchat.chat.part import TablePart, command, on
+from raftchat.chat.remains import Remains
 from raftchat.chat.rooms.rooms import RichPost
 from raftchat.table.table import Table
 
@@ -96,6 +98,7 @@ _toggles = partial(
 
 class Conversation(TablePart):
     member = "Conversation"
+    spaces = range(8, 16)
     # An export has each message as it is served, with its reactions, pin and thread.
     unaffected_by = (ReadersChanged, RoomRemoved, Restored, Exported)
 
@@ -236,6 +239,22 @@ class Conversation(TablePart):
     def _set_tags(self, tags: dict[str, int]) -> None:
         self._tags = tags
         self._emoji = {tag: orjson.dumps(emoji) for emoji, tag in tags.items()}
+
+    def salvage(self, state: ChatState, remains: Remains) -> str:
+        """A pin and a reply have two rows each, and need both."""
+        old, before, floors = Rows(remains.table), len(self.rows), state.rooms.floors()
+        rows = self.rows = Rows(state.table)
+        floor_of = {room: floors.get(key, 0) for key, room in self.rooms.items()}
+        for room, message, tag, other, stamp in remains.rows(Space.CONVERSATION):
+            if tag == PINNED:
+                is_whole = old.has(room, other, PINNED, message)
+            elif tag == THREAD:
+                is_whole = other < floor_of[room] or old.has(room, other, REPLY, message)
+            else:
+                is_whole = tag != REPLY or old.has(room, other, THREAD, message)
+            if is_whole:
+                rows.put(room, message, tag, other, stamp)
+        return f"{before - len(rows)} rows of reactions, pins and threads" if before > len(rows) else ""
 
     @on(Forgetting)
     def _forget_leftovers(self, state: ChatState, forgetting: Forgetting) -> None:

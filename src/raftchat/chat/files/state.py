@@ -29,8 +29,10 @@ from raftchat.chat.files.commands import KIND_PICTURE, KIND_UPLOAD, LEVEL, LOGO,
 from raftchat.chat.files.references import References
 from raftchat.chat.files.uploads import GUESTS, WAITING_MAX, Upload, Uploads
 from raftchat.chat.journal import Journal
+from raftchat.chat.keyspaces import Space
 from raftchat.chat.messages.leftovers import Forgetting
 from raftchat.chat.part import TablePart, command, on
+from raftchat.chat.remains import Remains
 from raftchat.chat.retention.policies import Policies, PolicyChanged
 from raftchat.chat.rooms.rooms import RichPost
 from raftchat.table.table import Table
@@ -49,6 +51,7 @@ def _looks_like_upload(key_size: int, body: bytes) -> bool:
 
 class Files(TablePart):
     member = "Files"
+    spaces = range(16, 24)
     unaffected_by = (ReadersChanged, RoomRemoved)
 
     def __init__(self, journal: Journal, table: Table) -> None:
@@ -93,6 +96,13 @@ class Files(TablePart):
     def kept_until_ms(self, digest: str) -> float:
         """The log time until which the bytes are needed: inf while they are shown, 0 if nothing refers to them."""
         return inf if digest in self._pictured or digest in self.references else self.uploads.kept_until_ms(digest)
+
+    def salvage(self, state: ChatState, remains: Remains) -> str:
+        before, self.references = len(self.references), References(state.table, self._on_change)
+        for key, message_id, _, digest, size_bytes in remains.rows(Space.FILES_IN_ROOM):
+            self.references.add(key, message_id, digest.hex(), size_bytes)
+        lost = before - len(self.references)
+        return f"{lost} files and previews of messages" if lost else ""
 
     @on(RichPost)
     def _add_references(self, state: ChatState, post: RichPost) -> None:

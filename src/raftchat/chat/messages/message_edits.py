@@ -28,8 +28,10 @@ from raftchat.chat.events import (
 from raftchat.chat.journal import Journal
 from raftchat.chat.long_json import element, in_order
 from raftchat.chat.messages.change_rows import Change, ChangeRows
+from raftchat.chat.messages.change_salvage import Totals, lost_changes, remaining_changes
 from raftchat.chat.messages.edit_quotas import Quotas, Right, charged_to
 from raftchat.chat.part import TablePart, command, on
+from raftchat.chat.remains import Remains
 from raftchat.chat.rooms.access_commands import RoomRole
 from raftchat.chat.rooms.room import Room
 from raftchat.table.table import Table
@@ -41,6 +43,7 @@ if TYPE_CHECKING:
 class Changes(TablePart, ChangeRows):
     member = "Changes"
     version = 3
+    spaces = range(1, 8)
     # An export has each message as it is served, with its last text.
     unaffected_by = (AccountDeleted, ReadersChanged, MessageDeleted, RoomRemoved, Restored, Exported)
 
@@ -78,6 +81,28 @@ class Changes(TablePart, ChangeRows):
 
     def end_limits(self) -> None:
         self.quotas = None
+
+    def salvage(self, state: ChatState, remains: Remains) -> str:
+        counted = self._totals()
+        self._changed.clear()
+        self._deleted.clear()
+        self.end_limits()
+        for number, change in remaining_changes(remains):
+            if self.of(number) is None:
+                self.set(number, change)
+
+        def is_live(key: bytes, index: int) -> bool:
+            return state.rooms[key].floor <= index <= state.applied_index
+
+        hidden = 0
+        for number, change, is_guess in lost_changes(remains, self, counted, self._totals(), is_live):
+            self.set(number, change)
+            hidden += is_guess
+            remains.spill()
+        return f"{hidden} messages that may have been edited or deleted; they are shown as deleted" if hidden else ""
+
+    def _totals(self) -> Totals:
+        return {key: (changed, self.deleted_in(key)) for key, changed in self._changed.items()}
 
     @command(KIND_EDIT)
     @command(KIND_DELETE)

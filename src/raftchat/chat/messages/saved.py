@@ -22,6 +22,7 @@ from raftchat.chat.events import (
 from raftchat.chat.journal import Journal
 from raftchat.chat.keyspaces import Space
 from raftchat.chat.part import TablePart, command, on
+from raftchat.chat.remains import Remains
 from raftchat.chat.values import Positive, Requested
 from raftchat.table.keyspace import Keyspace
 from raftchat.table.table import Table
@@ -60,6 +61,7 @@ class SavedChanged(NamedTuple):
 
 class Saved(TablePart):
     unaffected_by = (RoomRemoved, Restored)
+    spaces = range(36, 40)
 
     def __init__(self, journal: Journal, table: Table) -> None:
         super().__init__(journal, table)
@@ -90,6 +92,12 @@ class Saved(TablePart):
     def _savers(self, key: bytes, message_id: int) -> list[int]:
         return [row[0] for row in self._by_message.scan(key, message_id)]
 
+    def salvage(self, state: ChatState, remains: Remains) -> str:
+        for row in remains.rows(Space.SAVED_BY_MESSAGE):
+            self._add(*row)
+        has_lost = remains.has_lost(Space.SAVED_BY_MESSAGE, Space.SAVED_BY_MESSAGE)
+        return "perhaps some saved messages" if has_lost else ""
+
     @command(KIND_SAVE, since_level=LEVEL, may_change_rights=False, needs_space=True, dispensable_if=_looks_like_save)
     def _apply(self, state: ChatState, entry: Entry) -> str | None:
         key, given = entry.key, Save.parse(entry)
@@ -105,11 +113,6 @@ class Saved(TablePart):
             self._add(key, given.id, given.by)
         self._journal.note(SavedChanged(given.by, key, given.id, given.on))
         return None
-
-    def refill(self, rows: Iterable[tuple[bytes, int, int]]) -> None:
-        """Fill the empty keyspaces from rows of `SAVED_BY_MESSAGE` that were salvaged."""
-        for row in rows:
-            self._add(*row)
 
     def _add(self, key: bytes, message_id: int, account: int) -> None:
         self._by_account.put((account, message_id, key))

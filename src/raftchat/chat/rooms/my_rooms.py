@@ -28,8 +28,10 @@ from raftchat.chat.events import (
     RoomRemoved,
 )
 from raftchat.chat.journal import Journal
+from raftchat.chat.keyspaces import Space
 from raftchat.chat.long_json import element, in_order
 from raftchat.chat.part import TablePart, command, on
+from raftchat.chat.remains import Remains
 from raftchat.chat.rooms.record_rows import NOTIFY, Record, RecordRows
 from raftchat.chat.rooms.rooms import RoomAppeared
 from raftchat.chat.values import Filled, Natural, Omittable, Requested, Value, decode, encode
@@ -131,6 +133,7 @@ class MyRooms(TablePart, RecordRows):
 
     member = "MyRooms"
     version = 5
+    spaces = range(32, 36)
     unaffected_by = (MessageDeleted, MessagesRemoved, Restored)
 
     def __init__(self, journal: Journal, table: Table) -> None:
@@ -168,6 +171,11 @@ class MyRooms(TablePart, RecordRows):
 
     def end_limits(self) -> None:
         self._counts, self._count = None, 0
+
+    def salvage(self, state: ChatState, remains: Remains) -> str:
+        self._refill(remains.rows(Space.ROOM_RECORD))
+        has_lost = remains.has_lost(Space.ROOM_RECORD, Space.ROOM_RECORD)
+        return "perhaps some joined rooms, stars and read marks" if has_lost else ""
 
     @command(KIND_MARKS, since_level=LEVEL, may_change_rights=False, needs_space=True, dispensable_if=_looks_like_marks)
     def _apply_marks(self, state: ChatState, entry: Entry) -> None:

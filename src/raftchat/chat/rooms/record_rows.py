@@ -80,7 +80,7 @@ class RecordRows:
     def any_hear_all(self, key: bytes) -> bool:
         return any(self._hears_all.scan(key))
 
-    def refill(self, rows: Iterable[tuple[Any, ...]]) -> None:
+    def _refill(self, rows: Iterable[tuple[Any, ...]]) -> None:
         """Fill the empty keyspaces from rows of `ROOM_RECORD` that were salvaged."""
         for account, key, joined, left_at, starred, notify, *marks in rows:
             self._put(account, key, Record(joined == 1, left_at, starred == 1, NOTIFY[notify], *marks), None)
