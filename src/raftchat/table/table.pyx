@@ -1,4 +1,8 @@
-"""Reads the layers of a table as one, and writes them as one file. `table.pyi` describes the methods."""
+"""Reads the layers of a table as one, and writes them as one file. `table.pyi` describes the methods.
+
+An entry is a row (ROW), a tombstone for one key (GONE), or a range tombstone from its key to its value (RANGE). The
+entries of a layer are sorted and do not overlap. `layers` has the newest first, and for each key the newest counts.
+"""
 
 cimport cython
 from cpython.bytes cimport PyBytes_FromStringAndSize
@@ -39,6 +43,7 @@ cdef class Cursor:
         cdef const uint8_t *key = self.bound
         cdef int size = self.bound_size
         cdef Position *at
+        # Of equal keys the first wins, which is the newest. So only the layers after `best` can be overridden.
         for layer in range(count):
             at = &self.at[layer]
             if at.data != NULL and compare(at.entry.key, at.entry.key_size, key, size) < 0:
@@ -51,9 +56,11 @@ cdef class Cursor:
             if at.data == NULL:
                 continue
             if self.entry.kind == RANGE:
+                # Older layers skip the range at once. Newer ones do not: their rows in it were written after it.
                 if compare(at.entry.key, at.entry.key_size, self.entry.value, self.entry.value_size) < 0:
                     (<Layer>self.layers[layer]).seek(at, self.entry.value, self.entry.value_size)
             elif at.entry.kind != RANGE and compare(at.entry.key, at.entry.key_size, key, size) == 0:
+                # An older range that begins at this key stays, because it also hides later keys.
                 (<Layer>self.layers[layer]).step(at, 1)
         (<Layer>self.layers[best]).step(&self.at[best], 1)
         return True
@@ -65,6 +72,7 @@ cdef class Cursor:
         return False
 
     cdef bint previous(self) except -1:
+        """Entries are taken by their ends, so a range comes before the older rows that it hides."""
         cdef Py_ssize_t layer, best, count = len(self.layers)
         cdef Position *at
         cdef Entry bound = Entry(&self.bound[0], NULL, self.bound_size, 0, ROW, 0)
@@ -77,6 +85,7 @@ cdef class Cursor:
             if best < 0 or _compare_ends(&self.at[best].entry, &bound) < 0:
                 return False
             self.entry = self.at[best].entry
+            # No other entry ends above this one. So an older one that begins in it is wholly overridden.
             for layer in range(best + 1, count):
                 at = &self.at[layer]
                 if at.data != NULL and compare(at.entry.key, at.entry.key_size, self.entry.key, self.entry.key_size) >= 0:
@@ -120,6 +129,8 @@ cdef class Table:
     def adopt(self, runs, uint64_t index):
         self.use(runs)
         cdef uint64_t stored = self.runs[-1].last_index if self.runs else 0
+        # The files have every change up to `stored`. Without files, rows stay in memory, but a tombstone up to the
+        # snapshot can go: every later file is written from a state in which its row was removed already.
         self.memory.forget(stored, stored if self.runs else index)
 
     def check_again(self):
@@ -234,6 +245,7 @@ cdef class Table:
 
     def file(self, Py_ssize_t start, Py_ssize_t stop, uint64_t last_index, uint64_t time_ms):
         layers = (*self.runs, self.memory.copy())[start:stop]
+        # A tombstone may go only if the merge includes the oldest file. Otherwise a row below it would return.
         return _file(layers[::-1], start > 0, header_page(last_index, time_ms))
 
 
@@ -262,7 +274,12 @@ def _file(tuple layers, bint keeps_removals, bytes header):
 
 @cython.final
 cdef class _Merge:
-    """Makes one layer of several. Their ranges are united, and parted again by the rows that remain in them."""
+    """Makes one layer of several, in which no entries overlap.
+
+    The cursor gives entries in the order of their first keys, and leaves out the rows that a newer range hides. So a
+    row that arrives within a range is newer than that range, and must stay. A range is therefore held back: ranges that
+    touch it extend it, and each row in it cuts it in two.
+    """
 
     cdef Cursor cursor
     cdef PageWriter writer
@@ -295,7 +312,7 @@ cdef class _Merge:
         if self.stop:
             key = <bytes>entry.key[:entry.key_size]
             if entry.kind == GONE and key < self.stop:
-                return 0
+                return 0                # The range hides this key anyway.
             self.end_range(min(key, self.stop))
             self.start = key + b"\0"
             if self.start >= self.stop:
@@ -305,6 +322,7 @@ cdef class _Merge:
     cdef int add_range(self, bytes start, bytes stop) except -1:
         if not self.stop or start > self.stop:
             self.end_range(self.stop)
+            # The range can begin at or below a key that is written already: a newer entry came first.
             self.start = max(start, <bytes>self.after[:self.after_size])
         self.stop = max(stop, self.stop)
         return 0
