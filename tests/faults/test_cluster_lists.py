@@ -115,3 +115,22 @@ def test_a_member_that_began_anew_alone_is_a_stranger_to_the_others(new_cluster:
     given(cluster[1], cluster.peers).start()
     cluster[1].wait_ready()
     assert cluster[1].texts("general") == ["of all"]
+
+
+def test_wiped_founder_recovers_with_join(new_cluster: Callable[..., Cluster]) -> None:
+    """The members have never changed, so no entry of the log names them."""
+    cluster = new_cluster(3).start()
+    cluster[1].must_post("general", "before")
+    wiped = cluster[3]
+    wiped.stop()
+    shutil.rmtree(wiped.data_dir)
+    wiped.command = [*wiped.command, "--join"]
+    wiped.start()
+    wiped.wait_ready()
+    wait_for("three voters", lambda: voters(cluster[1]) == [1, 2, 3], 60)
+    cluster[1].stop()
+    wiped.stop()
+    wiped.start()
+    wiped.wait_ready()
+    wiped.must_post("general", "after")
+    assert wiped.texts("general") == ["before", "after"]

@@ -393,9 +393,7 @@ def _join(data_dir: str, node_id: int, cluster: list[str], ask: ownership.Ask) -
     before = signal.signal(signal.SIGTERM, lambda *_: sys.exit(DONE))
     try:
         view = wait_until_member(node_id, cluster, ask, time.sleep, time.monotonic)
-        ownership.join(
-            data_dir, identity.joined(node_id, cluster[node_id - 1], view.cluster_id, view.epoch, view.members_at)
-        )
+        ownership.join(data_dir, identity.joined_by(view, node_id))
     except KeyboardInterrupt:
         sys.exit(DONE)
     finally:

@@ -10,7 +10,7 @@ id is the hash of the peer URLs in order. So all nodes compute the same id, and 
 URLs are equal. A cluster of one gets a random id: if its node starts over, members added earlier refuse it. After
 bootstrap the id is only compared. The log's membership entries build on the initial members in this file.
 
-A node that joined a running cluster has no initial members; it learns them from the log or a snapshot. Its file has two
+A node that joined after a change of members has no initial ones; the log or a snapshot tells it all. Its file has two
 more fields, `"URL":"http://…","JoinedAt":57`: its peer URL, and an index at which it was a member. A member whose URL
 has changed also has these fields.
 
@@ -27,6 +27,7 @@ from dataclasses import dataclass, replace
 import orjson
 import xxhash
 
+from raftchat.datadir.cluster_view import ClusterView
 from raftchat.datadir.errors import CorruptFile, NewerFormat, StorageError
 from raftchat.datadir.files import write_durably
 
@@ -89,6 +90,14 @@ def joined(member_id: int, url: str, cluster_id: str, epoch: int, joined_at: int
     """The identity of a member that was added to a running cluster."""
     assert url
     return Identity(cluster_id, member_id, epoch, {}, url, joined_at)
+
+
+def joined_by(view: ClusterView, member_id: int) -> Identity:
+    """The identity of a member with an empty directory, from another node's view that lists it."""
+    if view.members_at == 0:
+        # These are the initial members. They may never have changed, and then no entry of the log would name them.
+        return Identity(view.cluster_id, member_id, view.epoch, dict(view.members))
+    return joined(member_id, view.members[member_id], view.cluster_id, view.epoch, view.members_at)
 
 
 def moved(before: Identity, url: str, as_of: int = 0) -> Identity:

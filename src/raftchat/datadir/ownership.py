@@ -107,7 +107,7 @@ def join(data_dir: str, own: Identity) -> None:
 
 def join_instead(data_dir: str, own: Identity) -> None:
     """Like `join`, for a directory that was initialized for a new cluster but never used. Raises OSError."""
-    # The incarnation first: NEW relies on the other initial members being new, and this identity lists none.
+    # The incarnation first: NEW relies on the other initial members being new, but these have begun.
     incarnation.begin(data_dir, incarnation.JOINED)
     identity.store(data_dir, own)
     log.info("New member", extra={"data_dir": data_dir, "id": own.member_id, "cluster": own.cluster_id})

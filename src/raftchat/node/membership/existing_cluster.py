@@ -13,7 +13,7 @@ from collections.abc import Callable, Mapping
 from raftchat.console.exits import NodeFailed
 from raftchat.console.logs import LogThrottle
 from raftchat.datadir.cluster_view import ClusterView
-from raftchat.datadir.identity import Identity, joined
+from raftchat.datadir.identity import Identity, joined_by
 from raftchat.peers.cluster_info import how_to_add, require_no_conflict
 from raftchat.units import format_cluster
 
@@ -39,7 +39,7 @@ class ExistingCluster:
             view = await loop.run_in_executor(None, self.check, loop.time())
             if view is not None and keep_looking():
                 log.info("This node belongs to an existing cluster", extra={"cluster": view.cluster_id})
-                join(joined(identity.member_id, identity.own_url, view.cluster_id, view.epoch, view.members_at))
+                join(joined_by(view, identity.member_id))
                 return
             await asyncio.sleep(ASK_INTERVAL_S)
 
