@@ -59,7 +59,7 @@ help:
 	@echo
 	@echo "make wheels          dist/: x86-64 and aarch64 (PYTHONS=\"python3.11 …\")"
 	@echo "make wheels-test     those wheels and docs/deploy.md in empty systems, as root"
-	@echo "make reference       docs/reference.md, from the descriptions in the code"
+	@echo "make reference       docs/reference/, from the descriptions in the code"
 	@echo "make pins            constraints.txt, with the newest allowed versions"
 	@echo "make clean           removes what was built, and no node's data"
 

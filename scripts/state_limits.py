@@ -1,4 +1,4 @@
-"""What docs/reference.md says about each limit of the chat state. The values come from the code.
+"""What docs/reference/limits.md says about each limit of the chat state. The values come from the code.
 
 A limit is named by its module in `raftchat.chat` and its constant. A test fails if one is in none of these lists.
 """
@@ -13,11 +13,11 @@ import raftchat.chat
 
 REFUSING = {
     "accounts.accounts.ACCOUNTS_MAX": "accounts",
-    "accounts.accounts.SESSIONS_MAX": "API tokens of one account; it has as many logins, and a further one ends another",
+    "accounts.accounts.SESSIONS_MAX": "API tokens of one account, and as many logins; a further login ends another",
     "bots.bots.BOTS_MAX": "bots",
     "bots.bots.COMMANDS_MAX": "slash commands of one bot",
     "team.invite.INVITES_MAX": "invites that are valid at a time",
-    "rooms.my_rooms.CREATED_MAX": "public rooms that were created on the page or with `Create`",
+    "rooms.my_rooms.CREATED_MAX": "public rooms that were created in the web client or with `Create`",
     "rooms.access.MADE_MAX": "private rooms that one account made",
     "rooms.direct.OPENED_MAX": "direct rooms that one account opened",
     "rooms.direct.PEOPLE_MAX": "people in a direct room",
@@ -35,8 +35,8 @@ REFUSING = {
     "addresses.ALLOWED_MAX": "addresses that outgoing hooks may call",
 }
 NEWEST = {
-    "accounts.accounts.AUDIT_MAX": "acts of administrators in the audit log",
-    "rooms.access.ACTS_MAX": "acts of owners of private rooms in the audit log",
+    "accounts.accounts.AUDIT_MAX": "operations of administrators in the audit log",
+    "rooms.access.ACTS_MAX": "operations of owners of private rooms in the audit log",
     "attention.push.OWN_DEVICES_MAX": "devices of one account that get pushes",
     "hooks.registry.DELIVERIES_MAX": "deliveries in the log of one outgoing hook",
     "bots.bot_places.UNACKNOWLEDGED_MAX": "events that one bot has not acknowledged",
@@ -61,7 +61,7 @@ SIZES = {
     "retention.policy.POLICY_MAX": "milliseconds, bytes or items in a retention policy",
 }
 OLD = {
-    "messages.edit_quotas.EDITS_MAX": "edits of one message; the edits and deletions of an account and of all have limits too",
+    "messages.edit_quotas.EDITS_MAX": "edits of one message; an account and the cluster have limits too",
     "conversation.store.ROWS_MAX": "rows of reactions (one each), pins and replies (two each)",
     "conversation.store.ROWS_FOR_REACTIONS_MAX": "such rows, for a new reaction",
     "conversation.store.OLD_PINS_MAX": "pins in one room",

@@ -1,7 +1,8 @@
-"""Every limit of raft-chat, and the constraints between them. Each name ends with its unit.
+"""The options and tunable limits of a node, and the constraints between them. Each name ends with its unit.
 
 `cli/` sets the values from flags, environment and TOML. Limits that decide the effect of a committed command are not
 settings, because all nodes must agree on them. They are constants in their noun's module in `chat/`.
+A limit that concerns only one module, such as the size of a cache, is a constant there.
 """
 
 from __future__ import annotations
@@ -93,7 +94,7 @@ class Config:
     worker_active_ms: int = 1000
     """A worker that sent a request within this time gets each new commit index at once."""
     gc_threshold_objects: int = 20_000
-    """New containers between two collections of Python's youngest generation. Hardly any of ours are in cycles."""
+    """New containers between two collections of Python's youngest generation. Few of ours are in reference cycles."""
     peer_frame_max_bytes: int = 4 * MIB
     """Size of a frame between nodes."""
     peer_send_buffer_max_bytes: int = 16 * MIB

@@ -49,7 +49,7 @@ def test_every_command_and_every_option_of_a_node_is_in_one_group() -> None:
 
 
 def test_the_first_help_explains_only_the_usual_options() -> None:
-    assert "place in --cluster" in help_of()
+    assert "position in --cluster" in help_of()
     assert "Size of one log file" not in help_of()
     assert help_of("serve").index("Usual options:") < help_of("serve").index("Size of one log file")
 

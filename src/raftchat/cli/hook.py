@@ -108,7 +108,7 @@ def log(url: str, room: str, number: int) -> None:
 @room_argument
 @id_argument
 def retry(url: str, room: str, number: int) -> None:
-    """Let a failing or stopped hook try again now."""
+    """Retry a failing or stopped hook now."""
     with api.exit_on_error():
         api.send(url, f"{_path(room)}/{number}/retry", "POST")
     output.echo(f"Hook {number} tries again.")

@@ -80,7 +80,7 @@ def list_members(url: str, as_json: bool) -> None:
 def add(url: str, node: int, peer_url: str, learner: bool, as_json: bool) -> None:
     """Add node ID, whose peers reach it at PEER_URL. Then start it with --join.
 
-    The ID is the node's place in --cluster, so use the lowest free one. The ID of a removed node may be reused.
+    The ID is the node's position in --cluster, so use the lowest free one. The ID of a removed node may be reused.
     """
     _change(url, f"/raft/{node}" + ("?role=learner" if learner else ""), body=peer_url.encode())
     later = "" if learner else "; it votes once it has caught up"

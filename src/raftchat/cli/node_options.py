@@ -13,7 +13,9 @@ DEFAULT_CLUSTER = "http://127.0.0.1:9021"
 DEFAULT_PORT = 9121
 
 source_id_option = option("--id", "node_id", type=Number(1), default=1, help="Node id, for the default of --data-dir.")
-new_id_option = option("--id", "node_id", type=Number(1), default=1, help="The new node's id: its place in --cluster.")
+new_id_option = option(
+    "--id", "node_id", type=Number(1), default=1, help="The new node's id: its position in --cluster."
+)
 new_cluster_option = option(
     "--cluster", type=PeerUrls(), default=DEFAULT_CLUSTER, help="Peer URLs of the new cluster, in order of id."
 )

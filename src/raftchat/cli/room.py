@@ -61,7 +61,7 @@ def _member_path(name: str, user: str) -> str:
 @click.argument("name")
 @click.option("--title", help="Shown instead of NAME, which stays the address. Empty: none.")
 @click.option("--archived/--not-archived", default=None, help="An archived room is read, but not written in.")
-@click.option("--announcements/--no-announcements", default=None, help="Only owners and administrators begin messages.")
+@click.option("--announcements/--no-announcements", default=None, help="Only owners and administrators can post.")
 def set_settings(url: str, name: str, title: str | None, archived: bool | None, announcements: bool | None) -> None:
     """Change the settings of the room NAME, and show them."""
     given = {"Title": title, "Archived": archived, "Announcements": announcements}

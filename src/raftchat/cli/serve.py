@@ -89,13 +89,13 @@ taken, another node's directory, a newer format, a permission), 4 corrupt data, 
 
 @click.command(cls=NodeCommand, epilog=EPILOG)
 @config_option
-@option("--id", "node_id", type=Number(1), default=1, help="This node's id: its place in --cluster, from 1.")
+@option("--id", "node_id", type=Number(1), default=1, help="This node's id: its position in --cluster, from 1.")
 @option(
     "--cluster",
     type=PeerUrls(),
     default=DEFAULT_CLUSTER,
-    help="Peer URLs of all members, in order of id. This node listens for peers on its own URL. Leave the places of"
-    " removed ids empty: URL1,URL2,,URL4. Once a node has a data directory, only its own place matters.",
+    help="Peer URLs of all members, in order of id. This node listens for peers on its own URL. Leave the positions"
+    " of removed ids empty: URL1,URL2,,URL4. Once a node has a data directory, only its own position matters.",
 )
 @option(
     "--join",

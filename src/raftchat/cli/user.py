@@ -311,7 +311,7 @@ def reset_link(url: str, name: str, expires_in: str | None, address: str | None)
 @api.url_option
 @click.argument("name")
 def unlink(url: str, name: str) -> None:
-    """Separate NAME from its person at the provider of single sign-on, and end its logins from there."""
+    """Unlink NAME from single sign-on, and end its logins through the provider."""
     with api.exit_on_error(), lookalikes.hints(url, user=name):
         api.send(url, f"{api.user_path(name)}/sign-on", "DELETE")
     output.echo(f"{name} is not linked to single sign-on any more.")

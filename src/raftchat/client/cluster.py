@@ -1,6 +1,6 @@
 """The client's calls for operators: the cluster's nodes, retention and the audit log.
 
-Their values are those of the API's JSON, which docs/reference.md describes.
+Their values are those of the API's JSON, which docs/reference/bodies.md describes.
 """
 
 from __future__ import annotations

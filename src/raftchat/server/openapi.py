@@ -132,8 +132,8 @@ def _requests(config: Config) -> dict[str, str]:
             " `Content-Type` says; a byte order mark is allowed. Forms and other encodings are refused with 400"
             " `invalid_json`, except that posts and uploads may be `multipart/form-data`. A compressed body"
             " (`Content-Encoding: gzip`) is refused with 415 `body_encoded`.\n\n"
-            "Unknown members of a body are ignored. The exception is the request for an API token: a member that looks"
-            " like a misspelt `Rooms` or `ExpiresIn` is refused with 422 `body_unknown_member`."
+            "Unknown fields of a body are ignored, unless one looks like a misspelt restriction, such as `Rooms` or"
+            " `ExpiresIn` of a token. That is refused with 422 `body_unknown_member`."
         ),
         "Names of rooms and users": (
             f"A name has 1 to {config.name_size_max_bytes} bytes of UTF-8, and is not only white space. It has no"
@@ -154,7 +154,7 @@ def _requests(config: Config) -> dict[str, str]:
         "Unknown query parameters": (
             "PUT, DELETE and `POST /raft/{id}` refuse unknown parameters with 400 `invalid_query`, because a misspelt"
             " `dry_run` would remove for real. Other requests ignore them. In reads, an empty `limit`, `prefix` or"
-            " flag counts as missing. An empty position (`since`, `before`, `min_index`) is refused, as is every empty"
+            " flag counts as missing. An empty cursor (`since`, `before`, `min_index`) is refused, as is every empty"
             " parameter of a change."
         ),
     }
@@ -250,9 +250,11 @@ _SECURITY = {
             "An API token cannot change the password of its account, or create or end the account's other tokens. An"
             " administrator's API token can manage accounts with the role `member`. It cannot create tokens for"
             " others, nor create, reset or delete administrators. Such requests get 403 `api_token`.\n\n"
-            "A token that is limited to some rooms may create those rooms, post, read and stream in them, see their"
-            " members, and edit and delete its account's messages there. It may also use `/me/rooms` and `GET /me`."
-            " Other requests get 403 `room_forbidden`."
+            "A token that is limited to some rooms acts there as an ordinary member: it reads, streams, posts,"
+            " uploads, edits, deletes, reacts, pins, saves and sets topics, and may create them as public rooms. Its"
+            " searches, its inbox and `/me/rooms` cover only those rooms. It has no rights of an owner or"
+            " administrator. Other rooms, `GET /rooms`, creating or leaving a private room, lists of people, and the"
+            " account's profile, settings, devices and sessions get 403 `room_forbidden`."
         ),
     },
     "cookie": {

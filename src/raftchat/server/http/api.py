@@ -122,7 +122,7 @@ LIMIT: Json = INDEX | {"minimum": 1}
 ID: Json = {
     "type": "integer",
     "minimum": 1,
-    "description": "Index in the Raft log: unique, ascending, the same everywhere.",
+    "description": "An index in the Raft log. IDs are unique, ascending and the same on all nodes.",
 }
 TIME: Json = {"type": "string", "format": "date-time"}
 INDEX_HEADER: Json = {"X-Raft-Index": {"$ref": "#/components/headers/RaftIndex"}}

@@ -208,20 +208,23 @@ KINDS = {
     "invalid_body": Kind(
         422,
         False,
-        "The body is JSON, and a member of it is missing or wrong.\n\n"
-        "`code` names the member and its fault:\n\n"
+        "The body is JSON, and a field of it is missing or wrong.\n\n"
+        "`code` names the field and its fault. Most fields have codes that end in `_missing`, `_wrong_type` and"
+        " `_invalid`, such as `archived_wrong_type`. These are the codes with further checks or other names:\n\n"
         "- a post: `message_…` or `room_…` with `missing`, `wrong_type`, `empty`, `too_long`, `nul` or"
         " `invalid_utf8`;\n"
         "- its files: `files_invalid`, `files_too_many`, `file_name_invalid`;\n"
-        "- a room: `private_…` with `missing` or `wrong_type`; `create_wrong_type`, `topic_…`, `users_invalid`,"
-        " `title_…`, `archived_wrong_type`, `announcements_wrong_type`;\n"
-        "- your own rooms: `joined_wrong_type`, `starred_wrong_type`, `notify_invalid`, `read_id_invalid`,"
-        " `notification_invalid`;\n"
-        "- an account: `password_…` with `missing`, `wrong_type`, `too_short` or `too_long`; `role_…`;\n"
+        "- a room: `users_invalid`; `topic_…` and `title_…` with `too_long` or `control_character`;"
+        " `title_invisible_character`;\n"
+        "- your own rooms: `notify_invalid`, `read_id_invalid`, `notification_invalid`;\n"
+        "- an account: `password_…` with `missing`, `wrong_type`, `too_short` or `too_long`; `newpassword_…`;\n"
+        "- a profile and settings: `profile_character`, `profile_too_long`, `email_invalid`, `time_zone_unknown`,"
+        " `quiet_invalid`, `paused_until_invalid`;\n"
         "- a token: `label_…` with `too_long`, `control_character` or `invisible_character`; `rooms_…`,"
         " `expires_in_invalid`;\n"
-        "- the team and invites: `name_…`, `setup_…`, `invite_…`, `uses_invalid`, `address_…`, `closed_wrong_type`;\n"
-        "- a hook: `target_…`, `word_…`, `allowed_invalid`, `enabled_wrong_type`;\n"
+        "- the team and invites: `name_…`, `setup_…`, `invite_…`, `uses_invalid`, `address_…`;\n"
+        "- a hook or a bot: `target_…`, `word_…`, `allowed_invalid`, `commands_invalid`;\n"
+        "- pushes: `endpoint_…`, `keys_invalid`, `page_invalid`, `contact_invalid`;\n"
         "- a retention policy: `retention_…` with `unknown_member`, `wrong_type`, `invalid` or `out_of_range`;\n"
         "- the body as a whole: `body_wrong_type`, `body_unknown_member`.",
     ),

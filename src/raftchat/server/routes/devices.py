@@ -247,7 +247,7 @@ class _Tests:
 @api.Route(
     "PUT /me/activity",
     "putActivity",
-    "Tell that somebody is using this page, or no longer",
+    "Report whether the person is active in this tab",
     answers={"204": {"description": "Taken", "headers": api.INDEX_HEADER}},
     errors=(400, 401, 403, 408, 413, 415, 422, 503),
     description=(

@@ -24,7 +24,7 @@ class DirectPeople(Shape):
     users: Annotated[
         list[str],
         Meta(min_length=1, max_length=PEOPLE_MAX),
-        Rule("With or without your own name. Only your own: your notes.", code="users_invalid"),
+        Rule("Your own name is optional. With only your own name, the room is your notes.", code="users_invalid"),
     ]
 
 

@@ -40,7 +40,7 @@ _IN_PATH = [
     description=lambda config: (
         f"The body is the file, at most {format_size(config.upload_max_bytes)} (`--max-upload`), or a form with one"
         " file. `Content-Type` is its type; without that header, the node infers the type from the content and the"
-        " name. The request is safe to repeat, on any node. The file goes after"
+        " name. The request is safe to repeat, on any node. The file is deleted after"
         f" {format_duration(config.upload_age_ms)} unless it is posted. An account has at most {config.unposted_max:,}"
         f" unposted files, of {format_size(config.unposted_max_bytes)} in all. All guests count as one account."
     ),

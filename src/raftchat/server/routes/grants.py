@@ -35,7 +35,7 @@ _GRANTS = api.answer(api.array(Grant), "Newest first, and accounts last")
 @api.Route(
     "GET /me/grants",
     "getMyGrants",
-    "What one's own account made that gives access",
+    "The grants that your account has created",
     answers=_GRANTS,
     errors=(400, 401, 403, 503),
     description="Only what you may revoke. Not for a token that is limited to rooms.",
@@ -51,7 +51,7 @@ async def _get_own(services: Services, request: Request) -> Response:
 @api.Route(
     "GET /users/{user}/grants",
     "getUserGrants",
-    "What an account made that gives access",
+    "The grants that an account has created",
     answers=_GRANTS,
     errors=(400, 401, 403, 404, 503),
     description=(
@@ -71,8 +71,8 @@ async def _get_grants(services: Services, request: Request) -> Response:
     answers=api.COMMITTED,
     errors=(400, 401, 403, 404, 409, 503, 507),
     description=(
-        "Not by an API token. Members revoke their own tokens, hooks and sign-on. Administrators revoke any grant, also"
-        " after its maker was deleted. A bot loses its tokens, and an account is disabled."
+        "An API token may not do this. Members revoke their own tokens, hooks and sign-on. Administrators revoke any"
+        " grant, also after its maker was deleted. A bot loses its tokens, and an account is disabled."
     ),
     parameters=[api.path("id", {"type": "string"}, "The grant's ID.")],
 )

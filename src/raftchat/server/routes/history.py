@@ -18,7 +18,7 @@ from raftchat.server.views.pages import PAGE, Pages
 _CURSORS = {
     "before": "The newest messages with a lower ID. There need not be a message with this ID.",
     "after": "The oldest messages with a higher ID. There need not be a message with this ID.",
-    "around": "This message, or its place, is in the middle. It is always on the page.",
+    "around": "The page is centred on this ID, and includes that message if it exists.",
 }
 
 
@@ -84,8 +84,8 @@ def _conversation_shapes() -> dict[str, Json]:
     users = {"type": "array", "items": {"type": "string"}}
     reaction = api.shape({"Emoji": {"type": "string"}, "Count": count, "Users": users})
     replies = (
-        f"Only of a thread's first message. Beyond {ROWS_MAX:,} rows in the cluster (see `conversation_full`), new"
-        " replies are posted but join no thread."
+        "Only of a thread's first message. While a member of the cluster runs version 0.2, replies beyond"
+        f" {ROWS_MAX:,} rows (see `conversation_full`) are posted but join no thread."
     )
     return {
         "Pinned": {"type": "boolean", "description": "Only of a pinned message, and then true."},

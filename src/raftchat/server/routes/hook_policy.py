@@ -76,7 +76,7 @@ def _policy_response(services: Services) -> Response:
     "Replace the allow list, or turn outgoing hooks on or off",
     answers=api.answer(HookPolicy, "Committed"),
     errors=(400, 401, 403, 408, 409, 413, 415, 422, 503, 507),
-    description=f"{api.ADMINISTRATORS} Missing members stay as they are.",
+    description=f"{api.ADMINISTRATORS} Fields that are left out keep their values.",
     body=api.json_body(HookPolicyChange),
 )
 async def _put_hook_policy(services: Services, request: Request) -> Response:

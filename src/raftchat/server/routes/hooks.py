@@ -164,7 +164,7 @@ async def _remove_hook(services: Services, request: Request) -> Response:
 @api.Route(
     "POST /rooms/{room}/hooks/{id}/retry",
     "retryHook",
-    "Let a failing or stopped hook try again now",
+    "Retry a failing or stopped hook now",
     answers=api.COMMITTED,
     errors=_CHANGE_ERRORS,
     description=_MANAGERS,

@@ -40,7 +40,7 @@ class InboxCount(Shape):
 @api.Route(
     "GET /me/inbox",
     "getInbox",
-    "The messages that are meant for the account",
+    "The account's inbox",
     answers=api.answer(
         {"type": "array", "items": api.ref("InboxItem")}, "Newest first", headers=api.INDEX_HEADER | api.LINK_HEADER
     ),
@@ -81,7 +81,7 @@ async def _get_inbox(services: Services, request: Request) -> Response:
     "How many messages of the inbox are unread",
     answers=api.answer(InboxCount),
     errors=(400, 401, 503),
-    description="This is the number on the page's icon. It covers the messages up to `X-Raft-Index`.",
+    description="This is the badge on the web client's icon. It covers the messages up to `X-Raft-Index`.",
     parameters=api.CONSISTENCY,
 )
 async def _get_count(services: Services, request: Request) -> Response:

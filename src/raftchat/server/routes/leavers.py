@@ -85,8 +85,8 @@ async def _get_hooks(services: Services, request: Request) -> Response:
     answers=api.COMMITTED,
     errors=_ERRORS,
     description=(
-        f"{api.ADMINISTRATORS} Not with an API token, and in a private room only as its member. The hook keeps its URL"
-        " and its secret, which its creator may still know."
+        f"{api.ADMINISTRATORS} An API token may not do this. In a private room, you must be a member. The hook keeps"
+        " its URL and its secret, which its creator may still know."
     ),
     parameters=[HOOK_ID],
 )

@@ -61,7 +61,7 @@ async def _get_message(services: Services, request: Request) -> Response:
     answers=api.answer(Edited, "The message"),
     errors=(400, 401, 403, 404, 408, 409, 413, 415, 422, 429, 503, 507),
     description=(
-        "The message keeps ID, time and place, and gets `EditedAt`. Only the account that posted the message may edit"
+        "The message keeps its ID and time, and gets `EditedAt`. Only the account that posted the message may edit"
         " it: the message must have the account's name, and be newer than the account. Other accounts get 403"
         " `not_author`, and guests 401 `login_required`. With `--auth open`, everybody gets 403 `auth_open`.\n\n"
         f"Edits count towards `--post-rate`. {_QUOTA_RULE}"

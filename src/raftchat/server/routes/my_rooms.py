@@ -37,12 +37,16 @@ class MyRoomChange(Shape):
     starred: bool | UnsetType = UNSET
     notify: Annotated[
         str | UnsetType,
-        Rule("What clients notify of. At first `mentions`.", sent_as=Literal[NOTIFY], code="notify_invalid"),
+        Rule(
+            "Which messages cause a notification. The default is `mentions`.",
+            sent_as=Literal[NOTIFY],
+            code="notify_invalid",
+        ),
     ] = UNSET
     read_id: Annotated[
         Annotated[int, Meta(ge=0, le=INDEX_MAX)] | UnsetType,
         Rule(
-            "Messages up to this ID are read. At first, those from before the account are.",
+            "Messages up to this ID are read. Initially, messages older than the account count as read.",
             code="read_id_invalid",
             digits_only=True,
         ),
@@ -93,11 +97,11 @@ async def _get_my_rooms(services: Services, request: Request) -> Response:
     answers=api.answer(api.ref("MyRoom"), "Committed"),
     errors=(400, 401, 403, 404, 408, 409, 413, 415, 422, 429, 503, 507),
     description=(
-        "Missing members stay as they are. A `ReadID` above the room's `LastID` means `LastID`. Requests with only"
-        " a `ReadID` share one log entry per second and node, so they may wait that long; the others count for"
-        " `--post-rate`. A record ends with its room, its account, or the membership in a private room. Their number"
-        f" has no limit. Only while a member runs version 0.2, an account has at most {OWN_RECORDS_MAX:,} records, and"
-        f" the cluster {RECORDS_MAX:,} (409 `too_many_records`)."
+        "Fields that are left out keep their values. A `ReadID` above the room's `LastID` means `LastID`. Requests"
+        " with only a `ReadID` share one log entry per second and node, so they may wait that long; the others count"
+        " for `--post-rate`. A record ends with its room, its account, or the membership in a private room. Their"
+        f" number has no limit. Only while a member runs version 0.2, an account has at most {OWN_RECORDS_MAX:,}"
+        f" records, and the cluster {RECORDS_MAX:,} (409 `too_many_records`)."
     ),
     parameters=[api.flag("back", "`true`: accept a `ReadID` below the stored one, which marks messages as unread.")],
     body=api.json_body(MyRoomChange),

@@ -41,7 +41,7 @@ _PEOPLE_MAX, _LOOKED_AT = 3, 10
 _FRAME = AccountFrame(
     "threads",
     "MyThread",
-    "a thread that the account follows or has read has a new reply, or the account changed its place in it. It has"
+    "a thread that the account follows or has read has a new reply, or the account followed, left or read it. It has"
     " `RoomName`, `ID`, `Following` and `ReadID`, and comes before that reply.",
 )
 
@@ -86,7 +86,7 @@ def _my_thread(services: Services, account: Account, key: bytes, root: int) -> M
 @api.Route(
     "GET /me/threads/{room}",
     "getMyThreads",
-    "Some threads of a room, as the account has them",
+    "The account's follow and read state of some threads in a room",
     answers=api.answer(api.array(MyThread), "In the order of `ids`. Empty if the account sees no such room."),
     errors=(400, 401, 403, 422, 503),
     parameters=[
@@ -122,8 +122,9 @@ async def _get_my_threads(services: Services, request: Request) -> Response:
     answers=api.answer(MyThread, "Committed"),
     errors=(400, 401, 403, 404, 408, 409, 413, 415, 422, 429, 503, 507),
     description=(
-        "`id` is any message of the thread. Missing members stay as they are. An account follows a thread by itself"
-        " when it has written or is mentioned in the first message or in a reply. `Following` counts for `--post-rate`."
+        "`id` is any message of the thread. Fields that are left out keep their values. An account follows a thread"
+        " by itself when it has written or is mentioned in the first message or in a reply. `Following` counts for"
+        " `--post-rate`."
     ),
     parameters=[MESSAGE_ID],
     body=api.json_body(ThreadChange),

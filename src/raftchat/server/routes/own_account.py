@@ -237,7 +237,8 @@ def _own_cookie(services: Services, request: Request, session: Session) -> Heade
     answers=api.COMMITTED,
     errors=(400, 401, 403, 409, 413, 415, 422, 429, 503, 507),
     description=(
-        "All other logins of the account end. Not by an API token. Wrong passwords count for `--login-attempts`."
+        "All other logins of the account end. An API token may not do this. Wrong passwords count for"
+        " `--login-attempts`."
     ),
     body=api.json_body(NewPassword),
 )

@@ -105,7 +105,7 @@ async def _get_settings(services: Services, request: Request) -> Response:
     "Change the account's settings",
     answers=api.answer(OwnSettings, "Committed"),
     errors=(400, 401, 403, 408, 409, 413, 415, 422, 429, 503, 507),
-    description="A member that is missing stays as it is. Other accounts see the time zone.",
+    description="Fields that are left out keep their values. Other accounts see the time zone.",
     body=api.json_body(OwnSettings),
 )
 async def _put_settings(services: Services, request: Request) -> Response:

@@ -27,7 +27,8 @@ class NotificationClaim(Shape):
     room_name: Annotated[str, Rule(code="notification_invalid")]
     id: Annotated[api.Id, Rule(code="notification_invalid", digits_only=True)]
     if_meant: Annotated[
-        bool, Rule("True: only if the message is meant for the account, and this is no quiet time of it.")
+        bool,
+        Rule("`true`: only if a push would be sent for the message, given the account's settings and quiet hours."),
     ] = False
 
 

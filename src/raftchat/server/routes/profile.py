@@ -29,7 +29,7 @@ from raftchat.server.services.services import Services
 from raftchat.server.views.people import people_json
 
 _ERRORS = (400, 401, 403, 408, 409, 413, 415, 422, 503, 507)
-_PARTIAL = "A member that is missing stays as it is, and an empty one is removed."
+_PARTIAL = "Fields that are left out keep their values. An empty string removes a value."
 
 
 class NewProfile(Shape):

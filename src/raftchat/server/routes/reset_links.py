@@ -59,13 +59,13 @@ class ResetFacts(Shape):
 @api.Route(
     "POST /users/{user}/reset-link",
     "createResetLink",
-    "Create a link with which somebody gets into their account",
+    "Create a password reset link",
     answers=api.answer(ResetLink, status=201),
     errors=(400, 401, 403, 404, 409, 413, 415, 422, 503, 507),
     description=(
-        f"{api.ADMINISTRATORS} Not by an API token. The link is shown only once, and begins as that of an invite. The"
-        " old password works until it is used. It ends with the account's next link or password, when the account is"
-        " disabled, when its creator is reset or stops being an administrator, and at a restore."
+        f"{api.ADMINISTRATORS} An API token may not do this. The link is shown only once, and begins as that of an"
+        " invite. The old password works until it is used. It ends with the account's next link or password, when the"
+        " account is disabled, when its creator is reset or stops being an administrator, and at a restore."
     ),
     body=api.json_body(NewResetLink) | {"required": False},
 )

@@ -391,7 +391,7 @@ def _new_policy(limits: Json, **more: Json) -> Json:
         "properties": {**limits, "MaxFileBytes": _SIZE | {"description": _FILES}, **more},
         "additionalProperties": False,
         "description": (
-            "null means no limit, and so does a missing member that has no default. The `MaxAge` of a room replaces"
+            "null means no limit, and so does a missing field that has no default. The `MaxAge` of a room replaces"
             " the cluster's. But a `MaxAge` that is longer than the cluster's counts only if an administrator set it."
             " This also holds if the cluster's becomes shorter later."
         ),

@@ -36,7 +36,7 @@ _ARCHIVED = Rule(
     " `room_archived`."
 )
 _ANNOUNCEMENTS = Rule(
-    "Only owners, administrators and their hooks begin messages (403 `announcements_only`). All may reply and react."
+    "Only owners, administrators and their hooks can post (403 `announcements_only`). All may reply and react."
 )
 
 
@@ -78,9 +78,9 @@ async def _get_settings(services: Services, request: Request) -> Response:
     answers=api.answer(RoomSettings, "Committed"),
     errors=(400, 401, 403, 404, 408, 409, 413, 415, 422, 429, 503, 507),
     description=(
-        "For administrators, and for the owners of a private room. Missing members stay as they are. From the answer"
-        " on, no node takes a post that the settings forbid. A direct room has no settings (403 `room_direct`). They"
-        " end with their room, or when a private room becomes public."
+        "For administrators, and for the owners of a private room. Fields that are left out keep their values. From"
+        " the answer on, no node takes a post that the settings forbid. A direct room has no settings (403"
+        " `room_direct`). They end with their room, or when a private room becomes public."
     ),
     body=api.json_body(RoomSettingsChange),
 )

@@ -44,7 +44,7 @@ _ERRORS = (400, 401, 403, 409, 422, 429, 503, 507)
 @api.Route(
     "DELETE /me/saved/{room}/{id}",
     "deleteSaved",
-    "Take a message off the saved ones",
+    "Remove a message from the saved list",
     answers=api.COMMITTED,
     errors=_ERRORS,
     description="204 also if it was not saved.",
@@ -71,7 +71,7 @@ async def _save(services: Services, request: Request) -> Response:
         {"type": "array", "items": api.ref("Found")}, "Newest first", headers=api.INDEX_HEADER | api.LINK_HEADER
     ),
     errors=(400, 401, 503),
-    description="As `/search` lists messages, with empty `Marks`.",
+    description="The format is that of `/search`, with empty `Marks`.",
     parameters=lambda config: [
         api.limit(config.search_limit_default, config.search_limit_max),
         api.query("before", api.INDEX, "Only messages with a lower ID."),

@@ -55,7 +55,7 @@ _USES_PER_AGE = 30
 
 
 _LISTING = "The tokens themselves are not shown. Not for a token that is limited to rooms."
-_ENDING_OWN = "Not by an API token."
+_ENDING_OWN = "An API token may not do this."
 _ENDING_OTHERS = f"{api.ADMINISTRATORS} An API token cannot do this to its own account."
 _TOKEN_LIMIT = f"An account has at most {SESSIONS_MAX} API tokens (409 `too_many_tokens`)."
 _SESSION_ID = api.path("id", {"type": "integer", "minimum": 1}, "The session's ID.")
@@ -88,7 +88,7 @@ LifetimeMs = Annotated[
 ROOMS = Rule(check=_checked_rooms, code="rooms_wrong_type", restricts=True)
 _READ_ONLY = Rule(
     "The token changes nothing: every write is refused with 403 `token_read_only`. A node of version 0.2.0 ignores"
-    " this member, so look for `ReadOnly` in the answer.",
+    " this field, so look for `ReadOnly` in the answer.",
     restricts=True,
 )
 
@@ -222,7 +222,7 @@ async def _end_session(services: Services, request: Request) -> Response:
     "Create an API token of one's own account",
     answers=api.answer(NewToken, status=201),
     errors=(400, 401, 403, 404, 409, 413, 415, 422, 503, 507),
-    description=f"By a login: not by an API token. {_TOKEN_LIMIT}",
+    description=f"It needs a login, not an API token. {_TOKEN_LIMIT}",
     body=api.json_body(TokenWish),
 )
 @api.Route(
@@ -231,7 +231,7 @@ async def _end_session(services: Services, request: Request) -> Response:
     "Create an API token of an account",
     answers=api.answer(NewToken, status=201),
     errors=(400, 401, 403, 404, 409, 413, 415, 422, 503, 507),
-    description=f"{api.ADMINISTRATORS} Not by an API token. {_TOKEN_LIMIT}",
+    description=f"{api.ADMINISTRATORS} An API token may not do this. {_TOKEN_LIMIT}",
     body=api.json_body(TokenWish),
 )
 async def _make_token(services: Services, request: Request) -> Response:
@@ -295,7 +295,7 @@ async def _renew(services: Services, request: Request) -> Response:
 @api.Route(
     "POST /me/page-token",
     "makePageToken",
-    "A token that the web client shows to other nodes",
+    "Create a token that the web client sends to other nodes",
     answers=api.answer(PageToken),
     errors=(400, 401, 403, 409, 503, 507),
     description=lambda config: (

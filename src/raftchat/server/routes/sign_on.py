@@ -61,8 +61,8 @@ class NewSignOn(Shape):
     purpose: Annotated[
         Purpose,
         Rule(
-            "`link`: connect the person to the account of the login, or of `Code`. `renew`: ask the person nothing,"
-            " create no account, and return without a word if it fails."
+            "`link`: connect the person to the account of the login, or of `Code`. `renew`: do not prompt, create no"
+            " account, and return silently on failure."
         ),
     ] = Purpose.LOGIN
     code: Annotated[str, Rule("For `link`: the end of a reset link.")] = ""
@@ -160,7 +160,7 @@ class SignOnRoutes:
     @api.Route(
         "GET /login/oidc/callback",
         "endSignOn",
-        "Take a browser back from the provider, and log it in",
+        "Finish a sign-on when the provider redirects the browser back",
         answers=_REDIRECT,
         errors=(400, 401, 403, 404, 409, 503, 507),
         description="The redirect URI to register at the provider. It sets the same cookie as `POST /login`.",
@@ -282,7 +282,7 @@ async def _own_login(services: Services, request: Request, purpose: Purpose) -> 
 @api.Route(
     "GET /me/sign-on",
     "getMySignOn",
-    "How one's own account and login relate to single sign-on",
+    "The single sign-on status of your account and login",
     answers=api.answer(OwnSignOn),
     errors=(400, 401, 503),
     parameters=api.CONSISTENCY,
@@ -316,12 +316,12 @@ def _not_renewed(services: Services) -> int:
 @api.Route(
     "DELETE /users/{user}/sign-on",
     "unlinkUser",
-    "Separate an account from its person at the provider",
+    "Unlink an account from its single sign-on identity",
     answers=api.COMMITTED,
     errors=(400, 401, 403, 404, 409, 503, 507),
     description=(
-        f"{api.ADMINISTRATORS} Not by an API token. Its logins through the provider end. If that person signs on again,"
-        " they get a new account."
+        f"{api.ADMINISTRATORS} An API token may not do this. Its logins through the provider end. If that person signs"
+        " on again, they get a new account."
     ),
 )
 async def _unlink(services: Services, request: Request) -> Response:

@@ -21,12 +21,14 @@ class Slack:
     @api.Route("GET /slack/api/{method}", access=api.Access.STATELESS)
     @api.Route("POST /slack/api/{method}", access=api.Access.STATELESS)
     async def call(self, request: Request) -> Response:
+        """Slack's Web API. `apps.connections.open` returns the URL of the WebSocket `/slack/socket`."""
         from raftchat.server.slack.dispatch import answer
 
         return await answer(self._services, request, request.path_params["method"], self._unknown_methods)
 
     @api.Route("POST /slack/upload/{secret}", access=api.Access.SECRET_URL)
     async def upload(self, request: Request) -> Response:
+        """Receive a file at the URL that `files.getUploadURLExternal` returned."""
         from raftchat.server.slack.upload_urls import receive
 
         request.scope["path"] = "/slack/upload/{secret}"  # A fault logs the path, which must not reveal the secret.
@@ -34,6 +36,7 @@ class Slack:
 
     @api.Route("POST /slack/commands/{secret}", access=api.Access.SECRET_URL)
     async def respond(self, request: Request) -> Response:
+        """Receive a bot's answer at the `response_url` of a slash command."""
         from raftchat.server.slack.socket_mode.commands import answer_response_url
 
         request.scope["path"] = "/slack/commands/{secret}"

@@ -113,6 +113,7 @@ class WebClient:
 
     @api.Route("GET /web/{path:path}", access=api.Access.STATELESS, extra_slashes=True)
     async def file(self, request: Request) -> Response:
+        """Serve a file of the web client."""
         # Looked up among known names: no path from outside ever reaches the file system.
         name = request.path_params["path"]
         if name in self._sources:

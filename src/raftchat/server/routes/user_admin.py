@@ -65,7 +65,7 @@ class Act(Shape):
     from_: Annotated[str, Rule("The client's address.")]
     what: str
     of: Annotated[str, Rule("The account, room or member that it is about.")]
-    detail: Annotated[str | UnsetType, Rule("For people, where `What` does not speak for itself.")] = UNSET
+    detail: Annotated[str | UnsetType, Rule("A human-readable explanation, if `What` needs one.")] = UNSET
 
 
 def _act(record: AuditRecord) -> Act:
@@ -155,15 +155,15 @@ async def _delete_user(services: Services, request: Request) -> Response:
     answers=api.answer(api.array(Act)),
     errors=(400, 401, 403, 503),
     description=(
-        f"{api.ADMINISTRATORS} The newest {AUDIT_MAX} acts of administrators, and {ACTS_MAX} of owners of private"
-        " rooms. Each record says who did what, and from which address. An act is recorded before it is carried out,"
-        " so the log can list an act that was then refused. Each node also logs it."
+        f"{api.ADMINISTRATORS} The newest {AUDIT_MAX} operations of administrators, and {ACTS_MAX} of owners of private"
+        " rooms. Each record says who did what, and from which address. An operation is recorded before it runs, so"
+        " the log can list one that was then refused. Each node also logs it."
     ),
     parameters=lambda config: [
         api.query(
             "limit",
             api.LIMIT | {"default": config.users_limit_default},
-            f"The newest acts. More than {config.users_limit_max} means {config.users_limit_max}.",
+            f"The newest records. More than {config.users_limit_max} means {config.users_limit_max}.",
         )
     ],
 )

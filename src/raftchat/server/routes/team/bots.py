@@ -31,7 +31,7 @@ from raftchat.server.views.accounts import Token, UserName
 
 _ERRORS = (400, 401, 403, 404, 503, 507)
 _BODY_ERRORS = (409, 413, 415, 422)
-_SHOWN_ONCE = f"{api.ADMINISTRATORS} Not by an API token. The tokens are shown only once, and do not expire."
+_SHOWN_ONCE = f"{api.ADMINISTRATORS} An API token may not do this. The tokens are shown only once, and do not expire."
 
 _Commands = Annotated[list[str], Meta(max_length=COMMANDS_MAX)]
 _COMMANDS = Rule(
@@ -52,7 +52,7 @@ class BotChange(Shape):
 
 
 class BotShape(Shape):
-    id: Annotated[int, Rule("Its account's.")]
+    id: Annotated[int, Rule("The ID of the bot's account.")]
     name: UserName
     commands: Sequence[str]
     disabled: bool
@@ -118,7 +118,7 @@ async def _create_bot(services: Services, request: Request) -> Response:
     "Set a bot's slash commands, or disable or enable it",
     answers=api.answer(BotShape),
     errors=(*_ERRORS, *_BODY_ERRORS),
-    description=f"{api.ADMINISTRATORS} What the body leaves out stays as it is.",
+    description=f"{api.ADMINISTRATORS} Fields that are left out keep their values.",
     body=api.json_body(BotChange),
 )
 async def _change_bot(services: Services, request: Request) -> Response:

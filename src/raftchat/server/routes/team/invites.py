@@ -125,9 +125,9 @@ async def _get_invites(services: Services, request: Request) -> Response:
     answers=api.answer(NewInvite, status=201),
     errors=(400, 401, 403, 404, 409, 413, 415, 422, 503, 507),
     description=(
-        f"{api.ADMINISTRATORS} Not by an API token. The link is shown only once. It begins with `Address`. Without"
-        " that member, it begins with the request's `Host`, or with the first of `--public-urls` if that option lists"
-        f" only other hosts. A restore revokes it. At most {INVITES_MAX:,} are valid at a time (409"
+        f"{api.ADMINISTRATORS} An API token may not do this. The link is shown only once. It begins with `Address`."
+        " Without that field, it begins with the request's `Host`, or with the first of `--public-urls` if that"
+        f" option lists only other hosts. A restore revokes it. At most {INVITES_MAX:,} are valid at a time (409"
         " `too_many_invites`)."
     ),
     parameters=[api.flag("qr", "`true`: also the link's QR code.")],

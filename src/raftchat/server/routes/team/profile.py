@@ -77,7 +77,7 @@ async def _get_team(services: Services, request: Request) -> Response:
     answers=api.answer(Team, "Committed"),
     errors=(400, 401, 403, 409, 413, 415, 422, 503, 507),
     description=(
-        f"{api.ADMINISTRATORS} A member that is missing stays as it is. Closing needs all nodes upgraded; until then"
+        f"{api.ADMINISTRATORS} Fields that are left out keep their values. Closing needs all nodes upgraded; until then"
         " the answer is `upgrade_pending`, and the name stays too."
     ),
     body=api.json_body(TeamName, Closing),

@@ -40,7 +40,7 @@ _On = Annotated[bool, Rule("False after a restore. Turning it on skips unsent me
 _Contact = Annotated[
     str,
     Rule(
-        "Whom a push service may ask. Empty: the domain of the device's page.",
+        "The operator's address, for push services. Empty: the domain of the device's page.",
         check=_checked_contact,
         schema={"pattern": _CONTACT},
     ),
@@ -135,7 +135,7 @@ async def _get_push(services: Services, request: Request) -> Response:
     "Turn pushes on or off, or set their contact and the allowed services",
     answers=api.answer(TeamPush, "Committed"),
     errors=(400, 401, 403, 408, 409, 413, 415, 422, 503, 507),
-    description=f"{api.ADMINISTRATORS} Missing members stay as they are.",
+    description=f"{api.ADMINISTRATORS} Fields that are left out keep their values.",
     body=api.json_body(PushChange),
 )
 async def _put_push(services: Services, request: Request) -> Response:
