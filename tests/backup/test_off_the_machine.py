@@ -14,7 +14,7 @@ from click.testing import CliRunner
 from raftchat.cli import main
 from tests.backup.data_dir import DataDir, contents
 
-MANUAL = Path(__file__).parents[2] / "docs/deploy.md"
+MANUAL = Path(__file__).parents[2] / "docs/backup.md"
 
 
 def run(*arguments: object) -> None:

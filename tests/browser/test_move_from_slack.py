@@ -1,4 +1,4 @@
-"""The section "Move from Slack" of docs/guide.md, step by step: from an export to a colleague who sees her history."""
+"""The section "Move from Slack" of docs/import.md, step by step: from an export to a colleague who sees her history."""
 
 from __future__ import annotations
 
@@ -44,7 +44,7 @@ def open_link(page: Page, link: str) -> Page:
 
 
 def test_a_colleague_finds_her_name_and_history_by_the_guide_alone(new_context: NewContext, tmp_path: Path) -> None:
-    section = PAGE.read_text().partition("## Move from Slack")[2].partition("\n## ")[0]
+    section = PAGE.with_name("import.md").read_text().partition("## Move from Slack")[2].partition("\n## ")[0]
     for port in ("12379", "12380"):
         section = section.replace(port, str(free_port()))
     importing, starting = (block.strip() for block in re.findall(r"```sh\n(.*?)```", section, re.DOTALL))

@@ -1,4 +1,4 @@
-"""The procedures in docs/deploy.md and in error messages, run verbatim, each on the machine that it names."""
+"""The procedures in docs/cluster.md and in error messages, run verbatim, each on the machine that it names."""
 
 from __future__ import annotations
 
@@ -23,14 +23,14 @@ pytestmark = [
     pytest.mark.process,
     pytest.mark.skipif(not AVAILABLE, reason="network namespaces need root and iproute2"),
 ]
-MANUAL = Path(__file__).resolve().parents[2] / "docs" / "deploy.md"
+MANUAL = Path(__file__).resolve().parents[2] / "docs" / "cluster.md"
 API = "http://127.0.0.1:12380"
 ACCOUNT = shlex.quote(json.dumps({"User": "operator", "Password": "correct horse"}))
 
 
 def recipe(heading: str, number: int = 1) -> str:
     """The commands in the manual's `number`-th block below a heading."""
-    section = MANUAL.read_text().split(f"\n### {heading}\n")[1].split("\n### ")[0].split("\n## ")[0]
+    section = MANUAL.read_text().split(f"\n## {heading}\n")[1].split("\n## ")[0]
     return section.split("```sh\n")[number].split("```")[0]
 
 

@@ -1,4 +1,4 @@
-"""docs/deploy.md, typed as it stands on four new Debian 12 servers with systemd. `make wheels-test` runs this."""
+"""The administrator's pages, typed as they stand on four new Debian 12 servers with systemd: `make wheels-test`."""
 
 from __future__ import annotations
 
@@ -40,9 +40,14 @@ echo "* $(cat /etc/ssh/ssh_host_ed25519_key.pub)" >~/.ssh/known_hosts
 """What a server has when its operator first logs in."""
 
 
+def section(heading: str) -> str:
+    """The text up to the next heading, from the one page that has this heading."""
+    (text,) = filter(None, (page.read_text().partition(f"# {heading}\n")[2] for page in ROOT.glob("docs/*.md")))
+    return text.split("\n##")[0]
+
+
 def blocks(heading: str) -> list[str]:
-    text = (ROOT / "docs/deploy.md").read_text().split(f"# {heading}\n")[1].split("\n##")[0]
-    return re.findall(r"```sh\n(.*?)```", text.replace("\\\n", ""), re.S)
+    return re.findall(r"```sh\n(.*?)```", section(heading).replace("\\\n", ""), re.S)
 
 
 class Operator:
@@ -203,9 +208,9 @@ def check_backups(operator: Operator) -> None:
 
 
 def check_copies_off_the_machine(operator: Operator) -> None:
-    server, manual = operator.servers[1], (ROOT / "docs/deploy.md").read_text()
-    section = manual.split("# Copies off the machine\n")[1].replace("backup@vault.example.org", f"10.0.0.{PROXY}")
-    prepare, unit, fetch = re.findall(r"```\w+\n(.*?)```", section, re.S)[:3]
+    server = operator.servers[1]
+    text = section("Copies off the machine").replace("backup@vault.example.org", f"10.0.0.{PROXY}")
+    prepare, unit, fetch = re.findall(r"```\w+\n(.*?)```", text, re.S)[:3]
     for line in prepare.splitlines():
         server.type(line)
     (edit := server.root / "etc/systemd/system/raft-chat-backup.service.d").mkdir()
@@ -220,7 +225,7 @@ def check_restore(operator: Operator) -> None:
     operator.follow(*blocks("Backups"))
     for number in NODES:
         servers[number].type("systemctl stop raft-chat\nscp -r 10.0.0.1:/var/backups/raft-chat/latest/ best")
-    restore, start = blocks("The majority is lost")
+    restore, start = blocks("Restore the servers")
     for number, command in re.findall(r"^node (\d): (.*)", operator.follow(restore), re.M):
         servers[int(number)].type(command.replace("DIR", "/var/lib/raft-chat"))
     operator.follow(start)

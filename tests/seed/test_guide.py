@@ -1,4 +1,4 @@
-"""The commands of docs/guide.md, run in order against one fresh node, answer as the page shows.
+"""The commands of docs/api.md and two more pages, run in order against one fresh node, answer as the pages show.
 
 A code block without a language that begins with a status is an answer to a `curl` line of the `sh` block above it. So
 is a `json` block that follows one in the same section. IDs and times may differ. Every other command has to succeed,
@@ -20,7 +20,9 @@ from tests.seed.test_quick_start import Terminal
 from tests.seed.test_readme import Reader
 
 pytestmark = pytest.mark.process
-PAGE = Path(__file__).resolve().parents[2] / "docs" / "guide.md"
+PAGE = Path(__file__).resolve().parents[2] / "docs" / "api.md"
+TOUR = "".join(PAGE.with_name(name).read_text() for name in ("api.md", "accounts.md", "retention.md"))
+"""The other two go on with the administrator and the room that the first one creates."""
 NODE = "raft-chat --id "
 """How the command begins that starts the node."""
 STATUS = re.compile(r"(\d{3}) [A-Z]")
@@ -166,7 +168,7 @@ class Machine:
 @pytest.fixture(scope="module")
 def answers(tmp_path_factory: pytest.TempPathFactory) -> Iterator[list[list[Answer]]]:
     """Of each example's commands, run in the order of the page."""
-    page = PAGE.read_text()
+    page = TOUR
     machine = Machine(tmp_path_factory.mktemp("guide"), page)
     try:
         machine.wait_ready()
@@ -181,16 +183,16 @@ def told(page: str, answers: list[list[Answer]]) -> str:
 
 
 def test_every_command_of_the_page_is_answered_as_it_shows(answers: list[list[Answer]]) -> None:
-    assert not told(PAGE.read_text(), answers)
+    assert not told(TOUR, answers)
 
 
 def test_the_page_has_commands_and_shows_answers() -> None:
-    found = examples(PAGE.read_text())
+    found = examples(TOUR)
     assert sum(command.startswith("curl ") for example in found for command in example.commands) >= 15
     assert sum(len(example.shown) for example in found) >= 4
     # A fence that does not close would hide what follows.
-    blocks = re.findall(r"^( *)```\w*\n.*?^\1```$", PAGE.read_text(), re.M | re.S)
-    assert PAGE.read_text().count("```") == 2 * len(blocks)
+    blocks = re.findall(r"^( *)```\w*\n.*?^\1```$", TOUR, re.M | re.S)
+    assert TOUR.count("```") == 2 * len(blocks)
 
 
 @pytest.mark.parametrize(
@@ -205,6 +207,6 @@ def test_the_page_has_commands_and_shows_answers() -> None:
     ],
 )
 def test_a_lie_on_the_page_is_found(answers: list[list[Answer]], truth: str, lie: str) -> None:
-    page = PAGE.read_text()
+    page = TOUR
     assert truth in page
     assert told(page.replace(truth, lie), answers)

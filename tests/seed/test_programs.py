@@ -1,4 +1,4 @@
-"""Runs the examples of docs/programs.md as they stand, on a free port."""
+"""Runs the examples of docs/webhooks.md as they stand, on a free port."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ pytestmark = pytest.mark.process
 
 def test_the_alert_the_bot_and_the_bridge(new_cluster: Callable[..., Cluster]) -> None:
     node = new_cluster(1).start()[1]
-    page = (ROOT / "docs" / "programs.md").read_text().replace("8000", str(free_port()))
+    page = (ROOT / "docs" / "webhooks.md").read_text().replace("8000", str(free_port()))
     alert, setup, bot, bridge = re.findall(r"^```\w+\n(.*?)^```$", page, flags=re.M | re.S)[:4]
     path = f"{Path(raft_chat()[0]).parent}:{os.environ['PATH']}"
     env = os.environ | {"RAFTCHAT_URL": node.url, "PATH": path, "no_proxy": "*"}

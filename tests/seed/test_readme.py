@@ -1,4 +1,4 @@
-"""The README's quick start and the backups of docs/deploy.md, followed from top to bottom: each command does its work.
+"""The README's quick start and the backups of docs/backup.md, followed from top to bottom: each command does its work.
 
 Nodes get a terminal of their own. What is to be done by hand stands in comments: `# stop node 1`, `# stop all nodes`,
 `# start node 1`. `rct_…` is the token that was answered last.
@@ -18,7 +18,7 @@ from tests.seed.test_quick_start import ONE, POST_HELLO, README, Terminal, termi
 
 __all__ = ["terminal"]
 pytestmark = pytest.mark.process
-DEPLOY = README.parent / "docs" / "deploy.md"
+BACKUP = README.parent / "docs" / "backup.md"
 PASSWORD = b"battery staple\n"
 
 
@@ -108,8 +108,8 @@ def test_the_backup_of_the_manual_can_be_restored(terminal: Terminal) -> None:
     reader = Reader(terminal)
     reader.follow(ONE)
     reader.follow(POST_HELLO)
-    page = DEPLOY.read_text().replace("/var/lib/raft-chat", "./raft-chat-1").replace("/var/backups", "./backups")
-    said = [reader.follow(step) for step in steps(page, "Restore")]
+    page = BACKUP.read_text().replace("/var/lib/raft-chat", "./raft-chat-1").replace("/var/backups", "./backups")
+    said = [reader.follow(step) for step in steps(page, "Restore a node without systemd")]
     assert len(said) == 5
     assert "login_required" in reader.follow("curl http://127.0.0.1:12380/rooms/general || true")
     reader.stop("1")
