@@ -79,7 +79,7 @@ class Restored(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class Exported:
-    """A line of an export (docs/deploy.md), to which each part adds its members. Parts get one of the subclasses."""
+    """A line of an export (docs/import.md), to which each part adds its members. Parts get one of the subclasses."""
 
     line: dict[str, Any]
     is_whole: bool

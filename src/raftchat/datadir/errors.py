@@ -11,7 +11,7 @@ DISK_FULL = frozenset({errno.ENOSPC, errno.EDQUOT})
 """Values of `OSError.errno` for a full disk. They do not mean that the file is damaged."""
 _REMEDIES = {
     errno.EROFS: "the kernel remounts read-only when a disk fails: see `dmesg`",
-    errno.EIO: "the disk cannot read or write there: see `dmesg`, and docs/deploy.md before you replace it",
+    errno.EIO: "the disk cannot read or write there: see `dmesg`, and docs/troubleshooting.md before you replace it",
 }
 
 

@@ -27,7 +27,7 @@ _TEMPORARY = re.compile(r"[0-9]{20}-[a-z]+\.table\.tmp")
 MISSING = "this file of a snapshot is missing"
 REMEDY = (
     "a member of a larger cluster can start without its directory, and gets everything from the others; otherwise "
-    "restore a backup, or this directory with `raft-chat restore` (docs/deploy.md)"
+    "restore a backup, or this directory with `raft-chat restore` (docs/troubleshooting.md)"
 )
 _STEP_BYTES = 1 << 20
 CHECKED_AT_START_BYTES = 16 << 20

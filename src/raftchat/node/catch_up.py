@@ -274,7 +274,7 @@ class FailedTransfers:
         else:
             log.error(
                 "A peer cannot get the snapshot from here, as a file is damaged: %s. With a majority up without this "
-                "node, stop it and start it with an empty directory (docs/deploy.md)",
+                "node, stop it and start it with an empty directory (docs/troubleshooting.md)",
                 damage,
                 extra={"peer": peer},
             )
