@@ -26,7 +26,7 @@ class PostFrame(Frame):
 
 class EditedFrame(Frame):
     meaning = (
-        "A message was edited: the message as it is now. `Index` is the place of the edit in the log; it counts like"
+        "A message was edited: the message as it is now. `Index` is the index of the edit in the log; it counts like"
         " an ID for `since`."
     )
     room_name: str
