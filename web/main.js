@@ -1,8 +1,5 @@
 // Composes the page: makes the parts and starts them.
 
-import { AccountsApi } from "./api/accounts.js";
-import { ClusterApi } from "./api/cluster.js";
-import { PrivateApi } from "./api/private.js";
 import { mountDialogs } from "./dialogs/index.js";
 import { mountFiles } from "./files/index.js";
 import { mountFrame } from "./frame/index.js";
@@ -29,9 +26,6 @@ const app = {
   linked: engine.linked,
   commands: engine.commands,
   peopleFeed: engine.peopleFeed,
-  accounts: new AccountsApi(chat),
-  cluster: new ClusterApi(chat),
-  privateRooms: new PrivateApi(chat),
   find: (id) => document.getElementById(id),
 };
 

@@ -27,9 +27,14 @@ async function opened({ facts = async (room) => ({ ...VAULT, Name: room }), tryP
   const events = ["roleChanged", "roomOpened", "roomRemoved"];
   const session = Object.fromEntries(events.map((name) => [name, (room) => told.push(`${name} ${room}`)]));
   const remove = answered();
-  const api = { policy: async () => POLICY, facts, tryPolicy, remove: remove.call };
-  const privateRooms = { make: access.make.call, open: access.open.call };
-  const settings = new RoomSettings({ store, session, rooms: api, privateRooms, ask: ask.call }, FakeDialog);
+  const chat = {
+    retention: async () => POLICY,
+    setRetention: tryPolicy,
+    rooms: async ({ prefix, all }) => ({ rooms: [await facts(prefix, { all })] }),
+    deleteRoom: remove.call,
+    setPrivate: (room, isPrivate = true) => access[isPrivate ? "make" : "open"].call(room),
+  };
+  const settings = new RoomSettings({ store, session, chat, ask: ask.call }, FakeDialog);
   ends.push(() => settings.dialog.close());
   const open = async () => {
     settings.show(store.room);

@@ -4,14 +4,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { AccountsApi } from "../../web/api/accounts.js";
-import { ClusterApi } from "../../web/api/cluster.js";
 import { defaultAgeText, previewText, roomPreviewText } from "../../web/text/policy.js";
-import { PrivateApi } from "../../web/api/private.js";
 import { Problem, RaftChat } from "../../web/raftchat.js";
+import { retentionCalls, roomFacts } from "../../web/state/lookups.js";
 import { ReadMarks } from "../../web/state/read-marks.js";
 import { aboutText, messageRights, rights, loadRoomAccess } from "../../web/state/rights.js";
-import { RoomApi } from "../../web/api/room.js";
 import { Session } from "../../web/state/session.js";
 import { Store } from "../../web/state/store.js";
 import { World } from "./fakes.mjs";
@@ -76,14 +73,14 @@ test("what a room is, in words", () => {
 test("where somebody stands is what the server answers", async () => {
   const asked = [];
   const api = (policy, facts) => ({
-    policy: async (room) => {
+    retention: async ({ room }) => {
       asked.push(["policy", room]);
       if (policy instanceof Error) throw policy;
       return policy;
     },
-    facts: async (room, { all = false } = {}) => {
+    rooms: async ({ all = false }) => {
       asked.push(["facts", all]);
-      return facts(all);
+      return { rooms: [facts(all)] };
     },
   });
   assert.deepEqual(await loadRoomAccess(api(OWNER_ONLY, () => VAULT), "r"), { facts: VAULT, keep: null, refusal: OWNER_ONLY });
@@ -109,7 +106,7 @@ test("where somebody stands is what the server answers", async () => {
 test("what is asked of a node about a room", async () => {
   const world = new World();
   const chat = new RaftChat({ nodes: ["http://n1:1"], io: world.io });
-  const api = new RoomApi(chat);
+  const api = retentionCalls(chat, () => "r");
   const asked = async (call, status, answer) => {
     const done = call();
     await world.settle();
@@ -117,39 +114,16 @@ test("what is asked of a node about a room", async () => {
     world.request.answer(status, answer);
     return [`${method} ${url.pathname}${url.search}${body ? ` ${body}` : ""}`, await done];
   };
-  assert.deepEqual(await asked(() => api.policy("a b"), 200, POLICY), ["GET /rooms/a%20b/retention", POLICY]);
-  assert.equal((await asked(() => api.tryPolicy("r", { MaxAge: "1d" }), 200, {}))[0], 'PUT /rooms/r/retention?dry_run=true {"MaxAge":"1d"}');
-  assert.equal((await asked(() => api.setPolicy("r", {}), 200, {}))[0], "PUT /rooms/r/retention {}");
-  assert.deepEqual(await asked(() => api.removePolicy("r"), 204), ["DELETE /rooms/r/retention", null]);
-  assert.deepEqual(await asked(() => api.remove("r"), 204), ["DELETE /rooms/r", null]);
-  assert.deepEqual(await asked(() => api.facts("r"), 200, [PUBLIC]), ["GET /rooms?details=true&prefix=r&limit=1", PUBLIC]);
-  assert.deepEqual(await asked(() => api.facts("r", { all: true }), 200, [{ Name: "r2" }]), ["GET /rooms?details=true&prefix=r&limit=1&all=true", null]);
-  const opened = await asked(() => new PrivateApi(chat).open("r"), 200, { Name: "r", Private: false });
+  assert.deepEqual(await asked(() => retentionCalls(chat, () => "a b").policy(), 200, POLICY), ["GET /rooms/a%20b/retention", POLICY]);
+  assert.equal((await asked(() => api.tryPolicy({ MaxAge: "1d" }), 200, {}))[0], 'PUT /rooms/r/retention?dry_run=true {"MaxAge":"1d"}');
+  assert.equal((await asked(() => api.setPolicy({}), 200, {}))[0], "PUT /rooms/r/retention {}");
+  assert.deepEqual(await asked(() => api.removePolicy(), 204), ["DELETE /rooms/r/retention", null]);
+  assert.deepEqual(await asked(() => chat.deleteRoom("r"), 204), ["DELETE /rooms/r", null]);
+  assert.deepEqual(await asked(() => roomFacts(chat, "r"), 200, [PUBLIC]), ["GET /rooms?details=true&prefix=r&limit=1", PUBLIC]);
+  assert.deepEqual(await asked(() => roomFacts(chat, "r", { all: true }), 200, [{ Name: "r2" }]), ["GET /rooms?details=true&prefix=r&limit=1&all=true", null]);
+  const opened = await asked(() => chat.setPrivate("r", false), 200, { Name: "r", Private: false });
   assert.equal(opened[0], 'PUT /rooms/r {"Private":false}');
-});
-
-test("whatever the page asks, it asks alike: JSON, 20 s, no body if there is none to send", async () => {
-  const asked = [];
-  const answers = { status: 200, headers: new Headers({ Link: "</users?after=Ada>" }), json: async () => [{ User: "Ada" }] };
-  const chat = { request: async (...given) => (asked.push(given), answers) };
-  const cluster = new ClusterApi(chat);
-  await cluster.add(4, "http://n4:2", true);
-  await cluster.transfer(2);
-  await cluster.tryPolicy({ MaxAge: "1d" });
-  await new PrivateApi(chat).setMember("a b", "Bob", "member");
-  const accounts = new AccountsApi(chat);
-  assert.deepEqual(await accounts.users("Aa", 5), { users: [{ User: "Ada" }], more: true });
-  await accounts.setRole("Bob", "admin");
-  await accounts.delete("a/b");
-  assert.deepEqual(asked, [
-    ["raft/4", { role: "learner" }, { method: "POST", body: "http://n4:2" }, 20_000],
-    ["raft/transfer", {}, { method: "POST", body: '{"To":2}' }, 20_000],
-    ["retention", { dry_run: true }, { method: "PUT", body: '{"MaxAge":"1d"}' }, 20_000],
-    ["rooms/a%20b/members/Bob", {}, { method: "PUT", body: '{"Role":"member"}' }, 20_000],
-    ["users", { limit: 5, after: "Aa" }, { method: "GET" }, 20_000],
-    ["users/Bob/role", {}, { method: "PUT", body: '{"Role":"admin"}' }, 20_000],
-    ["users/a%2Fb", {}, { method: "DELETE" }, 20_000],
-  ]);
+  assert.equal((await asked(() => retentionCalls(chat).tryPolicy({}), 200, {}))[0], "PUT /retention?dry_run=true {}");
 });
 
 test("what a policy would delete, in words", () => {

@@ -234,6 +234,7 @@ test("after a time without network no connection is believed, however lately it 
 test("a listener for frames turns their flag on, also on a stream that is open", async () => {
   const world = new World();
   const { chat } = client(world, { since: 7 });
+  chat.start();
   const [first, heard] = [world.socket, []];
   const stop = chat.onFrame("stars", "Starred", (frame) => heard.push(frame));
   const second = world.socket;

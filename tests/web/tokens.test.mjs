@@ -17,7 +17,7 @@ function shown() {
   const make = answered();
   const listed = answered();
   const failed = answered();
-  const app = { store, accounts: { makeToken: make.call } };
+  const app = { store, chat: { createToken: make.call } };
   const tokens = new NewToken(app, { created: listed.call, failed: failed.call }, FakeDialog);
   const submit = async (rooms = "ops\n\n a, b \n") => {
     tokens.request.show();

@@ -1,6 +1,5 @@
 // Adds the dialogs to the document, and returns the functions that open them.
 
-import { RoomApi } from "../api/room.js";
 import { Confirm } from "./confirm.js";
 import { RoomHooks } from "./hooks.js";
 import { mountJoined } from "./joined.js";
@@ -14,8 +13,7 @@ export function mountDialogs(app) {
   const hooks = new RoomHooks({ ...app, ask });
   const editTopic = (room) => app.editTopic(room); // the frame adds it later
   const editTitle = (room) => app.editTitle(room);
-  const rooms = new RoomApi(app.chat);
-  const settings = new RoomSettings({ ...app, ask, members, hooks, editTopic, editTitle, rooms });
+  const settings = new RoomSettings({ ...app, ask, members, hooks, editTopic, editTitle });
   const showMembers = () => members.show(app.store.room);
   return { ask, showSettings: () => settings.show(app.store.room), showMembers, showJoined: mountJoined(app) };
 }

@@ -1,5 +1,6 @@
 // The members of a private room. Owners and administrators add and remove people, and change their roles.
 
+import { findPeople, roomMembers } from "../state/lookups.js";
 import { people, shownName } from "../state/people.js";
 import { roomLabel } from "../state/room-settings.js";
 import { byName, cleanName, resolveName } from "../text/names.js";
@@ -91,10 +92,10 @@ export class Members {
   }
 
   async #load() {
-    const { store, privateRooms } = this.#app;
+    const { store, chat } = this.#app;
     const turn = ++this.#turn;
     try {
-      const members = await privateRooms.members(this.#room);
+      const members = await roomMembers(chat, this.#room);
       if (turn !== this.#turn) return;
       this.#members = members;
       const role = members.find(({ User }) => User === store.account?.User)?.Role ?? "";
@@ -111,7 +112,7 @@ export class Members {
   }
 
   async #suggest(text) {
-    const found = await this.#app.accounts.people(text);
+    const found = await findPeople(this.#app.chat, text);
     const present = new Set(this.#members.map(({ User }) => User));
     return found.map(({ User }) => User).filter((name) => !present.has(name));
   }
@@ -124,7 +125,7 @@ export class Members {
     // Adding an owner again would demote them without a question.
     const present = resolveName(this.#members.map(({ User }) => User), name);
     if (present) return this.#adding.reject({ user: `${present} is already in this room.` });
-    const add = () => this.#app.privateRooms.setMember(this.#room, name, owner ? "owner" : "member");
+    const add = () => this.#app.chat.addMember({ room: this.#room, user: name, owner });
     if (!(await this.#adding.run(add))) return false;
     this.#query = "";
     this.#person.set("");
@@ -134,10 +135,11 @@ export class Members {
   }
 
   async #change(user, { label, question, explain, done, role }) {
-    const { ask, privateRooms: api } = this.#app;
+    const { ask, chat } = this.#app;
     const room = this.#room;
     if (!(await ask(question, { explain, yes: label, danger: !role }))) return;
-    await this.#list.run(() => (role ? api.setMember(room, user, role) : api.removeMember(room, user)), done);
+    const member = { room, user, owner: role === "owner" };
+    await this.#list.run(() => (role ? chat.addMember(member) : chat.removeMember(member)), done);
     if (this.#dialog.open) this.#load();
   }
 

@@ -1,6 +1,7 @@
 // A room's settings: its title and topic, who can see it and write in it, how long it keeps messages, and its end.
 // A person sees only the buttons that they may use (`rights.js`).
 
+import { retentionCalls } from "../state/lookups.js";
 import { aboutText, loadRoomAccess, rights } from "../state/rights.js";
 import { roomLabel } from "../state/room-settings.js";
 import { defaultAgeText, lossText, ROOM_LIMITS } from "../text/policy.js";
@@ -23,7 +24,7 @@ export class RoomSettings {
   #draw = () => this.dialog.draw();
 
   constructor(app, Host = Dialog) {
-    const { store, rooms, ask } = (this.#app = app);
+    const { store, chat, ask } = (this.#app = app);
     const closed = () => {
       clearTimeout(this.#timer);
       this.policy.show(null);
@@ -32,12 +33,7 @@ export class RoomSettings {
     this.policy = new PolicyForm({
       id: "room-retention",
       limits: ROOM_LIMITS,
-      api: {
-        policy: () => rooms.policy(this.room),
-        tryPolicy: (policy) => rooms.tryPolicy(this.room, policy),
-        setPolicy: (policy) => rooms.setPolicy(this.room, policy),
-        removePolicy: () => rooms.removePolicy(this.room),
-      },
+      api: retentionCalls(chat, () => this.room),
       subject: () => this.room,
       aboutDefault: "Only the limits for all rooms will apply here. Messages beyond them are deleted permanently.",
       ask,
@@ -77,7 +73,7 @@ export class RoomSettings {
     if (!this.dialog.open) return;
     clearTimeout(this.#timer);
     const turn = ++this.#turn;
-    const found = await loadRoomAccess(this.#app.rooms, this.room).then(
+    const found = await loadRoomAccess(this.#app.chat, this.room).then(
       (known) => ({ known, problem: null }),
       (problem) => ({ problem }),
     );
@@ -97,7 +93,7 @@ export class RoomSettings {
 
   makePrivate() {
     const { room } = this;
-    const { session, privateRooms } = this.#app;
+    const { session, chat } = this.#app;
     const texts = {
       question: `Make ${this.#label} private?`,
       explain: "Only you and the people you add will see the room and its messages.",
@@ -105,7 +101,7 @@ export class RoomSettings {
       done: `${this.#label} is now private.`,
     };
     return this.#change(texts, async () => {
-      session.roleChanged(room, (await privateRooms.make(room)).Role);
+      session.roleChanged(room, (await chat.setPrivate(room)).Role);
     });
   }
 
@@ -119,7 +115,7 @@ export class RoomSettings {
       done: `${room} is now public.`,
     };
     return this.#change(texts, async () => {
-      await this.#app.privateRooms.open(room);
+      await this.#app.chat.setPrivate(room, false);
       this.#app.session.roomOpened(room);
     });
   }
@@ -147,7 +143,7 @@ export class RoomSettings {
       : "Its name can be used again.";
     const explain = `This permanently deletes the room, its settings and ${loss} for everyone. ${name}`;
     return this.#change({ question: `Delete ${this.#label}?`, explain, yes: "Delete room", danger: true }, async () => {
-      await this.#app.rooms.remove(room);
+      await this.#app.chat.deleteRoom(room);
       if (room === this.room) this.dialog.close();
       this.#app.session.roomRemoved(room);
     });

@@ -12,7 +12,7 @@ const ROOMS = { name: "rooms", label: "Rooms", hint: "One per line. Leave empty 
 export class NewToken {
   token = null;
 
-  constructor({ store, accounts, chat }, { created, failed }, Host = Dialog) {
+  constructor({ store, chat }, { created, failed }, Host = Dialog) {
     this.result = new Host({
       name: "token",
       id: "token-made",
@@ -29,7 +29,7 @@ export class NewToken {
         const lines = rooms.split(/\r?\n/).filter(cleanName);
         const names = lines.map((line) => resolveName(store.rooms.keys(), line) ?? cleanName(line));
         const wish = { label: label.trim(), rooms: names.length ? names : null, expiresIn: expires };
-        return readonly ? chat.createToken({ ...wish, readOnly: true }) : accounts.makeToken(wish);
+        return chat.createToken(readonly ? { ...wish, readOnly: true } : wish);
       },
       done: (_, token) => {
         this.token = token;

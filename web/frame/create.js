@@ -7,7 +7,7 @@ import { html, render } from "../ui/render.js";
 import { addDialog, goTo } from "./parts.js";
 
 // Returns the function that opens it, with a suggested name if there is one.
-export function mountCreate({ store, session, privateRooms, find }) {
+export function mountCreate({ store, session, chat, find }) {
   const dialog = addDialog(store, "create-dialog", "Create a room");
   let busy = false;
 
@@ -28,7 +28,7 @@ export function mountCreate({ store, session, privateRooms, find }) {
       const problem = `There is a ${room.role ? "private" : "public"} room of this name: ${similar}.${advice}`;
       return { problem, similar, anyway: !wouldHide && asciiPunctuated(similar) !== asciiPunctuated(name) && name };
     }
-    if (isPrivate) session.roleChanged(name, (await privateRooms.make(name)).Role);
+    if (isPrivate) session.roleChanged(name, (await chat.setPrivate(name)).Role);
     else await session.createRoom(name);
     return go(name);
   };

@@ -1,6 +1,7 @@
 // Opens direct messages, and has the dialog that chooses their people.
 
 import { coalesced } from "../state/coalesce.js";
+import { findPeople } from "../state/lookups.js";
 import { people, shownName } from "../state/people.js";
 import { byName, cleanName } from "../text/names.js";
 import { matching } from "../text/search.js";
@@ -63,7 +64,7 @@ export class DirectDialog {
   async #ask() {
     const text = this.#text;
     try {
-      this.#found = await this.#app.accounts.people(cleanName(text));
+      this.#found = await findPeople(this.#app.chat, cleanName(text));
       this.#foundFor = text;
     } catch (problem) {
       this.#problem = errorText(problem);
@@ -97,7 +98,7 @@ export class DirectDialog {
     const [chosen, earlier] = [this.#chosen, this.#adding];
     const add = async () => {
       const problem = await earlier;
-      const best = this.#best(await this.#app.accounts.people(cleanName(text)), text);
+      const best = this.#best(await findPeople(this.#app.chat, cleanName(text)), text);
       if (best && chosen.size < OTHERS_MAX) chosen.add(best);
       return problem || (best ? "" : `Nobody found for “${text}”.`);
     };

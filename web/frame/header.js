@@ -104,12 +104,12 @@ function topicView({ store, editTopic }, topic) {
 }
 
 // Returns a function that gives the number of members of the open private room, or "" while that is not known.
-function memberCounter({ store, privateRooms }, changed) {
+function memberCounter({ store, chat }, changed) {
   let room = "";
   let count = "";
   const load = coalesced(async () => {
     const asked = room;
-    const members = asked && (await privateRooms.members(asked).catch(() => null));
+    const members = asked && (await chat.members(asked).catch(() => null));
     if (!members || asked !== room) return;
     count = members.length;
     changed();

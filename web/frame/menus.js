@@ -86,12 +86,12 @@ export function showRoomMenu(app, opener, name) {
 }
 
 async function leave(app, name) {
-  const { store, privateRooms, ask } = app;
+  const { store, chat, ask } = app;
   if (roomOf(store, name).role) {
     const explain = "This room is private. You cannot read it again until an owner adds you.";
     const question = `Leave ${titleOf(store, name)}?`;
     if (!(await ask(question, { explain, yes: "Leave", danger: true })) || !store.account) return;
-    if (!(await attempt(app, privateRooms.removeMember(name, store.account.User)))) return;
+    if (!(await attempt(app, chat.removeMember({ room: name, user: store.account.User })))) return;
   } else if (!(await changeRoom(app, name, { Joined: false, Starred: false }))) {
     return;
   }

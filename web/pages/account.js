@@ -116,7 +116,7 @@ export class AccountPage {
   }
 
   async #logIn(form, values) {
-    const { store, chat, accounts } = this.#app;
+    const { store, chat } = this.#app;
     const given = { user: cleanName(values.user), password: values.password };
     if (!given.user) return form.reject({ user: "Enter a name." });
     const isTooLong = byteLength(given.user) > NAME_MAX_BYTES;
@@ -124,7 +124,7 @@ export class AccountPage {
     if (errors) return form.reject(errors);
     return form.run(async () => {
       if (form === this.#register) {
-        await (store.mayCreateFirstAdmin ? accounts.create(given.user, given.password, "admin") : chat.register(given));
+        await (store.mayCreateFirstAdmin ? chat.createUser({ ...given, role: "admin" }) : chat.register(given));
       }
       await chat.login(given);
       // The hidden form may hold a password too.

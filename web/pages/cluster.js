@@ -1,6 +1,7 @@
 // The cluster, for administrators: its health, its nodes, and the retention limits for all rooms.
 
 import { FormDialog } from "../dialogs/form-dialog.js";
+import { retentionCalls } from "../state/lookups.js";
 import { isRefusal } from "../state/rights.js";
 import { CLUSTER_LIMITS } from "../text/policy.js";
 import { countText, numberText, sizeText } from "../text/units.js";
@@ -24,18 +25,21 @@ const ADDRESS = {
 // By the names of ClusterApi's methods.
 const actions = (id) => ({
   transfer: {
+    call: "transferLeadership",
     yes: "Make leader",
     question: `Make node ${id} the leader?`,
     explain: "New messages wait for a moment while it takes over.",
     done: `Node ${id} is now the leader.`,
   },
   promote: {
+    call: "promoteNode",
     yes: "Make voting",
     question: `Let node ${id} vote?`,
     explain: "It will count towards the majority of nodes that must be up.",
     done: `Node ${id} now votes.`,
   },
   demote: {
+    call: "demoteNode",
     yes: "Make non-voting",
     question: `Stop node ${id} from voting?`,
     explain: "It keeps a full copy, but no longer helps the chat survive the failure of another node.",
@@ -43,6 +47,7 @@ const actions = (id) => ({
     done: `Node ${id} no longer votes.`,
   },
   remove: {
+    call: "removeNode",
     yes: "Remove node",
     question: `Remove node ${id} from the cluster?`,
     explain: "It shuts down and cannot start again as this node.",
@@ -106,7 +111,7 @@ export class ClusterPage {
     this.#policy = new PolicyForm({
       id: "retention",
       limits: CLUSTER_LIMITS,
-      api: app.cluster,
+      api: retentionCalls(app.chat),
       subject: () => "all rooms",
       aboutDefault: "Messages will be kept forever, except in rooms with their own limits.",
       ask: app.ask,
@@ -120,7 +125,7 @@ export class ClusterPage {
         <p class="help">A new node first copies all messages and files, and then starts to vote.</p>
         ${[form.field(NUMBER), form.field(ADDRESS), checkbox("learner", "Only keep a copy, without voting")]}
       `,
-      send: ({ node, url, learner }) => app.cluster.add(Number(node), url.trim(), Boolean(learner)),
+      send: ({ node, url, learner }) => app.chat.addNode({ id: Number(node), url: url.trim(), learner }),
       done: ({ node }) => {
         this.#form.setStatus(`Node ${node} was added. Start it with --join.`);
         this.#refresh();
@@ -146,7 +151,7 @@ export class ClusterPage {
     clearTimeout(this.#timer);
     const turn = ++this.#turn;
     if (!document.hidden) {
-      const found = await this.#app.cluster.status().then(
+      const found = await this.#app.chat.status().then(
         (status) => ({ status }),
         (problem) => ({ ...this.#found, problem }),
       );
@@ -160,12 +165,12 @@ export class ClusterPage {
   }
 
   #menu({ ID, Role, Leader }) {
-    const { ask, cluster } = this.#app;
+    const { ask, chat } = this.#app;
     const names = Role === "learner" ? ["promote"] : Leader ? ["demote"] : ["transfer", "demote"];
     return [...names, "remove"].map((name) => {
-      const { question, done, ...options } = actions(ID)[name];
+      const { call, question, done, ...options } = actions(ID)[name];
       const run = async () => {
-        if ((await ask(question, options)) && (await this.#form.run(() => cluster[name](ID), done))) this.#refresh();
+        if ((await ask(question, options)) && (await this.#form.run(() => chat[call](ID), done))) this.#refresh();
       };
       return { label: options.yes, danger: name === "remove", run };
     });

@@ -5,6 +5,7 @@ import { FormDialog } from "../dialogs/form-dialog.js";
 import { notRenewedView } from "../sign-on/not-renewed.js";
 import { foresee, showGrants } from "../people/grants.js";
 import { deleting, disabling } from "../people/leaver.js";
+import { findUsers } from "../state/lookups.js";
 import { isRefusal } from "../state/rights.js";
 import { cleanName } from "../text/names.js";
 import { numberText } from "../text/units.js";
@@ -22,13 +23,13 @@ const POLL_MS = 2000; // while messages are being deleted
 const PAUSED = "Its tokens do not work until you enable it again.";
 const NO_ADMIN = "There is no administrator yet. Until you add one, anyone on the server's own machine can act as one.";
 
-const actions = (api, user) => ({
+const actions = (chat, user) => ({
   promote: {
     yes: "Make administrator",
     question: `Make ${user} an administrator?`,
     explain: "Administrators can change everything: users, rooms, message history and the cluster.",
     danger: true,
-    call: () => api.setRole(user, "admin"),
+    call: () => chat.setRole(user, "admin"),
     done: `${user} is now an administrator.`,
   },
   demote: {
@@ -36,7 +37,7 @@ const actions = (api, user) => ({
     yes: "Make member",
     question: `Make ${user} a regular member?`,
     explain: "They will lose their administrator rights.",
-    call: () => api.setRole(user, "member"),
+    call: () => chat.setRole(user, "member"),
     done: `${user} is now a member.`,
   },
   unlink: {
@@ -44,7 +45,7 @@ const actions = (api, user) => ({
     question: `Disconnect ${user} from single sign-on?`,
     explain: "This ends their logins from there. If they sign on again without a reset link, they get a new account.",
     danger: true,
-    call: () => api.unlink(user),
+    call: () => chat.unlinkUser(user),
     done: `${user} is not connected to single sign-on.`,
   },
   password: {
@@ -54,7 +55,7 @@ const actions = (api, user) => ({
     explain: "This also ends all their logins and tokens.",
     field: "New password",
     danger: true,
-    call: (password) => api.setPassword(user, password),
+    call: (password) => chat.setPassword(user, password),
     done: `${user} has a new password.`,
   },
   disable: {
@@ -63,7 +64,7 @@ const actions = (api, user) => ({
     question: `Disable ${user}?`,
     explain: "This ends all their logins and tokens. They cannot log in until you enable the account again.",
     danger: true,
-    prepare: (chat) => disabling(chat, user),
+    prepare: () => disabling(chat, user),
     done: `${user} is disabled.`,
   },
   enable: {
@@ -71,7 +72,7 @@ const actions = (api, user) => ({
     yes: "Enable",
     question: `Enable ${user}?`,
     explain: "They will be able to log in again.",
-    call: () => api.enable(user),
+    call: () => chat.enableUser(user),
     done: `${user} is enabled.`,
   },
   remove: {
@@ -81,7 +82,7 @@ const actions = (api, user) => ({
     explain: "This cannot be undone. Their messages stay, but private rooms with no other member are deleted. " +
       "Anyone can then take the name.",
     danger: true,
-    prepare: (chat) => deleting(chat, user, () => api.delete(user)),
+    prepare: () => deleting(chat, user, () => chat.deleteUser(user)),
     done: `The account of ${user} was deleted.`,
   },
 });
@@ -115,7 +116,8 @@ export class UsersPage {
       yes: "Add",
       fields: (form) => [form.field(NAME), form.field(NEW_PASSWORD), checkbox("admin", "Make them an administrator")],
       check: ({ user }) => !cleanName(user) && { user: "Enter a name." },
-      send: ({ user, password, admin }) => app.accounts.create(cleanName(user), password, admin ? "admin" : "member"),
+      send: ({ user, password, admin }) =>
+        app.chat.createUser({ user: cleanName(user), password, role: admin ? "admin" : "member" }),
       done: ({ user }) => {
         this.#form.setStatus(`${cleanName(user)} can now log in.`);
         this.#load();
@@ -151,7 +153,7 @@ export class UsersPage {
     this.#loading.abort();
     const { signal } = (this.#loading = new AbortController());
     const query = cleanName(this.#query);
-    const found = await this.#app.accounts.search(query, this.#limit, signal).then(
+    const found = await findUsers(this.#app.chat, query, this.#limit, signal).then(
       (page) => ({ ...page, query }),
       (problem) => ({ ...this.#found, problem }),
     );
@@ -162,14 +164,14 @@ export class UsersPage {
   }
 
   async #change(action, user) {
-    const { question, call, done, change, more, ...options } = { ...action, ...(await action.prepare?.(this.#app.chat)) };
+    const { question, call, done, change, more, ...options } = { ...action, ...(await action.prepare?.()) };
     const grants = change && (await foresee(this.#app, user, change));
     const answer = await this.#app.ask(question, { ...options, more: [grants?.notice, more] });
     if (answer && (await this.#form.run(() => call(answer).then(() => this.#load()), done))) await grants?.after();
   }
 
   #menu({ User, Role, Disabled, Bot }) {
-    const { promote, demote, unlink, password, disable, enable, remove } = actions(this.#app.accounts, User);
+    const { promote, demote, unlink, password, disable, enable, remove } = actions(this.#app.chat, User);
     const item = (action) => ({ label: action.yes, danger: action === remove, run: () => this.#change(action, User) });
     if (Bot) return [{ label: "Manage bots", href: "#//bots" }, item(Disabled ? enable : { ...disable, explain: PAUSED })];
     const showSessions = () => {

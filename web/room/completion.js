@@ -1,6 +1,7 @@
 // The list above a composer that completes mentions, rooms, emoji and commands. The focus stays in the field.
 
 import { coalesced } from "../state/coalesce.js";
+import { findPeople, roomMembers } from "../state/lookups.js";
 import { people, shownName } from "../state/people.js";
 import { avatar } from "../ui/avatar.js";
 import { icon } from "../ui/icons.js";
@@ -133,10 +134,10 @@ export class Completion {
 
   // If this fails, the authors are still offered, and a name that is typed in full still counts.
   async #fetchAccounts() {
-    const { accounts, privateRooms } = this.#app;
+    const { chat } = this.#app;
     const { room } = this.#timeline;
     if (!this.#typed || (this.#isPrivate && this.#accounts)) return;
-    const asked = this.#isPrivate ? privateRooms.members(room) : accounts.people(this.#typed.query);
+    const asked = this.#isPrivate ? roomMembers(chat, room) : findPeople(chat, this.#typed.query);
     const found = await asked.catch(() => null);
     if (!found || !this.#typed || this.#typed.sign === "/" || room !== this.#timeline.room) return;
     this.#accounts = found.map(({ User }) => User);

@@ -1,6 +1,5 @@
 // Builds the client, the store and the session, and connects them to each other and to the browser's events.
 
-import { AccountsApi } from "../api/accounts.js";
 import { RaftChat } from "../raftchat.js";
 import { Commands } from "./commands.js";
 import { Inbox } from "./inbox.js";
@@ -168,7 +167,7 @@ export class Engine {
   async #findGuestAdmin() {
     const { chat, store } = this;
     const isNear = /^(localhost|127\..*|\[::1\])$/.test(this.#base.hostname);
-    const guestAdmin = !store.account && (isNear || store.barred) ? await guestAdminScope(new AccountsApi(chat)) : "";
+    const guestAdmin = !store.account && (isNear || store.barred) ? await guestAdminScope(chat) : "";
     store.setGuestAdmin(store.account ? "" : guestAdmin);
   }
 }

@@ -2,6 +2,7 @@
 
 import { cleanName } from "../text/names.js";
 import { errorText } from "../text/words.js";
+import { findPeople } from "./lookups.js";
 
 export const MENTIONS = "mentions:me";
 export const SAVED = "is:saved"; // only on its own: the server's search does not know it
@@ -100,9 +101,9 @@ export class Finder {
   }
 
   async #findPeople() {
-    const { store, accounts } = this.#app;
+    const { store, chat } = this.#app;
     if (!store.mayDirect || this.#text.includes(":")) return [];
-    const found = await accounts.people(cleanName(this.#text).replace(/^@/, ""), PEOPLE_MAX).catch(() => []);
+    const found = await findPeople(chat, cleanName(this.#text).replace(/^@/, ""), PEOPLE_MAX).catch(() => []);
     return found.map(({ User }) => User).filter((name) => name !== store.name);
   }
 }

@@ -2,6 +2,7 @@
 
 import { messagesText, sizeText } from "../text/units.js";
 import { errorText } from "../text/words.js";
+import { roomFacts } from "./lookups.js";
 
 export const isRefusal = ({ status }) => status === 401 || status === 403;
 
@@ -15,13 +16,13 @@ async function unlessRefused(asked) {
   }
 }
 
-// Loads { facts, keep, refusal } through a RoomApi. `keep` is the room's retention policy, or null with a `refusal`.
+// Loads { facts, keep, refusal }. `keep` is the room's retention policy, or null with a `refusal`.
 // Whoever may read that policy may also change it and delete the room.
-export async function loadRoomAccess(api, room) {
-  const { answer: keep, refusal } = await unlessRefused(api.policy(room));
-  let facts = await api.facts(room);
+export async function loadRoomAccess(chat, room) {
+  const { answer: keep, refusal } = await unlessRefused(chat.retention({ room }));
+  let facts = await roomFacts(chat, room);
   // Administrators see other people's private rooms only on request.
-  if (!facts && keep) facts = (await unlessRefused(api.facts(room, { all: true }))).answer;
+  if (!facts && keep) facts = (await unlessRefused(roomFacts(chat, room, { all: true }))).answer;
   return { facts, keep, refusal };
 }
 
@@ -63,10 +64,10 @@ export function messageRights({ account, auth, guestAdmin, name, room, rooms }, 
 }
 
 // Where guests may administer while there is no administrator: "here", "elsewhere" (only on the node's machine),
-// or "" (nowhere, or unknown). api: AccountsApi.
-export async function guestAdminScope(api) {
+// or "" (nowhere, or unknown).
+export async function guestAdminScope(chat) {
   try {
-    await api.users(null, 1);
+    await chat.users({ limit: 1 });
     return "here";
   } catch ({ code }) {
     return code === "loopback_only" ? "elsewhere" : "";

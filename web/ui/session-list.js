@@ -35,7 +35,7 @@ export class SessionList {
   async load() {
     const turn = ++this.#turn;
     try {
-      const sessions = await this.#app.accounts.sessions(this.user);
+      const sessions = await this.#app.chat.sessions({ user: this.user });
       if (turn !== this.#turn) return;
       this.#sessions = sessions;
       if (this.#form.bad) this.#form.setStatus("");
@@ -59,7 +59,7 @@ export class SessionList {
     const name = (isLogin ? deviceText(Label ?? "") : Label) || "Unnamed";
     const what = isLogin ? "this login" : "this token";
     const kind = isLogin ? "Logged in" : `${ReadOnly ? "Read-only " : ""}API token`;
-    const revoke = () => this.#revoke(what, () => this.#app.accounts.endSession(ID, user));
+    const revoke = () => this.#revoke(what, () => this.#app.chat.revokeSession({ id: ID, user }));
     const times = `since ${momentText(new Date(CreatedAt))} · expires ${momentText(new Date(ExpiresAt))}`;
     return html`<li>
       <div>
@@ -79,7 +79,7 @@ export class SessionList {
     const all = this.#sessions ?? [];
     const shown = all.slice(0, SHOWN_MAX);
     const what = user ? `all logins and tokens of ${user}` : "all your other logins and tokens";
-    const revokeAll = () => this.#revoke(what, () => this.#app.accounts.endSessions(user));
+    const revokeAll = () => this.#revoke(what, () => this.#app.chat.revokeSessions({ user }));
     return html`<div class="form" id=${id}>
       ${this.#form.status()}
       <ul class="entries sessions" id="${id}-list">${keyed(shown, ({ ID }) => ID, (each) => this.#row(each))}</ul>
