@@ -20,6 +20,7 @@ from raftchat.ipc.frames import Refusal
 from raftchat.server import http_server, server
 from raftchat.server.http import rate_limits
 from raftchat.server.http.rate_limits import Connections, PostLimit, RegistrationLimit, address_key, is_local_address
+from raftchat.server.routes import own_account
 from tests.certificates import Authority
 from tests.server.support import Worker, read_answer, running, wait_for
 from tests.server.test_login import bearer, login, member, register
@@ -228,7 +229,7 @@ def test_accounts_and_addresses_that_post_no_more_are_forgotten() -> None:
 
 
 def test_one_address_makes_so_many_accounts_an_hour(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(server, "RegistrationLimit", partial(RegistrationLimit, near=lambda host: False))
+    monkeypatch.setattr(own_account, "RegistrationLimit", partial(RegistrationLimit, near=lambda host: False))
     now_s = [1000.0]
     config = Config(registrations_per_hour=2, password_memory_kib=64, password_passes=1)
     with running(tmp_path, config=config, clock_s=lambda: now_s[0]) as worker:

@@ -11,6 +11,7 @@ import pytest
 from raftchat.chat.files.commands import remove_picture, set_picture
 from raftchat.config import Config
 from raftchat.server.feeds import pictures
+from raftchat.server.feeds.feed import Subscription
 from tests.chat.test_conversation_state import Chat
 
 
@@ -33,14 +34,14 @@ def test_a_compact_socket_gets_parts_and_then_only_changes(monkeypatch: pytest.M
     monkeypatch.setattr(pictures, "FRAME_AVATARS_MAX", 4)
     monkeypatch.setattr(pictures, "_PART", 3)
     chat, compact, late, released = Chat(), Socket(), Socket(), Socket()
-    service = pictures.Pictures(Config(), SimpleNamespace(state=chat.state))
+    service = pictures.PictureFeed(SimpleNamespace(config=Config(), replica=SimpleNamespace(state=chat.state)))
     for account in chat.people:
         chat.do(set_picture(account, "a" * 64, 1))
-    service.watch(compact, compact=True)
-    service.watch(released, compact=False)
+    service.opened(Subscription(compact, None, None, 0, is_compact=True, history=None))
+    service.opened(Subscription(released, None, None, 0, is_compact=False, history=None))
     chat.do(remove_picture(chat.people[-1]))
     chat.do(set_picture(chat.people[0], "b" * 64, 1))
-    service.watch(late, compact=True)
+    service.opened(Subscription(late, None, None, 0, is_compact=True, history=None))
     chat.do(set_picture(chat.people[0], "a" * 64, 1))
     for _ in range(4):
         service.tick()

@@ -25,7 +25,6 @@ from raftchat.ipc.outcome import Posted
 from raftchat.server.services.fanout.hub import Hub
 from raftchat.server.services.visibility import RoomVisibility
 from raftchat.server.websocket.answers import SocketAnswers
-from raftchat.server.websocket.audience import Audience
 from raftchat.server.websocket.resume import Resume
 from tests.server.support import TIME_MS, record
 from tests.server.test_hub import unframed
@@ -78,21 +77,12 @@ class Node:
         config = Config(socket_chunk_bytes=300)
         replica = cast("Any", self)
         visibility = RoomVisibility(replica, "open")
-        audience = Audience(self._hub, replica, visibility)
-        self.services = cast(
-            "Any",
-            SimpleNamespace(
-                config=config,
-                replica=self,
-                visibility=visibility,
-                audience=audience,
-                clock_s=lambda: 0.0,
-                resumes=asyncio.Semaphore(),
-            ),
+        self.services = SimpleNamespace(
+            config=config, replica=self, hub=self._hub, visibility=visibility, clock_s=lambda: 0.0, features={}
         )
         self.ids: dict[str, list[int]] = {"a": [], "b": []}
 
-    def subscribe(self, *_: object) -> None:
+    def subscribe(self, *_: object, **__: object) -> None:
         """No rights change here."""
 
     @property

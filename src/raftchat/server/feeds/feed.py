@@ -117,8 +117,6 @@ class Feed(Feature, abstract=True):
     def __init_subclass__(cls, *, abstract: bool = False) -> None:
         if not abstract:
             declare(cls.frames, cls.flag)
-            if cls.takes is not None:
-                api.ref(cls.takes)
         super().__init_subclass__(abstract=abstract)
 
     def __init__(self, services: Services) -> None:

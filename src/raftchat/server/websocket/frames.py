@@ -178,5 +178,3 @@ FROM_NODE: tuple[type[Frame], ...] = (
 FROM_CLIENT: tuple[type[Frame], ...] = (PostRequest, ReadRequest, LoginRequest)
 
 declare(FROM_NODE)
-for _frame in FROM_CLIENT:
-    api.ref(_frame)

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
 from itertools import groupby
 from typing import cast
 
@@ -102,10 +101,23 @@ def _outline(shape: type[Shape]) -> str:
     return "{" + ",".join(f'"{field.encode_name}":{value(field.type)}' for field in fields(shape)) + "}"
 
 
-def _rows(config: Config, frames: Iterable[tuple[type[Frame], str]]) -> dict[str, str]:
-    """`frames`: each with the flag that it needs, or an empty one."""
+def _from_node() -> dict[type[Frame], str]:
+    """Each frame with the flag that it needs, or an empty one."""
+    return dict.fromkeys(FROM_NODE, "") | {frame: feed.flag for feed in declared_feeds() for frame in feed.frames}
+
+
+def _from_client() -> dict[type[Frame], str]:
+    return dict.fromkeys(FROM_CLIENT, "") | {feed.takes: feed.flag for feed in declared_feeds() if feed.takes}
+
+
+def _frame_schemas() -> Json:
+    """OpenAPI has no place for the frames of a WebSocket, so they are an extension."""
+    return {"fromNode": list(map(api.ref, _from_node())), "fromClient": list(map(api.ref, _from_client()))}
+
+
+def _rows(config: Config, frames: dict[type[Frame], str]) -> dict[str, str]:
     rows = {}
-    for frame, flag in frames:
+    for frame, flag in frames.items():
         needs = f"With `{flag}`{' and `compact`' * frame.is_compact}: " if flag else ""
         rows[f"`{_outline(frame)}`"] = needs + frame.meaning_for(config)
     return rows
@@ -128,12 +140,9 @@ def _close_codes(config: Config) -> dict[str, str]:
 
 
 def _description(config: Config) -> str:
-    feeds = declared_feeds()
-    from_node = [*((each, "") for each in FROM_NODE), *((each, feed.flag) for feed in feeds for each in feed.frames)]
-    from_client = [*((each, "") for each in FROM_CLIENT), *((feed.takes, feed.flag) for feed in feeds if feed.takes)]
     tables = (
-        _table("from the node", "meaning", _rows(config, from_node)),
-        _table("from the client", "meaning", _rows(config, from_client)),
+        _table("from the node", "meaning", _rows(config, _from_node())),
+        _table("from the client", "meaning", _rows(config, _from_client())),
         _table("close code", "reason", _close_codes(config)),
     )
     return "\n\n".join((_rules(config), *tables))
@@ -143,7 +152,7 @@ def _description(config: Config) -> str:
     "GET /ws",
     "stream",
     "WebSocket: every message as a text frame",
-    answers={"101": {"description": "Switching to WebSocket"}},
+    answers={"101": {"description": "Switching to WebSocket", "x-frames": _frame_schemas()}},
     errors=(400, 401, 403, 422, 426, 503),
     description=_description,
     parameters=_parameters,
