@@ -27,8 +27,8 @@ from raftchat.server.fast_path.cycle import FastCycle
 from raftchat.server.websocket import protocol
 
 TAKEN: dict[type, str] = {
-    uvicorn.Server: "capture_signals config serve server_state servers should_exit started startup",
-    ServerState: "connections default_headers total_requests",
+    uvicorn.Server: "capture_signals config main_loop serve server_state servers should_exit shutdown started startup",
+    ServerState: "connections default_headers tasks total_requests",
     HttpToolsProtocol: """
         _should_upgrade _start_asgi_task client connection_lost connection_made cycle data_received eof_received
         expect_100_continue flow handle_websocket_upgrade headers loop on_body on_header on_headers_complete

@@ -28,6 +28,8 @@ from raftchat.server.websocket.protocol import SocketProtocol, socket_protocol
 _ACCEPTS_PER_TURN = 32
 """libuv accepts one connection for each descriptor in a turn of the loop, so each socket is watched through this many.
 With one, thousands who return at once wait in the kernel's queue until they give up, and are then answered in vain."""
+_LAST_ACCEPTS_S = 0.001
+"""uvicorn learns of a connection one turn of the loop after it was accepted."""
 
 
 class HttpServer(uvicorn.Server):
@@ -39,6 +41,7 @@ class HttpServer(uvicorn.Server):
         super().__init__(_settings(services, app))
         self._on_started = on_started
         self._tls = tls
+        self._stop_requested = asyncio.Event()
         self._handshake_timeout_s = services.config.tls_handshake_timeout_ms / 1000 if tls is not None else None
 
     async def startup(self, sockets: list[socket.socket] | None = None) -> None:
@@ -62,6 +65,27 @@ class HttpServer(uvicorn.Server):
         self.started = True
         self._on_started()
 
+    async def main_loop(self) -> None:
+        """Ends as soon as `stop` is called. uvicorn looks only ten times a second."""
+        waits = [asyncio.create_task(super().main_loop()), asyncio.create_task(self._stop_requested.wait())]
+        try:
+            ended, _ = await asyncio.wait(waits, return_when=asyncio.FIRST_COMPLETED)
+        finally:
+            for task in waits:
+                task.cancel()
+        for task in ended:
+            task.result()
+
+    async def shutdown(self, sockets: list[socket.socket] | None = None) -> None:
+        """uvicorn's gives the clients a tenth of a second, even if there are none."""
+        for server in self.servers:
+            server.close()
+        for sock in sockets or ():
+            sock.close()
+        await asyncio.sleep(_LAST_ACCEPTS_S)
+        if self.server_state.connections or self.server_state.tasks:
+            await super().shutdown(sockets)
+
     @contextlib.contextmanager
     def capture_signals(self) -> Iterator[None]:
         if threading.current_thread() is not threading.main_thread():
@@ -79,6 +103,7 @@ class HttpServer(uvicorn.Server):
 
     def stop(self) -> None:
         self.should_exit = True
+        self._stop_requested.set()
 
     def stop_for_good(self) -> None:
         sockets = self.config.ws
