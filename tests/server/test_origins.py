@@ -50,7 +50,8 @@ def test_until_there_is_an_account_any_page_may_do_what_its_user_may(tmp_path: P
         assert response.status_code == 201
         response = worker.client.get("/rooms/a", headers={"Origin": STRANGER})
         assert (response.status_code, response.headers["access-control-allow-origin"]) == (200, "*")
-        connect(f"ws://127.0.0.1:{worker.port}/ws", origin=STRANGER).close()  # type: ignore[arg-type]
+        with connect(f"ws://127.0.0.1:{worker.port}/ws", origin=STRANGER):  # type: ignore[arg-type]
+            pass
 
 
 def preflight(worker: Worker, path: str, method: str = "POST", origin: str = STRANGER) -> httpx2.Response:
@@ -213,13 +214,15 @@ def test_a_strangers_page_opens_no_socket(worker: Worker, token: str) -> None:
     cookie = {"Cookie": f"raftchat={token}"}
     for origin in (STRANGER, "null"):
         if is_open(worker):
-            connect(url, origin=origin, additional_headers=cookie).close()  # type: ignore[arg-type]
+            with connect(url, origin=origin, additional_headers=cookie):  # type: ignore[arg-type]
+                pass
             continue
         with pytest.raises(InvalidStatus) as refused:
             connect(url, origin=origin, additional_headers=cookie)  # type: ignore[arg-type]
         assert refused.value.response.status_code == 403
     for origin in (FRIEND, NODE, own(worker)):
-        connect(url, origin=origin, additional_headers=cookie).close()  # type: ignore[arg-type]
+        with connect(url, origin=origin, additional_headers=cookie):  # type: ignore[arg-type]
+            pass
 
 
 def test_whoever_logs_in_on_a_strangers_page_is_not_given_a_cookie(worker: Worker, token: str) -> None:
