@@ -21,6 +21,7 @@ ZEROS_BYTES = 16
 WINDOW_BYTES = 4 * 1024 * 1024
 """How much of a file is in memory at once."""
 
+_ZEROS = bytes(64 * 1024)
 _CUT = ("the header is cut off", "the body is cut off")
 
 
@@ -101,9 +102,10 @@ class Records:
     def used_bytes(self) -> int:
         """The distance from the cursor to the end of the non-zero bytes."""
         used, offset = 0, self.place.offset
-        while data := self._read(offset, WINDOW_BYTES):
-            if length := len(data.rstrip(b"\0")):
-                used = offset + length - self.place.offset
+        while data := self._read(offset, len(_ZEROS)):
+            # Most of an active segment is zeros, and comparing is many times as fast as stripping them.
+            if not _ZEROS.startswith(data):
+                used = offset + len(data.rstrip(b"\0")) - self.place.offset
             offset += len(data)
         return used
 

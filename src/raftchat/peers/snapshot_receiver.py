@@ -389,7 +389,7 @@ def _segment(path: str, segment: SegmentFile) -> _log.Segment:
 
 def _write_all(fd: int, data: memoryview) -> None:
     """Append `data`. Zeros become a hole: a segment that was sealed early is sparse on the sender, too."""
-    if data and not (data[0] or data[-1]) and not bytes(data).strip(b"\0"):
+    if data and not (data[0] or data[-1]) and bytes(data) == bytes(len(data)):
         os.ftruncate(fd, os.fstat(fd).st_size + len(data))
         return
     while data:
