@@ -20,7 +20,8 @@ MODULES = {
     "node": "commit_notices driver forward full_disk group_commit idempotency_keys leader_contact log_clock proposals "
     "reads request_queue step_down",
     "node/membership": "requests rules",
-    "chat": "apply keys",
+    "chat": "apply",
+    "chat/messages": "keys",
     "datadir": "hard_state snapshot",
 }
 """Package → what of it. Not the reference log: the simulator derives its own from it, and remembers what it checked.
