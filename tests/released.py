@@ -14,6 +14,8 @@ from pathlib import Path
 from typing import NamedTuple
 
 ROOT = Path(__file__).resolve().parents[1]
+SETUP = "import gc, runpy; gc.set_threshold(200_000); runpy.run_path('setup.py', run_name='__main__')"
+"""Garbage collections would take a sixth of Cython's time."""
 
 
 class Release(NamedTuple):
@@ -34,7 +36,7 @@ class Release(NamedTuple):
             if not (home / "built").exists():
                 self._unpack(home / "source")
                 # Not `pip install`: it would take the place of the program under test.
-                command = [sys.executable, "setup.py", "-q", "build_ext", "--inplace"]
+                command = [sys.executable, "-c", SETUP, "-q", "build_ext", "--inplace"]
                 flags = {} if optimized else {"CFLAGS": "-O0 -g0"}
                 done = subprocess.run(command, cwd=home / "source", env=os.environ | flags, capture_output=True)
                 assert done.returncode == 0, done.stderr.decode(errors="replace")
