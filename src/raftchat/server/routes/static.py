@@ -9,6 +9,7 @@ from __future__ import annotations
 import asyncio
 import importlib.resources
 import mimetypes
+import os
 import re
 import zlib
 from collections.abc import Iterator
@@ -62,14 +63,16 @@ def web_directory() -> Traversable:
     return installed if installed.is_dir() else Path(str(package)).parents[1] / "web"
 
 
-def _read(directory: Traversable, prefix: str = "") -> Iterator[tuple[str, bytes]]:
-    for entry in directory.iterdir():
+def _read(directory: str, prefix: str = "") -> Iterator[tuple[str, bytes]]:
+    """Without `pathlib`, which would double this part of a worker's start."""
+    for entry in list(os.scandir(directory)):
         if entry.name.startswith((".", "__")):
             continue
         if entry.is_dir():
-            yield from _read(entry, f"{prefix}{entry.name}/")
+            yield from _read(entry.path, f"{prefix}{entry.name}/")
         else:
-            yield prefix + entry.name, entry.read_bytes()
+            with open(entry, "rb", buffering=0) as file:
+                yield prefix + entry.name, file.readall()
 
 
 def _emoji_names() -> _File:
@@ -90,7 +93,7 @@ def accepts_gzip(request: Request) -> bool:
 class WebClient:
     def __init__(self, directory: Traversable, config: Config) -> None:
         # Read at start: an upgrade may replace the directory while this process runs.
-        self._sources = dict(_read(directory))
+        self._sources = dict(_read(str(directory)))
         settings: dict[str, object] = {"Nodes": list(config.public_urls), "Auth": config.auth}
         if config.oidc_issuer:
             settings["SignOn"] = {"Label": config.oidc_label, "Only": config.oidc_only}
