@@ -10,7 +10,7 @@ export PATH := $(PATH):/usr/sbin
 
 VENV := .venv
 BIN := $(VENV)/bin
-SOURCES := pyproject.toml constraints.txt setup.py $(shell find src -name "*.pyx" -o -name "*.pxd")
+SOURCES := setup.py $(shell find src -name "*.pyx" -o -name "*.pxd")
 TOOLS := $(VENV)/.installed-test node_modules/.installed
 WORKERS ?= 2
 # For the lanes whose tests wait about as much as they compute.
@@ -25,8 +25,9 @@ ASAN := build/asan
 PIP_INSTALL := $(BIN)/pip install -q --disable-pip-version-check -c constraints.txt
 LANES := MAKE="$(MAKE)" sh scripts/lanes
 PYTEST := $(BIN)/python -m pytest -q -ra --durations=10
-# Its requests are made while it is collected, for seconds: only by the lane that sends them.
-NO_SCHEMA := --ignore=tests/faults/test_schema.py
+# Its requests are made while it is collected, for seconds, and its plugin takes one to load: only in the lanes that
+# send them.
+NO_SCHEMA := --ignore=tests/faults/test_schema.py -p no:schemathesis
 
 .DEFAULT_GOAL := help
 .PHONY: help install run test test-ci test-deep prerequisites lint types unit smoke process nodes browser released
@@ -73,6 +74,7 @@ endif
 
 $(VENV)/.created:
 	@sh scripts/prerequisites build
+	@echo "creating the virtual environment $(VENV)"
 	@$(PYTHON) -m venv --clear $(VENV) || { \
 		echo "Where there are no symbolic links, name another place: make VENV=/path/to/environment …" >&2; exit 1; }
 	@pwd -P >$@
@@ -81,17 +83,46 @@ $(VENV)/.created:
 requirements = $(BIN)/python -c 'import tomllib; file = tomllib.load(open("pyproject.toml", "rb")); print(*$(1), sep="\n")'
 extra = file["project"]["dependencies"] + file["project"]["optional-dependencies"]["$(1)"]
 
-# Without isolation, because pip applies no constraints to the tools of an isolated build.
-$(VENV)/.installed: $(VENV)/.created $(SOURCES)
+$(VENV)/.build-tools: $(VENV)/.created pyproject.toml constraints.txt
+	@echo "installing Cython and setuptools"
 	@$(call requirements,file["build-system"]["requires"]) >$(VENV)/build.txt
-	$(PIP_INSTALL) -r $(VENV)/build.txt
-	$(PIP_INSTALL) --no-build-isolation -e .
+	@$(PIP_INSTALL) --no-compile -r $(VENV)/build.txt
 	@touch $@
 
-# An optional dependency of pyproject.toml: with `-e .[test]`, all would be compiled once more.
-$(VENV)/.installed-%: $(VENV)/.installed
+# Apart from pip, which would hide the progress. pip then finds the modules built. Warnings about Cython's C
+# are shown only with an error.
+$(VENV)/.compiled: $(VENV)/.build-tools $(SOURCES)
+	@echo "compiling the C modules"
+	@$(BIN)/python setup.py -q build_ext --inplace 2>$(VENV)/compiler.log || { cat $(VENV)/compiler.log >&2; exit 1; }
+	@touch $@
+
+# Apart from raft-chat, so that pip, which takes one core, can work while the modules are compiled.
+$(VENV)/.packages: $(VENV)/.build-tools
+	@echo "installing the packages that raft-chat needs"
+	@$(call requirements,file["project"]["dependencies"]) >$(VENV)/packages.txt
+	@$(PIP_INSTALL) -r $(VENV)/packages.txt
+	@touch $@
+
+# An optional dependency of pyproject.toml. Few of its modules are ever imported, so they get no bytecode ahead.
+.PRECIOUS: $(VENV)/.packages-%
+$(VENV)/.packages-%: $(VENV)/.packages
+	@echo "installing the packages for '$*'"
 	@$(call requirements,$(call extra,$*)) >$(VENV)/$*.txt
-	$(PIP_INSTALL) --no-compile -r $(VENV)/$*.txt
+	@$(PIP_INSTALL) --no-compile -r $(VENV)/$*.txt
+	@touch $@
+
+# Without isolation, because pip applies no constraints to the tools of an isolated build.
+$(VENV)/.editable: $(VENV)/.packages | $(VENV)/.compiled
+	@echo "installing raft-chat"
+	@$(PIP_INSTALL) --no-build-isolation --no-deps -e .
+	@touch $@
+
+$(VENV)/.installed: $(VENV)/.compiled $(VENV)/.editable
+	@touch $@
+
+# The packages are no prerequisite: with -j, two pips would work on the environment at once.
+$(VENV)/.installed-%: $(VENV)/.installed
+	@$(MAKE) -s $(VENV)/.packages-$*
 	@touch $@
 
 # In an environment of its own: the old pins may contradict pyproject.toml.
@@ -104,12 +135,14 @@ pins: $(VENV)/.created
 
 node_modules/.installed: package.json package-lock.json | prerequisites
 	@command -v npm >/dev/null || { echo "The checks of the web client need Node.js 18.18 or later, with npm." >&2; exit 1; }
-	npm ci --ignore-scripts --no-audit --no-fund --loglevel=error
+	@echo "installing ESLint and tsc"
+	@npm ci --ignore-scripts --no-audit --no-fund --loglevel=error
 	@touch $@
 
-install: $(VENV)/.installed
+install: $(VENV)/.created
+	@$(MAKE) -s -j2 $(VENV)/.installed
 
-run: $(VENV)/.installed
+run: install
 	@echo "starting on http://127.0.0.1:12380 (Ctrl-C ends it)"
 	@exec $(BIN)/raft-chat --id 1 --cluster http://127.0.0.1:12379 --port 12380
 
@@ -124,8 +157,8 @@ types: $(TOOLS)
 
 # What anybody runs before a commit.
 test: $(VENV)/.created
-	@$(MAKE) --no-print-directory -j2 $(TOOLS)
-	@$(LANES) "-j3 -O lint types sim SEEDS=$(SEEDS_QUICK) PLAIN=1" unit smoke
+	@$(MAKE) -s -j3 $(VENV)/.compiled $(VENV)/.packages-test node_modules/.installed
+	@$(LANES) "-j2 -O lint types" unit "-j2 -O smoke sim SEEDS=$(SEEDS_QUICK) PLAIN=1"
 
 # What a change must pass. It asks only whether the code is right: seeds and versions are fixed, and speed is left to
 # `make bench`.
@@ -144,7 +177,7 @@ unit: $(TOOLS)
 	$(PYTEST) -n $(MORE_WORKERS) --dist worksteal -m "not process and not packaging and not deep" $(NO_SCHEMA)
 
 smoke: $(VENV)/.installed-test
-	$(PYTEST) -n $(WORKERS) --dist worksteal -m smoke
+	$(PYTEST) -n $(WORKERS) --dist worksteal -m smoke $(NO_SCHEMA)
 
 process: smoke nodes browser
 
@@ -153,14 +186,14 @@ nodes: $(VENV)/.installed-test
 
 # Not beside tests that make networks: Chromium aborts its requests whenever the machine gains or loses an address.
 browser: $(TOOLS)
-	$(PYTEST) -n $(WORKERS) --dist worksteal -m "browser and not smoke and not deep"
+	$(PYTEST) -n $(WORKERS) --dist worksteal -m "browser and not smoke and not deep" $(NO_SCHEMA)
 
 # The tests would build it too, but while others wait for timers.
 released: $(VENV)/.installed-test
 	$(BIN)/python -c 'from tests.released import LATEST; LATEST.build()'
 
 wheel-test: $(VENV)/.installed-test
-	$(PYTEST) -m "packaging and not deep and not wheels"
+	$(PYTEST) -m "packaging and not deep and not wheels" $(NO_SCHEMA)
 
 deep: $(VENV)/.installed-test
 	$(PYTEST) -n $(WORKERS) --dist worksteal -m "deep and not process and not packaging"
@@ -242,5 +275,6 @@ reference: $(VENV)/.installed
 
 clean:
 	rm -rf $(VENV) node_modules build dist test-output .pytest_cache .mypy_cache .ruff_cache .hypothesis .benchmarks
-	rm -rf src/*.egg-info src/raftchat/_log.c src/raftchat/*.so src/raftchat/*/*.so
+	rm -rf src/*.egg-info src/raftchat/_log.c
+	find src -name "*.so" -delete
 	find src tests bench -name __pycache__ -type d -prune -exec rm -rf {} +
