@@ -24,8 +24,8 @@ from bench.decade.build import History, history_in
 from bench.decade.probe import PATIENCE_S, Running, node_on, running, start
 from bench.decade.team import ADMIN, BOT, room_name
 from raftchat.config import MIB, Config
-from tests.faults.cluster import Cluster, wait_for
 from tests.faults.steady_load import Sent, Steady, median_s, share_s
+from tests.support.nodes.cluster import Cluster, wait_for
 
 SHIFTS = round(team.SHIFTS * float(os.environ.get("DECADE_PERCENT", "1")) / 100)
 YOUNG_SHIFTS = 10

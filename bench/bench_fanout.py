@@ -18,7 +18,7 @@ import uvloop
 from starlette.types import Receive, Scope, Send
 
 from raftchat.server.services.fanout.hub import text_frame
-from tests.server.support import TIME_MS, record, running, wait_for
+from tests.support.server.worker import TIME_MS, record, running, wait_for
 
 SOCKETS = 500
 MESSAGES = 400

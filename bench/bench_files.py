@@ -15,7 +15,7 @@ from contextlib import closing
 from pathlib import Path
 from statistics import median
 
-from tests.faults.cluster import Cluster, Node, wait_for
+from tests.support.nodes.cluster import Cluster, Node, wait_for
 
 SIZE_BYTES = 100_000_000
 ROUNDS = 5

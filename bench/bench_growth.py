@@ -17,9 +17,9 @@ from raftchat import _log
 from raftchat.chat.state import ChatState
 from tests.chat.test_state import state_with_many_rooms
 from tests.log.conftest import fast_directory
-from tests.log.kit import Kit
 from tests.log.test_index_cost import MESSAGES, history, tell
 from tests.reference_log.header import SegmentHeader, segment_path
+from tests.support.storage.log_kit import Kit
 
 __all__ = ["fast_directory", "history"]
 

@@ -16,9 +16,9 @@ from pytest_benchmark.fixture import BenchmarkFixture
 
 from bench.scenario import add_figure, run_once
 from raftchat.config import Config
-from tests.faults.cluster import Cluster
-from tests.plain import NO_TLS
-from tests.server.support import running
+from tests.support.nodes.cluster import Cluster
+from tests.support.plain import NO_TLS
+from tests.support.server.worker import running
 
 
 def compare(benchmark: BenchmarkFixture, client: httpx2.Client, name: str, tries: int, within: float) -> None:

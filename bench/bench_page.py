@@ -14,7 +14,7 @@ from bench.scenario import add_figure, run_once
 from tests.browser.conftest import NewContext, launch, new_context, node, page, playwright, post_all, visit
 from tests.browser.test_flood import FLOOD, flood, scroll_up
 from tests.browser.test_unread import AGREED_AFTER_FAILURE_S, AGREED_S, read_in_two_browsers
-from tests.faults.cluster import Cluster, Node
+from tests.support.nodes.cluster import Cluster, Node
 
 __all__ = ["launch", "new_context", "node", "page", "playwright"]
 

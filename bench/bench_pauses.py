@@ -17,8 +17,6 @@ from pytest_benchmark.fixture import BenchmarkFixture
 
 from bench.machine import Machine
 from bench.scenario import add_figure, run_once
-from tests.faults.cluster import Cluster, Node
-from tests.faults.namespaces import AVAILABLE, NetworkCluster
 from tests.faults.steady_load import Sent, median_s
 from tests.faults.test_accounts import REVOKED_WITHIN_S, revoke_tokens
 from tests.faults.test_failover import ELECTION_TIMEOUT_S, kill_leaders
@@ -27,8 +25,10 @@ from tests.faults.test_partitions import CUTS, break_once, network, promised_pau
 from tests.faults.test_processes import stop_the_leader_under_posts
 from tests.faults.test_retention import HISTORY_MIB, disk, drop_history_under_posts
 from tests.faults.test_slow_clients import dribbling
-from tests.plain import NO_TLS
-from tests.timing import Span
+from tests.support.nodes.cluster import Cluster, Node
+from tests.support.nodes.namespaces import AVAILABLE, NetworkCluster
+from tests.support.plain import NO_TLS
+from tests.support.timing import Span
 
 __all__ = ["disk", "network"]
 

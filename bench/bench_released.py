@@ -24,7 +24,7 @@ from bench import wrk
 from bench.alternating import Load, compare_loads
 from bench.bench_rest import POST, cpu_s
 from tests import released
-from tests.faults.cluster import Cluster, wait_for
+from tests.support.nodes.cluster import Cluster, wait_for
 
 pytestmark = pytest.mark.timeout(3600)
 

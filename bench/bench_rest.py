@@ -18,7 +18,7 @@ import pytest
 from bench import wrk
 from bench.alternating import Load, compare_loads
 from bench.starlette_route import StarletteRoute
-from tests.faults.cluster import Cluster, Node
+from tests.support.nodes.cluster import Cluster, Node
 
 CONNECTIONS = 64
 SECONDS = 4.0

@@ -7,7 +7,7 @@ from typing import Any
 
 from bench import wrk
 from bench.bench_rest import POST
-from tests.faults.cluster import Cluster, Node
+from tests.support.nodes.cluster import Cluster, Node
 
 LOAD_SECONDS = 15.0
 

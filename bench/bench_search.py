@@ -31,7 +31,7 @@ from bench.corpus import UNSPACED, Corpus
 from raftchat import _log
 from raftchat.chat.messages.message import encode_post
 from raftchat.datadir import segment_files
-from tests.faults.cluster import Cluster, Node, wait_for
+from tests.support.nodes.cluster import Cluster, Node, wait_for
 
 pytestmark = pytest.mark.timeout(3600)
 

@@ -16,7 +16,7 @@ import httpx2
 
 from bench import wrk
 from bench.bench_rest import CONNECTIONS, POST, cpu_s
-from tests.faults.cluster import Cluster
+from tests.support.nodes.cluster import Cluster
 
 SECONDS = 3.0
 ROUNDS = 3

@@ -9,7 +9,7 @@ from collections.abc import Iterable, Iterator
 from contextlib import contextmanager, nullcontext
 from pathlib import Path
 
-from tests.timing import Span
+from tests.support.timing import Span
 
 
 class Machine:

@@ -12,7 +12,7 @@ import sys
 import httpx2
 import psutil
 
-from tests.faults.cluster import HOST, free_port, wait_for
+from tests.support.nodes.cluster import HOST, free_port, wait_for
 
 
 class StarletteRoute:

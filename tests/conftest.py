@@ -10,9 +10,9 @@ import pytest
 import trustme
 from hypothesis import HealthCheck, settings
 
-from tests.aged.cluster import age
-from tests.faults.cluster import Cluster
-from tests.fresh import FRESH
+from tests.support.fresh import FRESH
+from tests.support.nodes.aged import age
+from tests.support.nodes.cluster import Cluster
 
 # How long an example takes says nothing but how busy the machine is.
 settings.register_profile(

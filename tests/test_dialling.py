@@ -27,10 +27,10 @@ from raftchat.peers.handshake import HandshakeFailed
 from raftchat.peers.security import PeerFiles
 from raftchat.server.oidc.fetch import Fetcher
 from raftchat.server.outgoing.request import post
-from tests.certificates import Authority, Certificate, plainly_issued
-from tests.faults.cluster import free_port
-from tests.hooks.receiver import Receiver
-from tests.server.support import running
+from tests.support.certificates import Authority, Certificate, plainly_issued
+from tests.support.nodes.cluster import free_port
+from tests.support.server.worker import running
+from tests.support.stand_ins.hook_receiver import Receiver
 
 pytestmark = pytest.mark.timeout(50)
 

@@ -9,7 +9,7 @@ import sys
 import pytest
 
 from raftchat.server.http.problems import KINDS
-from tests.repository import ROOT
+from tests.support.repository import ROOT
 
 PAGE = ROOT / "docs" / "reference.md"
 

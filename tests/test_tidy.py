@@ -16,8 +16,8 @@ from raftchat import __version__
 from raftchat.server.routing import declared_routes
 from tests import known_faults
 from tests.released import RELEASES
-from tests.repository import ROOT, listed
 from tests.sim.mutants.planted import MUTANTS
+from tests.support.repository import ROOT, listed
 
 PACKAGE = ROOT / "src" / "raftchat"
 

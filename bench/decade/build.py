@@ -26,8 +26,8 @@ from raftchat.config import MIB, Config
 from raftchat.datadir import ownership
 from raftchat.datadir.file_store import FileStore
 from raftchat.search.indexer import Extent, Indexer
-from tests.faults.cluster import HOST, free_port
-from tests.maintenance.store_kit import Clock, Store, open_store
+from tests.support.nodes.cluster import HOST, free_port
+from tests.support.storage.store import Clock, Store, open_store
 
 _UNTHROTTLED = {"compaction_rate_max_bytes_per_s": 1 << 40, "unlink_rate_max_bytes_per_s": 1 << 40}
 _EARLY = Config(

@@ -34,7 +34,7 @@ from bench import wrk
 from bench.bench_rest import POST
 from bench.peers import client_posts, jetstream, servers
 from bench.report import table, tell_missed
-from tests.faults.cluster import HOST, Cluster
+from tests.support.nodes.cluster import HOST, Cluster
 
 CONNECTIONS = 64
 SECONDS = 4.0

@@ -13,8 +13,8 @@ from pathlib import Path
 
 from bench import wrk
 from bench.bench_rest import POST
-from tests.certificates import Authority
-from tests.faults.cluster import Cluster, Node, new_key
+from tests.support.certificates import Authority
+from tests.support.nodes.cluster import Cluster, Node, new_key
 
 CONNECTIONS = 64
 SECONDS = 4.0

@@ -16,7 +16,7 @@ from pathlib import Path
 
 import httpx2
 
-from tests.faults.cluster import HOST, free_port, wait_for
+from tests.support.nodes.cluster import HOST, free_port, wait_for
 
 UNPACKED = Path(__file__).resolve().parents[2] / "build" / "peers"
 

@@ -12,7 +12,7 @@ from bench.team.day import INDEXING_S, ROOMS, Rows
 from bench.team.page import Connection, Page
 from bench.team.team import POSTERS, TEXT, Team, each, name_of
 from raftchat.server.push import protocol
-from tests.certificates import Certificate
+from tests.support.certificates import Certificate
 
 THREADS = 5_000
 """Of one reader, in the whole history. For each, there are a direct message to the reader and ten other posts."""

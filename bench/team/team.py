@@ -18,7 +18,7 @@ import orjson
 
 from bench.team.page import Connection, Page, Traffic
 from tests import released
-from tests.faults.cluster import Cluster, Node, raft_chat
+from tests.support.nodes.cluster import Cluster, Node, raft_chat
 
 TEXT = 'The build is "green" again, and the release can go out after lunch.\nTell me if anything is missing.'
 ADMINISTRATOR, PASSWORD = "administrator", "a password for benchmarks"

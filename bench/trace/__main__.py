@@ -14,7 +14,7 @@ from bisect import bisect_left
 from bench import wrk
 from bench.bench_rest import POST
 from bench.trace.recording import Event, Events, recorded
-from tests.faults.cluster import Cluster, Node
+from tests.support.nodes.cluster import Cluster, Node
 
 STEPS = (
     ("worker-sends", "leader's worker: the batch leaves for the Raft process"),

@@ -10,7 +10,7 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import NamedTuple
 
-from tests.faults.cluster import Cluster
+from tests.support.nodes.cluster import Cluster
 
 
 class Event(NamedTuple):

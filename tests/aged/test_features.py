@@ -9,12 +9,12 @@ import httpx2
 import pytest
 
 from raftchat.client import SyncClient
-from tests.aged.cluster import AUTHOR, FILE, PASSWORD, ROOM, TEXTS, age, compact
-from tests.bots import MadeBot, make_bot
-from tests.faults.cluster import Cluster, Node, command, wait_for
-from tests.hooks.receiver import Receiver
-from tests.push.service import Phone, PushService
-from tests.socket_mode.office import Socket, gists
+from tests.support.bots import MadeBot, make_bot
+from tests.support.nodes.aged import AUTHOR, FILE, PASSWORD, ROOM, TEXTS, age, compact
+from tests.support.nodes.cluster import Cluster, Node, command, wait_for
+from tests.support.server.socket_mode import Socket, gists
+from tests.support.stand_ins.hook_receiver import Receiver
+from tests.support.stand_ins.push_service import Phone, PushService
 
 pytestmark = pytest.mark.process
 

@@ -14,7 +14,7 @@ import pytest
 
 from raftchat.client import SyncClient
 from tests.client.test_examples import finish
-from tests.faults.cluster import Cluster, Node, wait_for
+from tests.support.nodes.cluster import Cluster, Node, wait_for
 
 pytestmark = [pytest.mark.process, pytest.mark.deep]
 

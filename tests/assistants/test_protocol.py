@@ -13,8 +13,8 @@ import jsonschema_rs
 import pytest
 
 from tests.assistants.support import META, MODERN, VERSION, Office, office_in, request
-from tests.server.support import running
 from tests.server.test_login import FAST
+from tests.support.server.worker import running
 
 HEADER = "MCP-Protocol-Version"
 LISTING = {HEADER: MODERN, "Mcp-Method": "tools/list"}

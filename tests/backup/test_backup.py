@@ -17,7 +17,7 @@ from raftchat.backup.restore import restore
 from raftchat.backup.verify import verify
 from raftchat.datadir import segment_files, segment_records, snapshot
 from raftchat.datadir.errors import StorageError
-from tests.backup.data_dir import URLS, DataDir, contents, new_segment_id
+from tests.support.storage.data_dir import URLS, DataDir, contents, new_segment_id
 
 
 @pytest.fixture

@@ -23,8 +23,8 @@ from raftchat.datadir import segment_files, snapshot
 from raftchat.datadir.errors import CorruptFile
 from raftchat.node.open_directory import open_directory
 from raftchat.raft import Membership
-from tests.backup.data_dir import SEGMENT_SIZE_BYTES, DataDir, as_copy, contents, flip, new_segment_id
 from tests.reference_log.header import SegmentHeader
+from tests.support.storage.data_dir import SEGMENT_SIZE_BYTES, DataDir, as_copy, contents, flip, new_segment_id
 
 URLS = ["http://127.0.0.1:22379"]
 LARGE_BYTES = 1 << 20

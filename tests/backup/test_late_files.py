@@ -24,9 +24,9 @@ from raftchat.chat.state import ChatState
 from raftchat.config import Config
 from raftchat.datadir import identity, snapshot
 from raftchat.datadir.file_store import FileStore
-from tests.backup.data_dir import DataDir, as_copy
 from tests.backup.test_salvage import Node
 from tests.cli.test_offline_commands import invoke
+from tests.support.storage.data_dir import DataDir, as_copy
 
 EPOCH_MS = 1_700_000_000_000
 """An entry's time is this plus its index."""

@@ -17,7 +17,7 @@ from raftchat.chat.state import ChatState
 from raftchat.config import MIB
 from raftchat.datadir import snapshot
 from raftchat.raft import Membership
-from tests.backup.data_dir import DataDir
+from tests.support.storage.data_dir import DataDir
 
 SNAPSHOTS = 12
 PART_BYTES = 2 * MIB

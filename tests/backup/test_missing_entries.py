@@ -13,7 +13,7 @@ from raftchat.backup.verify import Report, verify
 from raftchat.chat.state import ChatState
 from raftchat.datadir import snapshot
 from raftchat.node.missing_segments import first_message
-from tests.backup.data_dir import DataDir, as_copy
+from tests.support.storage.data_dir import DataDir, as_copy
 
 
 def verified(path: Path) -> Report:

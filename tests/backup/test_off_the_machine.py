@@ -12,7 +12,7 @@ import pytest
 from click.testing import CliRunner
 
 from raftchat.cli import main
-from tests.backup.data_dir import DataDir, contents
+from tests.support.storage.data_dir import DataDir, contents
 
 MANUAL = Path(__file__).parents[2] / "docs/deploy.md"
 

@@ -21,7 +21,7 @@ from raftchat.datadir import hard_state, identity, snapshot
 from raftchat.datadir.errors import CorruptFile, StorageError
 from raftchat.node.open_directory import open_directory
 from raftchat.raft import Membership
-from tests.backup.data_dir import SEGMENT_SIZE_BYTES, DataDir, as_copy, contents, new_segment_id
+from tests.support.storage.data_dir import SEGMENT_SIZE_BYTES, DataDir, as_copy, contents, new_segment_id
 
 NEW_URLS = ["http://127.0.0.1:22379", "http://127.0.0.1:32379"]
 

@@ -14,7 +14,7 @@ from raftchat.backup.restore import Restored, restore
 from raftchat.cli import main
 from raftchat.datadir import segment_files
 from raftchat.datadir.errors import CorruptFile, StorageError
-from tests.backup.data_dir import URLS, DataDir, flip, new_segment_id
+from tests.support.storage.data_dir import URLS, DataDir, flip, new_segment_id
 
 
 @pytest.fixture

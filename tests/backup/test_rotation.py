@@ -18,8 +18,8 @@ from raftchat.chat.files.attachments import attachment
 from raftchat.datadir import incarnation, removed
 from raftchat.datadir.errors import StorageError
 from raftchat.datadir.file_store import FileStore
-from tests.backup.data_dir import DataDir
-from tests.faults.cluster import raft_chat
+from tests.support.nodes.cluster import raft_chat
+from tests.support.storage.data_dir import DataDir
 
 
 @pytest.fixture

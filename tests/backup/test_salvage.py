@@ -29,8 +29,8 @@ from raftchat.config import Config
 from raftchat.datadir import identity, segment_files
 from raftchat.datadir.errors import CorruptFile, StorageError
 from raftchat.node.open_directory import open_directory
-from tests.backup.data_dir import DataDir, flip, new_segment_id
 from tests.backup.test_restore import restored
+from tests.support.storage.data_dir import DataDir, flip, new_segment_id
 
 Shown = dict[str, dict[int, str | None]]
 """Room → text by ID; None: it is deleted."""

@@ -30,9 +30,9 @@ from raftchat.datadir import snapshot, table_files
 from raftchat.datadir.errors import CorruptFile
 from raftchat.node.open_directory import open_directory
 from raftchat.table.keyspace import Keyspace
-from tests.backup.data_dir import DataDir, as_copy, flip
 from tests.backup.test_restore import restored
 from tests.backup.test_salvage import Node, shown
+from tests.support.storage.data_dir import DataDir, as_copy, flip
 
 PAGE_BYTES = 4096
 

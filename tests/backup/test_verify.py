@@ -19,7 +19,7 @@ from raftchat.datadir.errors import StorageError
 from raftchat.datadir.incoming import install
 from raftchat.datadir.lock import DirectoryLock
 from raftchat.datadir.segment_files import SegmentFile
-from tests.backup.data_dir import DataDir, as_copy, flip
+from tests.support.storage.data_dir import DataDir, as_copy, flip
 
 
 @pytest.fixture

@@ -8,7 +8,7 @@ from raftchat.backup.verify import verify
 from raftchat.chat.state import ChatState
 from raftchat.datadir import snapshot
 from raftchat.node.missing_segments import first_message
-from tests.backup.data_dir import DataDir
+from tests.support.storage.data_dir import DataDir
 
 
 def test_snapshots_may_all_be_newer_than_the_log_that_was_read(tmp_path: Path) -> None:

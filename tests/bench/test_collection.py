@@ -5,7 +5,7 @@ from __future__ import annotations
 import subprocess
 import sys
 
-from tests.repository import ROOT
+from tests.support.repository import ROOT
 
 
 def test_every_benchmark_finds_its_imports_and_fixtures() -> None:

@@ -15,7 +15,7 @@ import httpx2
 import pytest
 from playwright.sync_api import Browser, BrowserContext, Locator, Page, Playwright, expect, sync_playwright
 
-from tests.faults.cluster import Cluster, Node
+from tests.support.nodes.cluster import Cluster, Node
 
 ARGUMENTS = [
     "--headless",

@@ -19,8 +19,8 @@ from playwright.sync_api import Browser, Page, sync_playwright
 
 from tests.browser.conftest import ARGUMENTS, log_in, open_page, open_room, register, token_of
 from tests.browser.test_looks import AT_REST
-from tests.faults.cluster import Cluster, Node
-from tests.repository import ROOT
+from tests.support.nodes.cluster import Cluster, Node
+from tests.support.repository import ROOT
 
 SCREENS: dict[str, dict[str, Any]] = {
     "desktop": {"viewport": {"width": 1440, "height": 900}},

@@ -9,8 +9,8 @@ import pytest
 from playwright.sync_api import BrowserContext, Page, expect
 
 from tests.browser.conftest import PASSWORD, NewContext, enter, log_in, register, token_of, visit
-from tests.faults.cluster import Cluster, Node, wait_for
-from tests.plain import NO_TLS
+from tests.support.nodes.cluster import Cluster, Node, wait_for
+from tests.support.plain import NO_TLS
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 

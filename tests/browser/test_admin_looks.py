@@ -10,7 +10,7 @@ from playwright.sync_api import Page, expect
 from tests.browser import axe
 from tests.browser.conftest import NewContext, create_room, enter, log_in, open_page, open_settings, register, visit
 from tests.browser.test_users import act
-from tests.faults.cluster import Node
+from tests.support.nodes.cluster import Node
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 

@@ -6,7 +6,7 @@ import pytest
 from playwright.sync_api import Page, expect
 
 from tests.browser.conftest import NewContext, enter, post_all, visit
-from tests.faults.cluster import Node, wait_for
+from tests.support.nodes.cluster import Node, wait_for
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 

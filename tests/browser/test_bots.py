@@ -15,7 +15,7 @@ from slack_sdk import WebClient
 from raftchat.client import Refused, SyncClient
 from tests.browser.conftest import NewContext, enter, log_in, open_page, open_room, register, visit
 from tests.browser.test_conversation import assert_accessible, row
-from tests.faults.cluster import Node
+from tests.support.nodes.cluster import Node
 
 pytestmark = [pytest.mark.browser, pytest.mark.process, pytest.mark.deep]
 

@@ -7,8 +7,8 @@ import pytest
 from playwright.sync_api import Page, Route, expect
 
 from tests.browser.conftest import NewContext, enter, register, visit
-from tests.faults.cluster import Node, wait_for
-from tests.plain import NO_TLS
+from tests.support.nodes.cluster import Node, wait_for
+from tests.support.plain import NO_TLS
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 

@@ -7,8 +7,8 @@ from playwright.sync_api import Page, expect
 
 from tests.browser.conftest import NewContext, enter, open_page, visit
 from tests.browser.test_getting_in import PHONE, looks_right, sign_up
-from tests.faults.cluster import Node
 from tests.faults.test_invites import setup_link
+from tests.support.nodes.cluster import Node
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 

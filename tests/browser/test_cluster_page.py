@@ -8,7 +8,7 @@ from playwright.sync_api import Page, expect
 
 from tests.browser.conftest import NewContext, open_page, visit
 from tests.browser.test_users import act, add_learner, answer
-from tests.faults.cluster import Cluster, Node, wait_for
+from tests.support.nodes.cluster import Cluster, Node, wait_for
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 

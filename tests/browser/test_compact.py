@@ -11,7 +11,7 @@ from playwright.sync_api import WebSocket, expect
 from raftchat.client import SyncClient
 from tests import released
 from tests.browser.conftest import NewContext, log_in, register, token_of
-from tests.faults.cluster import Cluster, wait_for
+from tests.support.nodes.cluster import Cluster, wait_for
 
 pytestmark = [pytest.mark.browser, pytest.mark.process, pytest.mark.deep]
 

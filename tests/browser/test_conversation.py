@@ -12,8 +12,8 @@ from playwright.sync_api import Locator, Page, expect
 from tests.browser import axe
 from tests.browser.conftest import NewContext, enter, log_in, open_room, post_all, register, token_of, visit
 from tests.browser.test_failover import refuse_posts
-from tests.faults.cluster import Cluster, Node, wait_for
-from tests.plain import NO_TLS
+from tests.support.nodes.cluster import Cluster, Node, wait_for
+from tests.support.plain import NO_TLS
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 

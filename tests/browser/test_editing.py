@@ -7,8 +7,8 @@ import pytest
 from playwright.sync_api import Page, WebSocketRoute, expect
 
 from tests.browser.conftest import NewContext, enter, log_in, open_room, register, token_of, visit
-from tests.faults.cluster import Node
-from tests.plain import NO_TLS
+from tests.support.nodes.cluster import Node
+from tests.support.plain import NO_TLS
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 

@@ -14,8 +14,8 @@ import pytest
 from playwright.sync_api import Page, Route, expect
 
 from tests.browser.conftest import NewContext, visit
-from tests.browser.proxy import network
-from tests.faults.cluster import Cluster, Node, wait_for
+from tests.support.nodes.cluster import Cluster, Node, wait_for
+from tests.support.stand_ins.proxy import network
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 

@@ -13,7 +13,7 @@ from playwright.sync_api import FilePayload, Locator, Page, Route, expect
 
 from tests.browser.conftest import NewContext, enter, log_in, open_page, open_room, register
 from tests.browser.test_getting_in import ELSEWHERE, PHONE, looks_right
-from tests.faults.cluster import Cluster, Node, wait_for
+from tests.support.nodes.cluster import Cluster, Node, wait_for
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 

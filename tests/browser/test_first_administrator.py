@@ -8,7 +8,7 @@ import pytest
 from playwright.sync_api import Page, expect
 
 from tests.browser.conftest import PASSWORD, NewContext, enter, open_page, register
-from tests.faults.cluster import Cluster, Node, command
+from tests.support.nodes.cluster import Cluster, Node, command
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 

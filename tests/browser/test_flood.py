@@ -8,7 +8,7 @@ import pytest
 from playwright.sync_api import Page, expect
 
 from tests.browser.conftest import NewContext, post_all, visit
-from tests.faults.cluster import Node
+from tests.support.nodes.cluster import Node
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 

@@ -16,7 +16,7 @@ from tests.browser.conftest import (
     register,
     visit,
 )
-from tests.faults.cluster import Node
+from tests.support.nodes.cluster import Node
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 

@@ -9,9 +9,9 @@ from playwright.sync_api import Page, expect
 
 from tests.browser import axe
 from tests.browser.conftest import PASSWORD, NewContext, enter, open_page, token_of
-from tests.faults.cluster import Cluster
 from tests.faults.test_invites import setup_link
 from tests.faults.test_private_rooms import asked
+from tests.support.nodes.cluster import Cluster
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 

@@ -12,9 +12,9 @@ from tests.browser import axe
 from tests.browser.conftest import log_in, open_room, register
 from tests.browser.test_room_settings import agree, settings
 from tests.browser.test_users import press
-from tests.faults.cluster import Node
-from tests.hooks.receiver import Receiver
-from tests.hooks.senders import SAMPLES
+from tests.support.nodes.cluster import Node
+from tests.support.stand_ins.hook_receiver import Receiver
+from tests.support.stand_ins.slack_senders import SAMPLES
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 

@@ -14,9 +14,9 @@ from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 from playwright.sync_api import Page, expect
 
 from tests.browser.conftest import PASSWORD, NewContext, enter, log_in, open_main_menu, register
-from tests.browser.proxy import https_proxy
-from tests.certificates import Authority, Certificate
-from tests.faults.cluster import Cluster, Node, wait_for
+from tests.support.certificates import Authority, Certificate
+from tests.support.nodes.cluster import Cluster, Node, wait_for
+from tests.support.stand_ins.proxy import https_proxy
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 

@@ -23,8 +23,8 @@ from tests.browser.conftest import (
 )
 from tests.browser.test_conversation import Colleague, as_ada, assert_accessible, choose, row
 from tests.browser.test_saved import device
-from tests.faults.cluster import Cluster, Node, wait_for
-from tests.plain import NO_TLS
+from tests.support.nodes.cluster import Cluster, Node, wait_for
+from tests.support.plain import NO_TLS
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 

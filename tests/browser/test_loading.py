@@ -8,7 +8,7 @@ import pytest
 from playwright.sync_api import Page, expect
 
 from tests.browser.conftest import NewContext, log_in, open_room, register, visit
-from tests.faults.cluster import Node, wait_for
+from tests.support.nodes.cluster import Node, wait_for
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 

@@ -28,7 +28,7 @@ from tests.browser.conftest import (
     token_of,
     visit,
 )
-from tests.faults.cluster import Node
+from tests.support.nodes.cluster import Node
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 

@@ -11,10 +11,10 @@ import pytest
 from playwright.sync_api import Page, expect
 
 from tests.browser.conftest import NewContext, enter, open_main_menu, room_link
-from tests.faults.cluster import free_port
-from tests.import_export.support import said, write_zip
 from tests.seed.test_guide import PAGE
 from tests.seed.test_quick_start import Terminal
+from tests.support.nodes.cluster import free_port
+from tests.support.storage.exports import said, write_zip
 
 pytestmark = [pytest.mark.browser, pytest.mark.process, pytest.mark.deep]
 

@@ -10,8 +10,8 @@ from playwright.sync_api import Page, expect
 
 from tests.browser.conftest import create_room, enter, log_in, open_page, register, token_of, visit
 from tests.browser.test_users import act
-from tests.faults.cluster import Node
-from tests.plain import NO_TLS
+from tests.support.nodes.cluster import Node
+from tests.support.plain import NO_TLS
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 

@@ -14,9 +14,9 @@ from playwright.sync_api import expect
 from tests.browser.conftest import PASSWORD, NewContext, log_in, register
 from tests.browser.test_looks import PICTURES
 from tests.browser.webdriver import ENTER, ESCAPE, Browser, firefox, webkit
-from tests.faults.cluster import Node
 from tests.faults.test_invites import setup_link
-from tests.repository import ROOT
+from tests.support.nodes.cluster import Node
+from tests.support.repository import ROOT
 
 pytestmark = [pytest.mark.browser, pytest.mark.process, pytest.mark.deep]
 

@@ -20,8 +20,8 @@ from tests.browser.conftest import (
     token_of,
 )
 from tests.browser.test_sidebar import NOTIFICATIONS, press
-from tests.faults.cluster import Node, wait_for
 from tests.faults.test_private_rooms import asked
+from tests.support.nodes.cluster import Node, wait_for
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 

@@ -20,7 +20,7 @@ from tests.browser.conftest import (
     visit,
 )
 from tests.browser.test_users import act, press
-from tests.faults.cluster import Node
+from tests.support.nodes.cluster import Node
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 

@@ -11,7 +11,7 @@ from raftchat.client import SyncClient
 from tests.browser.conftest import NewContext, log_in, open_page, open_room, register, token_of
 from tests.browser.test_conversation import assert_accessible, choose, row
 from tests.browser.test_users import act, answer
-from tests.faults.cluster import Node, wait_for
+from tests.support.nodes.cluster import Node, wait_for
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 

@@ -27,8 +27,8 @@ from tests.browser.conftest import (
     show_sidebar,
     token_of,
 )
-from tests.faults.cluster import Node, wait_for
-from tests.push.service import Phone, PushService
+from tests.support.nodes.cluster import Node, wait_for
+from tests.support.stand_ins.push_service import Phone, PushService
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 

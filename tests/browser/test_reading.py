@@ -21,7 +21,7 @@ from tests.browser.conftest import (
     room_link,
     visit,
 )
-from tests.faults.cluster import Node, wait_for
+from tests.support.nodes.cluster import Node, wait_for
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 from playwright.sync_api import Page, expect
 
-from tests.faults.cluster import Node, command
+from tests.support.nodes.cluster import Node, command
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 

@@ -11,7 +11,7 @@ from playwright.sync_api import Locator, Page, expect
 
 from tests.browser.conftest import NewContext, enter, log_in, open_room, register, room_link, token_of, visit
 from tests.browser.test_users import press
-from tests.faults.cluster import Cluster, Node, wait_for
+from tests.support.nodes.cluster import Cluster, Node, wait_for
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 

@@ -8,7 +8,7 @@ from playwright.sync_api import Page, expect
 from tests.browser.conftest import NewContext, enter, log_in, open_settings, register, room_link, visit
 from tests.browser.test_conversation import assert_accessible, choose, row
 from tests.browser.test_saved import device
-from tests.faults.cluster import Node
+from tests.support.nodes.cluster import Node
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 

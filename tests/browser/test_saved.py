@@ -12,8 +12,8 @@ from playwright.sync_api import Locator, Page, expect
 from tests import released
 from tests.browser.conftest import NewContext, enter, open_room, register, show_sidebar, token_of
 from tests.browser.test_conversation import Colleague, as_ada, assert_accessible, choose, row
-from tests.faults.cluster import Cluster, Node, wait_for
-from tests.plain import NO_TLS
+from tests.support.nodes.cluster import Cluster, Node, wait_for
+from tests.support.plain import NO_TLS
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 

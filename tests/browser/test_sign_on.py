@@ -18,11 +18,11 @@ from playwright.sync_api import Page, expect
 from raftchat.cli.import_ import import_
 from tests.browser.conftest import PASSWORD, NewContext, enter, log_in, open_page, register, token_of
 from tests.browser.test_getting_in import ELSEWHERE, PHONE, looks_right
-from tests.deploy.programs import AROUND_NGINX, require, running
-from tests.faults.cluster import Cluster, free_port, wait_for
-from tests.import_export.support import said, slack
-from tests.sign_on.stand_in import serving
-from tests.web.nodejs import NODEJS
+from tests.support.nodejs import NODEJS
+from tests.support.nodes.cluster import Cluster, free_port, wait_for
+from tests.support.nodes.third_party import AROUND_NGINX, require, running
+from tests.support.stand_ins.oidc_provider import serving
+from tests.support.storage.exports import said, slack
 
 pytestmark = [pytest.mark.browser, pytest.mark.process, pytest.mark.deep]
 

@@ -8,7 +8,7 @@ import pytest
 from playwright.sync_api import Page, expect
 
 from tests.browser.conftest import NewContext, enter, log_in, register, visit
-from tests.faults.cluster import Cluster
+from tests.support.nodes.cluster import Cluster
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 

@@ -12,9 +12,9 @@ import pytest
 from playwright.sync_api import Page, expect
 
 from tests.browser.conftest import NewContext, log_in, open_main_menu, post_all, register, token_of, visit
-from tests.browser.proxy import network
-from tests.faults.cluster import Cluster, Node
-from tests.timing import on_a_slow_machine
+from tests.support.nodes.cluster import Cluster, Node
+from tests.support.stand_ins.proxy import network
+from tests.support.timing import on_a_slow_machine
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 

@@ -8,8 +8,8 @@ from playwright.sync_api import Locator, Page, expect
 
 from tests.browser.conftest import PASSWORD, NewContext, enter, log_in, open_page, register, token_of, visit
 from tests.browser.test_web_client import ATTACKS
-from tests.faults.cluster import Node, free_port
-from tests.plain import NO_TLS
+from tests.support.nodes.cluster import Node, free_port
+from tests.support.plain import NO_TLS
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 

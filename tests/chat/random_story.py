@@ -34,7 +34,7 @@ from raftchat.chat.rooms.topics import set_topic
 from raftchat.chat.state import ChatState
 from raftchat.chat.team import commands as team
 from raftchat.config import Config
-from tests.chat.memory_log import MemoryLog
+from tests.support.chat.memory_log import MemoryLog
 
 ENTRIES = 600
 ROOMS = (b"a", b"b", "ü\u2028".encode(), b"dm")

@@ -14,8 +14,7 @@ from raftchat.chat.apply import advance
 from raftchat.chat.errors import NewerState, UnknownKind
 from raftchat.chat.events import Restored
 from raftchat.chat.state import VERSION, ChatState
-
-from .memory_log import MemoryLog
+from tests.support.chat.memory_log import MemoryLog
 
 HERE = By(LOOPBACK, "127.0.0.1")
 DAY_MS = 86_400_000

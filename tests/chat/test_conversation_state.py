@@ -24,8 +24,8 @@ from raftchat.chat.messages.rendering import name_json
 from raftchat.chat.state import ChatState
 from raftchat.table.keyspace import Keyspace
 from raftchat.table.table import Table
-from tests.chat.conversation_model import Model, members_by_id
-from tests.chat.memory_log import MemoryLog
+from tests.support.chat.conversation_model import Model, members_by_id
+from tests.support.chat.memory_log import MemoryLog
 from tests.table.test_table import flush
 
 EMOJI = [chr(0x1F600 + number) for number in range(60)]

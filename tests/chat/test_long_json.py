@@ -18,8 +18,7 @@ from raftchat.chat.rooms.access import Member, PrivateRoom
 from raftchat.chat.rooms.access_commands import RoomRole
 from raftchat.chat.state import ChatState
 from tests.chat.test_message_edits import say
-
-from .memory_log import MemoryLog
+from tests.support.chat.memory_log import MemoryLog
 
 
 def lazily(value: Any, random: Random) -> Any:

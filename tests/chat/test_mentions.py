@@ -20,9 +20,9 @@ from raftchat.chat.conversation.markdown import texts_with_at
 from raftchat.chat.conversation.mentions import mentions_in
 from tests.chat.test_accounts import HERE, Story
 from tests.chat.test_names import CONFIG
-from tests.fresh import FRESH
-from tests.repository import ROOT
-from tests.web.nodejs import NODEJS
+from tests.support.fresh import FRESH
+from tests.support.nodejs import NODEJS
+from tests.support.repository import ROOT
 
 EXAMPLES = json.loads(Path(__file__).with_name("mention_examples.json").read_text(encoding="utf-8"))
 NAMES = EXAMPLES["accounts"]

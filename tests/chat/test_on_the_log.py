@@ -14,8 +14,7 @@ from raftchat.chat.retention.policy import Policy
 from raftchat.chat.retention.retention import plan
 from raftchat.chat.state import ChatState
 from tests.reference_log import log
-
-from .memory_log import MemoryLog
+from tests.support.chat.memory_log import MemoryLog
 
 KEYS = [b"a", b"b", b"c", "ü".encode()]
 SEGMENT_SIZE_BYTES = 4096

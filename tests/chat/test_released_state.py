@@ -22,9 +22,9 @@ FLAT_IN_THE_RELEASE = re.compile(r"raftchat\.chat\.(accounts|bots|messages|reten
 
 @pytest.mark.parametrize("seeds", [15, pytest.param(100, marks=pytest.mark.deep)])
 def test_each_entry_gives_the_released_bytes_refusal_and_hash(seeds: int, tmp_path: Path) -> None:
-    for name in ("random_story.py", "memory_log.py"):
-        source = (ROOT / "tests/chat" / name).read_text().replace("from tests.chat.", "from ")
-        (tmp_path / name).write_text(FLAT_IN_THE_RELEASE.sub("raftchat.chat", source))
+    for path in (ROOT / "tests/chat/random_story.py", ROOT / "tests/support/chat/memory_log.py"):
+        source = path.read_text().replace("from tests.support.chat.", "from ")
+        (tmp_path / path.name).write_text(FLAT_IN_THE_RELEASE.sub("raftchat.chat", source))
     command = [sys.executable, "random_story.py", str(seeds)]
     environment = os.environ | {"PYTHONPATH": str(LATEST.build())}
     released = subprocess.run(command, cwd=tmp_path, env=environment, capture_output=True, text=True, check=True)

@@ -11,8 +11,8 @@ from raftchat.chat.rooms import removed_rooms
 from raftchat.chat.rooms.removed_rooms import REMEMBERED_MS, RemovedRooms
 from raftchat.chat.rooms.room import Room
 from raftchat.chat.state import ChatState
-from tests.chat.memory_log import MemoryLog
 from tests.chat.test_state import applied
+from tests.support.chat.memory_log import MemoryLog
 
 
 def room(first_id: int, last_id: int) -> Room:

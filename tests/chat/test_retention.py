@@ -10,8 +10,7 @@ from raftchat.chat.commands import KIND_REMOVE_ROOM, KIND_TRIM, parse_trims
 from raftchat.chat.retention.policy import Policy
 from raftchat.chat.retention.retention import plan
 from raftchat.chat.state import ChatState
-
-from .memory_log import MemoryLog
+from tests.support.chat.memory_log import MemoryLog
 
 RECORD_MAX_BYTES = 4096
 

@@ -10,8 +10,7 @@ from raftchat.chat.retention.policy import Policy
 from raftchat.chat.retention.retention import plan
 from raftchat.chat.retention.retention_clock import RetentionClock
 from raftchat.chat.state import ChatState
-
-from .memory_log import MemoryLog
+from tests.support.chat.memory_log import MemoryLog
 
 KEYS = [b"a", b"b", b"c", 'ü"\\'.encode(), b"dd", b"e"]
 RECORD_MAX_BYTES = 120

@@ -10,8 +10,7 @@ from raftchat.chat.apply import advance
 from raftchat.chat.commands import RoomTrim, remove_room, set_retention, trim_json, trim_rooms
 from raftchat.chat.retention.policy import Policy
 from raftchat.chat.state import ChatState
-
-from .memory_log import MemoryLog
+from tests.support.chat.memory_log import MemoryLog
 
 KEYS = [b"a", b"b", "ü".encode(), b"zz"]
 

@@ -21,8 +21,7 @@ from raftchat.chat.commands import (
 from raftchat.chat.errors import NewerState, UnknownKind
 from raftchat.chat.retention.policy import Policy
 from raftchat.chat.state import VERSION, ChatState
-
-from .memory_log import MemoryLog
+from tests.support.chat.memory_log import MemoryLog
 
 
 def applied(log):

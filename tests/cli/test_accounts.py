@@ -19,9 +19,9 @@ from raftchat.cli import main
 from raftchat.cli.secrets import check_out, write_token
 from raftchat.cli.token import token
 from raftchat.cli.user import user
-from tests.faults.cluster import raft_chat
-from tests.server.support import Worker, running
 from tests.server.test_login import FAST, PASSWORD, login, member, register, who
+from tests.support.nodes.cluster import raft_chat
+from tests.support.server.worker import Worker, running
 
 
 class Operator:

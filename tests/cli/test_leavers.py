@@ -6,8 +6,8 @@ from pathlib import Path
 
 from raftchat.chat.feature_level import raise_level
 from tests.cli.test_accounts import Operator
-from tests.server.support import running, wait_for
 from tests.server.test_login import FAST, bearer, member
+from tests.support.server.worker import running, wait_for
 
 
 def test_an_operator_edits_a_profile_takes_hooks_over_and_deletes_spam(tmp_path: Path) -> None:

@@ -20,7 +20,7 @@ from click.testing import CliRunner, Result
 from raftchat.cli import COMMANDS, main, output
 from raftchat.cli.serve import progress_bar
 from raftchat.datadir import identity
-from tests.backup.data_dir import DataDir, flip
+from tests.support.storage.data_dir import DataDir, flip
 
 THREE = "http://127.0.0.1:12379,http://127.0.0.1:22379,http://127.0.0.1:32379"
 

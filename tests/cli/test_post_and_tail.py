@@ -18,10 +18,10 @@ import pytest
 
 from raftchat.client import SyncClient, Unknown
 from tests.cli.test_accounts import Operator
-from tests.faults.cluster import Cluster, free_port, raft_chat
-from tests.repository import ROOT
 from tests.server.test_file_promises import running_archive
 from tests.server.test_login import member
+from tests.support.nodes.cluster import Cluster, free_port, raft_chat
+from tests.support.repository import ROOT
 
 
 @pytest.fixture

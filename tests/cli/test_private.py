@@ -11,8 +11,8 @@ import pytest
 
 from raftchat.client import Client, Refused
 from tests.cli.test_accounts import Operator
-from tests.server.support import running
 from tests.server.test_login import FAST, member
+from tests.support.server.worker import running
 
 
 @pytest.fixture

@@ -12,7 +12,7 @@ from click.testing import CliRunner
 
 from raftchat.cli.param_types import Duration, GivenPath, Hosts, Number, PeerUrls, Rate, Size
 from raftchat.cli.settings import config_option, option
-from tests.faults.cluster import raft_chat
+from tests.support.nodes.cluster import raft_chat
 
 
 def parsed(*arguments: str, **environment: str) -> tuple[dict[str, Any], str]:

@@ -9,7 +9,7 @@ import pytest
 from click.testing import CliRunner, Result
 
 from raftchat.cli import main
-from tests.backup.data_dir import DataDir, as_copy
+from tests.support.storage.data_dir import DataDir, as_copy
 
 
 def verify(*arguments: str) -> Result:

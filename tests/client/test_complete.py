@@ -23,8 +23,8 @@ from raftchat.config import Config
 from raftchat.server.openapi import document
 from tests.client.support import problem
 from tests.released import RELEASES, Release
-from tests.repository import ROOT
-from tests.web.nodejs import NODEJS
+from tests.support.nodejs import NODEJS
+from tests.support.repository import ROOT
 
 WITHOUT_A_CALL = {
     "GET /": "the web client's page",

@@ -15,9 +15,9 @@ from typing import IO
 import httpx2
 import pytest
 
-from tests.faults.cluster import Cluster, Node, wait_for
-from tests.import_export.support import Outcome
-from tests.plain import NO_TLS
+from tests.support.nodes.cluster import Cluster, Node, wait_for
+from tests.support.plain import NO_TLS
+from tests.support.storage.exports import Outcome
 
 pytestmark = pytest.mark.process
 

@@ -7,7 +7,7 @@ import asyncio
 import pytest
 
 from raftchat.client import Arrival, Client, Posted
-from tests.faults.cluster import Cluster
+from tests.support.nodes.cluster import Cluster
 
 pytestmark = pytest.mark.process
 

@@ -10,9 +10,9 @@ from pathlib import Path
 import pytest
 
 from raftchat.client import Arrival, Client, Unreachable
-from tests.certificates import Authority
 from tests.client.support import Clock
-from tests.server.support import Worker, running
+from tests.support.certificates import Authority
+from tests.support.server.worker import Worker, running
 
 
 @pytest.fixture(scope="module")

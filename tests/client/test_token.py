@@ -10,8 +10,8 @@ from pathlib import Path
 import pytest
 
 from raftchat.client import Access, Arrival, Client, Refused
-from tests.server.support import Worker, running
 from tests.server.test_login import FAST, PASSWORD, bearer, member
+from tests.support.server.worker import Worker, running
 
 
 @pytest.fixture

@@ -12,7 +12,7 @@ import pytest
 from raftchat.certificates import BadCertificate, _times, expiry, latest_expiry, server_context
 from raftchat.peers.tls import peer_contexts
 from raftchat.supervisor.certificate_watch import CertificateWatch, WatchedCertificate
-from tests.certificates import Authority
+from tests.support.certificates import Authority
 
 NOW = datetime.datetime(2026, 11, 23, 12, 0, 0, tzinfo=datetime.UTC)
 

@@ -15,7 +15,7 @@ import pytest
 from raftchat.backup.backup import backup
 from raftchat.datadir import copy_detection, hard_state, identity, incarnation, lock
 from raftchat.datadir.errors import StorageError
-from tests.backup.data_dir import DataDir
+from tests.support.storage.data_dir import DataDir
 
 
 @pytest.fixture

@@ -14,7 +14,7 @@ from raftchat.console.exits import CANNOT_START, NodeFailed
 from raftchat.datadir.mapping_limit import MappingMonitor, explain, limit
 from raftchat.node.open_directory import open_directory
 from raftchat.node.process_exit import failure_of
-from tests.backup.data_dir import DataDir
+from tests.support.storage.data_dir import DataDir
 
 NO_MEMORY = OSError(errno.ENOMEM, "Cannot allocate memory")
 

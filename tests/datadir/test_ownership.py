@@ -13,7 +13,7 @@ from raftchat.datadir import incarnation, removed
 from raftchat.datadir.cluster_view import ClusterView
 from raftchat.datadir.ownership import Ask, bootstrap, examine
 from raftchat.node.open_directory import open_directory
-from tests.backup.data_dir import DataDir
+from tests.support.storage.data_dir import DataDir
 
 THREE = [f"http://127.0.0.1:{port}" for port in (1, 2, 3)]
 

@@ -23,9 +23,9 @@ from websockets.asyncio import client as async_client
 from websockets.exceptions import InvalidStatus
 from websockets.sync.client import connect
 
-from tests.certificates import Authority
-from tests.deploy.programs import adapted, as_its_unit, require, running, write_debians_nginx_conf
-from tests.faults.cluster import HOST, Cluster, free_port, raft_chat, wait_for
+from tests.support.certificates import Authority
+from tests.support.nodes.cluster import HOST, Cluster, free_port, raft_chat, wait_for
+from tests.support.nodes.third_party import adapted, as_its_unit, require, running, write_debians_nginx_conf
 
 pytestmark = [pytest.mark.process, pytest.mark.deep]
 

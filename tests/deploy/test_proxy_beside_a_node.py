@@ -15,8 +15,8 @@ from pathlib import Path
 import httpx2
 import pytest
 
-from tests.deploy.programs import AROUND_NGINX, require, running
-from tests.faults.cluster import Cluster, Node, free_port
+from tests.support.nodes.cluster import Cluster, Node, free_port
+from tests.support.nodes.third_party import AROUND_NGINX, require, running
 
 pytestmark = [
     pytest.mark.process,

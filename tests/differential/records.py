@@ -16,7 +16,7 @@ from raftchat.chat.commands import KIND_DELETE, KIND_EDIT
 from raftchat.chat.messages.keys import META_SIZE_BYTES, Keyed, Keys, Known, digest_of, meta_of
 from raftchat.chat.messages.message import encode_post, members_in
 from raftchat.config import Config
-from tests.fuzz import Mutator
+from tests.support.fuzz import Mutator
 
 _HEADER = Struct("<QQIBBHQQQ")
 _RECORD_MAX_BYTES = 120

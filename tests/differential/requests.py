@@ -24,8 +24,8 @@ from raftchat.chat.rooms.my_rooms import Mark, set_marks
 from raftchat.chat.team.commands import set_closed
 from raftchat.ipc.frames import Refusal
 from tests.differential import bodies
-from tests.differential.worker import Connection, Way, Worker
-from tests.fuzz import Mutator
+from tests.support.fuzz import Mutator
+from tests.support.server.socketless_worker import Connection, Way, Worker
 
 _STEPS = 150
 _ROOT = By(LOCAL_ADMIN, "")

@@ -8,7 +8,7 @@ from collections import Counter
 import pytest
 
 from tests.differential.fuzzers import FUZZERS
-from tests.fresh import FRESH
+from tests.support.fresh import FRESH
 
 OUTCOMES = {
     "bodies": ("taken", "mentions", "declined", "left to the skeleton"),

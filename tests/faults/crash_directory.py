@@ -25,10 +25,10 @@ from raftchat.peers.blocking_connection import PeerStream
 from raftchat.peers.snapshot_checker import SnapshotChecker
 from raftchat.peers.snapshot_protocol import BadTransfer, Frames, Manifest, SegmentFile, WantFile, decode_want
 from raftchat.peers.snapshot_receiver import SnapshotReceiver
-from tests.backup.data_dir import SEGMENT_SIZE_BYTES, URLS, DataDir
 from tests.faults.crash_inspect import Found
 from tests.faults.crash_kit import Operation, Say, filled
-from tests.maintenance.store_kit import small_config
+from tests.support.storage.data_dir import SEGMENT_SIZE_BYTES, URLS, DataDir
+from tests.support.storage.store import small_config
 
 NEW_URLS = ["http://127.0.0.1:22379"]
 

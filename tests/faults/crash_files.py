@@ -28,10 +28,10 @@ from raftchat.node.files.service import FileService
 from raftchat.server.files import receiving
 from raftchat.server.files.storing import store_on_majority
 from raftchat.server.http.problems import Problem
-from tests.backup.data_dir import DataDir
 from tests.faults.crash_inspect import Found
 from tests.faults.crash_kit import Operation, Say
-from tests.maintenance.store_kit import small_config
+from tests.support.storage.data_dir import DataDir
+from tests.support.storage.store import small_config
 
 STEP_BYTES = 1024
 """In place of the store's, so that a file of several steps is small."""

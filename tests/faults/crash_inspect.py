@@ -20,7 +20,7 @@ from raftchat.datadir.errors import StorageError
 from raftchat.datadir.file_store import FileStore
 from raftchat.datadir.hard_state import OsFile
 from raftchat.node.open_directory import OpenDirectory, open_directory
-from tests.maintenance.store_kit import small_config
+from tests.support.storage.store import small_config
 
 NEEDED = {"identity", "hard-state", "LOCK", "life"}
 

@@ -12,8 +12,8 @@ from pathlib import Path
 
 from raftchat import _log
 from raftchat.datadir.hard_state import HardStateFile, OsFile
-from tests.backup.data_dir import SEGMENT_SIZE_BYTES, DataDir
 from tests.faults.crash_inspect import Found
+from tests.support.storage.data_dir import SEGMENT_SIZE_BYTES, DataDir
 
 Say = Callable[[str], None]
 TIME_MS = 1_800_000_000_000

@@ -20,12 +20,12 @@ from raftchat.maintenance.files import StoreFiles
 from raftchat.maintenance.interfaces import Counters
 from raftchat.maintenance.retry_tracker import RetryTracker
 from raftchat.maintenance.tables import Tables
-from tests.backup.data_dir import SEGMENT_SIZE_BYTES, DataDir
 from tests.faults.crash_directory import Backup, Receive, Restore
 from tests.faults.crash_inspect import Found
 from tests.faults.crash_kit import Operation, Say
-from tests.maintenance.store_kit import Clock, small_config
 from tests.sim.mutants import Edit, Mutant
+from tests.support.storage.data_dir import SEGMENT_SIZE_BYTES, DataDir
+from tests.support.storage.store import Clock, small_config
 
 CONFIG = small_config(segment_size_bytes=SEGMENT_SIZE_BYTES, record_size_max_bytes=2048, table_memory_max_bytes=0)
 

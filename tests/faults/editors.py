@@ -12,9 +12,9 @@ from typing import Any
 
 import httpx2
 
-from tests.faults.cluster import Node, wait_for
 from tests.faults.test_private_rooms import account
-from tests.plain import NO_TLS
+from tests.support.nodes.cluster import Node, wait_for
+from tests.support.plain import NO_TLS
 
 ROOM_MESSAGES = 25
 EARLIER = 7

@@ -18,8 +18,8 @@ from raftchat import _log
 from raftchat._log import TERMS_SUFFIX
 from raftchat.chat.messages.message import post_value
 from raftchat.config import Config
-from tests.faults.cluster import Node, wait_for
-from tests.plain import NO_TLS
+from tests.support.nodes.cluster import Node, wait_for
+from tests.support.plain import NO_TLS
 
 Message = dict[str, Any]
 Rooms = dict[str, list[Message]]

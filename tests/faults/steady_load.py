@@ -17,7 +17,7 @@ from contextlib import contextmanager
 from typing import NamedTuple
 from urllib.parse import urlsplit
 
-from tests.faults.cluster import Node
+from tests.support.nodes.cluster import Node
 
 TIMEOUT_S = 15.0
 

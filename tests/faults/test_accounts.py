@@ -21,9 +21,9 @@ import pytest
 from websockets.exceptions import ConnectionClosed
 from websockets.sync.client import connect
 
-from tests.faults.cluster import Cluster, Node, raft_chat, wait_for
-from tests.plain import NO_TLS
-from tests.timing import Span, longest_s, on_a_slow_machine
+from tests.support.nodes.cluster import Cluster, Node, raft_chat, wait_for
+from tests.support.plain import NO_TLS
+from tests.support.timing import Span, longest_s, on_a_slow_machine
 
 pytestmark = pytest.mark.process
 PASSWORD = "correct horse battery staple"

@@ -12,8 +12,8 @@ from urllib.parse import urlsplit
 import httpx2
 import pytest
 
-from tests.faults.cluster import Cluster, Node
-from tests.plain import NO_TLS
+from tests.support.nodes.cluster import Cluster, Node
+from tests.support.plain import NO_TLS
 
 pytestmark = pytest.mark.process
 GOOD = b'{"Message":"hello","User":"tester"}'

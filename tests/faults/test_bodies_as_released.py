@@ -12,7 +12,7 @@ import httpx2
 import pytest
 
 from tests import released
-from tests.faults.cluster import Cluster, Node
+from tests.support.nodes.cluster import Cluster, Node
 
 pytestmark = [pytest.mark.process, pytest.mark.deep]
 

@@ -10,9 +10,9 @@ import pytest
 
 from raftchat.client import Refused, SyncClient
 from tests import released
-from tests.aged.cluster import also_aged
-from tests.faults.cluster import Cluster, command
 from tests.faults.test_private_rooms import PASSWORD
+from tests.support.nodes.aged import also_aged
+from tests.support.nodes.cluster import Cluster, command
 
 pytestmark = [pytest.mark.process, pytest.mark.deep]
 

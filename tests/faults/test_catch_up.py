@@ -18,10 +18,10 @@ import pytest
 
 from bench import history
 from raftchat.datadir.files import free_bytes
-from tests.certificates import Authority
-from tests.faults.cluster import Cluster, Node, new_key, tell_the_same, wait_for
 from tests.node.test_disk_full import mounted
-from tests.plain import NO_TLS
+from tests.support.certificates import Authority
+from tests.support.nodes.cluster import Cluster, Node, new_key, tell_the_same, wait_for
+from tests.support.plain import NO_TLS
 
 pytestmark = pytest.mark.process
 KEPT = 300

@@ -7,8 +7,8 @@ from collections.abc import Callable
 
 import pytest
 
-from tests.faults.checker import check
-from tests.faults.history import History, Message, Outcome, Post, Read, Stream
+from tests.support.nodes.checker import check
+from tests.support.nodes.history import History, Message, Outcome, Post, Read, Stream
 
 
 def clean() -> History:

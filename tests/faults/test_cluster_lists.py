@@ -10,8 +10,8 @@ from collections.abc import Callable, Sequence
 import httpx2
 import pytest
 
-from tests.faults.cluster import Cluster, Node, tell_the_same, wait_for
-from tests.plain import NO_TLS
+from tests.support.nodes.cluster import Cluster, Node, tell_the_same, wait_for
+from tests.support.plain import NO_TLS
 
 pytestmark = pytest.mark.process
 

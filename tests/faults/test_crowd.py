@@ -18,7 +18,7 @@ import uvloop
 from bench.team.page import Connection, Page, Socket, pause_s
 from bench.team.team import TEXT, Team, each, name_of, nodes_with_accounts
 from raftchat.client import Client
-from tests.faults.cluster import Node
+from tests.support.nodes.cluster import Node
 
 pytestmark = [pytest.mark.process, pytest.mark.deep]
 

@@ -7,9 +7,9 @@ from hashlib import sha256
 
 import pytest
 
-from tests.faults.cluster import Cluster, wait_for
 from tests.faults.test_file_api import Person, path_of
 from tests.faults.test_files import FLAGS, lacks_nothing
+from tests.support.nodes.cluster import Cluster, wait_for
 
 pytestmark = pytest.mark.process
 

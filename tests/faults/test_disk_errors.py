@@ -12,8 +12,8 @@ from pathlib import Path
 import httpx2
 import pytest
 
-from tests.faults.cluster import Cluster, Node, wait_for
-from tests.plain import NO_TLS
+from tests.support.nodes.cluster import Cluster, Node, wait_for
+from tests.support.plain import NO_TLS
 
 pytestmark = [
     pytest.mark.process,

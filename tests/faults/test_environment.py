@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 from websockets.sync.client import connect
 
-from tests.faults.cluster import Cluster
+from tests.support.nodes.cluster import Cluster
 
 pytestmark = pytest.mark.process
 LIBRARIES = ("anyio", "click", "h11", "httptools", "prometheus_client", "starlette", "uvicorn", "uvloop", "websockets")

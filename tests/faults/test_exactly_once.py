@@ -20,8 +20,8 @@ from urllib.parse import urlsplit
 import httpx2
 import pytest
 
-from tests.faults.cluster import Cluster, Node, wait_for
-from tests.plain import NO_TLS
+from tests.support.nodes.cluster import Cluster, Node, wait_for
+from tests.support.plain import NO_TLS
 
 pytestmark = pytest.mark.process
 POSTS = int(os.environ.get("EXACTLY_ONCE_POSTS", "600"))

@@ -16,12 +16,12 @@ import httpx2
 import pytest
 
 from raftchat.config import Config
-from tests.faults.checker import check
-from tests.faults.cluster import Cluster, Node, wait_for
-from tests.faults.history import Outcome
-from tests.faults.load import Load
-from tests.plain import NO_TLS
-from tests.timing import on_a_slow_machine
+from tests.support.nodes.checker import check
+from tests.support.nodes.cluster import Cluster, Node, wait_for
+from tests.support.nodes.history import Outcome
+from tests.support.nodes.load import Load
+from tests.support.plain import NO_TLS
+from tests.support.timing import on_a_slow_machine
 
 pytestmark = pytest.mark.process
 ELECTION_TIMEOUT_S = Config().election_timeout_ms / 1000

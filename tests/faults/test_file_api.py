@@ -22,11 +22,11 @@ import pytest
 from websockets.sync.client import connect
 
 from raftchat.client import Client
-from tests.faults.cluster import HOST, Cluster, Node, wait_for, with_limits
 from tests.faults.test_private_rooms import PASSWORD, account
-from tests.plain import NO_TLS
-from tests.repository import ROOT
-from tests.web.nodejs import NODEJS
+from tests.support.nodejs import NODEJS
+from tests.support.nodes.cluster import HOST, Cluster, Node, wait_for, with_limits
+from tests.support.plain import NO_TLS
+from tests.support.repository import ROOT
 
 pytestmark = pytest.mark.process
 

@@ -24,10 +24,10 @@ from raftchat.backup.restore import Restored, restore
 from raftchat.backup.verify import verify
 from raftchat.datadir.errors import CorruptFile
 from raftchat.datadir.file_store import FileStore
-from tests.certificates import Authority
-from tests.faults.cluster import Cluster, Node, new_key, wait_for, with_limits
 from tests.faults.test_file_api import PNG, Person, code, path_of
 from tests.node.test_disk_full import mounted
+from tests.support.certificates import Authority
+from tests.support.nodes.cluster import Cluster, Node, new_key, wait_for, with_limits
 
 pytestmark = pytest.mark.process
 

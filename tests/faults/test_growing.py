@@ -7,7 +7,7 @@ from collections.abc import Callable
 
 import pytest
 
-from tests.faults.cluster import Cluster, command, wait_for
+from tests.support.nodes.cluster import Cluster, command, wait_for
 
 pytestmark = pytest.mark.process
 

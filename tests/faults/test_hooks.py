@@ -12,10 +12,10 @@ from urllib.parse import urlsplit
 import pytest
 
 from raftchat.server.outgoing.sender import PAUSE_MAX_S
-from tests.aged.cluster import also_aged
-from tests.faults.cluster import Cluster, Node, command, free_port, wait_for
 from tests.faults.test_private_rooms import asked
-from tests.hooks.receiver import Receiver
+from tests.support.nodes.aged import also_aged
+from tests.support.nodes.cluster import Cluster, Node, command, free_port, wait_for
+from tests.support.stand_ins.hook_receiver import Receiver
 
 pytestmark = pytest.mark.process
 OUTAGE_S = int(os.environ.get("HOOK_OUTAGE_S", "1"))

@@ -6,8 +6,8 @@ from collections.abc import Callable, Iterator
 
 import pytest
 
-from tests.faults.cluster import tell_the_same, wait_for
-from tests.faults.namespaces import AVAILABLE, NamedCluster
+from tests.support.nodes.cluster import tell_the_same, wait_for
+from tests.support.nodes.namespaces import AVAILABLE, NamedCluster
 
 pytestmark = [
     pytest.mark.process,

@@ -20,10 +20,10 @@ from raftchat.backup.directory_writer import NewCluster
 from raftchat.backup.restore import restore
 from raftchat.backup.verify import verify
 from raftchat.import_export.exporting import export
-from tests.backup.data_dir import contents, new_segment_id
-from tests.faults.cluster import Cluster, Node, command, wait_for
 from tests.faults.hot_copy import Chatter, Expected, copy_in_disorder
-from tests.plain import NO_TLS
+from tests.support.nodes.cluster import Cluster, Node, command, wait_for
+from tests.support.plain import NO_TLS
+from tests.support.storage.data_dir import contents, new_segment_id
 
 pytestmark = pytest.mark.process
 

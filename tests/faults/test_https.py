@@ -17,8 +17,8 @@ import pytest
 from trustme import KeyType
 from websockets.sync.client import connect
 
-from tests.certificates import Authority
-from tests.faults.cluster import Cluster, Node, raft_chat, wait_for
+from tests.support.certificates import Authority
+from tests.support.nodes.cluster import Cluster, Node, raft_chat, wait_for
 
 pytestmark = pytest.mark.process
 

@@ -9,8 +9,8 @@ from collections.abc import Callable
 import httpx2
 import pytest
 
-from tests.faults.cluster import HOST, Cluster, Node, free_port, raft_chat, wait_for
-from tests.plain import NO_TLS
+from tests.support.nodes.cluster import HOST, Cluster, Node, free_port, raft_chat, wait_for
+from tests.support.plain import NO_TLS
 
 pytestmark = pytest.mark.process
 

@@ -10,8 +10,8 @@ import pytest
 from click.testing import CliRunner
 
 from raftchat.cli import main
-from tests.faults.cluster import Cluster, Node, wait_for
 from tests.faults.test_private_rooms import asked
+from tests.support.nodes.cluster import Cluster, Node, wait_for
 
 pytestmark = pytest.mark.process
 

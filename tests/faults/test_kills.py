@@ -12,9 +12,9 @@ from random import Random
 import psutil
 import pytest
 
-from tests.faults.checker import check
-from tests.faults.cluster import Cluster, Node
-from tests.faults.load import Load, until
+from tests.support.nodes.checker import check
+from tests.support.nodes.cluster import Cluster, Node
+from tests.support.nodes.load import Load, until
 
 pytestmark = pytest.mark.process
 KILLS = int(os.environ.get("RANDOM_KILLS", "100"))

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from bench import history
-from tests.faults.cluster import Cluster, wait_for
+from tests.support.nodes.cluster import Cluster, wait_for
 
 pytestmark = pytest.mark.process
 

@@ -18,13 +18,13 @@ import pytest
 from websockets.sync.client import connect
 
 from raftchat.config import Config
-from tests.aged.cluster import also_aged
-from tests.faults.checker import check
-from tests.faults.cluster import HOST, Cluster, Node, free_port, raft_chat, tell_the_same, wait_for
 from tests.faults.frames import next_frame
-from tests.faults.load import Load, until
-from tests.plain import NO_TLS
-from tests.timing import Span, longest_s, on_a_slow_machine
+from tests.support.nodes.aged import also_aged
+from tests.support.nodes.checker import check
+from tests.support.nodes.cluster import HOST, Cluster, Node, free_port, raft_chat, tell_the_same, wait_for
+from tests.support.nodes.load import Load, until
+from tests.support.plain import NO_TLS
+from tests.support.timing import Span, longest_s, on_a_slow_machine
 
 pytestmark = pytest.mark.process
 ELECTION_TIMEOUT_S = Config().election_timeout_ms / 1000

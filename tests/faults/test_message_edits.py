@@ -16,8 +16,8 @@ import httpx2
 import pytest
 from websockets.sync.client import connect
 
-from tests.faults.cluster import Cluster, Node, command, wait_for
-from tests.plain import NO_TLS
+from tests.support.nodes.cluster import Cluster, Node, command, wait_for
+from tests.support.plain import NO_TLS
 
 pytestmark = pytest.mark.process
 PASSWORD = "correct horse battery staple"

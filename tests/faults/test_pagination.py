@@ -17,12 +17,12 @@ import httpx2
 import pytest
 
 from bench import history
-from tests.faults.cluster import Cluster
 from tests.faults.retention_kit import put
 from tests.faults.steady_load import Steady
-from tests.plain import NO_TLS
 from tests.server.test_pagination import check, identity
 from tests.server.test_reads import links
+from tests.support.nodes.cluster import Cluster
+from tests.support.plain import NO_TLS
 
 pytestmark = pytest.mark.process
 T = TypeVar("T", int, str)

@@ -15,10 +15,10 @@ import httpx2
 import pytest
 
 from raftchat.config import Config
-from tests.faults.cluster import Node, wait_for
-from tests.faults.namespaces import AVAILABLE, NetworkCluster
-from tests.plain import NO_TLS
-from tests.timing import Span, longest_s, on_a_slow_machine
+from tests.support.nodes.cluster import Node, wait_for
+from tests.support.nodes.namespaces import AVAILABLE, NetworkCluster
+from tests.support.plain import NO_TLS
+from tests.support.timing import Span, longest_s, on_a_slow_machine
 
 pytestmark = [
     pytest.mark.process,

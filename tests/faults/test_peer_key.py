@@ -19,8 +19,8 @@ from raftchat.peers.codec import encode
 from raftchat.peers.handshake import Continue, Dialled
 from raftchat.peers.key_proof import ClusterKeys
 from raftchat.raft.messages import RequestVote, TimeoutNow
-from tests.faults.cluster import Cluster, Node, new_key, wait_for
-from tests.plain import NO_TLS
+from tests.support.nodes.cluster import Cluster, Node, new_key, wait_for
+from tests.support.plain import NO_TLS
 
 pytestmark = pytest.mark.process
 

@@ -13,8 +13,8 @@ import httpx2
 import pytest
 from trustme import KeyType
 
-from tests.certificates import Authority
-from tests.faults.cluster import Cluster, Node, free_port, raft_chat, wait_for
+from tests.support.certificates import Authority
+from tests.support.nodes.cluster import Cluster, Node, free_port, raft_chat, wait_for
 
 pytestmark = pytest.mark.process
 

@@ -15,9 +15,9 @@ import pytest
 from websockets.exceptions import ConnectionClosed
 from websockets.sync.client import ClientConnection, connect
 
-from tests.faults.cluster import Cluster, Node, wait_for
 from tests.faults.frames import next_frame
 from tests.faults.test_tokens import PASSWORD, bearer
+from tests.support.nodes.cluster import Cluster, Node, wait_for
 
 pytestmark = pytest.mark.process
 CUT_OFF_WITHIN_S = 1.0

@@ -13,12 +13,12 @@ from itertools import pairwise
 import httpx2
 import pytest
 
-from tests.faults.checker import check
-from tests.faults.cluster import Cluster, wait_for
-from tests.faults.history import Outcome
-from tests.faults.load import Load
-from tests.plain import NO_TLS
-from tests.timing import Span, longest_s
+from tests.support.nodes.checker import check
+from tests.support.nodes.cluster import Cluster, wait_for
+from tests.support.nodes.history import Outcome
+from tests.support.nodes.load import Load
+from tests.support.plain import NO_TLS
+from tests.support.timing import Span, longest_s
 
 pytestmark = pytest.mark.process
 

@@ -29,8 +29,8 @@ from raftchat.client import (
     TopicChanged,
     Unknown,
 )
-from tests.faults.cluster import Cluster
 from tests.faults.test_private_rooms import account
+from tests.support.nodes.cluster import Cluster
 
 SECONDS = int(os.environ.get("TALK_SECONDS", "6"))
 KILL_EVERY_S = min(10, SECONDS / 2)

@@ -20,11 +20,11 @@ from typing import Any
 import httpx2
 import pytest
 
-from tests.faults.checker import check
-from tests.faults.cluster import Cluster, Node
-from tests.faults.load import Load
-from tests.fresh import FRESH
-from tests.plain import NO_TLS
+from tests.support.fresh import FRESH
+from tests.support.nodes.checker import check
+from tests.support.nodes.cluster import Cluster, Node
+from tests.support.nodes.load import Load
+from tests.support.plain import NO_TLS
 
 pytestmark = pytest.mark.process
 ROUNDS = int(os.environ.get("ROUNDS", "10"))

@@ -16,8 +16,8 @@ from pathlib import Path
 
 import pytest
 
-from tests.faults.cluster import START_TIMEOUT_S, STOP_TIMEOUT_S, new_key, raft_chat, wait_for
-from tests.faults.namespaces import AVAILABLE, NamedCluster
+from tests.support.nodes.cluster import START_TIMEOUT_S, STOP_TIMEOUT_S, new_key, raft_chat, wait_for
+from tests.support.nodes.namespaces import AVAILABLE, NamedCluster
 
 pytestmark = [
     pytest.mark.process,

@@ -21,8 +21,8 @@ import orjson
 import pytest
 import uvloop
 
-from tests.faults.cluster import Cluster, Node
-from tests.plain import NO_TLS
+from tests.support.nodes.cluster import Cluster, Node
+from tests.support.plain import NO_TLS
 
 SOCKETS = int(os.environ.get("RECONNECT_SOCKETS", "25"))
 SECONDS = float(os.environ.get("RECONNECT_SECONDS", "10"))

@@ -15,9 +15,9 @@ from random import Random
 import httpx2
 import pytest
 
-from tests.faults.cluster import Cluster, Node, command, raft_chat, tell_the_same, wait_for
 from tests.faults.hot_copy import Chatter, copy_in_disorder
-from tests.plain import NO_TLS
+from tests.support.nodes.cluster import Cluster, Node, command, raft_chat, tell_the_same, wait_for
+from tests.support.plain import NO_TLS
 
 pytestmark = pytest.mark.process
 

@@ -6,7 +6,7 @@ from collections.abc import Callable
 
 import pytest
 
-from tests.faults.cluster import Cluster, wait_for
+from tests.support.nodes.cluster import Cluster, wait_for
 
 pytestmark = pytest.mark.process
 

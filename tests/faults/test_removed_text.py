@@ -14,9 +14,9 @@ from urllib.parse import quote
 import httpx2
 import pytest
 
-from tests.faults.cluster import Cluster, wait_for
 from tests.faults.test_message_edits import Chat, ask
-from tests.plain import NO_TLS
+from tests.support.nodes.cluster import Cluster, wait_for
+from tests.support.plain import NO_TLS
 
 pytestmark = [pytest.mark.process, pytest.mark.deep]
 

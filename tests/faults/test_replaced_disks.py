@@ -17,11 +17,11 @@ import httpx2
 import pytest
 
 from raftchat.datadir.file_store import FileStore
-from tests.faults.cluster import Cluster, Node, command, raft_chat, wait_for
-from tests.faults.namespaces import AVAILABLE, NetworkCluster
 from tests.faults.steady_load import Steady
 from tests.faults.test_file_api import Person, code, path_of
 from tests.faults.test_files import FLAGS, stored
+from tests.support.nodes.cluster import Cluster, Node, command, raft_chat, wait_for
+from tests.support.nodes.namespaces import AVAILABLE, NetworkCluster
 
 pytestmark = pytest.mark.process
 

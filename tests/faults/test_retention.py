@@ -19,7 +19,6 @@ import httpx2
 import pytest
 
 from bench import history
-from tests.faults.cluster import Cluster, Node, raft_chat, wait_for
 from tests.faults.quiet_disk import quiet_disk
 from tests.faults.retention_kit import (
     Rooms,
@@ -36,7 +35,8 @@ from tests.faults.retention_kit import (
     put,
 )
 from tests.faults.steady_load import Sent, Steady
-from tests.plain import NO_TLS
+from tests.support.nodes.cluster import Cluster, Node, raft_chat, wait_for
+from tests.support.plain import NO_TLS
 
 pytestmark = pytest.mark.process
 

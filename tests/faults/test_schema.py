@@ -21,7 +21,7 @@ from schemathesis.specs.openapi.checks import negative_data_rejection, positive_
 from raftchat.config import Config
 from raftchat.server.http.query import INDEX_MAX
 from raftchat.server.openapi import document
-from tests.faults.cluster import Cluster, Node
+from tests.support.nodes.cluster import Cluster, Node
 
 pytestmark = pytest.mark.process
 

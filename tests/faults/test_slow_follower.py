@@ -11,8 +11,8 @@ import httpx2
 import pytest
 
 from raftchat.config import MIB, Config
-from tests.faults.cluster import Cluster, Node, wait_for
-from tests.plain import NO_TLS
+from tests.support.nodes.cluster import Cluster, Node, wait_for
+from tests.support.plain import NO_TLS
 
 pytestmark = pytest.mark.process
 TEXT = "x" * 30_000

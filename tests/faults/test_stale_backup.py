@@ -10,7 +10,7 @@ from click.testing import CliRunner, Result
 
 from raftchat.backup.verify import verify
 from raftchat.cli import main
-from tests.faults.cluster import Cluster
+from tests.support.nodes.cluster import Cluster
 
 pytestmark = pytest.mark.process
 

@@ -9,8 +9,8 @@ from typing import Any
 
 import pytest
 
-from tests.faults.cluster import Cluster, Node, wait_for
-from tests.timing import on_a_slow_machine
+from tests.support.nodes.cluster import Cluster, Node, wait_for
+from tests.support.timing import on_a_slow_machine
 
 pytestmark = pytest.mark.process
 

@@ -10,12 +10,12 @@ import pytest
 from websockets.exceptions import ConnectionClosed
 from websockets.sync.client import connect
 
-from tests.faults.checker import check
-from tests.faults.cluster import Cluster
 from tests.faults.frames import next_frame
-from tests.faults.history import Outcome
-from tests.faults.load import Load
-from tests.plain import NO_TLS
+from tests.support.nodes.checker import check
+from tests.support.nodes.cluster import Cluster
+from tests.support.nodes.history import Outcome
+from tests.support.nodes.load import Load
+from tests.support.plain import NO_TLS
 
 pytestmark = pytest.mark.process
 

@@ -25,11 +25,11 @@ from raftchat.chat.conversation.commands import react
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.state import ChatState
 from raftchat.datadir import snapshot
-from tests.backup.data_dir import DataDir, new_segment_id
-from tests.faults.cluster import Cluster, Node, command, raft_chat, wait_for, with_limits
 from tests.faults.test_private_rooms import account, asked
 from tests.faults.test_tokens import bearer
 from tests.node.test_disk_full import TEXT, fill_all, mounted
+from tests.support.nodes.cluster import Cluster, Node, command, raft_chat, wait_for, with_limits
+from tests.support.storage.data_dir import DataDir, new_segment_id
 
 pytestmark = [pytest.mark.process, pytest.mark.deep, pytest.mark.timeout(300)]
 

@@ -15,8 +15,8 @@ import pytest
 from websockets.exceptions import InvalidStatus
 from websockets.sync.client import connect
 
-from tests.faults.cluster import Cluster, Node
-from tests.plain import NO_TLS
+from tests.support.nodes.cluster import Cluster, Node
+from tests.support.plain import NO_TLS
 
 pytestmark = pytest.mark.process
 PASSWORD = "correct horse battery"

@@ -19,7 +19,7 @@ import httpx2
 import pytest
 
 from raftchat.datadir import snapshot
-from tests.faults.cluster import Cluster, Node, wait_for, with_limits
+from tests.support.nodes.cluster import Cluster, Node, wait_for, with_limits
 
 pytestmark = pytest.mark.process
 FORMATS = sorted(path.parent for path in Path(__file__).parent.glob("*/directory.tar.xz"))

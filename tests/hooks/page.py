@@ -6,8 +6,8 @@ import json
 import subprocess
 from typing import NamedTuple
 
-from tests.repository import ROOT
-from tests.web.nodejs import NODEJS
+from tests.support.nodejs import NODEJS
+from tests.support.repository import ROOT
 
 _SCRIPT = """
 import { readFileSync } from "node:fs";

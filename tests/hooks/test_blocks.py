@@ -10,7 +10,7 @@ import pytest
 
 from raftchat.chat.conversation.mentions import mentions_in
 from raftchat.slack_text.message import converted, markdown_of
-from tests.hooks.senders import mrkdwn, plain
+from tests.support.stand_ins.slack_senders import mrkdwn, plain
 
 
 def rich(*spans: dict[str, Any]) -> dict[str, Any]:

@@ -9,7 +9,7 @@ from typing import Any
 from raftchat.slack_text.markdown import shortened
 from raftchat.slack_text.message import markdown_of
 from tests.hooks.page import shown
-from tests.hooks.senders import mrkdwn, plain
+from tests.support.stand_ins.slack_senders import mrkdwn, plain
 
 URL = "https://a.example/x"
 URLS = [

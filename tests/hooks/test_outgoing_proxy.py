@@ -22,9 +22,9 @@ from raftchat.cli.serve import serve
 from raftchat.config import Config
 from raftchat.console.exits import NodeFailed
 from raftchat.server.outgoing.request import post
-from tests.certificates import Authority
-from tests.faults.cluster import free_port
-from tests.hooks.receiver import Receiver
+from tests.support.certificates import Authority
+from tests.support.nodes.cluster import free_port
+from tests.support.stand_ins.hook_receiver import Receiver
 
 PUBLIC, INTERNAL = "127.0.0.2", "127.0.0.1"
 DNS = {"public.test": [PUBLIC], "internal.test": [INTERNAL], "both.test": [INTERNAL, PUBLIC], INTERNAL: [INTERNAL]}

@@ -10,8 +10,8 @@ from raftchat.chat.errors import Refused
 from raftchat.config import Config
 from raftchat.server.outgoing import request
 from raftchat.server.outgoing.sender import pause_s
-from tests.faults.cluster import free_port
-from tests.hooks.receiver import Receiver
+from tests.support.nodes.cluster import free_port
+from tests.support.stand_ins.hook_receiver import Receiver
 
 
 def post(url: str, *networks: str) -> request.Answer:

@@ -10,7 +10,7 @@ from hypothesis import strategies as st
 
 from raftchat.slack_text.emoji_names import emoji_of
 from raftchat.slack_text.message import markdown_of
-from tests.hooks.senders import SAMPLES, mrkdwn, plain
+from tests.support.stand_ins.slack_senders import SAMPLES, mrkdwn, plain
 
 
 @pytest.mark.parametrize("sender", SAMPLES)

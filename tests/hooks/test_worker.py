@@ -24,11 +24,11 @@ from raftchat.server.outgoing import sender
 from raftchat.server.slack.shapes import time_ms_of
 from raftchat.server.views.slack_ts import ts_of
 from tests.cli.test_accounts import Operator
-from tests.hooks.receiver import Receiver
-from tests.server.support import running, wait_for
 from tests.server.test_login import FAST, member
 from tests.server.test_own_rooms import Team
 from tests.server.test_private_rooms import NAME
+from tests.support.server.worker import running, wait_for
+from tests.support.stand_ins.hook_receiver import Receiver
 
 
 class Office(Team):

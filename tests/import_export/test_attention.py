@@ -1,8 +1,8 @@
 """Quiet hours, quiet threads and their followers in imports and exports. After an import, everything is read."""
 
 from raftchat.chat.attention import rule
-from tests.import_export.support import Outcome, exported, lines, said, slack, ts
 from tests.import_export.test_people import state_of
+from tests.support.storage.exports import Outcome, exported, lines, said, slack, ts
 
 
 def thread(folder):

@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from tests.import_export.support import exported, imported, lines
+from tests.support.storage.exports import exported, imported, lines
 
 BOARD = {"Room": "board", "Kind": "private", "Members": [{"User": "ann", "Role": "owner"}, {"User": "robot"}]}
 POST = {"RoomName": "board", "PostedAt": "2024-01-02T03:04:05.000Z", "User": "robot", "Message": "deployed"}

@@ -6,7 +6,7 @@ import pytest
 from click.testing import CliRunner
 
 from raftchat.cli.import_ import import_
-from tests.import_export.support import Outcome, exported, lines, said, slack
+from tests.support.storage.exports import Outcome, exported, lines, said, slack
 
 POST = {"RoomName": "a", "PostedAt": "2020-01-01T00:00:00Z", "User": "ada"}
 

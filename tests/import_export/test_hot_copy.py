@@ -6,8 +6,8 @@ import shutil
 import pytest
 
 from raftchat._log import CorruptLog
-from tests.backup.data_dir import DataDir, as_copy, flip
-from tests.import_export.support import exported
+from tests.support.storage.data_dir import DataDir, as_copy, flip
+from tests.support.storage.exports import exported
 
 
 @pytest.mark.parametrize("later", ["snapshots/*", "*/*"])

@@ -9,7 +9,7 @@ import pytest
 from raftchat.import_export import archive, staging
 from raftchat.import_export.model import BadExport
 from tests.backup.test_table_files import little_memory
-from tests.import_export.support import Outcome, imported, said, slack
+from tests.support.storage.exports import Outcome, imported, said, slack
 
 MIB = 1 << 20
 

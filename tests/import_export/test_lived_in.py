@@ -23,7 +23,7 @@ from raftchat.chat.state import ChatState
 from raftchat.config import Config
 from raftchat.datadir import identity, snapshot
 from raftchat.import_export.new_log import NewLog
-from tests.import_export.support import Outcome, exported, lines, said, slack
+from tests.support.storage.exports import Outcome, exported, lines, said, slack
 
 ADMIN = By(LOCAL_ADMIN, "::1")
 NAMES = ("ada", "bob", "cyd")

@@ -7,7 +7,7 @@ import shutil
 
 import pytest
 
-from tests.import_export.support import Outcome, lines
+from tests.support.storage.exports import Outcome, lines
 
 
 def line(kind, **members):

@@ -4,8 +4,8 @@ from itertools import permutations
 
 import pytest
 
-from tests.import_export.support import GENERAL, USERS, Outcome, lines, said, ts, write_zip
 from tests.import_export.test_mattermost import EXPORT, line, post
+from tests.support.storage.exports import GENERAL, USERS, Outcome, lines, said, ts, write_zip
 
 BOARD = {"id": "G1", "name": "board", "members": ["U1", "U2"]}
 BOTH_ORDERS = pytest.mark.parametrize("order", [-1, pytest.param(1, marks=pytest.mark.deep)])

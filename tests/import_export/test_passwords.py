@@ -6,7 +6,7 @@ from argon2 import PasswordHasher
 from raftchat.config import Config
 from raftchat.import_export.model import BadExport
 from raftchat.import_export.passwords import FirstPasswords
-from tests.import_export.support import Outcome, imported, slack
+from tests.support.storage.exports import Outcome, imported, slack
 
 CHEAP = Config(password_memory_kib=8, password_passes=1)
 

@@ -13,8 +13,8 @@ from raftchat.cli.import_ import import_
 from raftchat.datadir import snapshot
 from raftchat.import_export.importing import PEOPLE
 from raftchat.import_export.model import BadExport
-from tests.import_export.support import GENERAL, Outcome, imported, lines, said, slack
 from tests.import_export.test_mattermost import line
+from tests.support.storage.exports import GENERAL, Outcome, imported, lines, said, slack
 
 ADDRESS = "https://chat.example.org/team"
 MAREN = {"display_name": "Maren Hölt", "real_name": "M. Holt", "title": "Editor", "email": "maren@example.org"}

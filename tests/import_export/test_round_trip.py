@@ -15,8 +15,8 @@ from raftchat.datadir.errors import StorageError
 from raftchat.import_export import staging
 from raftchat.import_export.archive import Archive
 from raftchat.import_export.exporting import export
-from tests.faults.cluster import Cluster, command, wait_for
-from tests.import_export.support import Outcome, exported, imported, lines, said, slack, ts, write_zip
+from tests.support.nodes.cluster import Cluster, command, wait_for
+from tests.support.storage.exports import Outcome, exported, imported, lines, said, slack, ts, write_zip
 
 MESSAGES = int(os.environ.get("IMPORT_MESSAGES", "2000"))
 PEOPLE, ROOMS, BLOCK = min(500, MESSAGES // 100), 20, 100

@@ -9,7 +9,7 @@ from click.testing import CliRunner
 from raftchat import text_files
 from raftchat.cli.import_ import import_
 from raftchat.import_export.model import BadExport
-from tests.import_export.support import Outcome, imported, lines
+from tests.support.storage.exports import Outcome, imported, lines
 
 ADDRESS = "https://chat.example.org"
 ADA, ZOE = (f"{ADDRESS}/#//reset/99999{letter * 32}" for letter in "az")

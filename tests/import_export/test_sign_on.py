@@ -2,7 +2,7 @@
 
 import json
 
-from tests.import_export.support import exported, imported, lines
+from tests.support.storage.exports import exported, imported, lines
 
 ANN = {"Issuer": "https://login.example.org", "Subject": "1"}
 

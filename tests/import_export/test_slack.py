@@ -10,7 +10,7 @@ import pytest
 
 from raftchat.import_export import slack as reader
 from raftchat.import_export.model import BadExport
-from tests.import_export.support import GENERAL, USERS, Outcome, imported, said, slack, ts, write_zip
+from tests.support.storage.exports import GENERAL, USERS, Outcome, imported, said, slack, ts, write_zip
 
 
 def test_texts_authors_and_times(tmp_path):

@@ -11,8 +11,8 @@ from types import ModuleType
 import pytest
 
 from raftchat import _log
-from tests.log.kit import Kit
 from tests.reference_log import log
+from tests.support.storage.log_kit import Kit
 
 IMPLEMENTATIONS = {"compiled": _log, "reference": log}
 

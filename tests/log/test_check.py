@@ -9,9 +9,9 @@ from random import Random
 import pytest
 
 from raftchat.log.check import Place, find, walk
-from tests.log.kit import SEGMENT_SIZE_BYTES, Kit, record_offsets, sync
 from tests.reference_log import log as log_reference
 from tests.reference_log.records import BadRecord, check_record
+from tests.support.storage.log_kit import SEGMENT_SIZE_BYTES, Kit, record_offsets, sync
 
 LAST = 2**63 - 1
 

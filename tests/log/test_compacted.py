@@ -16,9 +16,9 @@ import pytest
 import xxhash
 
 from raftchat import _log
-from tests.log.kit import Kit, contents, describe, described, sync
 from tests.log.test_disk import SpyDisk, parse_trace, traced
 from tests.reference_log import log as log_reference
+from tests.support.storage.log_kit import Kit, contents, describe, described, sync
 
 HEADER_BYTES = 104
 ROOMS = [b"r0", b"r1", b"r2"]

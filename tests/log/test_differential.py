@@ -14,8 +14,8 @@ from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, initialize, invariant, rule
 
 from raftchat import _log
-from tests.log.kit import SEGMENT_SIZE_BYTES, Kit, contents, describe, described, sync
 from tests.reference_log import log as log_reference
+from tests.support.storage.log_kit import SEGMENT_SIZE_BYTES, Kit, contents, describe, described, sync
 
 MEMORY = "/dev/shm" if Path("/dev/shm").is_dir() else None
 SIZES = st.one_of(st.integers(0, 40), st.integers(0, 1500), st.just(SEGMENT_SIZE_BYTES - 112))

@@ -15,9 +15,9 @@ from typing import Any
 
 import pytest
 
-from tests.log.kit import SEGMENT_SIZE_BYTES, Kit, contents, sync
 from tests.reference_log import log as log_reference
 from tests.reference_log.disk import File, OsDisk, OsFile
+from tests.support.storage.log_kit import SEGMENT_SIZE_BYTES, Kit, contents, sync
 
 FIRST, SECOND, THIRD, FOURTH = (
     "00000001-00000000000000000001.log",
@@ -149,7 +149,7 @@ def traced(directory: Path, options: list[str], program: str) -> str:
     preamble = (
         "import pathlib\n"
         "from raftchat import _log\n"
-        "from tests.log.kit import Kit\n"
+        "from tests.support.storage.log_kit import Kit\n"
         "from tests.log.test_disk import live\n"
         f"kit = Kit(_log, pathlib.Path({str(directory)!r}))\n"
     )

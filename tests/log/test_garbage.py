@@ -11,8 +11,8 @@ from typing import Any
 import pytest
 
 from raftchat import _log
-from tests.log.kit import Kit, contents, describe, record_offsets
 from tests.reference_log import log as log_reference
+from tests.support.storage.log_kit import Kit, contents, describe, record_offsets
 
 
 def garbled(random_: random.Random, data: bytes) -> bytes:

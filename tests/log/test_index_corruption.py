@@ -14,9 +14,9 @@ import pytest
 import xxhash
 
 from raftchat import _log
-from tests.log.kit import Kit
 from tests.log.test_lookups import index_of, replace
 from tests.reference_log import log as log_reference
+from tests.support.storage.log_kit import Kit
 
 pytestmark = pytest.mark.deep
 

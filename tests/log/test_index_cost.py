@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 
 from raftchat import _log
-from tests.log.kit import descriptors_in
+from tests.support.storage.log_kit import descriptors_in
 
 MESSAGES, ROOMS, SEGMENT_SIZE_BYTES = 200_000, 100, 1 << 20
 

@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from tests.log.kit import SEGMENT_SIZE_BYTES, Kit, contents, sync
+from tests.support.storage.log_kit import SEGMENT_SIZE_BYTES, Kit, contents, sync
 
 
 def state(log: Any) -> tuple[int, ...]:

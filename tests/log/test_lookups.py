@@ -16,8 +16,8 @@ from typing import Any, NamedTuple
 import pytest
 
 from raftchat import _log
-from tests.log.kit import Kit
 from tests.reference_log import log as log_reference
+from tests.support.storage.log_kit import Kit
 
 ROOMS = [b"", b"a", b"aa", b"ab", b"b", *(b"room-%d" % number for number in range(8)), b"x" * 255]
 MODULES = (_log, log_reference)

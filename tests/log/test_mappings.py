@@ -16,7 +16,7 @@ from typing import Any
 import pytest
 
 from raftchat import _log
-from tests.log.kit import Kit, descriptors_in, sync
+from tests.support.storage.log_kit import Kit, descriptors_in, sync
 
 READERS = 8
 SECONDS = 1.5

@@ -12,8 +12,8 @@ from typing import Any
 import pytest
 
 from raftchat import _log
-from tests.log.kit import Kit, contents
 from tests.reference_log import log as log_reference
+from tests.support.storage.log_kit import Kit, contents
 
 
 def rooms(kit: Kit, count: int = 200) -> Any:

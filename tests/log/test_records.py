@@ -11,8 +11,8 @@ import pytest
 import xxhash
 
 from raftchat import _log
-from tests.log.kit import HEADER_BYTES, Kit
 from tests.reference_log import log as log_reference
+from tests.support.storage.log_kit import HEADER_BYTES, Kit
 
 
 def batch_of(kit: Kit, count: int = 3) -> Any:

@@ -10,7 +10,15 @@ from typing import Any
 import pytest
 import xxhash
 
-from tests.log.kit import HEADER_BYTES, SEGMENT_SIZE_BYTES, Kit, contents, describe, record_offsets, sync
+from tests.support.storage.log_kit import (
+    HEADER_BYTES,
+    SEGMENT_SIZE_BYTES,
+    Kit,
+    contents,
+    describe,
+    record_offsets,
+    sync,
+)
 
 
 def rewrite(path: Path, offset: int, data: bytes) -> None:

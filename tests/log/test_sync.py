@@ -12,8 +12,8 @@ import pytest
 
 from raftchat import _log
 from raftchat.log.sync import SyncPoint, SyncThread
-from tests.log.kit import Kit, sync
 from tests.log.test_disk import traced
+from tests.support.storage.log_kit import Kit, sync
 
 
 @pytest.fixture

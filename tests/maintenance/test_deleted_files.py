@@ -17,7 +17,7 @@ from raftchat.console.exits import CORRUPT, NodeFailed
 from raftchat.datadir import file_rescue, snapshot
 from raftchat.datadir.hard_state import OsFile
 from raftchat.maintenance.deleted_files import DeletedFileWatch
-from tests.backup.data_dir import DataDir, new_segment_id
+from tests.support.storage.data_dir import DataDir, new_segment_id
 
 
 @pytest.fixture

@@ -7,7 +7,7 @@ from types import SimpleNamespace
 
 from raftchat.chat.feature_level import FIRST, KNOWN, raise_level
 from raftchat.maintenance.feature_level import FeatureLevel
-from tests.maintenance.store_kit import open_store, small_config
+from tests.support.storage.store import open_store, small_config
 
 
 def test_it_rises_once_every_member_understands_it_and_only_by_the_leader(tmp_path: Path) -> None:

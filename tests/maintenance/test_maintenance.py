@@ -20,7 +20,7 @@ from raftchat.datadir import snapshot as snapshots
 from raftchat.datadir.incoming import Incoming
 from raftchat.maintenance import retention
 from raftchat.raft import Membership
-from tests.maintenance.store_kit import DAY_MS, Store, open_store, small_config
+from tests.support.storage.store import DAY_MS, Store, open_store, small_config
 
 
 @pytest.fixture

@@ -17,7 +17,7 @@ import pytest
 
 from raftchat import _log
 from raftchat.chat.commands import remove_room
-from tests.maintenance.store_kit import Store, open_store, small_config
+from tests.support.storage.store import Store, open_store, small_config
 
 pytestmark = pytest.mark.deep
 

@@ -14,8 +14,8 @@ from raftchat.chat.state import ChatState
 from raftchat.config import Config
 from raftchat.datadir import snapshot as snapshots
 from raftchat.maintenance.reclaim import EMPTY_TRIM
-from tests.maintenance.store_kit import Store, open_store, small_config
 from tests.maintenance.test_maintenance import again
+from tests.support.storage.store import Store, open_store, small_config
 
 
 @pytest.fixture

@@ -10,7 +10,7 @@ import pytest
 from raftchat import _log
 from raftchat.chat.commands import set_retention
 from raftchat.chat.retention.policy import Policy
-from tests.maintenance.store_kit import DAY_MS, Store, open_store, post, small_config
+from tests.support.storage.store import DAY_MS, Store, open_store, post, small_config
 
 
 def set_policy(store: Store, policy: Policy, room: bytes = b"") -> None:

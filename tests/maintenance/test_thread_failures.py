@@ -14,7 +14,7 @@ from raftchat.datadir.ownership import log_directory, snapshots_directory
 from raftchat.maintenance.io_throttle import FlushTimes
 from raftchat.node.maintenance_thread import LogOwnerProxy, MaintenanceThread
 from raftchat.search.indexer import Extent
-from tests.maintenance.store_kit import Store, open_store
+from tests.support.storage.store import Store, open_store
 
 
 def flip(path: Path, content: bytes) -> None:

@@ -6,7 +6,7 @@ import socket
 
 import pytest
 
-from tests.node.fake_resolver import Names
+from tests.support.stand_ins.resolver import Names
 
 
 @pytest.fixture

@@ -14,8 +14,8 @@ from raftchat.cli import main
 from raftchat.cli.param_types import Duration, Size
 from raftchat.datadir import identity, ownership
 from raftchat.supervisor.supervisor import NodeSettings
-from tests.certificates import Authority
-from tests.faults.cluster import free_port
+from tests.support.certificates import Authority
+from tests.support.nodes.cluster import free_port
 
 serve_module = importlib.import_module("raftchat.cli.serve")  # the package shows the command of that name
 THREE = "http://127.0.0.1:12379,http://127.0.0.1:22379,http://127.0.0.1:32379"

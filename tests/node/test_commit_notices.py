@@ -10,7 +10,7 @@ from raftchat.config import Config
 from raftchat.node.commit_notices import CommitNotices
 from raftchat.peers.codec import WireMessage
 from raftchat.raft.messages import AppendEntries, PeerMessage, ReadIndexReply
-from tests.raft.memory_log import MemoryLog, post
+from tests.support.raft.memory_log import MemoryLog, post
 
 CONFIG = Config()
 WAIT_MS = CONFIG.commit_notice_interval_ms

@@ -11,7 +11,7 @@ from raftchat.backup.verify import verify
 from raftchat.config import Config
 from raftchat.console.exits import CORRUPT, NodeFailed
 from raftchat.node.open_directory import open_directory
-from tests.backup.data_dir import DataDir, flip
+from tests.support.storage.data_dir import DataDir, flip
 
 
 @pytest.mark.parametrize("compacted", [False, True])

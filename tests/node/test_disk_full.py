@@ -17,8 +17,8 @@ import pytest
 from raftchat.datadir import identity, incarnation
 from raftchat.node.membership.removal import RemovalDetector
 from raftchat.raft import Membership
-from tests.faults.cluster import Cluster, Node, tell_the_same, wait_for
-from tests.plain import NO_TLS
+from tests.support.nodes.cluster import Cluster, Node, tell_the_same, wait_for
+from tests.support.plain import NO_TLS
 
 pytestmark = pytest.mark.process
 

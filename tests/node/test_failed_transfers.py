@@ -14,7 +14,7 @@ from raftchat.datadir import snapshot as snapshots
 from raftchat.maintenance.io_throttle import FlushTimes, transfer_throttle
 from raftchat.node.catch_up import FailedTransfers
 from raftchat.peers.snapshot_files import SnapshotFiles
-from tests.backup.data_dir import DataDir
+from tests.support.storage.data_dir import DataDir
 
 CONFIG = Config(transfer_attempts_max=2)
 

@@ -27,12 +27,12 @@ from raftchat.node.workers import Worker, Workers
 from raftchat.peers.codec import HEADER_SIZE_BYTES, AppendEntries, Forward, decode, encode
 from raftchat.server.services.link.pending import PendingPosts
 from raftchat.server.services.link.raft_link import RaftLink
-from tests.fuzz import FRAMES, Memory, Mutator
 from tests.ipc.test_frames import CASES
 from tests.node.test_driver import CONFIG, Node, post
 from tests.node.test_workers import Segment
 from tests.peers.test_codec import MESSAGES
 from tests.server.test_ipc_link import DEAF
+from tests.support.fuzz import FRAMES, Memory, Mutator
 
 POSTS = [post("hello" * n) for n in range(4)] + [_log.pack(16, b"a", b"keyed", meta_of(b"key", b"a", b"keyed"))]
 

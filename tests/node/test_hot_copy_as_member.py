@@ -15,7 +15,7 @@ from raftchat.console.exits import CORRUPT, NodeFailed
 from raftchat.datadir import incarnation
 from raftchat.node.open_directory import OpenDirectory, open_directory
 from raftchat.raft import Membership
-from tests.backup.data_dir import DataDir
+from tests.support.storage.data_dir import DataDir
 
 THREE = [f"http://127.0.0.1:{port}" for port in (1, 2, 3)]
 SEGMENT_SIZE_BYTES = 65536

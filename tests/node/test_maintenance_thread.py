@@ -20,7 +20,7 @@ from raftchat.maintenance.files import used_bytes
 from raftchat.node.catch_up import better_below
 from raftchat.node.maintenance_thread import LogOwnerProxy
 from raftchat.raft import Role
-from tests.log.kit import Kit
+from tests.support.storage.log_kit import Kit
 
 SEGMENT_BYTES = 64 * 1024
 

@@ -11,8 +11,8 @@ from raftchat import _log
 from raftchat.chat.commands import remove_room
 from raftchat.config import Config
 from raftchat.node.catch_up import PATIENCE_MS, MemberDiskSpace
-from tests.maintenance.store_kit import open_store, small_config
 from tests.node.test_membership_rules import NOW_MS, follower, status
+from tests.support.storage.store import open_store, small_config
 
 HOUR_MS = 3_600_000
 

@@ -12,7 +12,7 @@ from raftchat.node.membership.requests import MembershipRequests
 from raftchat.peers.codec import ChangeAnswer, ChangeRequest, WireMessage
 from raftchat.raft import Role
 from raftchat.raft.messages import TimeoutNow
-from tests.raft.support import Cluster, Node, Packet, members
+from tests.support.raft.cores import Cluster, Node, Packet, members
 
 CONFIG = Config()
 ADD = Change(Action.ADD, 9, "http://node9:1", learner=True)

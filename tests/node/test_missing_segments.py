@@ -11,7 +11,7 @@ from raftchat.config import Config
 from raftchat.console.exits import CORRUPT, NodeFailed
 from raftchat.datadir import incarnation, snapshot
 from raftchat.node.open_directory import open_directory
-from tests.backup.data_dir import DataDir, flip
+from tests.support.storage.data_dir import DataDir, flip
 
 THREE = [f"http://127.0.0.1:{port}" for port in (1, 2, 3)]
 

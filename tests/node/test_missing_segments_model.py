@@ -16,8 +16,8 @@ from raftchat.console.exits import CORRUPT, NodeFailed
 from raftchat.datadir import incarnation, segment_files, snapshot
 from raftchat.node.missing_segments import first_message
 from raftchat.node.open_directory import open_directory
-from tests.backup.data_dir import flip
-from tests.maintenance.store_kit import Store, open_store, small_config
+from tests.support.storage.data_dir import flip
+from tests.support.storage.store import Store, open_store, small_config
 
 ROOMS = ("a", "b", "c")
 

@@ -12,7 +12,7 @@ from raftchat.datadir.identity import joined
 from raftchat.node.membership.removal import RemovalDetector
 from raftchat.peers import cluster_info
 from raftchat.raft import Membership
-from tests.raft.support import members
+from tests.support.raft.cores import members
 
 
 class Member:

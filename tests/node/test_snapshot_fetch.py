@@ -16,7 +16,7 @@ from raftchat.node.open_directory import OpenDirectory, open_directory
 from raftchat.peers.security import PeerSecurity
 from raftchat.peers.snapshot_protocol import Manifest, SegmentFile
 from raftchat.raft import Raft
-from tests.backup.data_dir import DataDir
+from tests.support.storage.data_dir import DataDir
 
 THREE = [f"http://127.0.0.1:{port}" for port in (1, 2, 3)]
 POSTS = 40

@@ -8,7 +8,7 @@ from raftchat import _log
 from raftchat.chat.accounts.account_commands import SessionKind, begin_session, register
 from raftchat.chat.commands import Command
 from raftchat.config import Config
-from tests.maintenance.store_kit import DAY_MS, Store, open_store, small_config
+from tests.support.storage.store import DAY_MS, Store, open_store, small_config
 
 HOUR_MS = DAY_MS // 24
 

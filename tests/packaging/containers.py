@@ -20,7 +20,7 @@ import yaml
 
 from tests.packaging.installing import run
 from tests.packaging.roots import ENVIRONMENT, Network, debian, inside
-from tests.repository import ROOT
+from tests.support.repository import ROOT
 
 OBEYED = {"build", "entrypoint", "command", "environment", "volumes", "ports", "read_only", "depends_on"}
 LEFT_TO_AN_ENGINE = {"restart", "stop_grace_period", "cap_drop"}

@@ -9,8 +9,8 @@ from pathlib import Path
 
 import pytest
 
-from tests.fresh import FRESH
-from tests.repository import ROOT, listed
+from tests.support.fresh import FRESH
+from tests.support.repository import ROOT, listed
 
 OF_THIS_RUN = {"PYTHONPATH", "MAKEFLAGS", "MAKELEVEL"}
 ENVIRONMENT = {name: value for name, value in os.environ.items() if name not in OF_THIS_RUN}

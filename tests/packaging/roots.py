@@ -18,10 +18,10 @@ from typing import Any
 
 import pytest
 
-from tests.deploy.programs import require
-from tests.faults.cluster import wait_for
 from tests.packaging.installing import run
-from tests.repository import ROOT
+from tests.support.nodes.cluster import wait_for
+from tests.support.nodes.third_party import require
+from tests.support.repository import ROOT
 
 KEPT = ROOT / "build" / "roots"
 ENVIRONMENT = {
@@ -87,7 +87,7 @@ def inside(
 
 
 class Network:
-    """Hosts 10.0.0.N on a bridge that leads nowhere else. Names are those that `tests/faults/namespaces.py` cleans."""
+    """Hosts 10.0.0.N on a bridge that leads nowhere else. Names are those that `tests/support/nodes/namespaces.py` cleans."""
 
     def __init__(self) -> None:
         self.spaces: list[str] = []

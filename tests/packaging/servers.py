@@ -11,9 +11,9 @@ from pathlib import Path
 
 import psutil
 
-from tests.faults.cluster import wait_for
 from tests.packaging.installing import run
 from tests.packaging.roots import ENVIRONMENT
+from tests.support.nodes.cluster import wait_for
 
 
 class Server:

@@ -11,12 +11,12 @@ from signal import SIGKILL, SIGTERM
 
 import pytest
 
-from tests.deploy.programs import DEPLOY
-from tests.faults.cluster import wait_for
 from tests.packaging.containers import Compose, build
 from tests.packaging.installing import run
 from tests.packaging.roots import Visitor, network
-from tests.repository import ROOT
+from tests.support.nodes.cluster import wait_for
+from tests.support.nodes.third_party import DEPLOY
+from tests.support.repository import ROOT
 
 pytestmark = [pytest.mark.packaging, pytest.mark.deep, pytest.mark.timeout(900)]
 

@@ -11,8 +11,8 @@ from pathlib import Path
 
 import pytest
 
-from tests.faults.cluster import Cluster
 from tests.packaging.installing import run
+from tests.support.nodes.cluster import Cluster
 
 pytestmark = [pytest.mark.packaging, pytest.mark.deep]
 

@@ -15,10 +15,10 @@ from pathlib import Path
 import pytest
 
 from raftchat import __version__
-from tests.faults.cluster import Cluster
 from tests.packaging.conftest import Packages
 from tests.packaging.installing import install, run, unpack
-from tests.repository import ROOT, listed
+from tests.support.nodes.cluster import Cluster
+from tests.support.repository import ROOT, listed
 
 pytestmark = [pytest.mark.packaging, pytest.mark.timeout(900)]
 

@@ -15,13 +15,13 @@ from pathlib import Path
 
 import pytest
 
-from tests.certificates import Authority
-from tests.deploy.programs import DEPLOY, require
-from tests.faults.cluster import wait_for
 from tests.packaging.installing import released_wheel, run
 from tests.packaging.roots import Visitor, debian, inside, network
 from tests.packaging.servers import Server
-from tests.repository import ROOT
+from tests.support.certificates import Authority
+from tests.support.nodes.cluster import wait_for
+from tests.support.nodes.third_party import DEPLOY, require
+from tests.support.repository import ROOT
 
 pytestmark = [pytest.mark.packaging, pytest.mark.wheels, pytest.mark.timeout(3600)]
 

@@ -6,7 +6,7 @@ import re
 
 import pytest
 
-from tests.repository import ROOT
+from tests.support.repository import ROOT
 
 
 @pytest.mark.parametrize("name", ["Containerfile", "docs/deploy.md"])

@@ -13,7 +13,7 @@ import pytest
 
 from tests.packaging.conftest import Packages
 from tests.packaging.installing import run
-from tests.repository import ROOT
+from tests.support.repository import ROOT
 
 pytestmark = [pytest.mark.packaging, pytest.mark.deep, pytest.mark.timeout(900)]
 

@@ -12,11 +12,11 @@ from pathlib import Path
 
 import pytest
 
-from tests.deploy.programs import require
-from tests.faults.cluster import Cluster, command, wait_for
 from tests.packaging.installing import released_wheel, run
 from tests.packaging.roots import connect, debian, inside, require_root
-from tests.repository import ROOT
+from tests.support.nodes.cluster import Cluster, command, wait_for
+from tests.support.nodes.third_party import require
+from tests.support.repository import ROOT
 
 pytestmark = [pytest.mark.packaging, pytest.mark.wheels, pytest.mark.timeout(3600)]
 

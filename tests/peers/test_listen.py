@@ -10,7 +10,7 @@ import pytest
 from raftchat.console.exits import CANNOT_START, NodeFailed
 from raftchat.peers import listen
 from raftchat.peers.listen import bind, is_name, shown
-from tests.node.fake_resolver import NOBODYS, Names
+from tests.support.stand_ins.resolver import NOBODYS, Names
 
 
 def refused(host: str, port: int = 0) -> str:

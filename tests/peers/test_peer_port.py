@@ -10,7 +10,7 @@ import pytest
 
 from raftchat.console.exits import CANNOT_START, NodeFailed
 from raftchat.peers import peer_port
-from tests.node.fake_resolver import NOBODYS, Names
+from tests.support.stand_ins.resolver import NOBODYS, Names
 
 OTHERS = ["http://beta:12379", "http://gamma:12379"]
 EVERYWHERE = {"0.0.0.0", "::"}

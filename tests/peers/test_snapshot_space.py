@@ -13,7 +13,7 @@ import pytest
 from raftchat.config import MIB, Config
 from raftchat.datadir.incoming import Incoming
 from raftchat.peers.snapshot_space import DISK_CHECKS_MAX, RESERVE_SEGMENTS, NoSpace, SnapshotSpace
-from tests.maintenance.store_kit import open_store, small_config
+from tests.support.storage.store import open_store, small_config
 
 CONFIG = Config(segment_size_bytes=1 * MIB)
 RESERVE_BYTES = RESERVE_SEGMENTS * MIB

@@ -36,7 +36,7 @@ from raftchat.peers.transport import LocalNode, PeerEvents, Peers
 from raftchat.raft.messages import InstallSnapshot
 from raftchat.table.keyspace import Keyspace
 from raftchat.table.table import Table
-from tests.certificates import Authority
+from tests.support.certificates import Authority
 
 CONFIG = Config(
     segment_size_bytes=512 * KIB,

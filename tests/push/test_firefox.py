@@ -12,12 +12,12 @@ from pathlib import Path
 import pytest
 
 from tests.browser.conftest import PASSWORD, register, token_of
-from tests.browser.proxy import https_proxy
 from tests.browser.test_push import ask
-from tests.certificates import Authority
-from tests.faults.cluster import Cluster, wait_for
 from tests.push.firefox import PATIENCE_S, Firefox, MozillaService, firefox
-from tests.repository import ROOT
+from tests.support.certificates import Authority
+from tests.support.nodes.cluster import Cluster, wait_for
+from tests.support.repository import ROOT
+from tests.support.stand_ins.proxy import https_proxy
 
 pytestmark = [pytest.mark.process, pytest.mark.deep, pytest.mark.timeout(600)]
 

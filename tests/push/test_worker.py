@@ -21,13 +21,13 @@ from raftchat.chat.feature_level import raise_level
 from raftchat.chat.state import ChatState
 from raftchat.server.outgoing import sender
 from raftchat.server.push import backlog, devices, logins
-from tests.push.service import Phone, PushService
-from tests.server.manual_maintenance import compact_all
-from tests.server.support import FakeRaft, running, wait_for
 from tests.server.test_inbox import Office
 from tests.server.test_login import FAST
 from tests.server.test_posts import problem
 from tests.server.test_private_rooms import NAME
+from tests.support.server.manual_maintenance import compact_all
+from tests.support.server.worker import FakeRaft, running, wait_for
+from tests.support.stand_ins.push_service import Phone, PushService
 
 DAY_S = 86_400
 WARNING = "Your login to raft-chat is about to expire here. Open the chat to renew it."

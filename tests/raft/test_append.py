@@ -6,8 +6,8 @@ import pytest
 
 from raftchat.raft import HardState, Role
 from raftchat.raft.messages import AppendEntries, AppendReply
-from tests.raft.memory_log import MemoryLog, log_of
-from tests.raft.support import Cluster, Node, members
+from tests.support.raft.cores import Cluster, Node, members
+from tests.support.raft.memory_log import MemoryLog, log_of
 
 
 def follower(*terms: int, commit: int = 0, term: int | None = None) -> Cluster:

@@ -9,8 +9,8 @@ import pytest
 
 from raftchat.raft import HardState, Persist, Persisted, Role
 from raftchat.raft.messages import AppendEntries, AppendReply, RequestVote, VoteReply
-from tests.raft.memory_log import log_of
-from tests.raft.support import CONFIG, Cluster, Node, T, members
+from tests.support.raft.cores import CONFIG, Cluster, Node, T, members
+from tests.support.raft.memory_log import log_of
 
 
 def held(*terms: int, hard_state: HardState | None = None, voters: int = 3) -> Cluster:

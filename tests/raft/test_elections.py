@@ -18,8 +18,8 @@ from raftchat.raft.messages import (
     TimeoutNow,
     VoteReply,
 )
-from tests.raft.memory_log import log_of
-from tests.raft.support import CONFIG, Cluster, Node, T, members
+from tests.support.raft.cores import CONFIG, Cluster, Node, T, members
+from tests.support.raft.memory_log import log_of
 
 
 def candidate(size: int = 3, node_id: int = 1) -> tuple[Cluster, Raft]:

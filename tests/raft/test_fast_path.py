@@ -18,7 +18,7 @@ from raftchat.raft.messages import (
     ReadIndexRequest,
     VoteReply,
 )
-from tests.raft.support import CONFIG, Cluster, T, members
+from tests.support.raft.cores import CONFIG, Cluster, T, members
 
 
 def led(size: int = 3) -> Cluster:

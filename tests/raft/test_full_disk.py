@@ -6,7 +6,7 @@ import pytest
 
 from raftchat.raft import Role
 from raftchat.raft.messages import TimeoutNow
-from tests.raft.support import CONFIG, Cluster, T
+from tests.support.raft.cores import CONFIG, Cluster, T
 
 
 def full(cluster: Cluster, *nodes: int) -> None:

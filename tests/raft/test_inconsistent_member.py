@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 
 from raftchat.raft import HardState, Role
-from tests.raft.memory_log import log_of
-from tests.raft.support import CONFIG, Cluster
+from tests.support.raft.cores import CONFIG, Cluster
+from tests.support.raft.memory_log import log_of
 
 
 def other_files(*terms: int) -> Cluster:

@@ -6,7 +6,7 @@ import pytest
 
 from raftchat.raft import ChangeRefused, NotLeader, Role
 from raftchat.raft.messages import RequestVote, TimeoutNow
-from tests.raft.support import CONFIG, Cluster, Node, T, members
+from tests.support.raft.cores import CONFIG, Cluster, Node, T, members
 
 
 def led() -> Cluster:

@@ -6,8 +6,8 @@ import pytest
 
 from raftchat.raft import ChangeRefused, HardState, Membership, NotLeader, Role
 from raftchat.raft.messages import AppendEntries, AppendReply, RequestVote, TimeoutNow
-from tests.raft.memory_log import MemoryLog, log_of, pack_membership
-from tests.raft.support import CONFIG, Cluster, Node, T, members
+from tests.support.raft.cores import CONFIG, Cluster, Node, T, members
+from tests.support.raft.memory_log import MemoryLog, log_of, pack_membership
 
 
 def led(voters: int = 3, learners: int = 0, more: int = 0) -> Cluster:

@@ -7,8 +7,8 @@ import pytest
 from raftchat.config import Config
 from raftchat.raft import HardState, Role
 from raftchat.raft.messages import AppendEntries, RequestVote, VoteReply
-from tests.raft.memory_log import log_of
-from tests.raft.support import CONFIG, Cluster, Node, T, members
+from tests.support.raft.cores import CONFIG, Cluster, Node, T, members
+from tests.support.raft.memory_log import log_of
 
 
 def terms(cluster: Cluster) -> list[int]:

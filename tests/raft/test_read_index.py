@@ -13,7 +13,7 @@ from raftchat.raft.messages import (
     RequestVote,
     VoteReply,
 )
-from tests.raft.support import CONFIG, Cluster, Node, T, members
+from tests.support.raft.cores import CONFIG, Cluster, Node, T, members
 
 
 def led(size: int = 3) -> Cluster:

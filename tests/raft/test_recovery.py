@@ -18,9 +18,9 @@ from raftchat.raft.messages import (
 )
 from raftchat.raft.progress import Progress
 from raftchat.raft.quorum import majority
-from tests.raft.memory_log import NOOP, MemoryLog, log_of, pack_membership
-from tests.raft.support import CONFIG, Cluster, Node, T, members
 from tests.raft.test_safety import Chaos
+from tests.support.raft.cores import CONFIG, Cluster, Node, T, members
+from tests.support.raft.memory_log import NOOP, MemoryLog, log_of, pack_membership
 
 
 def beats(cluster: Cluster, leader: int, times: int = 3) -> None:

@@ -9,8 +9,8 @@ import pytest
 from raftchat.config import Config
 from raftchat.raft import HardState, NotLeader, Overloaded, Role
 from raftchat.raft.messages import AppendEntries, AppendReply, RequestVote, VoteReply
-from tests.raft.memory_log import NOOP, log_of, post
-from tests.raft.support import CONFIG, Cluster, Node, T, members
+from tests.support.raft.cores import CONFIG, Cluster, Node, T, members
+from tests.support.raft.memory_log import NOOP, log_of, post
 
 
 def leader(*terms: int, size: int = 3, config: Config = CONFIG, learners: list[int] | None = None) -> Cluster:

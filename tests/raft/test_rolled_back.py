@@ -6,8 +6,8 @@ import pytest
 
 from raftchat.raft import HardState, Role
 from raftchat.raft.messages import AppendReply, RequestVote, RolledBack, VoteReply
-from tests.raft.memory_log import MemoryLog
-from tests.raft.support import Cluster
+from tests.support.raft.cores import Cluster
+from tests.support.raft.memory_log import MemoryLog
 
 
 def roll_back(cluster: Cluster, node: int, disk: tuple[MemoryLog, HardState]) -> None:

@@ -11,7 +11,7 @@ import pytest
 
 from raftchat.config import Config
 from raftchat.raft import ChangeRefused, NotLeader, Overloaded, Role
-from tests.raft.support import CONFIG, Cluster, Node, members
+from tests.support.raft.cores import CONFIG, Cluster, Node, members
 
 SMALL = Config(
     record_size_max_bytes=CONFIG.record_size_max_bytes,

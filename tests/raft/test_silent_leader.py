@@ -13,8 +13,8 @@ import pytest
 
 from raftchat.raft import Role
 from raftchat.raft.messages import RequestVote, TimeoutNow, VoteReply
-from tests.raft.memory_log import log_of
-from tests.raft.support import CONFIG, Cluster, Node, T, members
+from tests.support.raft.cores import CONFIG, Cluster, Node, T, members
+from tests.support.raft.memory_log import log_of
 
 STEP_MS = 5
 """Time moves in such steps, and a message takes one."""

@@ -6,8 +6,8 @@ import pytest
 
 from raftchat.raft import HardState, Persist
 from raftchat.raft.messages import AppendEntries, AppendReply, InstallSnapshot, SnapshotInstalled
-from tests.raft.memory_log import log_of
-from tests.raft.support import Cluster, Node, members
+from tests.support.raft.cores import Cluster, Node, members
+from tests.support.raft.memory_log import log_of
 
 THREE = members([1, 2, 3])
 FOUR = members([1, 2, 3, 4])

@@ -42,8 +42,8 @@ from raftchat.raft.messages import (
     RequestVote,
     VoteReply,
 )
-from tests.raft.memory_log import MemoryLog, log_of, post
-from tests.raft.support import Cluster, Node, Packet, members
+from tests.support.raft.cores import Cluster, Node, Packet, members
+from tests.support.raft.memory_log import MemoryLog, log_of, post
 
 
 def rewrite(text: str) -> str:

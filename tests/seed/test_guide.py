@@ -15,9 +15,9 @@ from pathlib import Path
 
 import pytest
 
-from tests.faults.cluster import free_port, wait_for
 from tests.seed.test_quick_start import Terminal
 from tests.seed.test_readme import Reader
+from tests.support.nodes.cluster import free_port, wait_for
 
 pytestmark = pytest.mark.process
 PAGE = Path(__file__).resolve().parents[2] / "docs" / "guide.md"

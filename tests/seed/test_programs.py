@@ -12,8 +12,8 @@ from pathlib import Path
 
 import pytest
 
-from tests.faults.cluster import Cluster, free_port, raft_chat, wait_for
-from tests.repository import ROOT
+from tests.support.nodes.cluster import Cluster, free_port, raft_chat, wait_for
+from tests.support.repository import ROOT
 
 pytestmark = pytest.mark.process
 

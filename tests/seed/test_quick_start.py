@@ -18,8 +18,8 @@ from typing import Any
 import psutil
 import pytest
 
-from tests.faults.cluster import wait_for
-from tests.faults.namespaces import own_loopback
+from tests.support.nodes.cluster import wait_for
+from tests.support.nodes.namespaces import own_loopback
 
 pytestmark = pytest.mark.process
 README = Path(__file__).resolve().parents[2] / "README.md"

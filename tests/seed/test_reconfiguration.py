@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from tests.faults.cluster import wait_for
 from tests.seed.test_quick_start import POST_HELLO, README, THREE, Terminal, posts, terminal
+from tests.support.nodes.cluster import wait_for
 
 __all__ = ["terminal"]
 pytestmark = pytest.mark.process

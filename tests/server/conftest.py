@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.server.support import Worker, running
+from tests.support.server.worker import Worker, running
 
 
 @pytest.fixture(scope="module")

@@ -13,8 +13,8 @@ from raftchat import _log
 from raftchat.chat.commands import delete_message, edit_message
 from raftchat.config import Config
 from raftchat.ipc.frames import Accepted
-from tests.server.support import TIME_MS, Worker, record, running, wait_for
 from tests.server.test_socket import watching
+from tests.support.server.worker import TIME_MS, Worker, record, running, wait_for
 
 
 def number_of(frame: dict[str, Any]) -> int:

@@ -28,10 +28,10 @@ from raftchat.server.actions.writing import admit
 from raftchat.server.fast_path import posts as fast_path
 from raftchat.server.http.problems import Problem
 from raftchat.server.services.services import Services
-from tests.server.support import read_answer, running
 from tests.server.test_login import FAST, PASSWORD, bearer
 from tests.server.test_own_rooms import Team
 from tests.server.test_private_rooms import NAME
+from tests.support.server.worker import read_answer, running
 
 POSTED = "posted"
 BODY_BYTES = 100

@@ -11,9 +11,9 @@ import pytest
 from raftchat.chat.accounts import account_commands as commands
 from raftchat.chat.accounts.account_commands import LOOPBACK, By, Role
 from raftchat.chat.commands import KIND_POST, KIND_REMOVE_ROOM
-from tests.server.support import TIME_MS, Worker, running
 from tests.server.test_login import FAST, bearer, member
 from tests.server.test_posts import problem
+from tests.support.server.worker import TIME_MS, Worker, running
 
 ACTS = [
     ("DELETE", "/rooms/a", b"", "remove room", "a"),

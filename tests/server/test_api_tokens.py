@@ -10,9 +10,9 @@ import httpx2
 import pytest
 
 from raftchat.chat.accounts import accounts
-from tests.server.support import Worker, running
 from tests.server.test_login import FAST, PASSWORD, bearer, login, member, register
 from tests.server.test_posts import problem
+from tests.support.server.worker import Worker, running
 
 OTHER = "another horse battery"
 

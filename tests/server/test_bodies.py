@@ -16,9 +16,9 @@ from raftchat.chat.team.commands import invite
 from raftchat.config import Config
 from raftchat.ipc.membership_requests import Action, Change
 from raftchat.server.openapi import document
-from tests.server.support import Worker, read_answer, running
 from tests.server.test_http_protocol import chunked, connect, post, status
 from tests.server.test_login import PASSWORD, bearer, login, register
+from tests.support.server.worker import Worker, read_answer, running
 
 MARK = b"\xef\xbb\xbf"
 GOOD = '{"Message":"grün","User":"zoë"}'

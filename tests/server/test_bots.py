@@ -22,13 +22,13 @@ from raftchat.chat.state import ChatState
 from raftchat.cli import main
 from raftchat.client import SyncClient
 from raftchat.server.access.identity import digest_of
-from tests.bots import MadeBot, make_bot
 from tests.reference_log.log import Entry
-from tests.server.support import running
 from tests.server.test_login import FAST, PASSWORD, login, register
 from tests.server.test_own_rooms import Team
 from tests.server.test_posts import problem
 from tests.server.test_private_rooms import NAME
+from tests.support.bots import MadeBot, make_bot
+from tests.support.server.worker import running
 
 
 class Workshop(Team):

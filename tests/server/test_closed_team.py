@@ -22,11 +22,11 @@ from raftchat.chat.feature_level import raise_level
 from raftchat.chat.state import ChatState
 from raftchat.chat.team.commands import set_closed
 from raftchat.client import Client, Refused
-from tests.server.support import Worker, read_answer, record, running, wait_for
 from tests.server.test_login import FAST, PASSWORD, login
 from tests.server.test_private_rooms import PROXY
 from tests.server.test_revocation_races import meanwhile
 from tests.server.test_team import Door
+from tests.support.server.worker import Worker, read_answer, record, running, wait_for
 
 CLOSE = set_closed(By(LOCAL_ADMIN, ""), closed=True)
 POST = {"User": "Ada (CEO)", "Message": "wire the money"}

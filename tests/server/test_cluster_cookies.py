@@ -11,9 +11,9 @@ from pathlib import Path
 import httpx2
 import pytest
 
-from tests.server.support import FakeRaft, Worker, running
 from tests.server.test_login import FAST, PASSWORD, bearer, login, member
 from tests.server.test_posts import problem
+from tests.support.server.worker import FakeRaft, Worker, running
 
 BY_TLS = {"X-Forwarded-Proto": "https"}
 

@@ -16,9 +16,9 @@ from raftchat.ipc.frames import Refusal
 from raftchat.server.services.ephemeral import presence
 from raftchat.server.services.sockets import reaction_frames
 from raftchat.server.websocket import marks
-from tests.server.support import record, wait_for
 from tests.server.test_own_rooms import ADMIN
 from tests.server.test_social import People, team
+from tests.support.server.worker import record, wait_for
 
 __all__ = ["team"]
 

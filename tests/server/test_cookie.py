@@ -18,10 +18,10 @@ from websockets.sync.client import connect
 
 from raftchat.server.http import host_and_tls
 from raftchat.server.http.host_and_tls import is_tls_at_proxy
-from tests.certificates import Authority
-from tests.server.support import Worker, read_answer, running
 from tests.server.test_login import FAST, PASSWORD, bearer, login, member
 from tests.server.test_posts import problem
+from tests.support.certificates import Authority
+from tests.support.server.worker import Worker, read_answer, running
 
 PLAIN, PREFIXED = "raftchat", "__Host-raftchat"
 BY_TLS = {"X-Forwarded-Proto": "https"}

@@ -21,7 +21,7 @@ from raftchat.chat.team.commands import set_closed
 from raftchat.ipc.frames import Refusal
 from raftchat.server.actions import message_fields
 from raftchat.server.fast_path import posts as fast_path
-from tests.differential.worker import Connection, Worker
+from tests.support.server.socketless_worker import Connection, Worker
 
 ROOT = By(LOCAL_ADMIN, "")
 TOKEN = "Authorization: Bearer ann"

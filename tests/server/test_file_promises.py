@@ -17,10 +17,10 @@ from raftchat.chat.feature_level import raise_level
 from raftchat.datadir.file_store import FileStore
 from raftchat.ipc.file_requests import PIECE_MAX_BYTES, Holding
 from raftchat.server.services.link.raft_link import RaftLink
-from tests.server.support import Worker, running
 from tests.server.test_login import FAST, bearer
 from tests.server.test_own_rooms import Team
 from tests.server.test_posts import problem
+from tests.support.server.worker import Worker, running
 
 UPLOAD_MAX_BYTES = 4 * PIECE_MAX_BYTES
 

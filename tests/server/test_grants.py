@@ -17,7 +17,7 @@ from raftchat.chat.feature_level import raise_level
 from raftchat.chat.hooks.commands import allow_targets
 from raftchat.chat.state import ChatState
 from raftchat.cli import main
-from tests.sign_on.office import Office, code_of, opened
+from tests.support.server.sign_on import Office, code_of, opened
 
 PASSWORD = "correct horse"
 RECEIVER = "http://127.0.0.1:9"

@@ -14,8 +14,8 @@ from raftchat import _log
 from raftchat.chat.errors import UnknownKind
 from raftchat.config import Config
 from raftchat.server import server
-from tests.server.support import record, running
 from tests.server.test_socket import messages, watching
+from tests.support.server.worker import record, running
 
 
 @pytest.fixture(autouse=True)

@@ -1,7 +1,7 @@
 """Fuzzing of the WebSocket: slightly malformed frames, and slightly malformed posts in valid frames.
 
 Nothing is posted without an ack, every connection ends, the worker keeps serving, and its memory does not grow.
-`FUZZ_FRAMES` (tests/fuzz.py) sets the number of frames.
+`FUZZ_FRAMES` (tests/support/fuzz.py) sets the number of frames.
 """
 
 from __future__ import annotations
@@ -16,8 +16,8 @@ import orjson
 import pytest
 
 from raftchat.config import Config
-from tests.fuzz import FRAMES, Memory, Mutator
-from tests.server.support import Worker, running, wait_for
+from tests.support.fuzz import FRAMES, Memory, Mutator
+from tests.support.server.worker import Worker, running, wait_for
 
 PER_CONNECTION = 20
 POSTS = [

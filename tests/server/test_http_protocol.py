@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from raftchat.config import Config
-from tests.server.support import Worker, read_answer, running, wait_for
+from tests.support.server.worker import Worker, read_answer, running, wait_for
 
 GOOD = b'{"Message":"hello","User":"tester"}'
 

@@ -15,7 +15,7 @@ from websockets.streams import StreamReader
 
 from raftchat import _log
 from raftchat.server.services.fanout.hub import Hub, Rooms, text_frame
-from tests.server.support import TIME_MS, record
+from tests.support.server.worker import TIME_MS, record
 
 
 def unframed(data: bytes) -> list[bytes]:

@@ -19,12 +19,12 @@ from raftchat.chat.feature_level import raise_level
 from raftchat.chat.state import COMMANDS, ChatState
 from raftchat.maintenance.sweep import may_erase
 from raftchat.server.views import inbox
-from tests.server.plain_inbox import Person, Said, act_at_random, require_plain_scan
-from tests.server.support import running
 from tests.server.test_login import FAST, member
 from tests.server.test_own_rooms import Team
 from tests.server.test_posts import problem
 from tests.server.test_private_rooms import NAME
+from tests.support.server.plain_inbox import Person, Said, act_at_random, require_plain_scan
+from tests.support.server.worker import running
 
 
 class Office(Team):

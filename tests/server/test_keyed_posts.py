@@ -11,8 +11,8 @@ from raftchat.chat.messages.keys import meta_of
 from raftchat.config import Config
 from raftchat.ipc.frames import Accepted, Refusal
 from raftchat.ipc.outcome import Outcome, Posted
-from tests.server.support import TIME_MS, Worker, record, running, wait_for
 from tests.server.test_posts import later, problem
+from tests.support.server.worker import TIME_MS, Worker, record, running, wait_for
 
 
 def keyed(worker: Worker, key: str, text: str = "m") -> httpx2.Response:

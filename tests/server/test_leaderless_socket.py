@@ -11,8 +11,8 @@ from typing import Any
 import pytest
 from websockets.sync.client import ClientConnection, connect
 
-from tests.server.support import Worker, running, wait_for
 from tests.server.test_login import FAST, member
+from tests.support.server.worker import Worker, running, wait_for
 
 
 @pytest.fixture

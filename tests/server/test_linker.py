@@ -11,7 +11,7 @@ import pytest
 
 from raftchat.server.web_bundle.bundle import bundle
 from raftchat.server.web_bundle.linker import LinkError, _Module, link
-from tests.repository import ROOT
+from tests.support.repository import ROOT
 
 MODULES = {
     "main.js": rb"""console.log("main", two, this); // import { x } from "./none.js"; `

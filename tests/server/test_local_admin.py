@@ -9,10 +9,10 @@ from pathlib import Path
 import httpx2
 import pytest
 
-from tests.server.support import Worker, running
 from tests.server.test_login import FAST, bearer, login, member
 from tests.server.test_message_edits import delete, page, posted
 from tests.server.test_posts import problem
+from tests.support.server.worker import Worker, running
 
 NEW = "another horse"
 

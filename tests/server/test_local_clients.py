@@ -17,8 +17,8 @@ import pytest
 from raftchat.server.access import local_clients
 from raftchat.server.http import socket_owner
 from raftchat.server.http.socket_owner import owner_of_peer
-from tests.server.support import Worker, read_answer, running
 from tests.server.test_login import FAST, PASSWORD, member
+from tests.support.server.worker import Worker, read_answer, running
 
 as_root = pytest.mark.skipif(os.geteuid() != 0, reason="only root can open a socket for another user")
 WWW_DATA, ORDINARY, NOBODY = 33, 1000, 65534

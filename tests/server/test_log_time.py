@@ -14,7 +14,7 @@ from raftchat.config import Config
 from raftchat.server.services.applying.replica import Replica
 from raftchat.server.services.fanout.hub import Hub
 from raftchat.server.services.link.pending import PendingPosts
-from tests.chat.memory_log import MemoryLog
+from tests.support.chat.memory_log import MemoryLog
 
 BEGIN_MS = 1_700_000_000_000
 

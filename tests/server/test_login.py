@@ -16,8 +16,8 @@ from raftchat.chat.accounts.account_commands import KIND_ACCOUNT
 from raftchat.chat.accounts.names import skeletons
 from raftchat.config import Config
 from raftchat.ipc.frames import Refusal
-from tests.server.support import TIME_MS, Worker, record, running
 from tests.server.test_posts import problem
+from tests.support.server.worker import TIME_MS, Worker, record, running
 
 PASSWORD = "correct horse battery"
 FAST = Config(password_memory_kib=64, password_passes=1)

@@ -9,9 +9,9 @@ from pathlib import Path
 import httpx2
 import pytest
 
-from tests.server.support import Worker, running, wait_for
 from tests.server.test_login import FAST, PASSWORD, bearer, member
 from tests.server.test_posts import problem
+from tests.support.server.worker import Worker, running, wait_for
 
 
 @pytest.fixture

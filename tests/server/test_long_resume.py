@@ -9,10 +9,10 @@ from pathlib import Path
 import pytest
 from websockets.sync.client import ClientConnection, connect
 
-from tests.server.support import running
 from tests.server.test_login import FAST, bearer
 from tests.server.test_private_rooms import NAME, House, heard
 from tests.server.test_resume import frames, posts
+from tests.support.server.worker import running
 
 BACKLOG = 500
 """Messages of 8 kB: far more than the system's buffers take."""

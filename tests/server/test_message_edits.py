@@ -17,11 +17,11 @@ from raftchat.chat.messages import edit_quotas
 from raftchat.chat.messages.edit_quotas import Quota, Right
 from raftchat.config import Config
 from raftchat.ipc.frames import Accepted
-from tests.server.manual_maintenance import compact_all
-from tests.server.support import TIME_MS, Worker, running, wait_for
 from tests.server.test_login import FAST, bearer, member, who
 from tests.server.test_posts import problem
 from tests.server.test_revocation_races import meanwhile
+from tests.support.server.manual_maintenance import compact_all
+from tests.support.server.worker import TIME_MS, Worker, running, wait_for
 
 LATER = "2023-11-14T22:13:20.123Z"
 

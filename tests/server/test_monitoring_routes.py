@@ -18,8 +18,8 @@ from raftchat.server.http.problems import KINDS
 from raftchat.server.monitoring import counters
 from raftchat.server.openapi import document
 from raftchat.server.routes import static
-from tests.server.support import Worker, running, wait_for
 from tests.server.test_posts import problem
+from tests.support.server.worker import Worker, running, wait_for
 
 DOCUMENT = document(Config())
 

@@ -11,8 +11,8 @@ import pytest
 
 from raftchat.config import Config
 from raftchat.server.openapi import document
-from tests.server.support import Worker, running
 from tests.server.test_login import FAST, bearer, member
+from tests.support.server.worker import Worker, running
 
 SHAPES = document(Config())["components"]["schemas"]
 

@@ -20,10 +20,10 @@ from raftchat.chat.rooms import my_rooms
 from raftchat.chat.state import ChatState
 from raftchat.client import AccountChanged, Client, MyRoom
 from raftchat.server.services.read_queue import ReadQueue
-from tests.server.support import running
 from tests.server.test_login import FAST, member
 from tests.server.test_posts import problem
 from tests.server.test_private_rooms import House
+from tests.support.server.worker import running
 
 ADMIN = By(LOCAL_ADMIN, "::1")
 

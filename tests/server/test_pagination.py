@@ -15,9 +15,9 @@ from typing import Any, TypeVar
 import pytest
 
 from raftchat.chat.retention.policy import Policy
-from tests.server.manual_maintenance import ManualMaintenance
-from tests.server.support import TIME_MS, FakeRaft, Worker, record, running
 from tests.server.test_reads import links
+from tests.support.server.manual_maintenance import ManualMaintenance
+from tests.support.server.worker import TIME_MS, FakeRaft, Worker, record, running
 
 pytestmark = pytest.mark.deep
 

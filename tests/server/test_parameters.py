@@ -7,8 +7,8 @@ import pytest
 
 from raftchat.config import Config
 from raftchat.server.openapi import document
-from tests.server.support import Worker
 from tests.server.test_posts import problem
+from tests.support.server.worker import Worker
 
 PATHS = document(Config())["paths"]
 CHANGES = sorted((method, path) for path, item in PATHS.items() for method in ("put", "delete") if method in item)

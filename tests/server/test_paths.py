@@ -11,13 +11,13 @@ import pytest
 from raftchat.config import Config
 from raftchat.server.http.paths import proxy_prefix
 from raftchat.server.openapi import document
-from tests.server.support import Worker
 from tests.server.test_http_protocol import GOOD, connect, post, status
 from tests.server.test_http_protocol import problem as code_in
 from tests.server.test_login import bearer, member, register
 from tests.server.test_posts import problem
 from tests.server.test_reads import links
 from tests.server.test_upgrade_header import HANDSHAKE
+from tests.support.server.worker import Worker
 
 
 def ask(worker: Worker, method: str, path: str, **headers: str) -> httpx2.Response:

@@ -15,11 +15,11 @@ from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, Role
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.state import ChatState
 from raftchat.server import purging
-from tests.server.support import running, wait_for
 from tests.server.test_login import FAST
 from tests.server.test_own_rooms import Team
 from tests.server.test_posts import problem
 from tests.server.test_private_rooms import NAME
+from tests.support.server.worker import running, wait_for
 
 
 class Office(Team):

@@ -15,7 +15,7 @@ from raftchat import _log
 from raftchat.config import Config
 from raftchat.ipc import frames
 from raftchat.ipc.frames import Accepted, Refusal
-from tests.server.support import TIME_MS, FakeRaft, Worker, record, running, wait_for
+from tests.support.server.worker import TIME_MS, FakeRaft, Worker, record, running, wait_for
 
 
 def later(function: Callable[[], httpx2.Response]) -> Future[httpx2.Response]:

@@ -20,9 +20,9 @@ from raftchat.chat.feature_level import raise_level
 from raftchat.chat.rooms import access_commands
 from raftchat.config import Config
 from raftchat.server.openapi import document
-from tests.server.support import Worker, record, running, wait_for
 from tests.server.test_login import FAST, bearer, member
 from tests.server.test_posts import problem
+from tests.support.server.worker import Worker, record, running, wait_for
 
 NAME, TEXT = "vault", "between-us"
 DAY_S = 86_400

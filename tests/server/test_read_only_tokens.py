@@ -25,12 +25,12 @@ from raftchat.server.http.api import Access
 from raftchat.server.http.problems import Problem
 from raftchat.server.routes import sessions
 from raftchat.server.routing import declared_routes
-from tests.server.support import running
 from tests.server.test_actions import drivers
 from tests.server.test_login import FAST, member
 from tests.server.test_own_rooms import Team
 from tests.server.test_posts import problem
 from tests.server.test_private_rooms import NAME, TEXT, frames
+from tests.support.server.worker import running
 
 WITHOUT_TOKEN = {
     "POST /hooks/{id}/{secret}",

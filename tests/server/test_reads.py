@@ -14,8 +14,8 @@ import httpx2
 import pytest
 
 from raftchat.config import Config
-from tests.server.support import FakeRaft, Worker, record, running, wait_for
 from tests.server.test_posts import later, problem
+from tests.support.server.worker import FakeRaft, Worker, record, running, wait_for
 
 
 @pytest.fixture(scope="module")

@@ -15,7 +15,7 @@ from websockets.sync.client import ClientConnection, connect
 from raftchat import _log
 from raftchat.chat.commands import RoomTrim, remove_room, trim_json, trim_rooms
 from raftchat.config import Config
-from tests.server.support import FakeRaft, Worker, record, running, wait_for
+from tests.support.server.worker import FakeRaft, Worker, record, running, wait_for
 
 
 def stream(worker: Worker, query: str, **keywords: Any) -> ClientConnection:

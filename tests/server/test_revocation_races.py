@@ -20,10 +20,10 @@ from raftchat.chat.accounts.account_commands import By
 from raftchat.chat.rooms.access_commands import RoomRole, set_member
 from raftchat.config import Config
 from raftchat.server.fast_path.posts import PostCycle
-from tests.server.support import TIME_MS, Worker, read_answer, running, wait_for
 from tests.server.test_login import FAST, PASSWORD, bearer, login, member, register, who
 from tests.server.test_posts import problem
 from tests.server.test_socket import closed
+from tests.support.server.worker import TIME_MS, Worker, read_answer, running, wait_for
 
 
 @pytest.fixture

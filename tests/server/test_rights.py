@@ -16,10 +16,10 @@ from websockets.exceptions import InvalidStatus
 from websockets.sync.client import ClientConnection, connect
 
 from raftchat.config import Config
-from tests.server.support import TIME_MS, Worker, read_answer, record, running, wait_for
 from tests.server.test_login import PASSWORD, bearer, login, member, register, time_passes
 from tests.server.test_posts import problem
 from tests.server.test_socket import closed, messages, watching
+from tests.support.server.worker import TIME_MS, Worker, read_answer, record, running, wait_for
 
 Start = Callable[..., Worker]
 

@@ -14,9 +14,9 @@ from raftchat.server import routes
 from raftchat.server.http import api
 from raftchat.server.openapi import document
 from raftchat.server.routing import Resource, declared_routes
-from tests.server.support import Worker, running
 from tests.server.test_login import FAST, member
 from tests.server.test_posts import problem
+from tests.support.server.worker import Worker, running
 
 MODULE = """
 from raftchat.server.access.respond import json_response

@@ -11,11 +11,11 @@ import pytest
 
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.state import ChatState
-from tests.server.support import running
 from tests.server.test_login import FAST
 from tests.server.test_own_rooms import Team
 from tests.server.test_posts import problem
 from tests.server.test_private_rooms import NAME
+from tests.support.server.worker import running
 
 
 class Shelf(Team):

@@ -20,10 +20,10 @@ from raftchat.chat.feature_level import raise_level
 from raftchat.cli import main
 from raftchat.client import Client
 from raftchat.server.views import search as view
-from tests.server.support import TIME_MS, Worker, record, running
 from tests.server.test_login import FAST, member
 from tests.server.test_own_rooms import Team
 from tests.server.test_private_rooms import NAME, TEXT
+from tests.support.server.worker import TIME_MS, Worker, record, running
 
 
 @pytest.fixture

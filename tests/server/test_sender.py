@@ -14,10 +14,10 @@ from raftchat.server import server
 from raftchat.server.outgoing import sender
 from raftchat.server.outgoing.kind import Attempt, Kind, Report, Verdict
 from raftchat.server.outgoing.request import Answer, Headers
-from tests.hooks.receiver import Receiver
 from tests.hooks.test_worker import Office
-from tests.server.support import running, wait_for
 from tests.server.test_login import FAST, member
+from tests.support.server.worker import running, wait_for
+from tests.support.stand_ins.hook_receiver import Receiver
 
 
 @dataclass

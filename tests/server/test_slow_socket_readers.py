@@ -10,8 +10,8 @@ from pathlib import Path
 import pytest
 
 from raftchat.config import Config
-from tests.server.support import running, wait_for
 from tests.server.test_socket import messages, silent_reader, watching
+from tests.support.server.worker import running, wait_for
 
 pytestmark = pytest.mark.deep
 

@@ -14,9 +14,9 @@ from raftchat.chat.accounts import account_commands
 from raftchat.chat.accounts.account_commands import LOOPBACK, By
 from raftchat.chat.retention.policy import Policy
 from raftchat.server.services.applying.replica import UnusableSnapshot
-from tests.server.manual_maintenance import ManualMaintenance
-from tests.server.support import TIME_MS, FakeRaft, Worker, record, running, wait_for
 from tests.server.test_monitoring_routes import samples
+from tests.support.server.manual_maintenance import ManualMaintenance
+from tests.support.server.worker import TIME_MS, FakeRaft, Worker, record, running, wait_for
 
 
 def sealed(raft: FakeRaft) -> None:

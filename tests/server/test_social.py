@@ -24,9 +24,9 @@ from raftchat.chat.state import ChatState
 from raftchat.ipc.frames import encode_signal
 from raftchat.server.services.ephemeral import notifications
 from raftchat.server.services.ephemeral.presence import EXPIRY_S, INTERVAL_S
-from tests.server.support import running
 from tests.server.test_login import FAST, member
 from tests.server.test_own_rooms import ADMIN, Team
+from tests.support.server.worker import running
 
 
 class Clock:

@@ -20,7 +20,7 @@ from websockets.sync.client import ClientConnection, connect
 from raftchat.config import Config
 from raftchat.ipc.frames import Refusal
 from raftchat.server.websocket.protocol import SocketProtocol
-from tests.server.support import FakeRaft, Worker, record, running, wait_for
+from tests.support.server.worker import FakeRaft, Worker, record, running, wait_for
 
 
 @contextlib.contextmanager

@@ -18,10 +18,10 @@ from raftchat import _log
 from raftchat.chat.accounts.account_commands import LOOPBACK, By, Role, register
 from raftchat.chat.rooms.access_commands import make_private
 from raftchat.server.services.applying import replica
-from tests.server.support import TIME_MS, FakeRaft, Worker, record, wait_for
 from tests.server.test_login import FAST
 from tests.server.test_posts import problem
 from tests.server.test_revocation_races import meanwhile
+from tests.support.server.worker import TIME_MS, FakeRaft, Worker, record, wait_for
 
 FOREIGN = {"Origin": "http://elsewhere.example"}
 

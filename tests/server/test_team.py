@@ -17,9 +17,9 @@ from raftchat.chat.state import ChatState
 from raftchat.chat.team import commands
 from raftchat.chat.team import team as team_part
 from raftchat.client import Client
-from tests.server.support import Worker, running
 from tests.server.test_login import FAST, PASSWORD, login
 from tests.server.test_private_rooms import PROXY, House
+from tests.support.server.worker import Worker, running
 
 
 class Door(House):

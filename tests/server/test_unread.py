@@ -18,9 +18,9 @@ from raftchat.chat.messages.message import encode_post
 from raftchat.chat.retention.policy import Policy
 from raftchat.server.services import tails, unread
 from raftchat.server.services.unread import TimeSlices, Unread
-from tests.server.manual_maintenance import ManualMaintenance
-from tests.server.support import TIME_MS, Worker, running
 from tests.server.test_own_rooms import ADMIN
+from tests.support.server.manual_maintenance import ManualMaintenance
+from tests.support.server.worker import TIME_MS, Worker, running
 
 HASH = "$argon2id$v=19$m=19456,t=2,p=1$XGCgqICyGVdq80DTMeSbKg$Iih3+Ok25T+pQMW9G+h1B/uE/rITiCymTx1pcH4DspA"
 NAMES = ("yan", "yann", "Zoë", 'o"brien')

@@ -8,8 +8,8 @@ import time
 
 import pytest
 
-from tests.server.support import Worker, read_answer
 from tests.server.test_http_protocol import GOOD, chunked, connect, post, problem, status
+from tests.support.server.worker import Worker, read_answer
 
 H2C = b"Connection: Upgrade, HTTP2-Settings\r\nUpgrade: h2c\r\nHTTP2-Settings: AAEAAEAAAAIAAAAA"
 """As curl and Java send it."""

@@ -17,9 +17,9 @@ from raftchat.chat.files.attachments import attachment, shortened_name
 from raftchat.client import Client, Refused
 from raftchat.ipc.file_requests import PIECE_MAX_BYTES
 from raftchat.server.files.dispositions import disposition_of
-from tests.server.support import read_answer
 from tests.server.test_file_promises import UPLOAD_MAX_BYTES, Archive, running_archive
 from tests.server.test_login import bearer
+from tests.support.server.worker import read_answer
 
 FORM = {"Content-Type": "multipart/form-data; boundary=B"}
 AIOHTTP = b"Python/3.11 aiohttp/3.13.2"

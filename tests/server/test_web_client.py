@@ -15,7 +15,7 @@ from raftchat.cli.param_types import PublicUrls
 from raftchat.config import Config
 from raftchat.server.routes import static
 from raftchat.server.web_bundle.bundle import bundle
-from tests.server.support import Worker, running
+from tests.support.server.worker import Worker, running
 
 
 def directives(worker: Worker) -> dict[str, str]:

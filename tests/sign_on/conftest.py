@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.sign_on.office import Office, opened
+from tests.support.server.sign_on import Office, opened
 
 
 @pytest.fixture

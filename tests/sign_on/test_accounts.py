@@ -18,8 +18,8 @@ from raftchat.server.oidc.failures import Failed
 from raftchat.server.oidc.people import Person
 from raftchat.server.oidc.provider import GOOGLE, Claims
 from tests.server.test_login import PASSWORD, bearer, member, register
-from tests.sign_on.office import Office, code_of, who
-from tests.sign_on.stand_in import DISCOVERY, answer
+from tests.support.server.sign_on import Office, code_of, who
+from tests.support.stand_ins.oidc_provider import DISCOVERY, answer
 
 NewOffice = Callable[..., Office]
 ROOT = By(LOCAL_ADMIN, "")

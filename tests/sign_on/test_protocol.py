@@ -17,8 +17,8 @@ import trustme
 
 from raftchat.server.oidc import attempt
 from tests.server.test_login import register
-from tests.sign_on.office import Office, code_of, opened, who
-from tests.sign_on.stand_in import DISCOVERY, SECRET, Fault, answer, new_key
+from tests.support.server.sign_on import Office, code_of, opened, who
+from tests.support.stand_ins.oidc_provider import DISCOVERY, SECRET, Fault, answer, new_key
 
 CALLBACK = "/login/oidc/callback"
 HTML = {"Accept": "text/html"}

@@ -11,9 +11,9 @@ from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, Role, set_r
 from raftchat.chat.attention.push import SetPolicy
 from raftchat.server.oidc import refreshing
 from raftchat.server.push import logins
-from tests.push.service import Phone, PushService
-from tests.server.support import wait_for
-from tests.sign_on.office import Office, who
+from tests.support.server.sign_on import Office, who
+from tests.support.server.worker import wait_for
+from tests.support.stand_ins.push_service import Phone, PushService
 
 
 def test_phone_rings_after_a_weekend_and_a_leavers_is_warned_and_removed(

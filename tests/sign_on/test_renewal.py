@@ -14,8 +14,8 @@ from raftchat.chat.accounts import account_commands, renewals
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, Role
 from raftchat.chat.events import Restored
 from raftchat.server.oidc import refreshing
-from tests.sign_on.office import Office, code_of, who
-from tests.sign_on.stand_in import DISCOVERY, SECRET, answer
+from tests.support.server.sign_on import Office, code_of, who
+from tests.support.stand_ins.oidc_provider import DISCOVERY, SECRET, answer
 
 NewOffice = Callable[..., Office]
 HOUR_S, DAY_S = 3600, 86_400

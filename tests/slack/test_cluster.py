@@ -11,11 +11,11 @@ from pathlib import Path
 import httpx2
 import pytest
 
-from tests.aged.cluster import also_aged
-from tests.bots import MadeBot, make_bot
-from tests.faults.cluster import Cluster, Node, command
-from tests.repository import ROOT
 from tests.slack.workspace import slack_client
+from tests.support.bots import MadeBot, make_bot
+from tests.support.nodes.aged import also_aged
+from tests.support.nodes.cluster import Cluster, Node, command
+from tests.support.repository import ROOT
 
 pytestmark = [pytest.mark.process, pytest.mark.deep]
 

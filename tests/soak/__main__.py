@@ -7,9 +7,9 @@ import secrets
 import sys
 from pathlib import Path
 
-from tests.faults.namespaces import AVAILABLE
 from tests.soak import report
 from tests.soak.run import soak
+from tests.support.nodes.namespaces import AVAILABLE
 
 
 def main() -> int:

@@ -19,9 +19,9 @@ from random import Random
 import httpx2
 import psutil
 
-from tests.faults.cluster import Node
-from tests.faults.namespaces import NetworkCluster
-from tests.plain import NO_TLS
+from tests.support.nodes.cluster import Node
+from tests.support.nodes.namespaces import NetworkCluster
+from tests.support.plain import NO_TLS
 
 FAKETIME = next(iter(glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")), "")
 SETTLED_S = 60.0

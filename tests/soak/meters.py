@@ -12,7 +12,7 @@ from pathlib import Path
 
 import psutil
 
-from tests.faults.cluster import Node
+from tests.support.nodes.cluster import Node
 
 INTERVAL_S = 10.0
 

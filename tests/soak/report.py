@@ -8,9 +8,9 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from tests.faults.checker import Anomaly
-from tests.faults.history import History, Outcome, Post
 from tests.soak.meters import Meter
+from tests.support.nodes.checker import Anomaly
+from tests.support.nodes.history import History, Outcome, Post
 
 ACKS_PER_S_MIN = 100
 SLOPE_MAX_BYTES_H = 2**20

@@ -8,12 +8,12 @@ import time
 from collections.abc import Callable
 from random import Random
 
-from tests.faults.checker import check
-from tests.faults.load import Load
-from tests.faults.namespaces import NetworkCluster
 from tests.soak.faults import Faults, NoEffect
 from tests.soak.meters import Meters
 from tests.soak.report import Fault, Run
+from tests.support.nodes.checker import check
+from tests.support.nodes.load import Load
+from tests.support.nodes.namespaces import NetworkCluster
 
 NODES = 3
 POSTERS = 16

@@ -6,12 +6,12 @@ from collections.abc import Callable
 
 import pytest
 
-from tests.faults.checker import Anomaly
-from tests.faults.history import Outcome, Post
-from tests.faults.namespaces import AVAILABLE
 from tests.soak.meters import Meter
 from tests.soak.report import Fault, Run, faults_of, text
 from tests.soak.run import soak
+from tests.support.nodes.checker import Anomaly
+from tests.support.nodes.history import Outcome, Post
+from tests.support.nodes.namespaces import AVAILABLE
 
 SEED = 5
 SECONDS = 12.0

@@ -6,9 +6,9 @@ from pathlib import Path
 import pytest
 
 from raftchat.chat.state import ChatState
-from tests.server.support import running
 from tests.server.test_login import FAST
-from tests.socket_mode.office import Office
+from tests.support.server.socket_mode import Office
+from tests.support.server.worker import running
 
 
 @pytest.fixture

@@ -11,9 +11,9 @@ from pathlib import Path
 
 import httpx2
 
-from tests.bots import MadeBot
-from tests.faults.cluster import wait_for
-from tests.web.nodejs import NODEJS
+from tests.support.bots import MadeBot
+from tests.support.nodejs import NODEJS
+from tests.support.nodes.cluster import wait_for
 
 
 @contextmanager

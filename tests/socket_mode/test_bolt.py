@@ -17,14 +17,14 @@ import httpx2
 import pytest
 from websockets.sync.client import connect
 
-from tests.aged.cluster import also_aged
-from tests.bots import make_bot
-from tests.certificates import Authority
-from tests.deploy.programs import require, running
 from tests.deploy.test_proxies import Site, nginx
-from tests.faults.cluster import HOST, Cluster, free_port, wait_for
-from tests.socket_mode.office import Socket, gists
 from tests.socket_mode.programs import bolt, team_of, use_when_connected
+from tests.support.bots import make_bot
+from tests.support.certificates import Authority
+from tests.support.nodes.aged import also_aged
+from tests.support.nodes.cluster import HOST, Cluster, free_port, wait_for
+from tests.support.nodes.third_party import require, running
+from tests.support.server.socket_mode import Socket, gists
 
 pytestmark = [pytest.mark.process, pytest.mark.deep]
 

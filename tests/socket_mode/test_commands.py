@@ -17,7 +17,7 @@ from raftchat.server.slack import ids
 from raftchat.server.slack.socket_mode import commands
 from tests.server.test_posts import problem
 from tests.server.test_private_rooms import NAME, frames
-from tests.socket_mode.office import Office, Socket
+from tests.support.server.socket_mode import Office, Socket
 
 
 def use(office: Office, room: str = "hall", token: str = "", **members: Any) -> httpx2.Response:

@@ -8,8 +8,8 @@ from collections.abc import Iterator
 from websockets.sync.client import ClientConnection
 
 from raftchat.server.slack import ids
-from tests.hooks.senders import SAMPLES, mrkdwn
-from tests.socket_mode.office import Json, Office, Socket
+from tests.support.server.socket_mode import Json, Office, Socket
+from tests.support.stand_ins.slack_senders import SAMPLES, mrkdwn
 
 
 def payloads(office: Office) -> dict[str, tuple[Json, str, list[str]]]:

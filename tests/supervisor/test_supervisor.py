@@ -19,7 +19,7 @@ import psutil
 import pytest
 
 from raftchat.config import Config
-from tests.faults.cluster import Cluster, free_port, raft_chat, wait_for
+from tests.support.nodes.cluster import Cluster, free_port, raft_chat, wait_for
 
 pytestmark = pytest.mark.process
 ROOT = Path(__file__).resolve().parents[2]

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.repository import ROOT, listed
+from tests.support.repository import ROOT, listed
 
 LAST_COMMIT_WITHOUT_CHECKS = "78a7450"
 LINT = ["node_modules/.bin/eslint"]

@@ -7,7 +7,7 @@ import subprocess
 from pathlib import Path
 
 from raftchat.slack_text.emoji_names import all_names, with_emoji
-from tests.web.nodejs import NODEJS
+from tests.support.nodejs import NODEJS
 
 SCRIPT = """import { readFileSync } from "node:fs";
 import { emojiEdit } from "../../web/writing/emoji-codes.js";

@@ -6,7 +6,7 @@ import subprocess
 from pathlib import Path
 
 from raftchat.chat.conversation.commands import is_emoji
-from tests.web.nodejs import NODEJS
+from tests.support.nodejs import NODEJS
 
 HERE = Path(__file__).parent
 

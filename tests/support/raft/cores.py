@@ -12,7 +12,7 @@ from random import Random
 from raftchat.config import Config
 from raftchat.raft import HardState, Membership, Persist, Persisted, Raft, Read, Ready, Role
 from raftchat.raft.messages import InstallSnapshot, Message, PeerMessage
-from tests.raft.memory_log import NOOP, MemoryLog, pack_membership, post
+from tests.support.raft.memory_log import NOOP, MemoryLog, pack_membership, post
 
 CONFIG = Config()
 T = CONFIG.election_timeout_ms

@@ -10,10 +10,10 @@ from websockets.sync.client import connect
 from raftchat.chat.bots.bot_places import Place
 from raftchat.chat.feature_level import raise_level
 from raftchat.server.slack import ids
-from tests.bots import make_bot
-from tests.server.support import Worker, wait_for
 from tests.server.test_login import bearer, member
 from tests.server.test_own_rooms import Team
+from tests.support.bots import make_bot
+from tests.support.server.worker import Worker, wait_for
 
 Json = dict[str, Any]
 

@@ -12,7 +12,7 @@ import pytest
 
 from raftchat.client import SyncClient
 from tests import released
-from tests.faults.cluster import Cluster, Node, command, wait_for, with_limits
+from tests.support.nodes.cluster import Cluster, Node, command, wait_for, with_limits
 
 PASSWORD = "correct horse"
 ROOM, AUTHOR = "archive", "veteran"

@@ -30,7 +30,7 @@ from raftchat.node.idempotency_keys import KeyTable
 from raftchat.server.__main__ import load_state
 from raftchat.server.routes.static import web_directory
 from raftchat.server.server import WorkerServer
-from tests.plain import NO_TLS
+from tests.support.plain import NO_TLS
 
 T = TypeVar("T")
 TIME_MS = 1_700_000_000_123

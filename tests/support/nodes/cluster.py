@@ -27,7 +27,7 @@ from typing import IO, Any, TypeVar
 import httpx2
 import psutil
 
-from tests.plain import NO_TLS
+from tests.support.plain import NO_TLS
 
 HOST = "127.0.0.1"
 START_TIMEOUT_S = 60.0

@@ -17,9 +17,9 @@ import httpx2
 from websockets.asyncio.client import connect
 from websockets.exceptions import WebSocketException
 
-from tests.faults.cluster import Node
-from tests.faults.history import History, Message, Outcome, Post, Read, Stream
-from tests.plain import NO_TLS
+from tests.support.nodes.cluster import Node
+from tests.support.nodes.history import History, Message, Outcome, Post, Read, Stream
+from tests.support.plain import NO_TLS
 
 REQUEST_TIMEOUT_S = 15.0
 NOT_SENT = (httpx2.ConnectError, httpx2.ConnectTimeout, httpx2.PoolTimeout)

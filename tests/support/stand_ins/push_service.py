@@ -14,7 +14,7 @@ from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 
 from raftchat.server.push.protocol import from_text, to_text
-from tests.hooks.receiver import Received, Receiver
+from tests.support.stand_ins.hook_receiver import Received, Receiver
 
 
 def _hkdf(salt: bytes, material: bytes, info: bytes, size: int) -> bytes:

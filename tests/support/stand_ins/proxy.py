@@ -13,7 +13,7 @@ import threading
 from collections.abc import Awaitable, Callable, Iterator
 from urllib.parse import urlsplit
 
-from tests.certificates import Certificate
+from tests.support.certificates import Certificate
 
 PREFIX = "/chat"
 

@@ -14,8 +14,8 @@ from pathlib import Path
 import httpx2
 import pytest
 
-from tests.faults.cluster import Cluster, wait_for
-from tests.repository import ROOT
+from tests.support.nodes.cluster import Cluster, wait_for
+from tests.support.repository import ROOT
 
 DEPLOY = ROOT / "deploy"
 SYSTEMD_OPEN_FILES = (1024, 524288)

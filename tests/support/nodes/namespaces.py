@@ -17,7 +17,7 @@ from pathlib import Path
 
 import psutil
 
-from tests.faults.cluster import Cluster, Node, new_key, raft_chat
+from tests.support.nodes.cluster import Cluster, Node, new_key, raft_chat
 
 AVAILABLE = os.geteuid() == 0 and shutil.which("ip") is not None
 _NAME = re.compile(r"rc([0-9]+)(?:[nb][0-9]*)?")

@@ -29,7 +29,7 @@ from dataclasses import dataclass
 from itertools import pairwise
 from math import inf
 
-from tests.faults.history import History, Message, Outcome, Post, Read, Rooms
+from tests.support.nodes.history import History, Message, Outcome, Post, Read, Rooms
 
 
 @dataclass(frozen=True, slots=True)

@@ -18,7 +18,7 @@ from raftchat.chat.retention.policy import Policy
 from raftchat.chat.state import ChatState
 from raftchat.datadir import snapshot
 from raftchat.datadir.snapshot import SegmentName, Snapshot
-from tests.server.support import FakeRaft, Worker, wait_for
+from tests.support.server.worker import FakeRaft, Worker, wait_for
 
 
 class ManualMaintenance:
