@@ -18,7 +18,9 @@ import uvloop
 from starlette.types import Receive, Scope, Send
 
 from raftchat.server.services.fanout.hub import text_frame
-from tests.support.server.worker import TIME_MS, record, running, wait_for
+from tests.support.server.fake_raft import TIME_MS, record
+from tests.support.server.worker import running
+from tests.support.waiting import wait_for
 
 SOCKETS = 500
 MESSAGES = 400

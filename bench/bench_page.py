@@ -11,10 +11,11 @@ from playwright.sync_api import Page, expect
 from pytest_benchmark.fixture import BenchmarkFixture
 
 from bench.scenario import add_figure, run_once
-from tests.browser.conftest import NewContext, launch, new_context, node, page, playwright, post_all, visit
-from tests.browser.test_flood import FLOOD, flood, scroll_up
-from tests.browser.test_unread import AGREED_AFTER_FAILURE_S, AGREED_S, read_in_two_browsers
+from tests.browser.timed import AGREED_AFTER_FAILURE_S, AGREED_S, FLOOD, flood, read_in_two_browsers, scroll_up
+from tests.support.browser.fixtures import NewContext, launch, new_context, node, page, playwright
+from tests.support.browser.page import visit
 from tests.support.nodes.cluster import Cluster, Node
+from tests.support.nodes.posting import post_all
 
 __all__ = ["launch", "new_context", "node", "page", "playwright"]
 

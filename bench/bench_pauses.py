@@ -17,14 +17,18 @@ from pytest_benchmark.fixture import BenchmarkFixture
 
 from bench.machine import Machine
 from bench.scenario import add_figure, run_once
+from tests.faults.dribbling import dribbling
+from tests.faults.history_removal import HISTORY_MIB, disk, drop_history_under_posts
+from tests.faults.partitions import CUTS, break_once, network, promised_pause_s
 from tests.faults.steady_load import Sent, median_s
-from tests.faults.test_accounts import REVOKED_WITHIN_S, revoke_tokens
-from tests.faults.test_failover import ELECTION_TIMEOUT_S, kill_leaders
-from tests.faults.test_membership import grow_to_five_and_shrink
-from tests.faults.test_partitions import CUTS, break_once, network, promised_pause_s
-from tests.faults.test_processes import stop_the_leader_under_posts
-from tests.faults.test_retention import HISTORY_MIB, disk, drop_history_under_posts
-from tests.faults.test_slow_clients import dribbling
+from tests.faults.timed import (
+    ELECTION_TIMEOUT_S,
+    REVOKED_WITHIN_S,
+    grow_to_five_and_shrink,
+    kill_leaders,
+    revoke_tokens,
+    stop_the_leader_under_posts,
+)
 from tests.support.nodes.cluster import Cluster, Node
 from tests.support.nodes.namespaces import AVAILABLE, NetworkCluster
 from tests.support.plain import NO_TLS

@@ -1,5 +1,5 @@
 """The tests' fixtures for real nodes."""
 
-from tests.conftest import new_cluster, three_nodes
+from tests.support.nodes.fixtures import new_cluster, three_nodes
 
 __all__ = ["new_cluster", "three_nodes"]

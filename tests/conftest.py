@@ -11,8 +11,9 @@ import trustme
 from hypothesis import HealthCheck, settings
 
 from tests.support.fresh import FRESH
-from tests.support.nodes.aged import age
-from tests.support.nodes.cluster import Cluster
+from tests.support.nodes.fixtures import CLUSTERS, new_cluster, three_nodes
+
+__all__ = ["new_cluster", "three_nodes"]
 
 # How long an example takes says nothing but how busy the machine is.
 settings.register_profile(
@@ -21,8 +22,6 @@ settings.register_profile(
 settings.load_profile("raft-chat")
 
 LANES = ("smoke", "deep", "process", "browser", "packaging")
-
-_clusters = pytest.StashKey[list[Cluster]]()
 
 
 @pytest.hookimpl(wrapper=True)
@@ -54,25 +53,6 @@ def one_certificate_authority() -> Iterator[None]:
 
 
 @pytest.fixture
-def new_cluster(request: pytest.FixtureRequest) -> Iterator[Callable[..., Cluster]]:
-    """Make clusters (not started); all their processes and files go with the test."""
-    clusters = request.node.stash[_clusters] = []
-
-    def make(size: int, *flags: str, scheme: str = "http", within: Path | None = None) -> Cluster:
-        clusters.append(Cluster(size, *flags, scheme=scheme, within=within))
-        return clusters[-1]
-
-    yield make
-    for cluster in clusters:
-        cluster.close()
-
-
-@pytest.fixture
-def three_nodes(new_cluster: Callable[..., Cluster], request: pytest.FixtureRequest) -> Cluster:
-    return age(new_cluster(1)) if getattr(request, "param", "new") == "aged" else new_cluster(3).start()
-
-
-@pytest.fixture
 def figure(record_property: Callable[[str, object], None]) -> Callable[[str], None]:
     """Say what was measured: shown at the end of the run, passed or failed."""
     return lambda text: record_property("figure", text)
@@ -99,6 +79,6 @@ def pytest_runtest_makereport(
 ) -> Generator[None, pytest.TestReport, pytest.TestReport]:
     report = yield
     if report.failed and call.when != "teardown":
-        for cluster in item.stash.get(_clusters, []):
+        for cluster in item.stash.get(CLUSTERS, []):
             report.sections.extend(cluster.transcript())
     return report

@@ -14,8 +14,8 @@ import jsonschema_rs
 from raftchat.chat.feature_level import raise_level
 from raftchat.config import Config
 from raftchat.server.mcp.methods import TOOLS
-from tests.server.test_login import FAST, bearer, member
-from tests.server.test_own_rooms import Team
+from tests.support.server.people import FAST, bearer, member
+from tests.support.server.team import Team
 from tests.support.server.worker import Worker, running
 
 MODERN = "2026-07-28"

@@ -13,7 +13,7 @@ import httpx2
 import pytest
 
 from raftchat.client import SyncClient
-from tests.client.test_examples import finish
+from tests.support.examples import finish
 from tests.support.nodes.cluster import Cluster, Node, wait_for
 
 pytestmark = [pytest.mark.process, pytest.mark.deep]

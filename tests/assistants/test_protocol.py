@@ -13,7 +13,7 @@ import jsonschema_rs
 import pytest
 
 from tests.assistants.support import META, MODERN, VERSION, Office, office_in, request
-from tests.server.test_login import FAST
+from tests.support.server.people import FAST
 from tests.support.server.worker import running
 
 HEADER = "MCP-Protocol-Version"

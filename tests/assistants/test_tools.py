@@ -13,9 +13,9 @@ import pytest
 from raftchat.server.mcp import reading
 from raftchat.server.mcp.bounds import ROWS_MAX_BYTES, TEXT_MAX
 from tests.assistants.support import Office, office_in
-from tests.server.test_login import FAST
-from tests.server.test_private_rooms import NAME, TEXT
 from tests.support.bots import make_bot
+from tests.support.server.people import FAST
+from tests.support.server.team import NAME, TEXT
 
 
 @pytest.fixture

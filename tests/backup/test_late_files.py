@@ -24,8 +24,8 @@ from raftchat.chat.state import ChatState
 from raftchat.config import Config
 from raftchat.datadir import identity, snapshot
 from raftchat.datadir.file_store import FileStore
-from tests.backup.test_salvage import Node
-from tests.cli.test_offline_commands import invoke
+from tests.backup.edited_directory import Node
+from tests.support.command_line import invoke
 from tests.support.storage.data_dir import DataDir, as_copy
 
 EPOCH_MS = 1_700_000_000_000

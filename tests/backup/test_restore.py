@@ -13,25 +13,20 @@ import pytest
 
 from raftchat import _log
 from raftchat.backup.backup import backup
-from raftchat.backup.directory_writer import NewCluster
-from raftchat.backup.restore import Restored, restore
 from raftchat.backup.verify import verify
 from raftchat.config import Config
 from raftchat.datadir import hard_state, identity, snapshot
 from raftchat.datadir.errors import CorruptFile, StorageError
 from raftchat.node.open_directory import open_directory
 from raftchat.raft import Membership
-from tests.support.storage.data_dir import SEGMENT_SIZE_BYTES, DataDir, as_copy, contents, new_segment_id
-
-NEW_URLS = ["http://127.0.0.1:22379", "http://127.0.0.1:32379"]
-
-
-def restored(source: Path, target: Path, member_id: int = 1, epoch: int = 5, **options: Any) -> Restored:
-    cluster = NewCluster(member_id, NEW_URLS, lambda old: epoch, new_segment_id, SEGMENT_SIZE_BYTES)
-    made = restore(str(source), str(target), cluster, **options)
-    report = verify(str(target))
-    assert (report.corrupt, report.unreadable, report.notes) == ([], [], [])
-    return made
+from tests.support.storage.data_dir import (
+    NEW_URLS,
+    DataDir,
+    as_copy,
+    contents,
+    new_segment_id,
+    restored,
+)
 
 
 def holds(directory: DataDir, target: Path) -> None:

@@ -18,8 +18,8 @@ from raftchat.chat.retention.policy import Policy
 from raftchat.chat.state import ChatState
 from raftchat.chat.team.commands import invite, set_closed
 from raftchat.datadir import snapshot
-from tests.backup.test_salvage import Node
-from tests.cli.test_offline_commands import invoke
+from tests.backup.edited_directory import Node
+from tests.support.command_line import invoke
 
 DAY_MS = 86_400_000
 

@@ -9,8 +9,7 @@ import pytest
 
 from raftchat.config import Config
 from raftchat.node.open_directory import open_directory
-from tests.backup.test_restore import restored
-from tests.support.storage.data_dir import DataDir
+from tests.support.storage.data_dir import DataDir, restored
 
 
 @pytest.mark.parametrize("up_to_fault", [False, True])

@@ -13,8 +13,8 @@ from raftchat.chat.hooks.commands import create_hook
 from raftchat.chat.messages.message import encode_post
 from raftchat.config import Config
 from raftchat.node.open_directory import open_directory
-from tests.backup.test_restore import restored
-from tests.backup.test_salvage import Node
+from tests.backup.edited_directory import Node
+from tests.support.storage.data_dir import restored
 
 
 @pytest.mark.parametrize("in_snapshot", [False, True])

@@ -10,7 +10,7 @@ from random import Random
 import pytest
 
 from raftchat import _log
-from raftchat.backup import lost_rows, spill
+from raftchat.backup import lost_rows
 from raftchat.backup.backup import backup
 from raftchat.backup.table_repair import LostKeys
 from raftchat.backup.verify import verify
@@ -30,9 +30,9 @@ from raftchat.datadir import snapshot, table_files
 from raftchat.datadir.errors import CorruptFile
 from raftchat.node.open_directory import open_directory
 from raftchat.table.keyspace import Keyspace
-from tests.backup.test_restore import restored
-from tests.backup.test_salvage import Node, shown
-from tests.support.storage.data_dir import DataDir, as_copy, flip
+from tests.backup.edited_directory import Node, shown
+from tests.support.storage.data_dir import DataDir, as_copy, flip, restored
+from tests.support.storage.table import little_memory
 
 PAGE_BYTES = 4096
 
@@ -124,20 +124,6 @@ def test_a_backup_fails_without_a_file(original: Path, tmp_path: Path) -> None:
     (gone := tables(original)[0]).unlink()
     with pytest.raises(_log.CorruptLog, match=gone.name):
         backup(str(original), str(tmp_path / "backup"))
-
-
-def little_memory(monkeypatch: pytest.MonkeyPatch) -> list[int]:
-    """Returns a list that collects the size of the table's memory after each slice of entries."""
-    held, unwatched = [], spill.spill
-
-    def watched(state: ChatState, directory: str) -> None:
-        held.append(state.table.memory_bytes)
-        unwatched(state, directory)
-
-    monkeypatch.setattr(spill, "MEMORY_MAX_BYTES", 1000)
-    monkeypatch.setattr(spill, "SLICE_ENTRIES", 20)
-    monkeypatch.setattr(spill, "spill", watched)
-    return held
 
 
 def test_a_long_log_is_restored_with_few_rows_in_memory(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

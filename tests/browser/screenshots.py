@@ -17,9 +17,11 @@ import click
 import httpx2
 from playwright.sync_api import Browser, Page, sync_playwright
 
-from tests.browser.conftest import ARGUMENTS, log_in, open_page, open_room, register, token_of
-from tests.browser.test_looks import AT_REST
+from tests.browser.looks import AT_REST
+from tests.support.browser.fixtures import ARGUMENTS
+from tests.support.browser.page import log_in, open_page, open_room
 from tests.support.nodes.cluster import Cluster, Node
+from tests.support.nodes.people import register, token_of
 from tests.support.repository import ROOT
 
 SCREENS: dict[str, dict[str, Any]] = {

@@ -8,8 +8,10 @@ import httpx2
 import pytest
 from playwright.sync_api import BrowserContext, Page, expect
 
-from tests.browser.conftest import PASSWORD, NewContext, enter, log_in, register, token_of, visit
+from tests.support.browser.fixtures import NewContext
+from tests.support.browser.page import enter, log_in, visit
 from tests.support.nodes.cluster import Cluster, Node, wait_for
+from tests.support.nodes.people import PASSWORD, register, token_of
 from tests.support.plain import NO_TLS
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]

@@ -8,9 +8,11 @@ import pytest
 from playwright.sync_api import Page, expect
 
 from tests.browser import axe
-from tests.browser.conftest import NewContext, create_room, enter, log_in, open_page, open_settings, register, visit
-from tests.browser.test_users import act
+from tests.browser.dialogs import act
+from tests.support.browser.fixtures import NewContext
+from tests.support.browser.page import create_room, enter, log_in, open_page, open_settings, visit
 from tests.support.nodes.cluster import Node
+from tests.support.nodes.people import register
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 

@@ -5,8 +5,10 @@ from __future__ import annotations
 import pytest
 from playwright.sync_api import Page, expect
 
-from tests.browser.conftest import NewContext, enter, post_all, visit
+from tests.support.browser.fixtures import NewContext
+from tests.support.browser.page import enter, visit
 from tests.support.nodes.cluster import Node, wait_for
+from tests.support.nodes.posting import post_all
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 

@@ -13,9 +13,12 @@ from slack_bolt.adapter.socket_mode import SocketModeHandler
 from slack_sdk import WebClient
 
 from raftchat.client import Refused, SyncClient
-from tests.browser.conftest import NewContext, enter, log_in, open_page, open_room, register, visit
-from tests.browser.test_conversation import assert_accessible, row
+from tests.browser.looks import assert_accessible
+from tests.browser.messages import row
+from tests.support.browser.fixtures import NewContext
+from tests.support.browser.page import enter, log_in, open_page, open_room, visit
 from tests.support.nodes.cluster import Node
+from tests.support.nodes.people import register
 
 pytestmark = [pytest.mark.browser, pytest.mark.process, pytest.mark.deep]
 

@@ -6,8 +6,10 @@ import httpx2
 import pytest
 from playwright.sync_api import Page, Route, expect
 
-from tests.browser.conftest import NewContext, enter, register, visit
+from tests.support.browser.fixtures import NewContext
+from tests.support.browser.page import enter, visit
 from tests.support.nodes.cluster import Node, wait_for
+from tests.support.nodes.people import register
 from tests.support.plain import NO_TLS
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]

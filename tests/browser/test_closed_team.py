@@ -5,10 +5,12 @@ from __future__ import annotations
 import pytest
 from playwright.sync_api import Page, expect
 
-from tests.browser.conftest import NewContext, enter, open_page, visit
-from tests.browser.test_getting_in import PHONE, looks_right, sign_up
-from tests.faults.test_invites import setup_link
+from tests.browser.looks import PHONE, looks_right
+from tests.browser.signing_up import sign_up
+from tests.support.browser.fixtures import NewContext
+from tests.support.browser.page import enter, open_page, visit
 from tests.support.nodes.cluster import Node
+from tests.support.nodes.people import setup_link
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 

@@ -6,8 +6,9 @@ import httpx2
 import pytest
 from playwright.sync_api import Page, expect
 
-from tests.browser.conftest import NewContext, open_page, visit
-from tests.browser.test_users import act, add_learner, answer
+from tests.browser.dialogs import act, add_learner, answer
+from tests.support.browser.fixtures import NewContext
+from tests.support.browser.page import open_page, visit
 from tests.support.nodes.cluster import Cluster, Node, wait_for
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]

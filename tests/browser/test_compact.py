@@ -10,8 +10,10 @@ from playwright.sync_api import WebSocket, expect
 
 from raftchat.client import SyncClient
 from tests import released
-from tests.browser.conftest import NewContext, log_in, register, token_of
+from tests.support.browser.fixtures import NewContext
+from tests.support.browser.page import log_in
 from tests.support.nodes.cluster import Cluster, wait_for
+from tests.support.nodes.people import register, token_of
 
 pytestmark = [pytest.mark.browser, pytest.mark.process, pytest.mark.deep]
 

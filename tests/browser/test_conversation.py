@@ -3,58 +3,22 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from typing import Any
 
 import httpx2
 import pytest
-from playwright.sync_api import Locator, Page, expect
+from playwright.sync_api import Page, expect
 
-from tests.browser import axe
-from tests.browser.conftest import NewContext, enter, log_in, open_room, post_all, register, token_of, visit
-from tests.browser.test_failover import refuse_posts
+from tests.browser.looks import assert_accessible
+from tests.browser.messages import Colleague, as_ada, choose, row
+from tests.browser.refusals import refuse_posts
+from tests.support.browser.fixtures import NewContext
+from tests.support.browser.page import enter, open_room, visit
 from tests.support.nodes.cluster import Cluster, Node, wait_for
+from tests.support.nodes.people import register
+from tests.support.nodes.posting import post_all
 from tests.support.plain import NO_TLS
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
-
-
-class Colleague:
-    """An account that acts in the room `general` over REST."""
-
-    def __init__(self, node: Node, name: str) -> None:
-        register(node, name)
-        self._url = f"{node.url}/rooms/general"
-        self._headers = {"Authorization": f"Bearer {token_of(node, name)}"}
-
-    def do(self, method: str, path: str, **body: Any) -> httpx2.Response:
-        sent = httpx2.request(
-            method, self._url + path, json=body or None, headers=self._headers, verify=NO_TLS, timeout=30
-        )
-        return sent.raise_for_status()
-
-    def say(self, text: str, **members: Any) -> int:
-        return int(self.do("POST", "", Message=text, **members).json()["ID"])
-
-
-def as_ada(page: Page, node: Node) -> Page:
-    register(node, "Ada")
-    log_in(visit(page, node), node, "Ada")
-    open_room(page, "general")
-    return page
-
-
-def row(page: Page, id: int) -> Locator:
-    return page.locator(f'#log [data-id="{id}"]')
-
-
-def choose(message: Locator, label: str) -> None:
-    message.get_by_role("button", name="More actions").press("Enter")
-    message.page.get_by_role("menuitem", name=label, exact=True).press("Enter")
-
-
-def assert_accessible(page: Page) -> None:
-    if axe.is_there():
-        assert axe.complaints(page) == []
 
 
 def test_a_reply_with_mentions_keeps_its_parent_as_a_draft_and_in_the_outbox(

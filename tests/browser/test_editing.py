@@ -6,8 +6,10 @@ import httpx2
 import pytest
 from playwright.sync_api import Page, WebSocketRoute, expect
 
-from tests.browser.conftest import NewContext, enter, log_in, open_room, register, token_of, visit
+from tests.support.browser.fixtures import NewContext
+from tests.support.browser.page import enter, log_in, open_room, visit
 from tests.support.nodes.cluster import Node
+from tests.support.nodes.people import register, token_of
 from tests.support.plain import NO_TLS
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.browser.conftest import NewContext
+from tests.support.browser.fixtures import NewContext
 from tests.support.nodes.cluster import Node
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]

@@ -5,15 +5,16 @@ RAFTCHAT_TEST_OFFLINE_S says for how long a browser is without network (1).
 
 from __future__ import annotations
 
-import json
 import os
 import time
 from collections.abc import Callable
 
 import pytest
-from playwright.sync_api import Page, Route, expect
+from playwright.sync_api import Page, expect
 
-from tests.browser.conftest import NewContext, visit
+from tests.browser.refusals import refuse_posts
+from tests.support.browser.fixtures import NewContext
+from tests.support.browser.page import visit
 from tests.support.nodes.cluster import Cluster, Node, wait_for
 from tests.support.stand_ins.proxy import network
 
@@ -27,25 +28,6 @@ def enter(page: Page, text: str) -> None:
     page.fill("#user", "Ada")
     page.fill("#message", text)
     page.press("#message", "Enter")
-
-
-def refuse_posts(page: Page, code: str, *, status: int = 503, retryable: bool, times: int) -> list[tuple[str, str]]:
-    """Answer that many posts so before one gets through; what all of them said, and under which key, is the result."""
-    said: list[tuple[str, str]] = []
-
-    def answer(route: Route) -> None:
-        if route.request.method != "POST":
-            route.continue_()
-            return
-        said.append((route.request.post_data_json["Message"], route.request.headers["idempotency-key"]))
-        if len(said) > times:
-            route.continue_()
-            return
-        problem = {"status": status, "code": code, "detail": "for engineers", "retryable": retryable}
-        route.fulfill(status=status, content_type="application/problem+json", body=json.dumps(problem))
-
-    page.route("**/rooms/general", answer)
-    return said
 
 
 @pytest.mark.parametrize(("code", "retryable"), [("no_leader", True), ("outcome_unknown", False)])

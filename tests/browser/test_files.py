@@ -11,9 +11,12 @@ from collections.abc import Callable
 import pytest
 from playwright.sync_api import FilePayload, Locator, Page, Route, expect
 
-from tests.browser.conftest import NewContext, enter, log_in, open_page, open_room, register
-from tests.browser.test_getting_in import ELSEWHERE, PHONE, looks_right
+from tests.browser.looks import PHONE, looks_right
+from tests.browser.signing_up import ELSEWHERE
+from tests.support.browser.fixtures import NewContext
+from tests.support.browser.page import enter, log_in, open_page, open_room
 from tests.support.nodes.cluster import Cluster, Node, wait_for
+from tests.support.nodes.people import register
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 

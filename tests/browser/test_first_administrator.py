@@ -7,8 +7,10 @@ from collections.abc import Callable
 import pytest
 from playwright.sync_api import Page, expect
 
-from tests.browser.conftest import PASSWORD, NewContext, enter, open_page, register
+from tests.support.browser.fixtures import NewContext
+from tests.support.browser.page import enter, open_page
 from tests.support.nodes.cluster import Cluster, Node, command
+from tests.support.nodes.people import PASSWORD, register
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 

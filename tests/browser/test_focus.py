@@ -5,18 +5,10 @@ from __future__ import annotations
 import pytest
 from playwright.sync_api import Locator, Page, expect
 
-from tests.browser.conftest import (
-    PASSWORD,
-    NewContext,
-    create_room,
-    enter,
-    log_in,
-    open_account,
-    open_main_menu,
-    register,
-    visit,
-)
+from tests.support.browser.fixtures import NewContext
+from tests.support.browser.page import create_room, enter, log_in, open_account, open_main_menu, visit
 from tests.support.nodes.cluster import Node
+from tests.support.nodes.people import PASSWORD, register
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 

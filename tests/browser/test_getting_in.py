@@ -5,29 +5,16 @@ from __future__ import annotations
 from collections.abc import Callable
 
 import pytest
-from playwright.sync_api import Page, expect
+from playwright.sync_api import expect
 
-from tests.browser import axe
-from tests.browser.conftest import PASSWORD, NewContext, enter, open_page, token_of
-from tests.faults.test_invites import setup_link
-from tests.faults.test_private_rooms import asked
+from tests.browser.looks import PHONE, looks_right
+from tests.browser.signing_up import ELSEWHERE, sign_up
+from tests.support.browser.fixtures import NewContext
+from tests.support.browser.page import enter, open_page
 from tests.support.nodes.cluster import Cluster
+from tests.support.nodes.people import asked, setup_link, token_of
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
-
-ELSEWHERE = ["--host-resolver-rules=MAP chat.test 127.0.0.1"]
-PHONE = {"viewport": {"width": 390, "height": 844}, "is_mobile": True, "has_touch": True, "color_scheme": "dark"}
-
-
-def looks_right(page: Page) -> None:
-    assert page.evaluate("document.documentElement.scrollWidth <= innerWidth")
-    assert not axe.is_there() or axe.complaints(page) == []
-
-
-def sign_up(page: Page, kind: str, name: str) -> None:
-    for field, text in (("user", name), ("password", PASSWORD), ("again", PASSWORD)):
-        page.fill(f"#{kind}-form-{field}", text)
-    page.keyboard.press("Enter")
 
 
 def test_an_administrator_and_a_colleague_get_in(new_context: NewContext, new_cluster: Callable[..., Cluster]) -> None:

@@ -6,8 +6,9 @@ import pytest
 from playwright.sync_api import Page, expect
 
 from raftchat.client import SyncClient
-from tests.browser.conftest import log_in, open_page, register, token_of
+from tests.support.browser.page import log_in, open_page
 from tests.support.nodes.cluster import Node
+from tests.support.nodes.people import register, token_of
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 

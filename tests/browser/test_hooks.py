@@ -9,10 +9,10 @@ import pytest
 from playwright.sync_api import Page, expect
 
 from tests.browser import axe
-from tests.browser.conftest import log_in, open_room, register
-from tests.browser.test_room_settings import agree, settings
-from tests.browser.test_users import press
+from tests.browser.dialogs import agree, press, settings
+from tests.support.browser.page import log_in, open_room
 from tests.support.nodes.cluster import Node
+from tests.support.nodes.people import register
 from tests.support.stand_ins.hook_receiver import Receiver
 from tests.support.stand_ins.slack_senders import SAMPLES
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 from playwright.sync_api import Page
 
-from tests.faults.test_file_api import Person, path_of
 from tests.support.nodes.cluster import Node
+from tests.support.nodes.files import Person, path_of
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 

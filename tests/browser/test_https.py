@@ -13,9 +13,11 @@ from cryptography import x509
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 from playwright.sync_api import Page, expect
 
-from tests.browser.conftest import PASSWORD, NewContext, enter, log_in, open_main_menu, register
+from tests.support.browser.fixtures import NewContext
+from tests.support.browser.page import enter, log_in, open_main_menu
 from tests.support.certificates import Authority, Certificate
 from tests.support.nodes.cluster import Cluster, Node, wait_for
+from tests.support.nodes.people import PASSWORD, register
 from tests.support.stand_ins.proxy import https_proxy
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]

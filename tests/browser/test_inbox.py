@@ -12,18 +12,13 @@ import pytest
 from playwright.sync_api import Page, expect
 
 from tests import released
-from tests.browser.conftest import (
-    NewContext,
-    choose_for_room,
-    open_room,
-    post_all,
-    register,
-    room_link,
-    show_sidebar,
-)
-from tests.browser.test_conversation import Colleague, as_ada, assert_accessible, choose, row
-from tests.browser.test_saved import device
+from tests.browser.looks import assert_accessible
+from tests.browser.messages import Colleague, as_ada, choose, row
+from tests.support.browser.fixtures import NewContext
+from tests.support.browser.page import choose_for_room, open_room, room_link, show_sidebar
 from tests.support.nodes.cluster import Cluster, Node, wait_for
+from tests.support.nodes.people import device, register
+from tests.support.nodes.posting import post_all
 from tests.support.plain import NO_TLS
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]

@@ -7,8 +7,10 @@ from urllib.parse import urlsplit
 import pytest
 from playwright.sync_api import Page, expect
 
-from tests.browser.conftest import NewContext, log_in, open_room, register, visit
+from tests.support.browser.fixtures import NewContext
+from tests.support.browser.page import log_in, open_room, visit
 from tests.support.nodes.cluster import Node, wait_for
+from tests.support.nodes.people import register
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 

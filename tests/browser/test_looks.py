@@ -7,33 +7,30 @@ The dialogs of accounts and administration are in test_admin_looks.py.
 from __future__ import annotations
 
 import os
-from pathlib import Path
 
 import httpx2
 import pytest
 from playwright.sync_api import Page, expect
 
 from tests.browser import axe
-from tests.browser.conftest import (
-    NewContext,
+from tests.browser.looks import AT_REST, PICTURES
+from tests.support.browser.fixtures import NewContext
+from tests.support.browser.page import (
     choose_for_room,
     create_room,
     log_in,
     open_main_menu,
     open_page,
     open_settings,
-    register,
     room_link,
     show_sidebar,
-    token_of,
     visit,
 )
 from tests.support.nodes.cluster import Node
+from tests.support.nodes.people import register, token_of
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 
-ROOT = Path(__file__).parents[2]
-PICTURES = ROOT / "test-output" / "web"
 SIZES = {"desktop": (1280, 800), "phone": (320, 700)}
 
 TEXTS = [
@@ -45,15 +42,6 @@ TEXTS = [
     ("Ada", "\n".join(f"line {n} of a long list" for n in range(40))),
     ("Linus", "ok 👍"),
 ]
-
-
-# Waits for transitions, such as those that a change of size starts.
-AT_REST = """async () => {
-  const frame = () => new Promise((resolve) => requestAnimationFrame(resolve));
-  await frame(); await frame();
-  const ends = (each) => Number.isFinite(each.effect.getComputedTiming().endTime);
-  await Promise.allSettled(document.getAnimations().filter(ends).map((each) => each.finished));
-}"""
 
 
 def fits(page: Page, width: int) -> None:

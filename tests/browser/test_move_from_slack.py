@@ -10,10 +10,11 @@ from pathlib import Path
 import pytest
 from playwright.sync_api import Page, expect
 
-from tests.browser.conftest import NewContext, enter, open_main_menu, room_link
-from tests.seed.test_guide import PAGE
-from tests.seed.test_quick_start import Terminal
+from tests.support.browser.fixtures import NewContext
+from tests.support.browser.page import enter, open_main_menu, room_link
+from tests.support.documents import PAGE
 from tests.support.nodes.cluster import free_port
+from tests.support.nodes.terminal import Terminal
 from tests.support.storage.exports import said, write_zip
 
 pytestmark = [pytest.mark.browser, pytest.mark.process, pytest.mark.deep]

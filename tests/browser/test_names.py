@@ -8,9 +8,10 @@ import httpx2
 import pytest
 from playwright.sync_api import Page, expect
 
-from tests.browser.conftest import create_room, enter, log_in, open_page, register, token_of, visit
-from tests.browser.test_users import act
+from tests.browser.dialogs import act
+from tests.support.browser.page import create_room, enter, log_in, open_page, visit
 from tests.support.nodes.cluster import Node
+from tests.support.nodes.people import register, token_of
 from tests.support.plain import NO_TLS
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]

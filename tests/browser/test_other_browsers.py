@@ -11,11 +11,12 @@ import pytest
 from playwright.sync_api import Browser as Chromium
 from playwright.sync_api import expect
 
-from tests.browser.conftest import PASSWORD, NewContext, log_in, register
-from tests.browser.test_looks import PICTURES
+from tests.browser.looks import PICTURES
 from tests.browser.webdriver import ENTER, ESCAPE, Browser, firefox, webkit
-from tests.faults.test_invites import setup_link
+from tests.support.browser.fixtures import NewContext
+from tests.support.browser.page import log_in
 from tests.support.nodes.cluster import Node
+from tests.support.nodes.people import PASSWORD, register, setup_link
 from tests.support.repository import ROOT
 
 pytestmark = [pytest.mark.browser, pytest.mark.process, pytest.mark.deep]

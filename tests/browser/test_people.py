@@ -8,20 +8,12 @@ import pytest
 from playwright.sync_api import Page, Route, expect
 
 from tests.browser import axe
-from tests.browser.conftest import (
-    NewContext,
-    choose_for_room,
-    enter,
-    log_in,
-    open_room,
-    post_all,
-    register,
-    show_sidebar,
-    token_of,
-)
-from tests.browser.test_sidebar import NOTIFICATIONS, press
-from tests.faults.test_private_rooms import asked
+from tests.browser.notifications import NOTIFICATIONS, press
+from tests.support.browser.fixtures import NewContext
+from tests.support.browser.page import choose_for_room, enter, log_in, open_room, show_sidebar
 from tests.support.nodes.cluster import Node, wait_for
+from tests.support.nodes.people import asked, register, token_of
+from tests.support.nodes.posting import post_all
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 

@@ -7,20 +7,11 @@ import pytest
 from playwright.sync_api import Page, expect
 
 from tests.browser import axe
-from tests.browser.conftest import (
-    PASSWORD,
-    NewContext,
-    create_room,
-    enter,
-    log_in,
-    open_room,
-    register,
-    room_link,
-    token_of,
-    visit,
-)
-from tests.browser.test_users import act, press
+from tests.browser.dialogs import act, press
+from tests.support.browser.fixtures import NewContext
+from tests.support.browser.page import create_room, enter, log_in, open_room, room_link, visit
 from tests.support.nodes.cluster import Node
+from tests.support.nodes.people import PASSWORD, register, token_of
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 

@@ -8,10 +8,13 @@ import pytest
 from playwright.sync_api import expect
 
 from raftchat.client import SyncClient
-from tests.browser.conftest import NewContext, log_in, open_page, open_room, register, token_of
-from tests.browser.test_conversation import assert_accessible, choose, row
-from tests.browser.test_users import act, answer
+from tests.browser.dialogs import act, answer
+from tests.browser.looks import assert_accessible
+from tests.browser.messages import choose, row
+from tests.support.browser.fixtures import NewContext
+from tests.support.browser.page import log_in, open_page, open_room
 from tests.support.nodes.cluster import Node, wait_for
+from tests.support.nodes.people import register, token_of
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 

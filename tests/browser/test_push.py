@@ -8,26 +8,15 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Iterator
-from typing import Any
 
-import httpx2
 import pytest
 from playwright.sync_api import Page, Response, expect
 
 from tests.browser import axe
-from tests.browser.conftest import (
-    PASSWORD,
-    NewContext,
-    enter,
-    log_in,
-    open_main_menu,
-    open_page,
-    open_room,
-    register,
-    show_sidebar,
-    token_of,
-)
+from tests.support.browser.fixtures import NewContext
+from tests.support.browser.page import enter, log_in, open_main_menu, open_page, open_room, show_sidebar
 from tests.support.nodes.cluster import Node, wait_for
+from tests.support.nodes.people import PASSWORD, ask, register, token_of
 from tests.support.stand_ins.push_service import Phone, PushService
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
@@ -59,14 +48,6 @@ def service(node: Node) -> Iterator[PushService]:
     with PushService() as started:
         ask(node, token_of(node, "Ada"), "PUT", "/team/push", {"Allowed": [started.url]})
         yield started
-
-
-def ask(node: Node, token: str, method: str, path: str, body: object = None) -> Any:
-    answer = httpx2.request(
-        method, node.url + path, json=body, headers={"Authorization": f"Bearer {token}"}, timeout=30
-    )
-    assert answer.is_success, answer.text
-    return answer.json()
 
 
 def browser_of(new_context: NewContext, phone: Phone) -> Page:

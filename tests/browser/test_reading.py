@@ -11,17 +11,10 @@ import httpx2
 import pytest
 from playwright.sync_api import Page, Route, WebSocketRoute, expect
 
-from tests.browser.conftest import (
-    NewContext,
-    enter,
-    open_account,
-    open_main_menu,
-    open_room,
-    post_all,
-    room_link,
-    visit,
-)
+from tests.support.browser.fixtures import NewContext
+from tests.support.browser.page import enter, open_account, open_main_menu, open_room, room_link, visit
 from tests.support.nodes.cluster import Node, wait_for
+from tests.support.nodes.posting import post_all
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 

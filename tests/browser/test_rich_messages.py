@@ -14,8 +14,10 @@ import pytest
 from playwright.sync_api import Locator, Page, expect
 
 from tests.browser import axe
-from tests.browser.conftest import NewContext, log_in, open_room, register, token_of
+from tests.support.browser.fixtures import NewContext
+from tests.support.browser.page import log_in, open_room
 from tests.support.nodes.cluster import Node
+from tests.support.nodes.people import register, token_of
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 

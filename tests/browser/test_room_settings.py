@@ -9,9 +9,11 @@ import httpx2
 import pytest
 from playwright.sync_api import Locator, Page, expect
 
-from tests.browser.conftest import NewContext, enter, log_in, open_room, register, room_link, token_of, visit
-from tests.browser.test_users import press
+from tests.browser.dialogs import agree, press, settings
+from tests.support.browser.fixtures import NewContext
+from tests.support.browser.page import enter, log_in, open_room, room_link, visit
 from tests.support.nodes.cluster import Cluster, Node, wait_for
+from tests.support.nodes.people import register, token_of
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 
@@ -26,19 +28,6 @@ NEVER_AGAIN = """
     return 0;
   };
 """
-
-
-def settings(page: Page) -> Locator:
-    """Open the dialog, as far as it is known what may be done."""
-    press(page.get_by_role("button", name="Room settings"))
-    dialog = page.get_by_role("dialog", name="Settings for")
-    expect(dialog.locator("#settings-facts")).to_be_visible()
-    return dialog
-
-
-def agree(page: Page) -> None:
-    expect(page.locator("#confirm")).to_be_visible()
-    press(page.locator("#confirm-yes"))
 
 
 def lock(page: Page, room: str) -> Locator:

@@ -5,10 +5,12 @@ from __future__ import annotations
 import pytest
 from playwright.sync_api import Page, expect
 
-from tests.browser.conftest import NewContext, enter, log_in, open_settings, register, room_link, visit
-from tests.browser.test_conversation import assert_accessible, choose, row
-from tests.browser.test_saved import device
+from tests.browser.looks import assert_accessible
+from tests.browser.messages import choose, row
+from tests.support.browser.fixtures import NewContext
+from tests.support.browser.page import enter, log_in, open_settings, room_link, visit
 from tests.support.nodes.cluster import Node
+from tests.support.nodes.people import device, register
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 

@@ -6,8 +6,9 @@ import httpx2
 import pytest
 from playwright.sync_api import Page, expect
 
-from tests.browser.conftest import enter, log_in, open_room, register, room_link, token_of
+from tests.support.browser.page import enter, log_in, open_room, room_link
 from tests.support.nodes.cluster import Node
+from tests.support.nodes.people import register, token_of
 from tests.support.plain import NO_TLS
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]

@@ -10,22 +10,16 @@ import pytest
 from playwright.sync_api import Locator, Page, expect
 
 from tests import released
-from tests.browser.conftest import NewContext, enter, open_room, register, show_sidebar, token_of
-from tests.browser.test_conversation import Colleague, as_ada, assert_accessible, choose, row
+from tests.browser.looks import assert_accessible
+from tests.browser.messages import Colleague, as_ada, choose, row
+from tests.support.browser.fixtures import NewContext
+from tests.support.browser.page import enter, open_room, show_sidebar
 from tests.support.nodes.cluster import Cluster, Node, wait_for
-from tests.support.plain import NO_TLS
+from tests.support.nodes.people import device, register
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 
 UPGRADE = "This will work once all servers are upgraded."
-
-
-def device(node: Node, user: str) -> Callable[..., httpx2.Response]:
-    """Make requests with another login of the account."""
-    headers = {"Authorization": f"Bearer {token_of(node, user)}"}
-    return lambda method, path, **body: httpx2.request(
-        method, node.url + path, json=body or None, headers=headers, verify=NO_TLS, timeout=30
-    ).raise_for_status()
 
 
 def mark(message: Locator) -> Locator:

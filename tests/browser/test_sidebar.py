@@ -5,39 +5,25 @@ from __future__ import annotations
 import pytest
 from playwright.sync_api import Locator, Page, expect
 
-from tests.browser.conftest import (
+from tests.browser.notifications import NOTIFICATIONS, press
+from tests.support.browser.page import (
     choose_for_room,
     create_room,
     log_in,
     open_main_menu,
     open_page,
     open_room,
-    register,
     room_link,
     visit,
 )
 from tests.support.nodes.cluster import Node
+from tests.support.nodes.people import register
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
-
-NOTIFICATIONS = """
-  window.notes = [];
-  Object.defineProperty(document, "hidden", { get: () => true });
-  window.Notification = class extends EventTarget {
-    static permission = "granted";
-    constructor(title, { body }) { super(); this.text = `${title}: ${body}`; notes.push(this); }
-    close() { this.closed = true; }
-  };
-"""
 
 
 def section(page: Page, title: str) -> Locator:
     return page.locator("#rooms").get_by_role("list", name=title).locator(".name")
-
-
-def press(page: Page, *keys: str) -> None:
-    for key in keys:
-        page.keyboard.press(key)
 
 
 def test_the_rooms_are_one_tab_stop_and_work_by_keyboard(page: Page, node: Node) -> None:

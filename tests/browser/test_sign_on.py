@@ -16,10 +16,13 @@ from click.testing import CliRunner
 from playwright.sync_api import Page, expect
 
 from raftchat.cli.import_ import import_
-from tests.browser.conftest import PASSWORD, NewContext, enter, log_in, open_page, register, token_of
-from tests.browser.test_getting_in import ELSEWHERE, PHONE, looks_right
+from tests.browser.looks import PHONE, looks_right
+from tests.browser.signing_up import ELSEWHERE
+from tests.support.browser.fixtures import NewContext
+from tests.support.browser.page import enter, log_in, open_page
 from tests.support.nodejs import NODEJS
 from tests.support.nodes.cluster import Cluster, free_port, wait_for
+from tests.support.nodes.people import PASSWORD, register, token_of
 from tests.support.nodes.third_party import AROUND_NGINX, require, running
 from tests.support.stand_ins.oidc_provider import serving
 from tests.support.storage.exports import said, slack

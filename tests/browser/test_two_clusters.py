@@ -7,8 +7,10 @@ from collections.abc import Callable
 import pytest
 from playwright.sync_api import Page, expect
 
-from tests.browser.conftest import NewContext, enter, log_in, register, visit
+from tests.support.browser.fixtures import NewContext
+from tests.support.browser.page import enter, log_in, visit
 from tests.support.nodes.cluster import Cluster
+from tests.support.nodes.people import register
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 

@@ -3,37 +3,23 @@
 from __future__ import annotations
 
 import json
-import time
 from collections.abc import Callable
 from urllib.parse import urlsplit
 
 import httpx2
 import pytest
-from playwright.sync_api import Page, expect
+from playwright.sync_api import expect
 
-from tests.browser.conftest import NewContext, log_in, open_main_menu, post_all, register, token_of, visit
+from tests.browser.timed import AGREED_AFTER_FAILURE_S, AGREED_S, OPS, logged_in, read_in_two_browsers, wait_unread
+from tests.support.browser.fixtures import NewContext
+from tests.support.browser.page import open_main_menu, visit
 from tests.support.nodes.cluster import Cluster, Node
+from tests.support.nodes.people import register, token_of
+from tests.support.nodes.posting import post_all
 from tests.support.stand_ins.proxy import network
 from tests.support.timing import on_a_slow_machine
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
-
-OPS = '#rooms a[href="#/ops"]'
-AGREED_S = 1
-AGREED_AFTER_FAILURE_S = 5
-
-
-def wait_unread(page: Page, count: int) -> None:
-    """Until the room list shows that count for "ops". Checks every frame, so that it can be timed."""
-    page.wait_for_function(
-        "([link, count]) => [...document.querySelectorAll(link)].some((a) => Number(a.dataset.unread ?? 0) === count)",
-        arg=[OPS, count],
-    )
-
-
-def logged_in(page: Page, node: Node) -> Page:
-    log_in(page, node, "zoe")
-    return visit(page, node, "/#/general")
 
 
 def test_counts_survive_a_reload_and_a_room_opens_at_its_first_unread(new_context: NewContext, node: Node) -> None:
@@ -120,34 +106,3 @@ def test_two_browsers_agree_soon_also_when_a_node_is_killed(
     usual_s, *failed_s = read_in_two_browsers(new_context, new_cluster)
     assert usual_s < on_a_slow_machine(AGREED_S)
     assert max(failed_s) < on_a_slow_machine(AGREED_AFTER_FAILURE_S)
-
-
-def read_in_two_browsers(new_context: NewContext, new_cluster: Callable[..., Cluster]) -> tuple[float, ...]:
-    """The seconds until one shows what the other has read: as usual, as the leader is killed, and afterwards."""
-    cluster = new_cluster(3)
-    for node in cluster:
-        node.command = [*node.command, "--public-urls", ",".join(each.url for each in cluster)]
-    cluster.start()
-    leader, follower = cluster.leader(), cluster.followers()[0]
-    register(leader, "zoe")
-    first, second = (logged_in(new_context().pages[0], node) for node in (leader, follower))
-    # After a reload only the cookie is left, which other nodes never get.
-    with first.expect_response("**/me/page-token"):
-        first.reload()
-
-    def agree_s(reader: Page, watcher: Page, fault: Callable[[], object] = lambda: None) -> float:
-        follower.must_post("ops", "news")
-        for page in (reader, watcher):
-            wait_unread(page, 1)
-        began = time.monotonic()
-        fault()
-        reader.evaluate("location.hash = '#/ops'")
-        wait_unread(watcher, 0)
-        took = time.monotonic() - began
-        reader.evaluate("location.hash = '#/general'")
-        expect(reader.locator(".message")).to_have_count(0)
-        return took
-
-    took = agree_s(second, first), agree_s(first, second, leader.kill), agree_s(second, first)
-    expect(first.locator("#to-account")).to_have_text("zoe")
-    return took

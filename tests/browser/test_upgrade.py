@@ -4,8 +4,9 @@ import pytest
 from playwright.sync_api import expect
 
 from tests import released
-from tests.browser.conftest import create_room, enter, log_in, open_room, register, room_link
+from tests.support.browser.page import create_room, enter, log_in, open_room, room_link
 from tests.support.nodes.cluster import wait_for
+from tests.support.nodes.people import register
 
 pytestmark = [pytest.mark.browser, pytest.mark.process, pytest.mark.deep, pytest.mark.timeout(600)]
 

@@ -4,38 +4,17 @@ from __future__ import annotations
 
 import httpx2
 import pytest
-from playwright.sync_api import Locator, Page, expect
+from playwright.sync_api import Page, expect
 
-from tests.browser.conftest import PASSWORD, NewContext, enter, log_in, open_page, register, token_of, visit
-from tests.browser.test_web_client import ATTACKS
-from tests.support.nodes.cluster import Node, free_port
+from tests.browser.dialogs import act, add_learner, answer, press
+from tests.browser.hostile_texts import ATTACKS
+from tests.support.browser.fixtures import NewContext
+from tests.support.browser.page import enter, log_in, open_page, visit
+from tests.support.nodes.cluster import Node
+from tests.support.nodes.people import PASSWORD, register, token_of
 from tests.support.plain import NO_TLS
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
-
-
-def press(button: Locator) -> None:
-    expect(button).to_be_enabled()
-    button.focus()
-    button.press("Enter")
-
-
-def answer(page: Page, button: str) -> None:
-    press(page.locator("#confirm").get_by_role("button", name=button, exact=True))
-
-
-def act(page: Page, subject: str, action: str) -> None:
-    """Choose an action in the menu of a user, a member or a node."""
-    press(page.get_by_role("button", name=f"Actions for {subject}", exact=True))
-    press(page.get_by_role("menuitem", name=action))
-
-
-def add_learner(page: Page, number: int) -> None:
-    press(page.locator("#to-add-member"))
-    page.get_by_label("Node number").fill(str(number))
-    page.get_by_label("Address").fill(f"http://127.0.0.1:{free_port()}")
-    page.get_by_label("Only keep a copy").press("Space")
-    press(page.locator("#add-member [type=submit]"))
 
 
 def me(node: Node, token: str) -> int:

@@ -8,9 +8,12 @@ import httpx2
 import pytest
 from playwright.sync_api import Locator, Page, expect
 
-from tests.browser.conftest import NewContext, enter, open_room, register, room_link
-from tests.browser.test_conversation import Colleague, as_ada, assert_accessible
+from tests.browser.looks import assert_accessible
+from tests.browser.messages import Colleague, as_ada
+from tests.support.browser.fixtures import NewContext
+from tests.support.browser.page import enter, open_room, room_link
 from tests.support.nodes.cluster import Node
+from tests.support.nodes.people import register
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 

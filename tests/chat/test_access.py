@@ -17,7 +17,7 @@ from raftchat.chat.retention.policy import Policy
 from raftchat.chat.rooms import access, access_commands
 from raftchat.chat.rooms.access_commands import KIND_ACCESS, RoomRole
 from raftchat.chat.state import ChatState
-from tests.chat.test_accounts import HERE, Story
+from tests.chat.account_story import HERE, Story
 
 OWNER, MEMBER = RoomRole.OWNER, RoomRole.MEMBER
 

@@ -7,58 +7,14 @@ from hypothesis import strategies as st
 
 from raftchat.chat.accounts import account_commands as commands
 from raftchat.chat.accounts import accounts as accounts_module
-from raftchat.chat.accounts.account_commands import KIND_ACCOUNT, LOCAL_ADMIN, LOOPBACK, By, Role, SessionKind
-from raftchat.chat.accounts.accounts import AUDIT_MAX, SESSIONS_MAX, Accounts
-from raftchat.chat.accounts.names import skeletons
+from raftchat.chat.accounts.account_commands import KIND_ACCOUNT, LOCAL_ADMIN, By, Role, SessionKind
+from raftchat.chat.accounts.accounts import AUDIT_MAX, SESSIONS_MAX
 from raftchat.chat.apply import advance
 from raftchat.chat.errors import NewerState, UnknownKind
 from raftchat.chat.events import Restored
 from raftchat.chat.state import VERSION, ChatState
+from tests.chat.account_story import DAY_MS, HERE, Story, digest
 from tests.support.chat.memory_log import MemoryLog
-
-HERE = By(LOOPBACK, "127.0.0.1")
-DAY_MS = 86_400_000
-
-
-def digest(number):
-    return number.to_bytes(32, "big")
-
-
-class Story:
-    """Commands, one after the other, and the state after each."""
-
-    def __init__(self):
-        self.log = MemoryLog()
-        self.state = ChatState()
-
-    @property
-    def accounts(self) -> Accounts:
-        return self.state.accounts
-
-    def do(self, command, time_ms=None):
-        """The index of the command's entry, and why it was void."""
-        index = self.log.command(command, time_ms)
-        advance(self.state, self.log, index, index)
-        assert ChatState.decode(self.state.encode()).encode() == self.state.encode()
-        return index, self.state.refusal(index)
-
-    def done(self, command, time_ms=None):
-        index, refusal = self.do(command, time_ms)
-        assert refusal is None
-        return index
-
-    def register(self, name, role=Role.MEMBER, by=None):
-        return self.done(commands.register(name, f"hash of {name}", role, by))
-
-    def login(self, account, number, lifetime_ms=DAY_MS, **members):
-        members = {"kind": SessionKind.LOGIN, **members}
-        return self.done(commands.begin_session(account, digest(number), lifetime_ms=lifetime_ms, **members))
-
-    def registered_before(self, name):
-        """As nodes did that took the skeletons alone for guards."""
-        command = commands.register(name, f"hash of {name}")
-        value = orjson.loads(command.value) | {"Guards": skeletons(name)}
-        return self.done(command._replace(value=orjson.dumps(value)))
 
 
 @pytest.mark.parametrize(("first", "second"), [("O'Neil", "O’Neil"), ("O’Neil", "O'Neil"), ("O’Neil", "O‘Neil")])

@@ -17,7 +17,7 @@ from raftchat.chat.retention.policy import Policy
 from raftchat.chat.rooms.access import Member, PrivateRoom
 from raftchat.chat.rooms.access_commands import RoomRole
 from raftchat.chat.state import ChatState
-from tests.chat.test_message_edits import say
+from tests.chat.edit_entries import say
 from tests.support.chat.memory_log import MemoryLog
 
 

@@ -10,8 +10,8 @@ from raftchat.chat.commands import RoomTrim, delete_message, remove_room, trim_j
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.messages.change_rows import Change
 from raftchat.chat.state import ChatState
-from tests.chat.test_message_edits import ANNA, edit, posted, say
-from tests.table.test_table import flush
+from tests.chat.edit_entries import ANNA, edit, posted, say
+from tests.support.storage.table import flush
 
 ROOMS = [b"a", b"b", b"c"]
 

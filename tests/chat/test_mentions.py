@@ -18,8 +18,8 @@ from raftchat.chat.accounts.names import check_account_name
 from raftchat.chat.conversation import markdown
 from raftchat.chat.conversation.markdown import texts_with_at
 from raftchat.chat.conversation.mentions import mentions_in
-from tests.chat.test_accounts import HERE, Story
-from tests.chat.test_names import CONFIG
+from raftchat.config import Config
+from tests.chat.account_story import HERE, Story
 from tests.support.fresh import FRESH
 from tests.support.nodejs import NODEJS
 from tests.support.repository import ROOT
@@ -78,7 +78,7 @@ LINE_ENDS = ["\n"] * 6 + ["\n\n", "\r\n", "\r", "\u2028"]
 def accounts_named(names: Iterable[str]) -> Accounts:
     story = Story()
     for name in names:
-        check_account_name(name, CONFIG)
+        check_account_name(name, Config())
         story.register(name)
     return story.accounts
 

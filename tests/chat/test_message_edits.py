@@ -10,14 +10,12 @@ import pytest
 
 from raftchat.chat.accounts import account_commands as accounts
 from raftchat.chat.accounts.account_commands import LOOPBACK, By, Role
-from raftchat.chat.apply import apply_command, apply_runs
 from raftchat.chat.commands import (
     KIND_DELETE,
     KIND_EDIT,
     Command,
     RoomTrim,
     delete_message,
-    edit_message,
     parse_change,
     remove_room,
     trim_json,
@@ -30,42 +28,7 @@ from raftchat.chat.messages.edit_quotas import EDITS_MAX, Quota, Right
 from raftchat.chat.rooms import access_commands as access
 from raftchat.chat.rooms.access_commands import RoomRole
 from raftchat.chat.state import VERSION, ChatState
-from raftchat.config import Config
-
-CONFIG = Config()
-ANNA, BEN, CLEO = 901, 902, 903
-"""Accounts that the state need not know."""
-
-
-class Run:
-    def __init__(self, key: bytes, indexes: list[int]) -> None:
-        self.kind, self.key, self.indexes = 16, key, indexes
-        self.bytes, self.last_time_ms = 100 * len(indexes), 1_000 + indexes[-1]
-
-
-class Given:
-    """A command as an entry."""
-
-    def __init__(self, index: int, command: Command) -> None:
-        self.index, self.time_ms = index, 1_000 + index
-        self.kind, self.key, self.value = command
-
-
-def posted(state: ChatState, room: bytes, count: int) -> list[int]:
-    first = state.applied_index + 1
-    ids = list(range(first, first + count))
-    apply_runs(state, ids[-1], [Run(room, ids)])
-    return ids
-
-
-def say(state: ChatState, command: Command) -> int:
-    index = state.applied_index + 1
-    apply_command(state, Given(index, command))
-    return index
-
-
-def edit(message_id: int, text: Any = "new", room: bytes = b"r", by: int = ANNA) -> Command:
-    return edit_message(room, message_id, by, "anna", text, CONFIG)
+from tests.chat.edit_entries import ANNA, BEN, CLEO, CONFIG, edit, posted, say
 
 
 def again(state: ChatState) -> ChatState:

@@ -14,7 +14,7 @@ from raftchat.chat.files import state as files
 from raftchat.chat.files.commands import set_picture
 from raftchat.chat.rooms import access, direct, topics
 from raftchat.chat.state import ChatState
-from tests.chat.test_conversation_state import Chat
+from tests.support.chat.conversation import Chat
 
 Next = Callable[[Chat, int], Command]
 """The command that adds one more, by their number."""

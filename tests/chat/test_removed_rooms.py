@@ -11,7 +11,7 @@ from raftchat.chat.rooms import removed_rooms
 from raftchat.chat.rooms.removed_rooms import REMEMBERED_MS, RemovedRooms
 from raftchat.chat.rooms.room import Room
 from raftchat.chat.state import ChatState
-from tests.chat.test_state import applied
+from tests.chat.states import applied
 from tests.support.chat.memory_log import MemoryLog
 
 

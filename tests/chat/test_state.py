@@ -21,13 +21,8 @@ from raftchat.chat.commands import (
 from raftchat.chat.errors import NewerState, UnknownKind
 from raftchat.chat.retention.policy import Policy
 from raftchat.chat.state import VERSION, ChatState
+from tests.chat.states import applied, state_with_many_rooms
 from tests.support.chat.memory_log import MemoryLog
-
-
-def applied(log):
-    state = ChatState()
-    advance(state, log, 1, log.last_index)
-    return state
 
 
 def trim(log, state, key, messages):
@@ -307,13 +302,6 @@ def test_what_a_newer_version_wrote_is_told_from_nonsense():
     for data in (b"", b"[]", b"{}", b"\xff"):
         with pytest.raises(ValueError, match=r"."):
             ChatState.decode(data)
-
-
-def state_with_many_rooms():
-    log = MemoryLog()
-    for number in range(100_000):
-        log.post(b"a room with a name of some length, number %d" % number)
-    return applied(log)
 
 
 @pytest.mark.deep

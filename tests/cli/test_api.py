@@ -3,64 +3,14 @@
 from __future__ import annotations
 
 import json
-import threading
-from collections.abc import Iterator
-from http.server import BaseHTTPRequestHandler, HTTPServer
 from typing import Any
 
 import pytest
 
-from tests.cli.test_offline_commands import invoke
+from tests.cli.recording_node import STATUS, Recording, node
+from tests.support.command_line import invoke
 
-STATUS = {
-    "ID": 2,
-    "Leader": 1,
-    "Term": 7,
-    "Role": "follower",
-    "CommitIndex": 40,
-    "Members": [
-        {"ID": 1, "URL": "http://a:1", "Role": "voter", "Leader": True, "Connected": True, "DiskFull": True},
-        {"ID": 2, "URL": "http://b:1", "Role": "learner", "Promoting": True, "Waiting": "it has not answered yet"},
-    ],
-}
-
-
-class Recording(BaseHTTPRequestHandler):
-    """Answers all requests with what a test put here, and keeps them."""
-
-    status = 200
-    answer: Any = STATUS
-    location = ""
-    asked: list[tuple[str, str, bytes]]
-
-    def _keep(self) -> None:
-        body = self.rfile.read(int(self.headers.get("Content-Length") or 0))
-        self.asked.append((self.command, self.path, body))
-        data = b"" if self.answer is None else json.dumps(self.answer).encode()
-        self.send_response(self.status)
-        self.send_header("Content-Length", str(len(data)))
-        if self.location:
-            self.send_header("Location", self.location)
-        self.end_headers()
-        self.wfile.write(data)
-
-    do_GET = do_POST = do_PUT = do_PATCH = do_DELETE = _keep
-
-    def log_message(self, format: str, *arguments: Any) -> None:
-        pass
-
-
-@pytest.fixture
-def node(monkeypatch: pytest.MonkeyPatch) -> Iterator[type[Recording]]:
-    """A node at RAFTCHAT_URL."""
-    handler = type("Handler", (Recording,), {"asked": []})
-    with HTTPServer(("127.0.0.1", 0), handler) as http:
-        thread = threading.Thread(target=http.serve_forever, args=(0.01,))
-        thread.start()
-        monkeypatch.setenv("RAFTCHAT_URL", f"http://127.0.0.1:{http.server_port}")
-        yield handler
-        http.shutdown()
-        thread.join()
+__all__ = ["node"]
 
 
 @pytest.mark.parametrize(

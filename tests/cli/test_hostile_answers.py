@@ -9,8 +9,8 @@ from typing import Any
 
 import pytest
 
-from tests.cli.test_api import Recording, node
-from tests.cli.test_offline_commands import every_command, invoke
+from tests.cli.recording_node import Recording, node
+from tests.support.command_line import every_command, invoke
 
 __all__ = ["node"]
 HOSTILE = "\x1b[2J\u009b31m\u202etxt\u2028\nError: fake"

@@ -5,9 +5,10 @@ from __future__ import annotations
 from pathlib import Path
 
 from raftchat.chat.feature_level import raise_level
-from tests.cli.test_accounts import Operator
-from tests.server.test_login import FAST, bearer, member
-from tests.support.server.worker import running, wait_for
+from tests.support.server.operator import Operator
+from tests.support.server.people import FAST, bearer, member
+from tests.support.server.worker import running
+from tests.support.waiting import wait_for
 
 
 def test_an_operator_edits_a_profile_takes_hooks_over_and_deletes_spam(tmp_path: Path) -> None:

@@ -17,9 +17,9 @@ import pytest
 
 from raftchat.cli import api, local_nodes
 from raftchat.cli.local_nodes import LocalNode, announced, running
-from tests.cli.test_api import Recording, node
-from tests.cli.test_offline_commands import every_command, invoke
+from tests.cli.recording_node import Recording, node
 from tests.support.certificates import Authority
+from tests.support.command_line import every_command, invoke
 
 __all__ = ["node"]
 CLUSTER, OTHER = "c1a5" * 4, "0ff5" * 4

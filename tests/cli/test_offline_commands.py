@@ -13,22 +13,15 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import parse_qs, urlsplit
 
-import click
 import pytest
-from click.testing import CliRunner, Result
 
-from raftchat.cli import COMMANDS, main, output
+from raftchat.cli import output
 from raftchat.cli.serve import progress_bar
 from raftchat.datadir import identity
+from tests.support.command_line import every_command, invoke
 from tests.support.storage.data_dir import DataDir, flip
 
 THREE = "http://127.0.0.1:12379,http://127.0.0.1:22379,http://127.0.0.1:32379"
-
-
-def invoke(*arguments: str) -> Result:
-    result = CliRunner().invoke(main, list(arguments))
-    assert result.exception is None or isinstance(result.exception, SystemExit), result.exception
-    return result
 
 
 @pytest.fixture
@@ -195,14 +188,6 @@ def test_help_has_examples(command: str) -> None:
     assert result.exit_code == 0
     assert f"  raft-chat {command}" in result.stdout
     assert "Exit codes:" in result.stdout
-
-
-def every_command() -> Iterator[str]:
-    """As they are typed: `member add`."""
-    for name in COMMANDS:
-        command = main.get_command(click.Context(main), name)
-        yield name
-        yield from (f"{name} {sub}" for sub in getattr(command, "commands", ()))
 
 
 @pytest.mark.parametrize("command", list(every_command()))

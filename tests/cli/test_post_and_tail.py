@@ -17,11 +17,11 @@ from typing import Any
 import pytest
 
 from raftchat.client import SyncClient, Unknown
-from tests.cli.test_accounts import Operator
-from tests.server.test_file_promises import running_archive
-from tests.server.test_login import member
 from tests.support.nodes.cluster import Cluster, free_port, raft_chat
 from tests.support.repository import ROOT
+from tests.support.server.files import running_archive
+from tests.support.server.operator import Operator
+from tests.support.server.people import member
 
 
 @pytest.fixture

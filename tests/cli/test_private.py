@@ -10,8 +10,8 @@ from pathlib import Path
 import pytest
 
 from raftchat.client import Client, Refused
-from tests.cli.test_accounts import Operator
-from tests.server.test_login import FAST, member
+from tests.support.server.operator import Operator
+from tests.support.server.people import FAST, member
 from tests.support.server.worker import running
 
 

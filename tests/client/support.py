@@ -5,9 +5,9 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import json
-from collections.abc import AsyncIterator, Awaitable, Callable
+from collections.abc import AsyncIterator, Awaitable, Callable, Coroutine
 from random import Random
-from typing import Any
+from typing import Any, TypeVar
 
 import httpx2
 from websockets.asyncio.server import Server, ServerConnection, serve
@@ -15,6 +15,7 @@ from websockets.asyncio.server import Server, ServerConnection, serve
 from raftchat.client import Client
 
 AT = "2026-01-31T12:00:00.000Z"
+T = TypeVar("T")
 
 
 def post(id: int, room: str = "r", text: str | None = None) -> str:
@@ -112,3 +113,7 @@ async def node(*handlers: Handler) -> AsyncIterator[tuple[str, list[str]]]:
     async with serve(handle, "127.0.0.1", 0, compression=None) as server:
         port = next(iter(server.sockets)).getsockname()[1]
         yield f"http://127.0.0.1:{port}", paths
+
+
+def run(work: Coroutine[Any, Any, T]) -> T:
+    return asyncio.run(asyncio.wait_for(work, 60))

@@ -15,26 +15,17 @@ from typing import IO
 import httpx2
 import pytest
 
+from tests.support.examples import EXAMPLES, finish
 from tests.support.nodes.cluster import Cluster, Node, wait_for
 from tests.support.plain import NO_TLS
 from tests.support.storage.exports import Outcome
 
 pytestmark = pytest.mark.process
 
-EXAMPLES = Path(__file__).parents[2] / "examples"
-
 
 @pytest.fixture
 def node(new_cluster: Callable[..., Cluster]) -> Node:
     return new_cluster(1).start()[1]
-
-
-def finish(name: str, *arguments: str, code: int = 0, **environment: str) -> subprocess.CompletedProcess[str]:
-    command = [sys.executable, str(EXAMPLES / name), *arguments]
-    env = {**os.environ, **environment}
-    done = subprocess.run(command, capture_output=True, encoding="utf-8", timeout=60, env=env)
-    assert done.returncode == code, done.stderr
-    return done
 
 
 @contextlib.contextmanager

@@ -6,7 +6,7 @@ from datetime import UTC, datetime
 from typing import Any
 
 from raftchat.client import AllRead, Arrival, PushAnswer, Settings, SyncClient, SyncStream, ThreadChanged
-from tests.push.test_worker import Away, away
+from tests.support.server.pushes import Away, away
 from tests.support.stand_ins.push_service import Phone
 
 __all__ = ["away"]

@@ -3,22 +3,16 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncIterator, Coroutine
+from collections.abc import AsyncIterator
 from random import Random
-from typing import Any, TypeVar
+from typing import Any
 
 import httpx2
 import pytest
 
 from raftchat.client import Backoff, Client, Posted, Refused, Unknown, Unreachable
 from raftchat.client.nodes import Nodes
-from tests.client.support import AT, Clock, Rest, client, created, problem
-
-T = TypeVar("T")
-
-
-def run(work: Coroutine[Any, Any, T]) -> T:
-    return asyncio.run(asyncio.wait_for(work, 60))
+from tests.client.support import AT, Clock, Rest, client, created, problem, run
 
 
 def test_a_post_is_tried_under_one_key_on_one_node_after_the_other() -> None:

@@ -11,8 +11,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from raftchat.client.timing import RETRY_AFTER_MAX_S, retry_after_s
-from tests.client.support import Clock, Rest, client, created, problem
-from tests.client.test_requests import run
+from tests.client.support import Clock, Rest, client, created, problem, run
 
 DATE = "Sun, 06 Nov 1994 08:49:37 GMT"
 

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from raftchat.client import Access, Arrival, Client, Refused
-from tests.server.test_login import FAST, PASSWORD, bearer, member
+from tests.support.server.people import FAST, PASSWORD, bearer, member
 from tests.support.server.worker import Worker, running
 
 

@@ -12,8 +12,8 @@ from typing import Any
 
 import httpx2
 
-from tests.faults.test_private_rooms import account
 from tests.support.nodes.cluster import Node, wait_for
+from tests.support.nodes.people import account
 from tests.support.plain import NO_TLS
 
 ROOM_MESSAGES = 25

@@ -11,23 +11,18 @@ import subprocess
 import time
 import uuid
 from collections.abc import Callable, Iterator
-from functools import partial
 from pathlib import Path
 from typing import Any, NamedTuple
-from urllib.parse import urlsplit
 
 import httpx2
 import pytest
-from websockets.exceptions import ConnectionClosed
-from websockets.sync.client import connect
 
-from tests.support.nodes.cluster import Cluster, Node, raft_chat, wait_for
+from tests.faults.timed import PASSWORD, REVOKED_WITHIN_S, revoke_tokens
+from tests.support.nodes.cluster import Cluster, Node, raft_chat
 from tests.support.plain import NO_TLS
-from tests.support.timing import Span, longest_s, on_a_slow_machine
+from tests.support.timing import longest_s, on_a_slow_machine
 
 pytestmark = pytest.mark.process
-PASSWORD = "correct horse battery staple"
-REVOKED_WITHIN_S = 1.0
 
 
 class Answer(NamedTuple):
@@ -117,47 +112,6 @@ def test_the_leader_may_die_between_any_two_steps(three_nodes: Cluster) -> None:
 
 def test_a_token_is_refused_everywhere_soon_after_its_end(three_nodes: Cluster) -> None:
     assert longest_s(revoke_tokens(three_nodes)) < on_a_slow_machine(REVOKED_WITHIN_S)
-
-
-def revoke_tokens(three_nodes: Cluster) -> list[Span]:
-    """The times from each logout until all nodes refuse the token.
-
-    Also by local reads, which ask nobody else; and its WebSockets end with 1008, however they were given it.
-    """
-    clients = [httpx2.Client(base_url=node.url, timeout=15, verify=NO_TLS) for node in three_nodes]
-    clients[0].post("/users", json={"User": "zoe", "Password": PASSWORD})
-    took = []
-    for _ in range(10):
-        token = clients[1].post("/login", json={"User": "zoe", "Password": PASSWORD}).json()["Token"]
-        headers = {"Authorization": f"Bearer {token}"}
-        for client in clients:
-            client.cookies.clear()
-            assert client.get("/rooms/general", headers=headers).status_code == 200
-        urls = [f"ws://{urlsplit(node.url).netloc}/ws" for node in three_nodes]
-        cookie = {"Cookie": f"raftchat={token}"}
-        with (
-            connect(urls[0], additional_headers=headers) as by_header,
-            connect(urls[1], additional_headers=cookie) as by_cookie,
-            connect(urls[2]) as by_frame,
-        ):
-            by_frame.send(json.dumps({"Token": token}))
-            assert "Login" in json.loads(by_frame.recv(5))
-            assert clients[2].post("/logout", headers=headers).status_code == 204
-            began_s = time.monotonic()
-            for client in clients:
-                refused = partial(_is_refused, client, headers)
-                wait_for("refused", refused, 60, 0.002)
-            for stream in (by_header, by_cookie, by_frame):
-                with pytest.raises(ConnectionClosed) as closed:
-                    stream.recv(5)
-                assert closed.value.rcvd is not None
-                assert closed.value.rcvd.code == 1008
-            took.append((began_s, time.monotonic()))
-    return took
-
-
-def _is_refused(client: httpx2.Client, headers: dict[str, str]) -> bool:
-    return client.get("/rooms/a", params={"consistency": "local"}, headers=headers).status_code == 401
 
 
 def test_ten_wrong_passwords_a_minute_whichever_nodes_are_asked_and_whoever_leads(three_nodes: Cluster) -> None:

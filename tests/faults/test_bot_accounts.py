@@ -10,9 +10,9 @@ import pytest
 
 from raftchat.client import Refused, SyncClient
 from tests import released
-from tests.faults.test_private_rooms import PASSWORD
 from tests.support.nodes.aged import also_aged
 from tests.support.nodes.cluster import Cluster, command
+from tests.support.nodes.people import PASSWORD
 
 pytestmark = [pytest.mark.process, pytest.mark.deep]
 

@@ -8,58 +8,26 @@ import sys
 import threading
 import time
 from collections.abc import Callable, Iterator
-from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from pathlib import Path
-from typing import Any
 
 import httpx2
 import pytest
 
 from bench import history
 from raftchat.datadir.files import free_bytes
-from tests.node.test_disk_full import mounted
+from tests.faults.lagging import fill, leave_behind, status
 from tests.support.certificates import Authority
 from tests.support.nodes.cluster import Cluster, Node, new_key, tell_the_same, wait_for
+from tests.support.nodes.small_disk import mounted
 from tests.support.plain import NO_TLS
 
 pytestmark = pytest.mark.process
 KEPT = 300
 FLAGS = ("--segment-size", "512KiB", "--max-messages", str(KEPT), "--delete-grace", "0s")
-TEXT = "x" * 2_400
 ROOM_BYTES = 2 << 20
 """Left on a small disk: enough for the next segments."""
 ON_A_TERMINAL = (sys.executable, "-c", "import pty, sys; pty.spawn(sys.argv[1:])")
-
-
-def fill(node: Node, count: int, numbers: Iterator[int]) -> None:
-    """Posts from several clients at once, each acknowledged."""
-
-    def some(share: int) -> None:
-        with httpx2.Client(base_url=node.url, timeout=20, verify=NO_TLS) as client:
-            for _ in range(share):
-                number = next(numbers)
-                body = {"Message": f"{number} {TEXT}", "User": "tester"}
-                assert client.post(f"/rooms/room-{number % 5}", json=body).status_code == 201
-
-    with ThreadPoolExecutor(8) as pool:
-        for future in [pool.submit(some, count // 8) for _ in range(8)]:
-            future.result()
-
-
-def status(node: Node) -> dict[str, Any]:
-    return dict(node.get("/raft").json())
-
-
-def leave_behind(others: list[Node], numbers: Iterator[int]) -> None:
-    """Post until their logs lack what a node needs that has just stopped."""
-    end = status(others[0])["LastIndex"]
-
-    def compacted() -> bool:
-        fill(others[0], 160, numbers)
-        return all(status(node)["FirstIndex"] > end + 1 for node in others)
-
-    wait_for("the others' logs begin behind its end", compacted, 120, interval_s=0.5)
 
 
 @contextmanager

@@ -11,10 +11,10 @@ import pytest
 from websockets.sync.client import connect
 
 from tests import released
-from tests.faults.test_invites import PASSWORD, setup_link
-from tests.faults.test_private_rooms import asked
-from tests.server.test_closed_team import POST, frames_until_closed
 from tests.support.nodes.cluster import Cluster, Node, command, raft_chat, wait_for
+from tests.support.nodes.people import PASSWORD, asked, setup_link
+from tests.support.server.sockets import frames_until_closed
+from tests.support.server.team import POST
 
 pytestmark = pytest.mark.process
 

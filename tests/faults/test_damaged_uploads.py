@@ -7,9 +7,8 @@ from hashlib import sha256
 
 import pytest
 
-from tests.faults.test_file_api import Person, path_of
-from tests.faults.test_files import FLAGS, lacks_nothing
 from tests.support.nodes.cluster import Cluster, wait_for
+from tests.support.nodes.files import FLAGS, Person, lacks_nothing, path_of
 
 pytestmark = pytest.mark.process
 

@@ -6,7 +6,6 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import os
 import signal
 import statistics
 import time
@@ -15,29 +14,14 @@ from collections.abc import Callable
 import httpx2
 import pytest
 
-from raftchat.config import Config
+from tests.faults.timed import ELECTION_TIMEOUT_S, KILLS, kill_leaders, time_to_next_201
 from tests.support.nodes.checker import check
-from tests.support.nodes.cluster import Cluster, Node, wait_for
+from tests.support.nodes.cluster import Cluster, wait_for
 from tests.support.nodes.history import Outcome
 from tests.support.nodes.load import Load
-from tests.support.plain import NO_TLS
 from tests.support.timing import on_a_slow_machine
 
 pytestmark = pytest.mark.process
-ELECTION_TIMEOUT_S = Config().election_timeout_ms / 1000
-KILLS = int(os.environ.get("FAILOVER_KILLS", "20"))
-
-
-def time_to_next_201(node: Node, began: float, text: str) -> float:
-    """Post until it is acknowledged, as a client that retries what is said to be retryable."""
-    with httpx2.Client(timeout=10, verify=NO_TLS) as client:
-        while True:
-            assert time.monotonic() - began < 20, "no post went through"
-            response = client.post(f"{node.url}/rooms/failover", json={"Message": text, "User": "tester"})
-            if response.status_code == 201:
-                return time.monotonic() - began
-            assert response.status_code == 503, response.text
-            time.sleep(0.01)
 
 
 @pytest.mark.smoke
@@ -50,23 +34,6 @@ def test_posts_go_on_after_the_leader_is_killed(three_nodes: Cluster) -> None:
     leader.wait_ready()
     # A post of unknown outcome was repeated, so it may be there twice.
     assert list(dict.fromkeys(leader.texts("failover"))) == ["before", "after"]
-
-
-def kill_leaders(cluster: Cluster) -> list[float]:
-    """The seconds from each kill to the next acknowledged post."""
-    waits = []
-    for n in range(KILLS):
-        leader = cluster.leader()
-        follower = cluster.followers()[n % 2]
-        follower.must_post("failover", f"before {n}")
-        began = time.monotonic()
-        leader.kill()
-        waits.append(time_to_next_201(follower, began, f"after {n}"))
-        leader.start()
-        leader.wait_ready()
-    texts = [message["Message"] for message in cluster[1].history("failover")]
-    assert set(texts) >= {f"{when} {n}" for n in range(KILLS) for when in ("before", "after")}
-    return waits
 
 
 @pytest.mark.deep

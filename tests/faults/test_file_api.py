@@ -14,56 +14,22 @@ from collections.abc import Iterator
 from dataclasses import replace
 from hashlib import sha256
 from pathlib import Path
-from typing import Any
-from urllib.parse import quote, unquote, urlsplit
+from urllib.parse import unquote, urlsplit
 
 import httpx2
 import pytest
 from websockets.sync.client import connect
 
 from raftchat.client import Client
-from tests.faults.test_private_rooms import PASSWORD, account
 from tests.support.nodejs import NODEJS
 from tests.support.nodes.cluster import HOST, Cluster, Node, wait_for, with_limits
-from tests.support.plain import NO_TLS
+from tests.support.nodes.files import PNG, Person, code, path_of
+from tests.support.nodes.people import PASSWORD, account
 from tests.support.repository import ROOT
 
 pytestmark = pytest.mark.process
 
-PNG = b"\x89PNG\r\n\x1a\n"
 UPLOAD_MAX_BYTES = 40 << 20
-
-
-def path_of(data: bytes, name: str = "a") -> str:
-    return f"/files/{sha256(data).hexdigest()}/{quote(name, safe='')}"
-
-
-def code(response: httpx2.Response) -> tuple[int, str]:
-    return response.status_code, response.json().get("code", "")
-
-
-class Person(httpx2.Client):
-    def __init__(self, node: Node, token: str = "") -> None:
-        headers = {"Authorization": f"Bearer {token}"} if token else {}
-        super().__init__(base_url=node.url, headers=headers, verify=NO_TLS, timeout=120)
-
-    def upload(self, data: bytes, name: str = "a", kind: str = "") -> dict[str, Any]:
-        response = self.post("/files", params={"name": name}, content=data, headers={"Content-Type": kind})
-        assert response.status_code == 201, response.text
-        return dict(response.json()["File"])
-
-    def name(self, room: str, *files: Any) -> httpx2.Response:
-        return self.post(f"/rooms/{room}", json={"Files": files})
-
-    def share(self, room: str, data: bytes) -> int:
-        response = self.post(f"/rooms/{room}", files={"file": ("a", data)})
-        assert response.status_code == 201, response.text
-        return int(response.json()["ID"])
-
-    def sees(self, data: bytes) -> bool:
-        response = self.get(path_of(data))
-        assert response.content == data or code(response) == (404, "file_not_found")
-        return response.is_success
 
 
 @pytest.fixture(scope="module")

@@ -24,29 +24,16 @@ from raftchat.backup.restore import Restored, restore
 from raftchat.backup.verify import verify
 from raftchat.datadir.errors import CorruptFile
 from raftchat.datadir.file_store import FileStore
-from tests.faults.test_file_api import PNG, Person, code, path_of
-from tests.node.test_disk_full import mounted
 from tests.support.certificates import Authority
-from tests.support.nodes.cluster import Cluster, Node, new_key, wait_for, with_limits
+from tests.support.nodes.cluster import Cluster, new_key, wait_for, with_limits
+from tests.support.nodes.files import FLAGS, PNG, Person, code, lacks_nothing, path_of, stored
+from tests.support.nodes.small_disk import mounted
 
 pytestmark = pytest.mark.process
 
 UPLOADS = int(os.environ.get("FILES_UPLOADS", "24"))
 LARGEST_BYTES = int(os.environ.get("FILES_LARGEST_BYTES", "5000000"))
 SECONDS = int(os.environ.get("FILES_SECONDS", "6"))
-FLAGS = ("--workers", "1", "--segment-size", "1MiB")
-
-
-def stored(node: Node) -> set[str]:
-    return set(FileStore(node.data_dir).hashes())
-
-
-def lacks_nothing(node: Node) -> bool:
-    with contextlib.suppress(httpx2.HTTPError, KeyError):
-        index = int(node.get("/rooms").raise_for_status().headers["x-raft-index"])
-        files = node.get("/raft").json()["Files"]
-        return files["Missing"] == 0 and files["CheckedIndex"] >= index
-    return False
 
 
 @contextlib.contextmanager

@@ -12,9 +12,9 @@ from urllib.parse import urlsplit
 import pytest
 
 from raftchat.server.outgoing.sender import PAUSE_MAX_S
-from tests.faults.test_private_rooms import asked
 from tests.support.nodes.aged import also_aged
 from tests.support.nodes.cluster import Cluster, Node, command, free_port, wait_for
+from tests.support.nodes.people import asked
 from tests.support.stand_ins.hook_receiver import Receiver
 
 pytestmark = pytest.mark.process

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
 
@@ -10,16 +9,10 @@ import pytest
 from click.testing import CliRunner
 
 from raftchat.cli import main
-from tests.faults.test_private_rooms import asked
 from tests.support.nodes.cluster import Cluster, Node, wait_for
+from tests.support.nodes.people import PASSWORD, asked, setup_link
 
 pytestmark = pytest.mark.process
-
-PASSWORD = "correct horse"
-
-
-def setup_link(node: Node) -> str:
-    return wait_for("the setup link", lambda: re.search(r"http\S+/#//setup/\w+", node.output.read_text()), 30)[0]
 
 
 def race(nodes: Sequence[Node], kind: str, link: str) -> tuple[list[str], set[str]]:

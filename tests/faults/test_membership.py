@@ -7,10 +7,8 @@ import itertools
 import json
 import signal
 import subprocess
-import time
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
-from itertools import pairwise
 from pathlib import Path
 
 import httpx2
@@ -19,100 +17,14 @@ from websockets.sync.client import connect
 
 from raftchat.config import Config
 from tests.faults.frames import next_frame
+from tests.faults.timed import Growing, grow_to_five_and_shrink
 from tests.support.nodes.aged import also_aged
-from tests.support.nodes.checker import check
 from tests.support.nodes.cluster import HOST, Cluster, Node, free_port, raft_chat, tell_the_same, wait_for
-from tests.support.nodes.load import Load, until
 from tests.support.plain import NO_TLS
-from tests.support.timing import Span, longest_s, on_a_slow_machine
+from tests.support.timing import longest_s, on_a_slow_machine
 
 pytestmark = pytest.mark.process
 ELECTION_TIMEOUT_S = Config().election_timeout_ms / 1000
-
-
-class Growing:
-    """A cluster of one that others join. Nodes are numbered as they come, and started with `--join`."""
-
-    def __init__(self, cluster: Cluster) -> None:
-        self.cluster = cluster
-
-    async def settles(self, what: str, ask: Callable[[], httpx2.Response]) -> None:
-        """Ask until 204. What may be repeated, is; everything else fails the test."""
-
-        async def once() -> bool:
-            answer = await asyncio.to_thread(ask)
-            assert answer.status_code == 204 or answer.json()["retryable"], f"{what}: {answer.text}"
-            return answer.status_code == 204
-
-        deadline = time.monotonic() + 30
-        while not await once():
-            assert time.monotonic() < deadline, what
-            await asyncio.sleep(0.1)
-
-    async def role(self, at: Node, node: Node, role: str) -> None:
-        async def is_so() -> bool:
-            answer = await asyncio.to_thread(at.get, f"/raft/{node.id}")
-            return answer.status_code == 200 and answer.json()["Role"] == role
-
-        deadline = time.monotonic() + 30
-        while not await is_so():
-            assert time.monotonic() < deadline, f"node {node.id} is no {role}"
-            await asyncio.sleep(0.1)
-
-
-def grow_to_five_and_shrink(cluster: Cluster) -> list[Span]:
-    """The times between acknowledgements.
-
-    Leaders are removed, too: each time the one that leads goes, until one node is left, which goes on alone.
-    """
-    growing = Growing(cluster)
-    first = cluster[1]
-
-    async def story() -> Load:
-        load = Load([first], ["general"], seed=4)
-        async with load.running(posters=4, pause_s=0.01):
-            await load.acknowledges(50)
-            for _ in range(4):
-                node = growing.cluster.new_node()
-                url = cluster.peers[-1]
-                await growing.settles(
-                    "added",
-                    lambda n=node, u=url: httpx2.post(f"{first.url}/raft/{n.id}", content=u, timeout=30, verify=NO_TLS),
-                )
-                node.start()
-                await asyncio.to_thread(node.wait_ready)
-                await growing.role(first, node, "voter")
-                load.nodes.append(node)
-                await load.acknowledges(20)
-            stay = cluster[5]
-            while len(load.nodes) > 1:
-                leader = await asyncio.to_thread(cluster.leader)
-                goes = leader if leader is not stay else next(node for node in load.nodes if node is not stay)
-                if goes is not leader:
-                    await growing.settles(
-                        "handed over",
-                        lambda n=goes: httpx2.post(
-                            f"{stay.url}/raft/transfer", json={"To": n.id}, timeout=30, verify=NO_TLS
-                        ),
-                    )
-                load.nodes.remove(goes)
-                await growing.settles(
-                    "removed", lambda n=goes: httpx2.delete(f"{stay.url}/raft/{n.id}", timeout=30, verify=NO_TLS)
-                )
-                assert goes.process is not None
-                process = goes.process
-                await until(f"node {goes.id} ends", lambda p=process: p.poll() is not None, 60)
-                assert process.returncode == 0, goes.tail()
-                await load.acknowledges(20)
-        await load.finish()
-        return load
-
-    load = asyncio.run(story())
-    assert check(load.history) == []
-    members = cluster[5].get("/raft").json()
-    assert [(member["ID"], member["Role"]) for member in members["Members"]] == [(5, "voter")]
-    assert 5 <= members["Term"] <= 10, "one election for each leader that went, one for each that was made to"
-    return list(pairwise(sorted(post.ended for post in load.history.posts if post.id)))
 
 
 def test_from_one_node_to_five_and_back_under_posts(new_cluster: Callable[..., Cluster]) -> None:

@@ -10,9 +10,8 @@ from typing import Any
 import pytest
 from websockets.sync.client import ClientConnection, connect
 
-from tests.faults.test_private_rooms import account, asked
-from tests.faults.test_tokens import bearer
 from tests.support.nodes.cluster import Cluster, Node, wait_for
+from tests.support.nodes.people import account, asked, bearer
 
 pytestmark = pytest.mark.process
 

@@ -19,9 +19,9 @@ import pytest
 from bench import history
 from tests.faults.retention_kit import put
 from tests.faults.steady_load import Steady
-from tests.server.test_pagination import check, identity
-from tests.server.test_reads import links
+from tests.support.answers import links
 from tests.support.nodes.cluster import Cluster
+from tests.support.pagination import check, identity
 from tests.support.plain import NO_TLS
 
 pytestmark = pytest.mark.process

@@ -11,8 +11,8 @@ from pathlib import Path
 import pytest
 
 from raftchat.client import Client, Deleted, PeopleChanged, SyncClient
-from tests.faults.test_private_rooms import PASSWORD, account
 from tests.support.nodes.cluster import Cluster, command, wait_for
+from tests.support.nodes.people import PASSWORD, account
 
 pytestmark = [pytest.mark.process, pytest.mark.deep]
 

@@ -10,36 +10,16 @@ import time
 from typing import Any
 from urllib.parse import urlsplit
 
-import httpx2
 import pytest
 from websockets.exceptions import ConnectionClosed
 from websockets.sync.client import ClientConnection, connect
 
 from tests.faults.frames import next_frame
-from tests.faults.test_tokens import PASSWORD, bearer
 from tests.support.nodes.cluster import Cluster, Node, wait_for
+from tests.support.nodes.people import account, asked, bearer
 
 pytestmark = pytest.mark.process
 CUT_OFF_WITHIN_S = 1.0
-
-
-def asked(node: Node, method: str, path: str, token: str = "", body: Any = None) -> httpx2.Response:
-    """As often as it takes: all that is asked here may be repeated."""
-
-    def answered() -> httpx2.Response | None:
-        with contextlib.suppress(httpx2.TransportError):
-            answer = httpx2.request(method, node.url + path, json=body, headers=bearer(token) if token else {})
-            return None if answer.status_code == 503 else answer
-        return None
-
-    return wait_for(f"{method} {path}", answered, 30)
-
-
-def account(node: Node, name: str) -> str:
-    answer = asked(node, "POST", "/users", body={"User": name, "Password": PASSWORD})
-    assert answer.status_code == 201 or answer.json()["code"] == "name_taken"
-    token: str = asked(node, "POST", "/login", body={"User": name, "Password": PASSWORD}).json()["Token"]
-    return token
 
 
 def watching(node: Node, token: str) -> ClientConnection:

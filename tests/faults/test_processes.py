@@ -5,20 +5,18 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import signal
-import threading
 import time
 from collections.abc import Callable
-from itertools import pairwise
 
 import httpx2
 import pytest
 
+from tests.faults.timed import stop_the_leader_under_posts
 from tests.support.nodes.checker import check
 from tests.support.nodes.cluster import Cluster, wait_for
 from tests.support.nodes.history import Outcome
 from tests.support.nodes.load import Load
-from tests.support.plain import NO_TLS
-from tests.support.timing import Span, longest_s
+from tests.support.timing import longest_s
 
 pytestmark = pytest.mark.process
 
@@ -126,33 +124,6 @@ def test_sigterm_ends_a_node_in_order_and_a_restart_has_everything(three_nodes: 
     leader.wait_ready()
     assert leader.texts("general")[0] == "before"
     assert leader.texts("general")[-1] == "meanwhile"
-
-
-def stop_the_leader_under_posts(cluster: Cluster) -> list[Span]:
-    """The times between acknowledgements at a follower."""
-    leader, follower = cluster.leader(), cluster.followers()[0]
-    follower.must_post("general", "before")
-    acknowledged = [time.monotonic()]
-    stop = threading.Event()
-
-    def keep_posting() -> None:
-        with httpx2.Client(timeout=10, verify=NO_TLS) as client:
-            while not stop.is_set():
-                response = client.post(f"{follower.url}/rooms/general", json={"Message": "x", "User": "tester"})
-                if response.status_code == 201:
-                    acknowledged.append(time.monotonic())
-
-    thread = threading.Thread(target=keep_posting)
-    thread.start()
-    try:
-        wait_for("posts flow", lambda: len(acknowledged) > 10, 60)
-        assert leader.stop() == 0
-        count = len(acknowledged)
-        wait_for("posts flow again", lambda: len(acknowledged) > count + 10, 60)
-    finally:
-        stop.set()
-        thread.join()
-    return list(pairwise(acknowledged))
 
 
 def test_leadership_is_handed_over_on_sigterm_without_an_election_timeout(new_cluster: Callable[..., Cluster]) -> None:

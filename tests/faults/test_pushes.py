@@ -18,11 +18,11 @@ import pytest
 
 from raftchat.client import SyncClient
 from raftchat.server.push.backlog import UNREAD_FOR_S
-from tests.faults.test_private_rooms import PASSWORD, account
-from tests.server.test_inbox import Office
 from tests.support.nodes.aged import also_aged
 from tests.support.nodes.cluster import Cluster, Node, command, wait_for
+from tests.support.nodes.people import PASSWORD, account
 from tests.support.server.plain_inbox import Person, Said, act_at_random, require_plain_scan
+from tests.support.server.team import Office
 from tests.support.stand_ins.push_service import Phone, PushService
 
 pytestmark = [pytest.mark.process, pytest.mark.deep]

@@ -29,8 +29,8 @@ from raftchat.client import (
     TopicChanged,
     Unknown,
 )
-from tests.faults.test_private_rooms import account
 from tests.support.nodes.cluster import Cluster
+from tests.support.nodes.people import account
 
 SECONDS = int(os.environ.get("TALK_SECONDS", "6"))
 KILL_EVERY_S = min(10, SECONDS / 2)

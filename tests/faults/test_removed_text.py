@@ -14,7 +14,7 @@ from urllib.parse import quote
 import httpx2
 import pytest
 
-from tests.faults.test_message_edits import Chat, ask
+from tests.faults.edited_room import Chat, ask
 from tests.support.nodes.cluster import Cluster, wait_for
 from tests.support.plain import NO_TLS
 

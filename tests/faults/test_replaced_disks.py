@@ -18,9 +18,8 @@ import pytest
 
 from raftchat.datadir.file_store import FileStore
 from tests.faults.steady_load import Steady
-from tests.faults.test_file_api import Person, code, path_of
-from tests.faults.test_files import FLAGS, stored
 from tests.support.nodes.cluster import Cluster, Node, command, raft_chat, wait_for
+from tests.support.nodes.files import FLAGS, Person, code, path_of, stored
 from tests.support.nodes.namespaces import AVAILABLE, NetworkCluster
 
 pytestmark = pytest.mark.process

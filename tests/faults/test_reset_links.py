@@ -9,9 +9,8 @@ import pytest
 from click.testing import CliRunner
 
 from raftchat.cli import main
-from tests.faults.test_invites import PASSWORD
-from tests.faults.test_private_rooms import asked
 from tests.support.nodes.cluster import Cluster, wait_for
+from tests.support.nodes.people import PASSWORD, asked
 
 pytestmark = [pytest.mark.process, pytest.mark.deep]
 

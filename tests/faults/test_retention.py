@@ -10,7 +10,7 @@ import contextlib
 import os
 import subprocess
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from pathlib import Path
 from random import Random
 from typing import Any
@@ -19,54 +19,32 @@ import httpx2
 import pytest
 
 from bench import history
-from tests.faults.quiet_disk import quiet_disk
+from tests.faults.history_removal import HISTORY_MIB, RATE_PER_S, disk, drop_history_under_posts, grow
 from tests.faults.retention_kit import (
     Rooms,
     details,
     dry_run,
     held_by_all,
-    is_indexed,
     left_by_age,
     left_by_amount,
     left_by_rooms,
     losses,
-    occupied_bytes,
     posted_s,
     put,
 )
-from tests.faults.steady_load import Sent, Steady
+from tests.faults.steady_load import Steady
 from tests.support.nodes.cluster import Cluster, Node, raft_chat, wait_for
 from tests.support.plain import NO_TLS
 
+__all__ = ["disk"]
+
 pytestmark = pytest.mark.process
 
-MIB = 2**20
-HISTORY_MIB = int(os.environ.get("RETENTION_MIB", "64"))
-SEGMENT_MIB = int(os.environ.get("RETENTION_SEGMENT_MIB", "1"))
-RATE_PER_S = 75
-POST_BYTES = 8_000
 KEPT = 300
 SHORT_KEPT = 10
 KILLS = 12
 SEED = 7
 COMPACTED, DROPPED = "Compacted segments", "Dropped the oldest segments"
-
-
-def grow(cluster: Cluster, *, messages: int, rooms: int, size_bytes: int, segment_size_bytes: int) -> None:
-    """The same year of history for all nodes, none of which has run yet."""
-    ends_ms = int(time.time() * 1000)
-    for node in cluster:
-        history.make(
-            node.data_dir, messages=messages, rooms=rooms, size_bytes=size_bytes, urls=cluster.peers,
-            node_id=node.id, ends_ms=ends_ms, segment_size_bytes=segment_size_bytes,
-        )  # fmt: skip
-
-
-@pytest.fixture
-def disk(tmp_path: Path) -> Iterator[Path | None]:
-    """One for three nodes; None: they have to share the machine's."""
-    with quiet_disk(tmp_path, (6 * HISTORY_MIB + 12 * SEGMENT_MIB + 64) * MIB) as mounted:
-        yield mounted
 
 
 @pytest.mark.deep
@@ -76,41 +54,6 @@ def test_space_of_what_a_policy_drops_comes_back_while_posts_go_on(
 ) -> None:
     _, meanwhile = drop_history_under_posts(disk, new_cluster)
     assert meanwhile
-
-
-def drop_history_under_posts(disk: Path | None, new_cluster: Callable[..., Cluster]) -> tuple[list[Sent], list[Sent]]:
-    """The posts before the policy, and those until the space was back. Fails if one is not acknowledged."""
-    cluster = new_cluster(3, "--segment-size", f"{SEGMENT_MIB}MiB", "--delete-grace", "1s", within=disk)
-    grow(cluster, messages=HISTORY_MIB * 512, rooms=8, size_bytes=2000, segment_size_bytes=SEGMENT_MIB * MIB)
-    cluster.start()
-    for node in cluster:
-        wait_for(f"indexes of node {node.id}", lambda node=node: is_indexed(node), HISTORY_MIB, 0.2)
-    history_bytes = max(occupied_bytes(node.data_dir / "log") for node in cluster)
-    # One room keeps everything, so that nearly every segment is rewritten rather than dropped.
-    put(cluster[1], f"/rooms/{history.room_name(0)}/retention", {"MaxAge": "3650d"})
-    steady = Steady(cluster.nodes, RATE_PER_S, lambda number: f"steady-{number % 3}", POST_BYTES)
-    with steady.running():
-        wait_for("posts", lambda: len(steady.sent) > 2 * RATE_PER_S, 60)
-        began = time.monotonic()
-        wait_for("posts of before", lambda: len(steady.since(began)) > 5 * RATE_PER_S, 60)
-        before = steady.since(began)
-        occupied = [occupied_bytes(node.data_dir) for node in cluster]
-        removing = time.monotonic()
-        put(cluster[1], "/retention", {"MaxAge": "30d"})
-
-        def left() -> list[int]:
-            return [occupied_bytes(node.data_dir) for node in cluster]
-
-        def posted() -> int:
-            return POST_BYTES * len(steady.sent)
-
-        # A twelfth of seven rooms and all of the eighth stay: a fifth, with its indexes. Besides that, the ballast,
-        # and what is posted while nodes compact in their turns.
-        limit = 0.25 * history_bytes + 3 * SEGMENT_MIB * MIB
-        wait_for("the space", lambda: max(left()) - posted() < limit, 100 + HISTORY_MIB // 2, 0.25)
-        after = steady.since(removing)
-    assert min(occupied) > HISTORY_MIB * MIB
-    return before, after
 
 
 def test_policies_of_every_kind_remove_what_a_dry_run_said_on_all_nodes(

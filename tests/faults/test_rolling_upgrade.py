@@ -12,12 +12,12 @@ from raftchat.config import FEATURE_LEVEL
 from raftchat.datadir import snapshot
 from tests import released
 from tests.faults.editors import Editor
+from tests.faults.lagging import fill, leave_behind
 from tests.faults.retention_kit import put
-from tests.faults.test_catch_up import fill, leave_behind
-from tests.faults.test_file_api import Person
-from tests.faults.test_private_rooms import account, asked
 from tests.support.nodes.cluster import Cluster, Node, raft_chat, tell_the_same, wait_for, with_limits
+from tests.support.nodes.files import Person
 from tests.support.nodes.load import Load
+from tests.support.nodes.people import account, asked
 
 pytestmark = [pytest.mark.process, pytest.mark.timeout(600)]
 

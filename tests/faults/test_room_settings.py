@@ -10,8 +10,8 @@ import httpx2
 import pytest
 
 from raftchat.client import Refused, RoomSettings, SyncClient
-from tests.faults.test_private_rooms import PASSWORD, account
 from tests.support.nodes.cluster import Cluster, command, wait_for
+from tests.support.nodes.people import PASSWORD, account
 from tests.support.plain import NO_TLS
 
 pytestmark = [pytest.mark.process, pytest.mark.deep]

@@ -10,8 +10,8 @@ from pathlib import Path
 import pytest
 
 from raftchat.client import Saved, SyncClient
-from tests.faults.test_private_rooms import PASSWORD, account
 from tests.support.nodes.cluster import Cluster, command
+from tests.support.nodes.people import PASSWORD, account
 
 pytestmark = pytest.mark.process
 

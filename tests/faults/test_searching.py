@@ -10,9 +10,9 @@ import pytest
 
 from raftchat._log import TERMS_SUFFIX
 from tests import released
-from tests.faults.test_message_edits import SMALL, files_with
-from tests.faults.test_private_rooms import account, asked
+from tests.faults.edited_room import SMALL, files_with
 from tests.support.nodes.cluster import Cluster, Node, command, raft_chat, wait_for
+from tests.support.nodes.people import account, asked
 
 pytestmark = pytest.mark.process
 

@@ -21,8 +21,8 @@ from raftchat.client import (
     TopicChanged,
     Typing,
 )
-from tests.faults.test_private_rooms import account
 from tests.support.nodes.cluster import Cluster, Node, wait_for
+from tests.support.nodes.people import account
 
 pytestmark = pytest.mark.process
 

@@ -25,10 +25,9 @@ from raftchat.chat.conversation.commands import react
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.state import ChatState
 from raftchat.datadir import snapshot
-from tests.faults.test_private_rooms import account, asked
-from tests.faults.test_tokens import bearer
-from tests.node.test_disk_full import TEXT, fill_all, mounted
 from tests.support.nodes.cluster import Cluster, Node, command, raft_chat, wait_for, with_limits
+from tests.support.nodes.people import account, asked, bearer
+from tests.support.nodes.small_disk import TEXT, fill_all, mounted
 from tests.support.storage.data_dir import DataDir, new_segment_id
 
 pytestmark = [pytest.mark.process, pytest.mark.deep, pytest.mark.timeout(300)]

@@ -16,16 +16,12 @@ from websockets.exceptions import InvalidStatus
 from websockets.sync.client import connect
 
 from tests.support.nodes.cluster import Cluster, Node
+from tests.support.nodes.people import PASSWORD, bearer
 from tests.support.plain import NO_TLS
 
 pytestmark = pytest.mark.process
-PASSWORD = "correct horse battery"
 ALPHABET = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"
 TRIES = int(os.environ.get("WORTHLESS_TOKENS", "400"))
-
-
-def bearer(token: str) -> dict[str, str]:
-    return {"Authorization": f"Bearer {token}"}
 
 
 def login(client: httpx2.Client, node: Node) -> str:

@@ -9,11 +9,12 @@ import pytest
 
 from raftchat.chat.feature_level import raise_level
 from raftchat.server.outgoing import sender
-from tests.hooks.test_worker import Office
-from tests.server.test_login import FAST, member
-from tests.server.test_private_rooms import NAME
-from tests.support.server.worker import running, wait_for
+from tests.support.server.hooks import Office
+from tests.support.server.people import FAST, member
+from tests.support.server.team import NAME
+from tests.support.server.worker import running
 from tests.support.stand_ins.hook_receiver import Receiver
+from tests.support.waiting import wait_for
 
 
 @pytest.fixture

@@ -23,38 +23,13 @@ from raftchat.client import Client
 from raftchat.server.outgoing import sender
 from raftchat.server.slack.shapes import time_ms_of
 from raftchat.server.views.slack_ts import ts_of
-from tests.cli.test_accounts import Operator
-from tests.server.test_login import FAST, member
-from tests.server.test_own_rooms import Team
-from tests.server.test_private_rooms import NAME
-from tests.support.server.worker import running, wait_for
+from tests.support.server.hooks import Office
+from tests.support.server.operator import Operator
+from tests.support.server.people import FAST, member
+from tests.support.server.team import NAME
+from tests.support.server.worker import running
 from tests.support.stand_ins.hook_receiver import Receiver
-
-
-class Office(Team):
-    root: str
-    receiver: Receiver
-
-    def hook(self, room: str = "ops", token: str = "", **body: Any) -> dict[str, Any]:
-        return self.ask("POST", f"/rooms/{room}/hooks", token or self.yan, body).json()
-
-    def outgoing(self, **body: Any) -> dict[str, Any]:
-        self.policy(Allowed=[self.receiver.url])
-        return self.hook(Target=f"{self.receiver.url}/secret?a=b", **body)
-
-    def policy(self, **body: Any) -> None:
-        assert self.ask("PUT", "/hooks/outgoing", self.root, body).status_code == 200
-
-    def hooks(self, room: str = "ops", token: str = "") -> list[dict[str, Any]]:
-        return self.ask("GET", f"/rooms/{room}/hooks", token or self.yan).json()
-
-    def send(self, hook: dict[str, Any], **payload: Any) -> dict[str, Any]:
-        """The message that results."""
-        assert self.ask("POST", hook["URL"], body=payload).content == b"ok"
-        return self.ask("GET", "/rooms/ops").json()[-1]
-
-    def arrives(self, text: str) -> None:
-        wait_for(text, lambda: text in self.receiver.texts)
+from tests.support.waiting import wait_for
 
 
 @pytest.fixture

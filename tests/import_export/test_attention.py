@@ -1,7 +1,7 @@
 """Quiet hours, quiet threads and their followers in imports and exports. After an import, everything is read."""
 
 from raftchat.chat.attention import rule
-from tests.import_export.test_people import state_of
+from tests.support.storage.data_dir import state_of
 from tests.support.storage.exports import Outcome, exported, lines, said, slack, ts
 
 

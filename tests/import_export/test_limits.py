@@ -8,8 +8,8 @@ import pytest
 
 from raftchat.import_export import archive, staging
 from raftchat.import_export.model import BadExport
-from tests.backup.test_table_files import little_memory
 from tests.support.storage.exports import Outcome, imported, said, slack
+from tests.support.storage.table import little_memory
 
 MIB = 1 << 20
 

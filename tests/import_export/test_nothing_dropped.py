@@ -7,7 +7,7 @@ from click.testing import CliRunner
 
 from raftchat.cli import output
 from raftchat.cli.import_ import import_
-from tests.import_export.test_mattermost import line, post
+from tests.import_export.mattermost import line, post
 from tests.support.storage.exports import GENERAL, USERS, Outcome, lines, said, slack, ts, write_zip
 
 PNG = b"\x89PNG\r\n\x1a\n" + bytes(20)

@@ -4,7 +4,7 @@ from itertools import permutations
 
 import pytest
 
-from tests.import_export.test_mattermost import EXPORT, line, post
+from tests.import_export.mattermost import EXPORT, line, post
 from tests.support.storage.exports import GENERAL, USERS, Outcome, lines, said, ts, write_zip
 
 BOARD = {"id": "G1", "name": "board", "members": ["U1", "U2"]}

@@ -7,13 +7,12 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 
-from raftchat.chat.state import ChatState
 from raftchat.chat.team.commands import code_digest
 from raftchat.cli.import_ import import_
-from raftchat.datadir import snapshot
 from raftchat.import_export.importing import PEOPLE
 from raftchat.import_export.model import BadExport
-from tests.import_export.test_mattermost import line
+from tests.import_export.mattermost import line
+from tests.support.storage.data_dir import state_of
 from tests.support.storage.exports import GENERAL, Outcome, imported, lines, said, slack
 
 ADDRESS = "https://chat.example.org/team"
@@ -34,11 +33,6 @@ def team(folder, users=USERS, **more):
 def rows(path, delimiter=","):
     with open(path, encoding="utf-8-sig", newline="") as file:
         return list(csv.reader(file, delimiter=delimiter))
-
-
-def state_of(directory):
-    path = max(Path(directory, "snapshots").iterdir())
-    return ChatState.decode(snapshot.load(str(path)).state)
 
 
 def test_profiles_settings_and_notes_come_from_slack_and_survive_our_own_export(tmp_path):

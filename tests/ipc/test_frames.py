@@ -11,76 +11,13 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from raftchat.ipc import frames
-from raftchat.ipc.file_requests import Holding, decode_answer, decode_request, encode_answer, encode_request
 from raftchat.ipc.frames import (
     Accepted,
     BadFrame,
     FrameReader,
     FrameType,
-    Hello,
-    Leader,
-    Refusal,
-    decode_propose_keyed,
-    encode_propose_keyed,
 )
-from raftchat.ipc.membership_requests import Action, Change, ChangeResult
-
-CHANGE = Change(Action.ADD, 4, "http://127.0.0.1:42379", learner=True)
-ENDED = ChangeResult("member_exists", "Node 4 is a member already.")
-CASES: list[tuple[FrameType, bytes, Callable[[memoryview], object], object]] = [
-    (FrameType.PROPOSE, frames.encode_propose(7, [b"abc", memoryview(b"def")]), frames.decode_propose, (7, b"abcdef")),
-    (
-        FrameType.PROPOSE_KEYED,
-        encode_propose_keyed(7, [b"abc", b"def"], [b"k" * 16, b"l" * 16]),
-        decode_propose_keyed,
-        (7, b"abcdef", b"k" * 16 + b"l" * 16),
-    ),
-    (FrameType.READ, frames.encode_read(8), frames.decode_u64, 8),
-    (FrameType.STATUS, frames.encode_status(9), frames.decode_u64, 9),
-    (FrameType.VIEW, frames.encode_status(9, view=True), frames.decode_u64, 9),
-    (FrameType.COUNTERS, frames.encode_counters({"Posts": 3}), frames.decode_counters, {"Posts": 3}),
-    (FrameType.HELLO, frames.encode_hello(Hello("d/log", 2, 1, "c")), frames.decode_hello, Hello("d/log", 2, 1, "c")),
-    (
-        FrameType.HELLO,
-        frames.encode_hello(Hello("d/log", 2, 1, "c", "d/snapshots/9-1.snapshot")),
-        frames.decode_hello,
-        Hello("d/log", 2, 1, "c", "d/snapshots/9-1.snapshot"),
-    ),
-    (FrameType.SEGMENT, frames.encode_segment(3, 2**63, 2), frames.decode_segment, (3, 2**63, 2)),
-    (FrameType.INDEXED, frames.encode_indexed(3), frames.decode_u64, 3),
-    (FrameType.DROPPED, frames.encode_dropped(2**63), frames.decode_u64, 2**63),
-    (FrameType.BAD_INDEX, frames.encode_bad_index(3), frames.decode_u64, 3),
-    (FrameType.COMMIT, frames.encode_commit(2**64 - 1), frames.decode_u64, 2**64 - 1),
-    (FrameType.LEADER, frames.encode_leader(Leader(2, 5, True)), frames.decode_leader, Leader(2, 5, True)),
-    (
-        FrameType.LEADER,
-        frames.encode_leader(Leader(2, 5, False, True)),
-        frames.decode_leader,
-        Leader(2, 5, False, True),
-    ),
-    (FrameType.ACCEPTED, frames.encode_accepted(Accepted(1, 2, 3, 4)), frames.decode_accepted, Accepted(1, 2, 3, 4)),
-    (FrameType.REFUSED, frames.encode_refused(4, Refusal.LOST), frames.decode_refused, (4, Refusal.LOST)),
-    (FrameType.READ_AT, frames.encode_read_at(5, 6), frames.decode_read_at, (5, 6)),
-    (FrameType.STATUS_IS, frames.encode_status_is(6, b"{}"), frames.decode_numbered, (6, b"{}")),
-    (FrameType.CHANGE, frames.encode_change(7, CHANGE), frames.decode_change, (7, CHANGE)),
-    (
-        FrameType.ATTEMPT,
-        frames.encode_attempt(9, b"n" * 16, b"a" * 16, near=True),
-        frames.decode_attempt,
-        (9, b"n" * 16, b"a" * 16, True),
-    ),
-    (
-        FrameType.RIGHT,
-        frames.encode_attempt(0, b"n" * 16, b"a" * 16, near=False, right=True),
-        frames.decode_attempt,
-        (0, b"n" * 16, b"a" * 16, False),
-    ),
-    (FrameType.SIGNAL, frames.encode_signal(b"[1]", ordered=True), frames.decode_signal, (True, b"[1]")),
-    (FrameType.FILES, encode_request(3, {"Want": "check"}), decode_request, (3, {"Want": "check"})),
-    (FrameType.FILES_ARE, encode_answer(3, Holding.STORED, b"ab"), decode_answer, (3, (Holding.STORED, b"ab"))),
-    (FrameType.ATTEMPTED, frames.encode_attempted(9, 60_000), frames.decode_attempted, (9, 60_000)),
-    (FrameType.CHANGED, frames.encode_changed(8, ENDED), frames.decode_changed, (8, ENDED)),
-]
+from tests.support.frame_samples import CASES
 
 
 @pytest.mark.parametrize(("kind", "data", "decode", "value"), CASES, ids=[case[0].name for case in CASES])

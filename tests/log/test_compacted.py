@@ -16,7 +16,7 @@ import pytest
 import xxhash
 
 from raftchat import _log
-from tests.log.test_disk import SpyDisk, parse_trace, traced
+from tests.log.tracing import SpyDisk, parse_trace, traced
 from tests.reference_log import log as log_reference
 from tests.support.storage.log_kit import Kit, contents, describe, described, sync
 

@@ -14,9 +14,8 @@ import pytest
 import xxhash
 
 from raftchat import _log
-from tests.log.test_lookups import index_of, replace
 from tests.reference_log import log as log_reference
-from tests.support.storage.log_kit import Kit
+from tests.support.storage.log_kit import Kit, index_of, replace
 
 pytestmark = pytest.mark.deep
 

@@ -6,14 +6,13 @@ import itertools
 import subprocess
 import sys
 from pathlib import Path
-from typing import Any
-
-import pytest
 
 from raftchat import _log
+from tests.log.long_history import MESSAGES, SEGMENT_SIZE_BYTES, history, tell
 from tests.support.storage.log_kit import descriptors_in
 
-MESSAGES, ROOMS, SEGMENT_SIZE_BYTES = 200_000, 100, 1 << 20
+__all__ = ["history"]
+
 
 READ = """
 import sys
@@ -42,32 +41,6 @@ for room in range(100):
 reader.nth_oldest({b"room-%d" % room: 1 for room in range(100)}, last, messages=last // 2, bytes=0)
 print(anonymous() - before)
 """
-
-
-@pytest.fixture
-def history(fast_directory: Path) -> Path:
-    """200,000 messages in 100 rooms, all but the last segment indexed."""
-    ids = itertools.count(1)
-    directory = fast_directory / "log"
-    log = _log.Log(str(directory), new_segment_id=lambda: next(ids), segment_size_bytes=SEGMENT_SIZE_BYTES)
-    batch = b"".join(_log.pack(16, b"room-%d" % (number * 7 % ROOMS), b'"Message":"hello"') for number in range(1000))
-    for number in range(MESSAGES // 1000):
-        log.append(batch, 1, number)
-    for segment in log.segments()[:-1]:
-        _log.write_index(segment)
-    log.close()
-    return directory
-
-
-def tell(reader: Any, directory: Path) -> list[tuple[int, int]]:
-    """Of all segments and indexes: (sequence, base index) of each segment."""
-    names = []
-    for path in sorted(directory.glob("*.log")):
-        sequence, base_index = path.stem.split("-")
-        names.append((int(sequence), int(base_index)))
-        reader.add_segment(*names[-1])
-    assert all(reader.use_index(sequence) for sequence, _ in names[:-1])
-    return names
 
 
 def grown(directory: Path, how: str) -> int:

@@ -17,7 +17,7 @@ import pytest
 
 from raftchat import _log
 from tests.reference_log import log as log_reference
-from tests.support.storage.log_kit import Kit
+from tests.support.storage.log_kit import Kit, index_of, replace
 
 ROOMS = [b"", b"a", b"aa", b"ab", b"b", *(b"room-%d" % number for number in range(8)), b"x" * 255]
 MODULES = (_log, log_reference)
@@ -219,16 +219,6 @@ class World:
             self.random.choice(actions)()
         for _ in range(20):
             self.check()
-
-
-def index_of(segment: Any) -> Path:
-    return Path(segment.path).with_suffix(".idx")
-
-
-def replace(path: Path, data: bytes) -> None:
-    """As the owner would: what somebody has mapped is not written to."""
-    path.with_suffix(".tmp").write_bytes(data)
-    path.with_suffix(".tmp").rename(path)
 
 
 @pytest.mark.deep

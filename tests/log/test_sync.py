@@ -12,7 +12,7 @@ import pytest
 
 from raftchat import _log
 from raftchat.log.sync import SyncPoint, SyncThread
-from tests.log.test_disk import traced
+from tests.log.tracing import traced
 from tests.support.storage.log_kit import Kit, sync
 
 

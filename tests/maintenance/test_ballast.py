@@ -19,8 +19,7 @@ from raftchat.config import KIB, Config
 from raftchat.datadir import ballast
 from raftchat.datadir.incoming import Incoming
 from raftchat.maintenance import files
-from tests.maintenance.test_maintenance import set_policy
-from tests.support.storage.store import Store, open_store, small_config
+from tests.support.storage.store import Store, open_store, set_policy, small_config
 
 DISK_BYTES = 6144 * KIB
 SEGMENT_BYTES = 256 * KIB

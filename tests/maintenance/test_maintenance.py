@@ -12,7 +12,7 @@ import orjson
 import pytest
 
 from raftchat import _log
-from raftchat.chat.commands import remove_room, set_retention
+from raftchat.chat.commands import remove_room
 from raftchat.chat.retention.policy import Policy
 from raftchat.chat.state import ChatState
 from raftchat.console.exits import CORRUPT, NodeFailed
@@ -20,27 +20,12 @@ from raftchat.datadir import snapshot as snapshots
 from raftchat.datadir.incoming import Incoming
 from raftchat.maintenance import retention
 from raftchat.raft import Membership
-from tests.support.storage.store import DAY_MS, Store, open_store, small_config
+from tests.support.storage.store import DAY_MS, Store, again, open_store, set_policy, small_config
 
 
 @pytest.fixture
 def store(tmp_path: Path) -> Store:
     return open_store(tmp_path)
-
-
-def again(store: Store) -> Store:
-    """Opened anew, all of the old one applied and nothing proposed any more."""
-    store.owner.leads = False
-    store.rounds(1)
-    store.close()
-    opened = open_store(store.path, store.config, store.clock)
-    opened.owner.commit_index = opened.opened.log.last_index
-    return opened
-
-
-def set_policy(store: Store, policy: Policy | None, room: bytes = b"") -> None:
-    command = set_retention(room, policy)
-    store.owner.append(_log.pack(*command))
 
 
 def test_a_snapshot_is_taken_of_the_state_after_exactly_the_last_entry_of_a_sealed_segment(store: Store) -> None:

@@ -9,35 +9,17 @@ import pytest
 
 from raftchat import _log
 from raftchat.backup.verify import verify
-from raftchat.chat.commands import delete_message, edit_message, remove_room
+from raftchat.chat.commands import remove_room
 from raftchat.chat.state import ChatState
-from raftchat.config import Config
 from raftchat.datadir import snapshot as snapshots
 from raftchat.maintenance.reclaim import EMPTY_TRIM
-from tests.maintenance.test_maintenance import again
-from tests.support.storage.store import Store, open_store, small_config
+from tests.maintenance.edits import delete, edit, on_disk, say
+from tests.support.storage.store import Store, again, open_store, small_config
 
 
 @pytest.fixture
 def store(tmp_path: Path) -> Store:
     return open_store(tmp_path)
-
-
-def say(store: Store, text: str, room: str = "r") -> int:
-    return store.owner.append(_log.pack(_log.KIND_POST, room.encode(), b'"User":"u","Message":"%b"' % text.encode()))[0]
-
-
-def edit(store: Store, number: int, text: str, room: str = "r") -> int:
-    return store.owner.append(_log.pack(*edit_message(room.encode(), number, 1, "u", text, Config())))[0]
-
-
-def delete(store: Store, number: int, room: str = "r") -> int:
-    return store.owner.append(_log.pack(*delete_message(room.encode(), number, 1)))[0]
-
-
-def on_disk(store: Store) -> bytes:
-    """All of the node's files."""
-    return b"".join(path.read_bytes() for path in store.path.rglob("*") if path.is_file())
 
 
 def later(store: Store) -> None:

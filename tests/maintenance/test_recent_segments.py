@@ -15,8 +15,7 @@ from raftchat.config import KIB, Config
 from raftchat.maintenance.interfaces import Counters
 from raftchat.maintenance.recent_segments import RecentSegments
 from raftchat.maintenance.retry_tracker import RetryTracker
-from tests.maintenance.test_maintenance import again, set_policy
-from tests.support.storage.store import Clock, Store, open_store, small_config
+from tests.support.storage.store import Clock, Store, again, open_store, set_policy, small_config
 
 pytestmark = pytest.mark.deep
 

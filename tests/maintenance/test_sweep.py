@@ -22,9 +22,8 @@ from raftchat.chat.rooms.topics import set_topic
 from raftchat.config import KIB
 from raftchat.maintenance.reclaim import EMPTY_TRIM
 from raftchat.maintenance.sweep import period_ms
-from tests.maintenance.test_maintenance import again, set_policy
-from tests.maintenance.test_old_text import delete, edit, on_disk, say
-from tests.support.storage.store import DAY_MS, Store, open_store, small_config
+from tests.maintenance.edits import delete, edit, on_disk, say
+from tests.support.storage.store import DAY_MS, Store, again, open_store, set_policy, small_config
 
 GRACE_MS = 60_000
 DEADLINE_MS = 24 * GRACE_MS

@@ -19,9 +19,8 @@ from raftchat.chat.state import ChatState
 from raftchat.datadir import snapshot, table_files
 from raftchat.maintenance import tables
 from raftchat.maintenance.tables import merge_start
-from tests.maintenance.test_maintenance import again, set_policy
-from tests.maintenance.test_old_text import edit, say
-from tests.support.storage.store import Store, open_store, small_config
+from tests.maintenance.edits import edit, say
+from tests.support.storage.store import Store, again, open_store, set_policy, small_config
 
 
 def upgraded(path: Path, **changes: int) -> Store:

@@ -2,16 +2,6 @@
 
 from __future__ import annotations
 
-import socket
+from tests.support.stand_ins.resolver import names
 
-import pytest
-
-from tests.support.stand_ins.resolver import Names
-
-
-@pytest.fixture
-def names(monkeypatch: pytest.MonkeyPatch) -> Names:
-    """No name is known until the test says what it stands for."""
-    known = Names()
-    monkeypatch.setattr(socket, "getaddrinfo", known.getaddrinfo)
-    return known
+__all__ = ["names"]

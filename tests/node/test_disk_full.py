@@ -5,7 +5,6 @@ from __future__ import annotations
 import contextlib
 import re
 import shutil
-import subprocess
 import time
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
@@ -18,24 +17,10 @@ from raftchat.datadir import identity, incarnation
 from raftchat.node.membership.removal import RemovalDetector
 from raftchat.raft import Membership
 from tests.support.nodes.cluster import Cluster, Node, tell_the_same, wait_for
+from tests.support.nodes.small_disk import DISK_BYTES, TEXT, fill_all, mounted
 from tests.support.plain import NO_TLS
 
 pytestmark = pytest.mark.process
-
-DISK_BYTES = 8 << 20
-TEXT = "m" * 30_000
-
-
-@contextlib.contextmanager
-def mounted(directory: Path, size_bytes: int = DISK_BYTES) -> Iterator[Path]:
-    directory.mkdir()
-    mount = ["mount", "-t", "tmpfs", "-o", f"size={size_bytes}", "tmpfs", str(directory)]
-    if subprocess.run(mount, capture_output=True).returncode != 0:
-        pytest.skip("a file system can be mounted by root only")
-    try:
-        yield directory
-    finally:
-        subprocess.run(["umount", "-l", str(directory)], check=True)
 
 
 @pytest.fixture
@@ -163,18 +148,6 @@ def test_posts_go_on_through_another_leader(new_cluster: Callable[..., Cluster],
     assert [message["Message"] for message in node.history("general")] == posted
     node.must_post("general", "here again")
     wait_for("nobody's disk is full", lambda: "true" not in re.findall(r'"DiskFull":(\w+)', node.get("/raft").text), 30)
-
-
-def fill_all(cluster: Cluster) -> None:
-    """Until nobody takes posts, whoever leads."""
-    refused = 0
-    for number in range(3000):
-        answers = [node.post("general", f"{number} {TEXT}").status_code for node in cluster]
-        assert set(answers) <= {201, 503, 507}
-        refused = refused + 1 if set(answers) == {507} else 0
-        if refused == 5:
-            return
-    raise AssertionError("the disks were never full")
 
 
 @pytest.mark.parametrize("by", ["room", "retention"])

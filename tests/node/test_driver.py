@@ -5,198 +5,24 @@ from __future__ import annotations
 import errno
 import os
 from pathlib import Path
-from random import Random
 from typing import Any
 
 import pytest
 
 from raftchat import _log
-from raftchat.chat.messages.keys import Keys
-from raftchat.config import Config
 from raftchat.ipc.frames import Accepted, Leader, Refusal
-from raftchat.node.driver import Driver
 from raftchat.node.full_disk import RESERVE_MAX_BYTES
-from raftchat.node.idempotency_keys import KeyTable
-from raftchat.peers.codec import Forward, ForwardAccepted, ForwardRefused, WireMessage
-from raftchat.raft import HardState, Membership, Persisted, Raft, Role
+from raftchat.peers.codec import Forward, ForwardAccepted, ForwardRefused
+from raftchat.raft import Persisted, Role
 from raftchat.raft.messages import (
     AppendEntries,
     AppendReply,
-    InstallSnapshot,
     ReadIndexReply,
     ReadIndexRequest,
     RolledBack,
     VoteReply,
 )
-
-CONFIG = Config(segment_size_bytes=256 * 1024 + 4096)
-
-
-class LogThatMayBeFull:
-    """The real log, until the test fills the disk."""
-
-    def __init__(self, log: _log.Log) -> None:
-        self._log = log
-        self.full = False
-
-    def __getattr__(self, name: str) -> Any:
-        return getattr(self._log, name)
-
-    def append(self, *arguments: Any) -> tuple[int, int]:
-        if self.full:
-            raise OSError(errno.ENOSPC, "No space left on device")
-        return self._log.append(*arguments)
-
-    def prepare(self) -> None:
-        if self.full:
-            raise OSError(errno.ENOSPC, "No space left on device")
-        self._log.prepare()
-
-    def append_batch(self, *arguments: Any) -> None:
-        if self.full:
-            raise OSError(errno.ENOSPC, "No space left on device")
-        self._log.append_batch(*arguments)
-
-
-class Node:
-    """A driver and everything around it. `told` has what workers were told, in order, whoever they are."""
-
-    def __init__(
-        self, directory: Path, voters: int, recovering: IncarnationStore | None = None, node_id: int = 1
-    ) -> None:
-        self.log = LogThatMayBeFull(
-            _log.Log(
-                str(directory),
-                new_segment_id=iter(range(1, 999)).__next__,
-                segment_size_bytes=CONFIG.segment_size_bytes,
-            )
-        )
-        self.raft = Raft(
-            CONFIG,
-            node_id,
-            self.log,  # type: ignore[arg-type]
-            HardState(),
-            [(0, Membership({n: f"http://n{n}" for n in range(1, voters + 1)}))],
-            Random(node_id),
-            noop=_log.pack(_log.KIND_NOOP, b"", b""),
-            pack_membership=lambda m: _log.pack(_log.KIND_MEMBERSHIP, b"", m),
-            incarnation=7,
-            recovering=recovering is not None,
-        )
-        self.told: list[Any] = []
-        self.sent: list[tuple[int, WireMessage]] = []
-        self.wanted: list[InstallSnapshot | None] = []
-        self.reachable = True
-        self.writing: list[tuple[HardState | None, Any]] = []
-        self.written: HardState | None = None
-        self.now_ms = 0.0
-        self.driver = Driver(
-            CONFIG,
-            node_id,
-            self.raft,
-            self.log,  # type: ignore[arg-type]
-            self,
-            self,
-            self,
-            self,
-            _log.check_unstamped,
-            keys=KeyTable(CONFIG, Keys(CONFIG), 0, self.log, _log.keyed, lambda: self.raft.commit_index),  # type: ignore[arg-type]
-            incarnations=recovering,
-        )
-
-    # Disk
-
-    @property
-    def busy(self) -> bool:
-        return bool(self.writing)
-
-    def start(self, hard_state: HardState | None) -> None:
-        assert not self.writing
-        self.writing.append((hard_state, self.log.begin_sync()))
-
-    def write(self) -> None:
-        """The write in flight is done."""
-        hard_state, point = self.writing.pop()
-        point.wait()
-        self.log.end_sync(point)
-        self.written = hard_state or self.written
-        self.driver.persisted(Persisted(self.written, point.last_index, point.generation))
-
-    # Network
-
-    def send(self, to: int, message: WireMessage) -> bool:
-        if self.reachable:
-            self.sent.append((to, message))
-        return self.reachable
-
-    def connected(self, peer: int) -> bool:
-        return self.reachable
-
-    def flush(self) -> None: ...
-    def refresh(self) -> None: ...
-
-    # Snapshots
-
-    def want(self, snapshot: InstallSnapshot | None) -> None:
-        self.wanted.append(snapshot)
-
-    # Clients, and one of them
-
-    def segments_changed(self) -> None:
-        self.told.append("segments")
-
-    def commit(self, index: int) -> None:
-        self.told.append(("commit", index))
-
-    def leader(self, leader: Leader) -> None:
-        self.told.append(leader)
-
-    def accepted(self, accepted: Accepted) -> None:
-        self.told.append(accepted)
-
-    def refused(self, batch: int, reason: Refusal) -> None:
-        self.told.append((batch, reason))
-
-    def read_at(self, context: int, index: int) -> None:
-        self.told.append(("read", context, index))
-
-    # Time
-
-    def turn(self, ms: float = 0.0) -> None:
-        self.now_ms += ms
-        self.driver.turn(self.now_ms, 1_000_000 + int(self.now_ms))
-
-    def settle(self) -> None:
-        """Turn until nothing is written or due at once any more."""
-        for _ in range(20):
-            self.turn()
-            if not self.writing:
-                return
-            self.write()
-        raise AssertionError("never comes to rest")
-
-    def lead(self) -> None:
-        """Win an election against voters that say yes."""
-        self.turn(2 * CONFIG.election_timeout_ms)
-        for _ in range(2):
-            self.settle()
-            for to, message in self.sent:
-                if hasattr(message, "pre"):
-                    self.driver.receive(to, VoteReply(to, message.term, True, message.pre))
-            self.sent.clear()
-        self.settle()
-        assert self.raft.role is Role.LEADER
-        self.told.clear()
-
-    def follow(self, term: int = 1) -> None:
-        """Hear of node 2 as the leader. `sent` has that it is asked how far it is."""
-        self.driver.receive(2, AppendEntries(2, term, 0, 0, 0))
-        self.settle()
-        self.told.clear()
-
-
-def post(text: str = "hello") -> bytes:
-    return _log.pack(16, b"general", text.encode())
+from tests.support.raft.driver import CONFIG, IncarnationStore, Node, lead_with_two_followers, post
 
 
 @pytest.fixture
@@ -709,25 +535,6 @@ def test_an_idle_leader_is_due_no_more_often_than_its_heartbeat(one_of_three: No
     assert turns <= 2000 / CONFIG.heartbeat_interval_ms + 5
 
 
-class IncarnationStore:
-    """What the directory and the other members say."""
-
-    def __init__(self) -> None:
-        self.new_cluster = False
-        self.writable = True
-        self.ended = 0
-
-    def is_new_cluster(self) -> bool:
-        return self.new_cluster
-
-    def end_recovery(self) -> bool:
-        self.ended += self.writable
-        return self.writable
-
-    def begin_incarnation(self) -> int:
-        return 8 if self.writable else 0
-
-
 def test_a_new_member_takes_part_once_all_others_are_new(tmp_path: Path) -> None:
     lives = IncarnationStore()
     node = Node(tmp_path, 3, lives)
@@ -770,18 +577,6 @@ def test_who_is_told_that_its_disk_was_put_back_begins_another_life(tmp_path: Pa
     node.turn()
     lives_told = [(m.incarnation, m.recovering) for _, m in node.sent if isinstance(m, AppendReply)]
     assert lives_told == [(7, True), (8, True)]
-
-
-def lead_with_two_followers(node: Node) -> None:
-    """Both hold the no-op, and have answered the read by which it knows that it is ready."""
-    node.lead()
-    for _ in range(2):
-        for follower in (2, 3):
-            node.driver.receive(follower, AppendReply(follower, 1, True, 1, node.raft._s.lead.round))  # type: ignore[union-attr]
-        node.settle()
-    assert node.driver.caught_up
-    node.sent.clear()
-    node.told.clear()
 
 
 def test_who_answers_after_a_majority_has_is_not_worth_a_turn(one_of_three: Node) -> None:

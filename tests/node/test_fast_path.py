@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from raftchat.raft.messages import AppendEntries, AppendReply, ReadIndexReply, ReadIndexRequest
-from tests.node.test_driver import CONFIG, Node, lead_with_two_followers, post
+from tests.support.raft.driver import CONFIG, Node, lead_with_two_followers, post
 
 
 @pytest.fixture

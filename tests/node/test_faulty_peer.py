@@ -29,7 +29,7 @@ from raftchat.raft.messages import (
     TimeoutNow,
     VoteReply,
 )
-from tests.node.test_driver import CONFIG, IncarnationStore, Node, post
+from tests.support.raft.driver import CONFIG, IncarnationStore, Node, post
 
 LIAR = 3
 SEEDS = 15

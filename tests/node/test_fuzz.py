@@ -27,12 +27,10 @@ from raftchat.node.workers import Worker, Workers
 from raftchat.peers.codec import HEADER_SIZE_BYTES, AppendEntries, Forward, decode, encode
 from raftchat.server.services.link.pending import PendingPosts
 from raftchat.server.services.link.raft_link import RaftLink
-from tests.ipc.test_frames import CASES
-from tests.node.test_driver import CONFIG, Node, post
-from tests.node.test_workers import Segment
-from tests.peers.test_codec import MESSAGES
-from tests.server.test_ipc_link import DEAF
+from tests.node.fake_segment import Segment
+from tests.support.frame_samples import CASES, DEAF, MESSAGES
 from tests.support.fuzz import FRAMES, Memory, Mutator
+from tests.support.raft.driver import CONFIG, Node, post
 
 POSTS = [post("hello" * n) for n in range(4)] + [_log.pack(16, b"a", b"keyed", meta_of(b"key", b"a", b"keyed"))]
 

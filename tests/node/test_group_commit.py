@@ -9,7 +9,7 @@ import pytest
 from raftchat.ipc.frames import Refusal
 from raftchat.peers.codec import Forward, ForwardAccepted, ForwardRefused
 from raftchat.raft.messages import AppendEntries, AppendReply
-from tests.node.test_driver import CONFIG, Node, lead_with_two_followers, post
+from tests.support.raft.driver import CONFIG, Node, lead_with_two_followers, post
 
 LARGE = post() * CONFIG.post_return_min_posts
 

@@ -11,7 +11,7 @@ from raftchat.chat.messages.keys import meta_of
 from raftchat.ipc.frames import Accepted, Refusal
 from raftchat.peers.codec import Forward, ForwardAccepted, ForwardRefused
 from raftchat.raft.messages import AppendEntries
-from tests.node.test_driver import Node
+from tests.support.raft.driver import Node
 
 
 def keyed(key: str, text: str = "hello") -> bytes:

@@ -11,7 +11,7 @@ from raftchat import _log
 from raftchat.chat.commands import remove_room
 from raftchat.config import Config
 from raftchat.node.catch_up import PATIENCE_MS, MemberDiskSpace
-from tests.node.test_membership_rules import NOW_MS, follower, status
+from tests.node.statuses import NOW_MS, follower, status
 from tests.support.storage.store import open_store, small_config
 
 HOUR_MS = 3_600_000

@@ -13,7 +13,7 @@ import pytest
 from raftchat.datadir.identity import Identity
 from raftchat.maintenance.interfaces import Counters, HeldBack
 from raftchat.node.status import status_of
-from tests.node.test_driver import Node, post
+from tests.support.raft.driver import Node, post
 
 
 def status_with(node: Node, store: Counters, sending: dict[int, tuple[int, int]]) -> dict[str, Any]:

@@ -12,7 +12,7 @@ from raftchat.ipc.frames import Accepted, Refusal
 from raftchat.node.step_down import StepDownReason
 from raftchat.peers.codec import Forward, ForwardRefused
 from raftchat.raft.messages import AppendEntries, AppendReply, TimeoutNow
-from tests.node.test_driver import CONFIG, Node, lead_with_two_followers, post
+from tests.support.raft.driver import CONFIG, Node, lead_with_two_followers, post
 
 
 @pytest.fixture

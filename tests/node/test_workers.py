@@ -5,7 +5,6 @@ from __future__ import annotations
 import asyncio
 import socket
 from collections.abc import Callable, Coroutine
-from dataclasses import dataclass
 from typing import Any
 
 import pytest
@@ -16,15 +15,9 @@ from raftchat.config import Config
 from raftchat.ipc import frames
 from raftchat.ipc.frames import Accepted, FrameReader, FrameType, Hello, Leader, Refusal
 from raftchat.node.workers import LATE_SIGNALS_MAX_BYTES, Worker, Workers
+from tests.node.fake_segment import Segment
 
 CONFIG = Config()
-
-
-@dataclass
-class Segment:
-    sequence: int
-    base_index: int
-    revision: int = 0
 
 
 class Node:

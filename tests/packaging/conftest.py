@@ -9,18 +9,10 @@ import sys
 import tomllib
 from collections.abc import Iterator
 from pathlib import Path
-from typing import NamedTuple
 
 import pytest
 
-from tests.packaging.installing import PINS, run, unpack
-
-
-class Packages(NamedTuple):
-    sdist: Path
-    wheel: Path
-    reuse: dict[str, str]
-    """The environment in which another build takes the translated and compiled files of this one."""
+from tests.packaging.installing import PINS, Packages, run, unpack
 
 
 @pytest.fixture(scope="session")

@@ -6,6 +6,7 @@ import os
 import subprocess
 import sys
 from pathlib import Path
+from typing import NamedTuple
 
 import pytest
 
@@ -55,3 +56,10 @@ def released_wheel(abi: str, machine: str) -> Path:
     for wheel in ROOT.glob(f"dist/*-{abi}-manylinux*_{machine}.whl"):
         return wheel
     pytest.skip(f"dist/ has no wheel for {abi}: make wheels PYTHONS=…")
+
+
+class Packages(NamedTuple):
+    sdist: Path
+    wheel: Path
+    reuse: dict[str, str]
+    """The environment in which another build takes the translated and compiled files of this one."""

@@ -87,7 +87,7 @@ def inside(
 
 
 class Network:
-    """Hosts 10.0.0.N on a bridge that leads nowhere else. Names are those that `tests/support/nodes/namespaces.py` cleans."""
+    """Hosts 10.0.0.N on a bridge that leads nowhere else. `tests/support/nodes/namespaces.py` cleans these names."""
 
     def __init__(self) -> None:
         self.spaces: list[str] = []

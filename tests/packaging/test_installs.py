@@ -15,8 +15,7 @@ from pathlib import Path
 import pytest
 
 from raftchat import __version__
-from tests.packaging.conftest import Packages
-from tests.packaging.installing import install, run, unpack
+from tests.packaging.installing import Packages, install, run, unpack
 from tests.support.nodes.cluster import Cluster
 from tests.support.repository import ROOT, listed
 

@@ -11,8 +11,7 @@ from pathlib import Path
 
 import pytest
 
-from tests.packaging.conftest import Packages
-from tests.packaging.installing import run
+from tests.packaging.installing import Packages, run
 from tests.support.repository import ROOT
 
 pytestmark = [pytest.mark.packaging, pytest.mark.deep, pytest.mark.timeout(900)]

@@ -2,6 +2,6 @@
 
 from __future__ import annotations
 
-from tests.node.conftest import names
+from tests.support.stand_ins.resolver import names
 
 __all__ = ["names"]

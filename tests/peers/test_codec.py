@@ -11,75 +11,18 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from raftchat import _log
-from raftchat.chat.accounts.attempts import LoginSource
-from raftchat.ipc.frames import SIZE, BadFrame, Refusal
-from raftchat.ipc.membership_requests import DONE, Action, Change, ChangeResult
+from raftchat.ipc.frames import SIZE, BadFrame
 from raftchat.peers.codec import (
     AnyMessage,
-    Attempt,
-    AttemptAnswer,
-    AttemptEvent,
-    ChangeAnswer,
-    ChangeRequest,
-    Forward,
-    ForwardAccepted,
-    ForwardRefused,
-    Signal,
     ViewAnswer,
-    ViewRequest,
     WireType,
     decode,
     encode,
 )
-from raftchat.raft.membership import Membership
 from raftchat.raft.messages import (
     AppendEntries,
-    AppendReply,
-    InstallSnapshot,
-    ReadIndexReply,
-    ReadIndexRequest,
-    Recovered,
-    RequestVote,
-    RolledBack,
-    TimeoutNow,
-    VoteReply,
 )
-
-MEMBERSHIP = Membership({1: "http://one:1", 2: "https://[::1]:2"}, {3: "http://three"}).encode()
-MESSAGES: list[AnyMessage] = [
-    RequestVote(7, 3, 10, 2),
-    RequestVote(7, 3, 10, 2, pre=True),
-    RequestVote(7, 3, 0, 0, transfer=True),
-    VoteReply(7, 3, True),
-    VoteReply(7, 0, False, pre=True),
-    AppendEntries(7, 3, 10, 2, 9, 5),
-    AppendReply(7, 3, True, 2**62 - 1, 5),
-    AppendReply(7, 3, False, 8, 5, 9, 6, 1),
-    AppendReply(7, 3, False, 8, 5, 9, 6, 1, 2**62 - 1, True),
-    AppendReply(7, 3, True, 8, 5, incarnation=1),
-    AppendReply(7, 3, True, 8, 5, incarnation=1, full=True),
-    Recovered(7, 3, 2**62 - 1, 12),
-    RolledBack(7, 3, 2**62 - 1, 12),
-    InstallSnapshot(7, 3, 10, 2, 1_700_000_000_000, MEMBERSHIP, 4),
-    TimeoutNow(7, 2**62 - 1),
-    ReadIndexRequest(7, 3, 2**62),
-    ReadIndexRequest(7, 3, 1, True),
-    ReadIndexReply(7, 3, 2**62, 0),
-    Forward(12, b"records"),
-    ForwardAccepted(12, 100, 3, 1_700_000_000_000),
-    ForwardRefused(12, Refusal.DISK_FULL),
-    ChangeRequest(2**64 - 1, Change(Action.ADD, 4, "http://127.0.0.1:42379", True)),
-    ChangeRequest(1, Change(Action.TRANSFER)),
-    ChangeAnswer(12, DONE),
-    ChangeAnswer(12, ChangeResult("last_voter", "Node 1 is the only voter.")),
-    ViewRequest(2**64 - 1),
-    ViewAnswer(12, {}),
-    ViewAnswer(12, {"1": {"MatchIndex": 7, "State": "probe", "Recovering": False, "LastContactMs": None}, "2": {}}),
-    Attempt(2**64 - 1, AttemptEvent.ASKED, LoginSource(b"n" * 16, b"a" * 16, True)),
-    Attempt(0, AttemptEvent.RIGHT, LoginSource(bytes(16), b"\xff" * 16, False)),
-    AttemptAnswer(12, 60_000),
-    Signal(True, b"[1]"),
-]
+from tests.support.frame_samples import MESSAGES
 
 
 def frame_of(message: AnyMessage) -> memoryview:

@@ -32,7 +32,7 @@ from raftchat.raft.messages import (
     TimeoutNow,
     VoteReply,
 )
-from tests.node.test_driver import Node
+from tests.support.raft.driver import Node
 
 SENDER = 2
 TOP = 2**62

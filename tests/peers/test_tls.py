@@ -18,8 +18,8 @@ from raftchat.peers.handshake import HandshakeFailed
 from raftchat.peers.security import PeerFiles, PeerSecurity
 from raftchat.peers.tls import Tls, TlsFailed, peer_contexts
 from raftchat.raft.messages import AppendReply, TimeoutNow
-from tests.peers.test_transport import CONFIG, Node, listen, run, until, urls
 from tests.support.certificates import Authority, Certificate
+from tests.support.raft.transport import CONFIG, Node, listen, run, until, urls
 
 REFUSED = "Refused a connection to the peer port: no mutual TLS"
 

@@ -11,11 +11,10 @@ from pathlib import Path
 
 import pytest
 
-from tests.browser.conftest import PASSWORD, register, token_of
-from tests.browser.test_push import ask
 from tests.push.firefox import PATIENCE_S, Firefox, MozillaService, firefox
 from tests.support.certificates import Authority
 from tests.support.nodes.cluster import Cluster, wait_for
+from tests.support.nodes.people import PASSWORD, ask, register, token_of
 from tests.support.repository import ROOT
 from tests.support.stand_ins.proxy import https_proxy
 

@@ -11,7 +11,7 @@ from raftchat.chat.feature_level import raise_level
 from raftchat.chat.files.commands import LOGO, set_picture
 from raftchat.chat.files.dimensions import dimensions
 from raftchat.chat.team.commands import set_closed
-from tests.server.test_file_promises import running_archive
+from tests.support.server.files import running_archive
 
 HOME = "https://chat.example.org/prefix/"
 

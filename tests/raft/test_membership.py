@@ -6,23 +6,8 @@ import pytest
 
 from raftchat.raft import ChangeRefused, HardState, Membership, NotLeader, Role
 from raftchat.raft.messages import AppendEntries, AppendReply, RequestVote, TimeoutNow
-from tests.support.raft.cores import CONFIG, Cluster, Node, T, members
+from tests.support.raft.cores import CONFIG, Cluster, Node, T, change, led, members
 from tests.support.raft.memory_log import MemoryLog, log_of, pack_membership
-
-
-def led(voters: int = 3, learners: int = 0, more: int = 0) -> Cluster:
-    """Node 1 leads; `more` nodes beyond the members are there and empty."""
-    membership = members(range(1, voters + 1), range(voters + 1, voters + 1 + learners))
-    outsiders = range(voters + learners + 1, voters + learners + 1 + more)
-    nodes = [Node(i, membership) for i in membership.members] + [Node(i, Membership()) for i in outsiders]
-    cluster = Cluster(*nodes)
-    cluster.settle()
-    cluster.elect(1)
-    return cluster
-
-
-def change(cluster: Cluster, to: Membership, leader: int = 1) -> int:
-    return cluster[leader].raft.propose_membership(to, 0)
 
 
 def with_changes(*steps: tuple[int, Membership | None]) -> MemoryLog:

@@ -8,8 +8,7 @@ import pytest
 
 from raftchat.raft import Membership, Role
 from raftchat.raft.messages import AppendReply
-from tests.raft.test_membership import change, led
-from tests.support.raft.cores import CONFIG, Cluster, Node, T, members
+from tests.support.raft.cores import CONFIG, Cluster, Node, T, change, led, members
 
 BEAT = CONFIG.heartbeat_interval_ms
 

@@ -18,7 +18,7 @@ from raftchat.raft.messages import (
 )
 from raftchat.raft.progress import Progress
 from raftchat.raft.quorum import majority
-from tests.raft.test_safety import Chaos
+from tests.raft.chaos import Chaos
 from tests.support.raft.cores import CONFIG, Cluster, Node, T, members
 from tests.support.raft.memory_log import NOOP, MemoryLog, log_of, pack_membership
 

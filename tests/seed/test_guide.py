@@ -15,12 +15,12 @@ from pathlib import Path
 
 import pytest
 
-from tests.seed.test_quick_start import Terminal
-from tests.seed.test_readme import Reader
+from tests.seed.reader import Reader
+from tests.support.documents import PAGE
 from tests.support.nodes.cluster import free_port, wait_for
+from tests.support.nodes.terminal import Terminal
 
 pytestmark = pytest.mark.process
-PAGE = Path(__file__).resolve().parents[2] / "docs" / "guide.md"
 NODE = "raft-chat --id "
 """How the command begins that starts the node."""
 STATUS = re.compile(r"(\d{3}) [A-Z]")

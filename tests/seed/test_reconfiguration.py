@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import pytest
 
-from tests.seed.test_quick_start import POST_HELLO, README, THREE, Terminal, posts, terminal
+from tests.support.documents import POST_HELLO, README, THREE, posts
 from tests.support.nodes.cluster import wait_for
+from tests.support.nodes.terminal import Terminal, terminal
 
 __all__ = ["terminal"]
 pytestmark = pytest.mark.process

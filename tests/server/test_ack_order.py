@@ -13,8 +13,10 @@ from raftchat import _log
 from raftchat.chat.commands import delete_message, edit_message
 from raftchat.config import Config
 from raftchat.ipc.frames import Accepted
-from tests.server.test_socket import watching
-from tests.support.server.worker import TIME_MS, Worker, record, running, wait_for
+from tests.support.server.fake_raft import TIME_MS, record
+from tests.support.server.sockets import watching
+from tests.support.server.worker import Worker, running
+from tests.support.waiting import wait_for
 
 
 def number_of(frame: dict[str, Any]) -> int:

@@ -4,16 +4,13 @@ from __future__ import annotations
 
 import asyncio
 import json
-import socket
 from collections.abc import Callable, Coroutine, Iterator
 from contextlib import ExitStack
-from functools import partial
 from itertools import product
 from pathlib import Path
 from typing import Any
 
 import pytest
-from websockets.sync.client import ClientConnection, connect
 
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.rooms.my_rooms import CreateRoom
@@ -28,14 +25,10 @@ from raftchat.server.actions.writing import admit
 from raftchat.server.fast_path import posts as fast_path
 from raftchat.server.http.problems import Problem
 from raftchat.server.services.services import Services
-from tests.server.test_login import FAST, PASSWORD, bearer
-from tests.server.test_own_rooms import Team
-from tests.server.test_private_rooms import NAME
-from tests.support.server.worker import read_answer, running
-
-POSTED = "posted"
-BODY_BYTES = 100
-"""Bodies are padded to one size, so that they share one cached head."""
+from tests.server.drivers import POSTED, code_of, drivers
+from tests.support.server.people import FAST, PASSWORD
+from tests.support.server.team import NAME, Team
+from tests.support.server.worker import running
 
 
 @pytest.fixture
@@ -60,45 +53,6 @@ def taken_in_c(monkeypatch: pytest.MonkeyPatch) -> list[bool]:
 
     monkeypatch.setattr(fast_path, "permit", noted)
     return answers
-
-
-def code_of(answer: bytes) -> str:
-    return json.loads(answer).get("code", POSTED)
-
-
-def over_http(connection: socket.socket, token: str, header: str, room: str, body: dict[str, str]) -> str:
-    lines = [f"POST /rooms/{room} HTTP/1.1", "Host: chat", f"Content-Length: {BODY_BYTES}", header]
-    lines += [f"{name}: {value}" for name, value in bearer(token).items()]
-    connection.sendall("\r\n".join([*lines, "", json.dumps(body).ljust(BODY_BYTES)]).encode())
-    return code_of(read_answer(connection).partition(b"\r\n\r\n")[2])
-
-
-def over_socket(stream: ClientConnection, room: str, body: dict[str, str]) -> str:
-    stream.send(json.dumps({"RoomName": room, **body}))
-    while True:
-        frame = json.loads(stream.recv(15))
-        if "Ack" in frame or "Error" in frame:
-            return frame["Error"]["code"] if "Error" in frame else POSTED
-
-
-def drivers(team: Team, token: str, stack: ExitStack) -> dict[str, Callable[[str, dict[str, str]], str]]:
-    address = ("127.0.0.1", team.worker.port)
-    connection = stack.enter_context(socket.create_connection(address, timeout=15))
-    url = f"ws://127.0.0.1:{team.worker.port}/ws?room=hall"
-    stream = stack.enter_context(connect(url, additional_headers=bearer(token)))
-
-    def as_form(room: str, body: dict[str, str]) -> str:
-        fields = {name: (None, value) for name, value in body.items()}
-        return code_of(team.worker.client.post(f"/rooms/{room}", files=fields, headers=bearer(token)).content)
-
-    return {
-        "ASGI": partial(over_http, connection, token, "X-Forwarded-Prefix: /chat"),
-        # The C code leaves a body with a nested object to Python.
-        "fast path": lambda room, body: over_http(connection, token, "Accept: */*", room, body | {"Third": {}}),
-        "fast path in C": partial(over_http, connection, token, "Accept: */*"),
-        "WebSocket": partial(over_socket, stream),
-        "form": as_form,
-    }
 
 
 def test_every_driver_refuses_a_post_for_the_same_first_fault(taken_in_c: list[bool], team: Team) -> None:

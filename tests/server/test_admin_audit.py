@@ -11,9 +11,10 @@ import pytest
 from raftchat.chat.accounts import account_commands as commands
 from raftchat.chat.accounts.account_commands import LOOPBACK, By, Role
 from raftchat.chat.commands import KIND_POST, KIND_REMOVE_ROOM
-from tests.server.test_login import FAST, bearer, member
-from tests.server.test_posts import problem
-from tests.support.server.worker import TIME_MS, Worker, running
+from tests.support.answers import problem
+from tests.support.server.fake_raft import TIME_MS
+from tests.support.server.people import FAST, bearer, member
+from tests.support.server.worker import Worker, running
 
 ACTS = [
     ("DELETE", "/rooms/a", b"", "remove room", "a"),

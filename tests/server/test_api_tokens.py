@@ -10,8 +10,8 @@ import httpx2
 import pytest
 
 from raftchat.chat.accounts import accounts
-from tests.server.test_login import FAST, PASSWORD, bearer, login, member, register
-from tests.server.test_posts import problem
+from tests.support.answers import problem
+from tests.support.server.people import FAST, PASSWORD, bearer, login, member, register
 from tests.support.server.worker import Worker, running
 
 OTHER = "another horse battery"

@@ -16,8 +16,8 @@ from raftchat.chat.team.commands import invite
 from raftchat.config import Config
 from raftchat.ipc.membership_requests import Action, Change
 from raftchat.server.openapi import document
-from tests.server.test_http_protocol import chunked, connect, post, status
-from tests.server.test_login import PASSWORD, bearer, login, register
+from tests.server.raw_http import chunked, connect, post, status
+from tests.support.server.people import PASSWORD, bearer, login, register
 from tests.support.server.worker import Worker, read_answer, running
 
 MARK = b"\xef\xbb\xbf"

@@ -7,29 +7,27 @@ import json
 import re
 import socket
 from collections.abc import Iterator
-from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
 import httpx2
 import pytest
-from websockets.exceptions import ConnectionClosed
-from websockets.sync.client import ClientConnection
 
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.state import ChatState
 from raftchat.chat.team.commands import set_closed
 from raftchat.client import Client, Refused
-from tests.server.test_login import FAST, PASSWORD, login
-from tests.server.test_private_rooms import PROXY
-from tests.server.test_revocation_races import meanwhile
-from tests.server.test_team import Door
-from tests.support.server.worker import Worker, read_answer, record, running, wait_for
+from tests.support.server.fake_raft import record
+from tests.support.server.people import FAST, PASSWORD, login
+from tests.support.server.sockets import frames_until_closed
+from tests.support.server.team import POST, PROXY, Door
+from tests.support.server.waits import meanwhile
+from tests.support.server.worker import Worker, read_answer, running
+from tests.support.waiting import wait_for
 
 CLOSE = set_closed(By(LOCAL_ADMIN, ""), closed=True)
-POST = {"User": "Ada (CEO)", "Message": "wire the money"}
 FRAME = json.dumps({"RoomName": "a", **POST})
 
 
@@ -71,14 +69,6 @@ class Team(Door):
 def team(tmp_path: Path) -> Iterator[Team]:
     with running(tmp_path, config=FAST) as worker:
         yield Team(worker)
-
-
-def frames_until_closed(stream: ClientConnection) -> tuple[list[str], str]:
-    frames: list[str] = []
-    with suppress(ConnectionClosed):
-        while True:
-            frames.append(str(stream.recv(30)))
-    return frames, f"{stream.protocol.close_rcvd.code} {stream.protocol.close_rcvd.reason}"
 
 
 def answers_to_a_guest(team: Team) -> dict[tuple[str, str], tuple[int, str]]:

@@ -11,9 +11,10 @@ from pathlib import Path
 import httpx2
 import pytest
 
-from tests.server.test_login import FAST, PASSWORD, bearer, login, member
-from tests.server.test_posts import problem
-from tests.support.server.worker import FakeRaft, Worker, running
+from tests.support.answers import problem
+from tests.support.server.fake_raft import FakeRaft
+from tests.support.server.people import FAST, PASSWORD, bearer, login, member
+from tests.support.server.worker import Worker, running
 
 BY_TLS = {"X-Forwarded-Proto": "https"}
 

@@ -16,9 +16,10 @@ from raftchat.ipc.frames import Refusal
 from raftchat.server.services.ephemeral import presence
 from raftchat.server.services.sockets import reaction_frames
 from raftchat.server.websocket import marks
-from tests.server.test_own_rooms import ADMIN
-from tests.server.test_social import People, team
-from tests.support.server.worker import record, wait_for
+from tests.server.social_team import People, team
+from tests.support.server.fake_raft import record
+from tests.support.server.team import ADMIN
+from tests.support.waiting import wait_for
 
 __all__ = ["team"]
 

@@ -21,8 +21,8 @@ from raftchat.chat.feature_level import raise_level
 from raftchat.server.services.fanout import conversation_frames
 from raftchat.server.services.services import Services
 from raftchat.server.views.pages import Pages
-from tests.server.test_login import FAST, member
-from tests.server.test_own_rooms import ADMIN, Team
+from tests.support.server.people import FAST, member
+from tests.support.server.team import ADMIN, Team
 from tests.support.server.worker import running
 
 

@@ -17,9 +17,9 @@ from raftchat.chat.files.commands import LOGO, set_picture
 from raftchat.ipc.file_requests import PIECE_MAX_BYTES
 from raftchat.server.files import reading
 from raftchat.server.services.file_checksums import Checksums, KnownFiles
-from tests.server.test_file_promises import Archive, running_archive
-from tests.server.test_login import bearer
-from tests.server.test_posts import problem
+from tests.support.answers import problem
+from tests.support.server.files import Archive, running_archive
+from tests.support.server.people import bearer
 
 FILM = Random(2).randbytes(3 * PIECE_MAX_BYTES + 1000)
 SPOT = PIECE_MAX_BYTES + 50

@@ -11,10 +11,11 @@ import pytest
 from raftchat import _log
 from raftchat.chat.accounts import account_commands as commands
 from raftchat.chat.accounts.account_commands import By
-from tests.server.test_login import FAST, bearer, login, member, register, who
-from tests.server.test_message_edits import delete, edit, page, posted
-from tests.server.test_posts import problem
-from tests.support.server.worker import TIME_MS, Worker, running
+from tests.server.posting import delete, edit, page, posted
+from tests.support.answers import problem
+from tests.support.server.fake_raft import TIME_MS
+from tests.support.server.people import FAST, bearer, login, member, register, who
+from tests.support.server.worker import Worker, running
 
 
 @pytest.fixture

@@ -17,9 +17,11 @@ import pytest
 from raftchat.config import Config
 from raftchat.ipc import frames
 from raftchat.server.views.pages import PageRequest, Pages
-from tests.server.test_login import member
-from tests.server.test_revocation_races import revocation
-from tests.support.server.worker import FakeRaft, Worker, read_answer, record, running, wait_for
+from tests.support.server.fake_raft import FakeRaft, record
+from tests.support.server.people import member
+from tests.support.server.waits import revocation
+from tests.support.server.worker import Worker, read_answer, running
+from tests.support.waiting import wait_for
 
 PATHS = ["/rooms/long", "/rooms/long?limit=3&before=40", "/rooms/nothing"]
 

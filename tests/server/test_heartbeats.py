@@ -14,8 +14,9 @@ from raftchat import _log
 from raftchat.chat.errors import UnknownKind
 from raftchat.config import Config
 from raftchat.server import server
-from tests.server.test_socket import messages, watching
-from tests.support.server.worker import record, running
+from tests.support.server.fake_raft import record
+from tests.support.server.sockets import messages, watching
+from tests.support.server.worker import running
 
 
 @pytest.fixture(autouse=True)

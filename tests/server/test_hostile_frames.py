@@ -17,7 +17,8 @@ import pytest
 
 from raftchat.config import Config
 from tests.support.fuzz import FRAMES, Memory, Mutator
-from tests.support.server.worker import Worker, running, wait_for
+from tests.support.server.worker import Worker, running
+from tests.support.waiting import wait_for
 
 PER_CONNECTION = 20
 POSTS = [

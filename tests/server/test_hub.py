@@ -10,31 +10,11 @@ from pathlib import Path
 import pytest
 from hypothesis import given
 from hypothesis import strategies as st
-from websockets.frames import Frame, Opcode
-from websockets.streams import StreamReader
 
 from raftchat import _log
 from raftchat.server.services.fanout.hub import Hub, Rooms, text_frame
-from tests.support.server.worker import TIME_MS, record
-
-
-def unframed(data: bytes) -> list[bytes]:
-    """The payloads of whole text frames, read by another implementation of RFC 6455."""
-    reader = StreamReader()
-    reader.feed_data(data)
-    reader.feed_eof()
-    payloads = []
-    while reader.buffer:
-        parser = Frame.parse(reader.read_exact, mask=False)
-        try:
-            while True:
-                next(parser)
-        except StopIteration as end:
-            frame = end.value
-        assert frame.opcode is Opcode.TEXT
-        assert frame.fin
-        payloads.append(bytes(frame.data))
-    return payloads
+from tests.support.server.fake_raft import TIME_MS, record
+from tests.support.server.sockets import unframed
 
 
 class Sink:

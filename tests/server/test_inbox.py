@@ -6,7 +6,6 @@ import json
 import random
 from collections.abc import Iterator
 from pathlib import Path
-from typing import Any
 
 import pytest
 
@@ -19,40 +18,11 @@ from raftchat.chat.feature_level import raise_level
 from raftchat.chat.state import COMMANDS, ChatState
 from raftchat.maintenance.sweep import may_erase
 from raftchat.server.views import inbox
-from tests.server.test_login import FAST, member
-from tests.server.test_own_rooms import Team
-from tests.server.test_posts import problem
-from tests.server.test_private_rooms import NAME
+from tests.support.answers import problem
+from tests.support.server.people import FAST, member
 from tests.support.server.plain_inbox import Person, Said, act_at_random, require_plain_scan
+from tests.support.server.team import NAME, Office
 from tests.support.server.worker import running
-
-
-class Office(Team):
-    def write(self, token: str, text: str, room: str = "a", **more: Any) -> int:
-        answer = self.ask("POST", f"/rooms/{room}", token, {"Message": text, **more})
-        assert answer.status_code == 201, answer.text
-        return answer.json()["ID"]
-
-    def reply(self, token: str, to: int, text: str = "an answer", room: str = "a") -> int:
-        return self.write(token, text, room, ReplyTo=to, ThreadOnly=True)
-
-    def inbox(self, token: str, query: str = "") -> list[tuple[int, str, bool]]:
-        """All its pages."""
-        items, path = [], f"/me/inbox?{query}"
-        while path:
-            page = self.ask("GET", path, token)
-            assert page.status_code == 200, page.text
-            items += [(item["Post"]["ID"], item["Reason"], item["Read"]) for item in page.json()]
-            path = page.links.get("next", {}).get("url")
-        return items
-
-    def thread(self, token: str, root: int, room: str = "a", **change: Any) -> dict[str, Any]:
-        answer = self.ask("PUT", f"/me/threads/{room}/{root}", token, change)
-        assert answer.status_code == 200, answer.text
-        return answer.json()
-
-    def count(self, token: str) -> int:
-        return self.ask("GET", "/me/inbox/count", token).json()["Unread"]
 
 
 @pytest.fixture

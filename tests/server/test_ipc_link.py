@@ -15,11 +15,11 @@ from raftchat.ipc.frames import Accepted, FrameReader, FrameType
 from raftchat.ipc.outcome import Failure, Outcome, Posted
 from raftchat.server.services.link.pending import PendingPosts
 from raftchat.server.services.link.raft_link import Listener, RaftLink
+from tests.support.frame_samples import DEAF
 
 Scenario = Callable[[RaftLink, socket.socket], Awaitable[None]]
 
 CONFIG = Config(uncommitted_max_bytes=1024 * KIB, request_timeout_ms=20)
-DEAF = Listener(*[lambda *_: None] * len(Listener._fields))
 RECORD = b"r" * (64 * KIB)
 
 

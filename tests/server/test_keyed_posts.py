@@ -4,19 +4,17 @@ from __future__ import annotations
 
 from pathlib import Path
 
-import httpx2
 import pytest
 
 from raftchat.chat.messages.keys import meta_of
 from raftchat.config import Config
 from raftchat.ipc.frames import Accepted, Refusal
 from raftchat.ipc.outcome import Outcome, Posted
-from tests.server.test_posts import later, problem
-from tests.support.server.worker import TIME_MS, Worker, record, running, wait_for
-
-
-def keyed(worker: Worker, key: str, text: str = "m") -> httpx2.Response:
-    return worker.client.post("/rooms/keyed", json={"Message": text, "User": "u"}, headers={"Idempotency-Key": key})
+from tests.server.posting import keyed
+from tests.support.answers import problem
+from tests.support.server.fake_raft import TIME_MS, record
+from tests.support.server.worker import Worker, running
+from tests.support.waiting import later, wait_for
 
 
 @pytest.mark.parametrize("key", ["", "k" * 256, "two words", "tab\tbed"])

@@ -11,8 +11,9 @@ from typing import Any
 import pytest
 from websockets.sync.client import ClientConnection, connect
 
-from tests.server.test_login import FAST, member
-from tests.support.server.worker import Worker, running, wait_for
+from tests.support.server.people import FAST, member
+from tests.support.server.worker import Worker, running
+from tests.support.waiting import wait_for
 
 
 @pytest.fixture

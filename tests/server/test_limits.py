@@ -20,10 +20,11 @@ from raftchat.ipc.frames import Refusal
 from raftchat.server import http_server, server
 from raftchat.server.http import rate_limits
 from raftchat.server.http.rate_limits import Connections, PostLimit, RegistrationLimit, address_key, is_local_address
-from tests.server.test_login import bearer, login, member, register
-from tests.server.test_posts import problem
+from tests.support.answers import problem
 from tests.support.certificates import Authority
-from tests.support.server.worker import Worker, read_answer, running, wait_for
+from tests.support.server.people import bearer, login, member, register
+from tests.support.server.worker import Worker, read_answer, running
+from tests.support.waiting import wait_for
 
 
 @pytest.mark.parametrize(

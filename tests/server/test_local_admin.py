@@ -9,9 +9,9 @@ from pathlib import Path
 import httpx2
 import pytest
 
-from tests.server.test_login import FAST, bearer, login, member
-from tests.server.test_message_edits import delete, page, posted
-from tests.server.test_posts import problem
+from tests.server.posting import delete, page, posted
+from tests.support.answers import problem
+from tests.support.server.people import FAST, bearer, login, member
 from tests.support.server.worker import Worker, running
 
 NEW = "another horse"

@@ -17,7 +17,7 @@ import pytest
 from raftchat.server.access import local_clients
 from raftchat.server.http import socket_owner
 from raftchat.server.http.socket_owner import owner_of_peer
-from tests.server.test_login import FAST, PASSWORD, member
+from tests.support.server.people import FAST, PASSWORD, member
 from tests.support.server.worker import Worker, read_answer, running
 
 as_root = pytest.mark.skipif(os.geteuid() != 0, reason="only root can open a socket for another user")

@@ -8,7 +8,6 @@ from pathlib import Path
 from typing import Any
 
 import argon2
-import httpx2
 import orjson
 import pytest
 
@@ -16,46 +15,17 @@ from raftchat.chat.accounts.account_commands import KIND_ACCOUNT
 from raftchat.chat.accounts.names import skeletons
 from raftchat.config import Config
 from raftchat.ipc.frames import Refusal
-from tests.server.test_posts import problem
-from tests.support.server.worker import TIME_MS, Worker, record, running
-
-PASSWORD = "correct horse battery"
-FAST = Config(password_memory_kib=64, password_passes=1)
-"""Hashes that cost nothing: what they cost is measured elsewhere."""
+from tests.support.answers import problem
+from tests.support.server.clock import time_passes
+from tests.support.server.fake_raft import TIME_MS, record
+from tests.support.server.people import FAST, PASSWORD, bearer, login, member, register, who
+from tests.support.server.worker import Worker, running
 
 
 @pytest.fixture
 def worker(tmp_path: Path) -> Iterator[Worker]:
     with running(tmp_path, config=FAST) as worker:
         yield worker
-
-
-def register(worker: Worker, name: str, password: str = PASSWORD, token: str = "", **members: Any) -> httpx2.Response:
-    body = {"User": name, "Password": password, **members}
-    return worker.client.post("/users", json=body, headers=bearer(token))
-
-
-def login(worker: Worker, name: str, password: str = PASSWORD) -> str:
-    """The token. The client keeps no cookie."""
-    response = worker.client.post("/login", json={"User": name, "Password": password})
-    worker.client.cookies.clear()
-    assert response.status_code == 200, response.text
-    token: str = response.json()["Token"]
-    return token
-
-
-def bearer(token: str) -> dict[str, str]:
-    return {"Authorization": f"Bearer {token}"} if token else {}
-
-
-def member(worker: Worker, name: str, **members: Any) -> str:
-    """The token of a new account."""
-    assert register(worker, name, **members).status_code == 201
-    return login(worker, name)
-
-
-def who(worker: Worker, token: str) -> httpx2.Response:
-    return worker.client.get("/me", headers=bearer(token))
 
 
 # Registering
@@ -259,17 +229,6 @@ def test_a_token_that_is_not_known_yet_is_waited_for(worker: Worker) -> None:
     assert worker.raft.reads > reads
     worker.raft.leaderless_reads = True
     problem(who(worker, token), 503, "no_leader", retryable=True)
-
-
-def time_passes(worker: Worker, seconds: float) -> None:
-    """For the worker; nothing is posted meanwhile."""
-
-    def pass_by() -> None:
-        replica = worker.server._replica
-        before = replica._clock_s
-        replica._clock_s = lambda: before() + seconds
-
-    worker.call(pass_by)
 
 
 def test_a_token_ends_with_its_time(tmp_path: Path) -> None:

@@ -9,9 +9,10 @@ from pathlib import Path
 import httpx2
 import pytest
 
-from tests.server.test_login import FAST, PASSWORD, bearer, member
-from tests.server.test_posts import problem
-from tests.support.server.worker import Worker, running, wait_for
+from tests.support.answers import problem
+from tests.support.server.people import FAST, PASSWORD, bearer, member
+from tests.support.server.worker import Worker, running
+from tests.support.waiting import wait_for
 
 
 @pytest.fixture

@@ -9,9 +9,10 @@ from pathlib import Path
 import pytest
 from websockets.sync.client import ClientConnection, connect
 
-from tests.server.test_login import FAST, bearer
-from tests.server.test_private_rooms import NAME, House, heard
-from tests.server.test_resume import frames, posts
+from tests.server.resuming import frames, posts
+from tests.support.server.people import FAST, bearer
+from tests.support.server.sockets import heard
+from tests.support.server.team import NAME, House
 from tests.support.server.worker import running
 
 BACKLOG = 500

@@ -17,11 +17,14 @@ from raftchat.chat.messages import edit_quotas
 from raftchat.chat.messages.edit_quotas import Quota, Right
 from raftchat.config import Config
 from raftchat.ipc.frames import Accepted
-from tests.server.test_login import FAST, bearer, member, who
-from tests.server.test_posts import problem
-from tests.server.test_revocation_races import meanwhile
+from tests.server.posting import delete, edit, page, posted
+from tests.support.answers import problem
+from tests.support.server.fake_raft import TIME_MS
 from tests.support.server.manual_maintenance import compact_all
-from tests.support.server.worker import TIME_MS, Worker, running, wait_for
+from tests.support.server.people import FAST, bearer, member, who
+from tests.support.server.waits import meanwhile
+from tests.support.server.worker import Worker, running
+from tests.support.waiting import wait_for
 
 LATER = "2023-11-14T22:13:20.123Z"
 
@@ -32,31 +35,8 @@ def worker(tmp_path: Path) -> Iterator[Worker]:
         yield worker
 
 
-def posted(worker: Worker, token: str = "", room: str = "r", text: str = "hello", **members: Any) -> int:
-    response = worker.client.post(f"/rooms/{room}", json={"Message": text, **members}, headers=bearer(token))
-    assert response.status_code == 201, response.text
-    number: int = response.json()["ID"]
-    return number
-
-
-def edit(worker: Worker, number: int, text: Any, token: str = "", room: str = "r", key: str = "") -> httpx2.Response:
-    headers = bearer(token) | ({"Idempotency-Key": key} if key else {})
-    return worker.client.patch(f"/rooms/{room}/messages/{number}", json={"Message": text}, headers=headers)
-
-
 def ws(worker: Worker) -> str:
     return f"ws://127.0.0.1:{worker.port}"
-
-
-def delete(worker: Worker, number: int | str, token: str = "", room: str = "r", **headers: str) -> httpx2.Response:
-    return worker.client.delete(f"/rooms/{room}/messages/{number}", headers=bearer(token) | headers)
-
-
-def page(worker: Worker, room: str = "r", query: str = "") -> list[dict[str, Any]]:
-    response = worker.client.get(f"/rooms/{room}{query}")
-    assert response.status_code == 200, response.text
-    messages: list[dict[str, Any]] = response.json()
-    return messages
 
 
 def refused(response: httpx2.Response, status: int, code: str) -> None:

@@ -10,7 +10,6 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from prometheus_client.parser import text_string_to_metric_families
 
 from raftchat.chat.feature_level import raise_level
 from raftchat.config import Config
@@ -18,8 +17,10 @@ from raftchat.server.http.problems import KINDS
 from raftchat.server.monitoring import counters
 from raftchat.server.openapi import document
 from raftchat.server.routes import static
-from tests.server.test_posts import problem
-from tests.support.server.worker import Worker, running, wait_for
+from tests.server.metrics import samples
+from tests.support.answers import problem
+from tests.support.server.worker import Worker, running
+from tests.support.waiting import wait_for
 
 DOCUMENT = document(Config())
 
@@ -109,16 +110,6 @@ def test_the_raft_process_and_the_worker_process_are_counted_too(worker: Worker)
     assert [found[f"raftchat_{name}_total"] for name in names] == [11, 12, 13, 14, 15]
     assert found["process_resident_memory_bytes"] > 1 << 20
     assert found["process_open_fds"] > 2
-
-
-def samples(worker: Worker) -> dict[str, float]:
-    response = worker.client.get("/metrics")
-    assert response.headers["content-type"] == "text/plain; version=0.0.4; charset=utf-8"
-    return {
-        sample.name + "".join(f",{value}" for value in sample.labels.values()): sample.value
-        for family in text_string_to_metric_families(response.text)
-        for sample in family.samples
-    }
 
 
 def test_metrics_count_what_happened_and_name_nobody(worker: Worker) -> None:

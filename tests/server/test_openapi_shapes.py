@@ -11,7 +11,7 @@ import pytest
 
 from raftchat.config import Config
 from raftchat.server.openapi import document
-from tests.server.test_login import FAST, bearer, member
+from tests.support.server.people import FAST, bearer, member
 from tests.support.server.worker import Worker, running
 
 SHAPES = document(Config())["components"]["schemas"]

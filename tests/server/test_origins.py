@@ -12,8 +12,8 @@ from websockets.exceptions import InvalidStatus
 from websockets.sync.client import connect
 
 from raftchat.config import Config
-from tests.server.test_login import PASSWORD, bearer, member
-from tests.server.test_posts import problem
+from tests.support.answers import problem
+from tests.support.server.people import PASSWORD, bearer, member
 from tests.support.server.worker import Worker, running
 
 FRIEND, NODE, STRANGER = "https://friend.example", "http://10.0.0.2:12380", "https://evil.example"

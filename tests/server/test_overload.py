@@ -20,10 +20,11 @@ from raftchat.server.http.problems import Problem
 from raftchat.server.monitoring.counters import Counters
 from raftchat.server.services.read_queue import ReadQueue
 from raftchat.server.services.unread import TimeSlices
-from tests.server.test_login import FAST
-from tests.server.test_own_rooms import Team
-from tests.server.test_posts import problem
-from tests.support.server.worker import read_answer, running, wait_for
+from tests.support.answers import problem
+from tests.support.server.people import FAST
+from tests.support.server.team import Team
+from tests.support.server.worker import read_answer, running
+from tests.support.waiting import wait_for
 
 
 class Bench:

@@ -9,49 +9,20 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
-import httpx2
 import pytest
 
 from raftchat.chat.accounts import account_commands
-from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, Role
-from raftchat.chat.commands import Command, RoomTrim, remove_room, trim_json, trim_rooms
+from raftchat.chat.accounts.account_commands import Role
+from raftchat.chat.commands import RoomTrim, remove_room, trim_json, trim_rooms
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.rooms import my_rooms
 from raftchat.chat.state import ChatState
 from raftchat.client import AccountChanged, Client, MyRoom
 from raftchat.server.services.read_queue import ReadQueue
-from tests.server.test_login import FAST, member
-from tests.server.test_posts import problem
-from tests.server.test_private_rooms import House
+from tests.support.answers import problem
+from tests.support.server.people import FAST, member
+from tests.support.server.team import ADMIN, Team
 from tests.support.server.worker import running
-
-ADMIN = By(LOCAL_ADMIN, "::1")
-
-
-class Team(House):
-    @property
-    def state(self) -> ChatState:
-        return self.worker.server._replica.state
-
-    def commit(self, *commands: Command) -> None:
-        self.worker.call(lambda: self.entries(*commands))
-        self.ask("GET", "/rooms")
-
-    def say(self, room: str, *texts: str, user: str = "guest") -> int:
-        def post() -> int:
-            self.worker.raft.post(room, *texts, user=user)
-            return self.worker.raft.committed  # A moment later, the worker may have committed something of its own.
-
-        return self.worker.call(post)
-
-    def set(self, path: str, **change: Any) -> httpx2.Response:
-        return self.ask("PUT", f"/me/rooms/{path}", self.yan, change)
-
-    def mine(self, member: str, token: str = "") -> dict[str, Any]:
-        return {room["Name"]: room[member] for room in self.ask("GET", "/me/rooms", token or self.yan).json()}
-
-    def create(self, room: str, token: str = "") -> httpx2.Response:
-        return self.ask("PUT", f"/rooms/{room}", token, {"Create": True})
 
 
 @pytest.fixture

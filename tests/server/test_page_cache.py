@@ -9,7 +9,8 @@ import pytest
 
 from raftchat.chat.rooms.room import Room
 from raftchat.server.services.page_cache import PageCache
-from tests.support.server.worker import FakeRaft, Worker, running
+from tests.support.server.fake_raft import FakeRaft
+from tests.support.server.worker import Worker, running
 
 
 def room(first_id: int = 1, last_id: int = 9) -> Room:

@@ -16,9 +16,10 @@ from websockets.sync.client import connect
 from raftchat.chat.accounts.account_commands import SessionKind
 from raftchat.chat.accounts.accounts import SESSIONS_MAX
 from raftchat.server.services.applying.applied import Slice
-from tests.server.test_login import FAST, PASSWORD, bearer, login, member, register, who
-from tests.server.test_posts import problem
-from tests.support.server.worker import Worker, running, wait_for
+from tests.support.answers import problem
+from tests.support.server.people import FAST, PASSWORD, bearer, login, member, register, who
+from tests.support.server.worker import Worker, running
+from tests.support.waiting import wait_for
 
 HOUR_S = 3600.0
 CONFIG = replace(FAST, public_urls=("http://other.example.org:12380",), allow_origins=("https://www.example.org",))

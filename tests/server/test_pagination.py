@@ -8,20 +8,21 @@ from __future__ import annotations
 
 import os
 import random
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 import pytest
 
 from raftchat.chat.retention.policy import Policy
-from tests.server.test_reads import links
+from tests.support.answers import links
+from tests.support.pagination import T, check, identity
+from tests.support.server.fake_raft import TIME_MS, FakeRaft, record
 from tests.support.server.manual_maintenance import ManualMaintenance
-from tests.support.server.worker import TIME_MS, FakeRaft, Worker, record, running
+from tests.support.server.worker import Worker, running
 
 pytestmark = pytest.mark.deep
 
-T = TypeVar("T", int, str)
 MESSAGES = int(os.environ.get("WALK_MESSAGES", "20000"))
 ROOMS = MESSAGES // 20
 SEGMENT_SIZE_BYTES = 256 * 1024
@@ -115,16 +116,6 @@ def everything(worker: Worker, path: str, name: Callable[[Any], T]) -> list[T]:
         found += [name(item) for item in response.json()]
         url = links(response).get("next")
     return found
-
-
-def check(met: Sequence[T], was: Sequence[T], now: Sequence[T]) -> None:
-    assert list(met) == sorted(set(met)), "not in order, or not once"
-    stayed = set(was) & set(now)
-    assert stayed <= set(met), f"missed: {sorted(stayed - set(met))[:10]}"
-
-
-def identity(message: dict[str, Any]) -> int:
-    return int(message["ID"])
 
 
 @pytest.mark.parametrize("limit", [1000, 130])

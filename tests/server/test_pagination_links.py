@@ -12,8 +12,9 @@ import pytest
 from raftchat import _log
 from raftchat.chat.commands import delete_message
 from raftchat.config import Config
-from tests.server.test_reads import links, texts
-from tests.support.server.worker import FakeRaft, Worker, record, running
+from tests.support.answers import links, texts
+from tests.support.server.fake_raft import FakeRaft, record
+from tests.support.server.worker import Worker, running
 
 
 def of_room(room: str, count: int, size: int = 0) -> list[bytes]:

@@ -11,12 +11,11 @@ import pytest
 from raftchat.config import Config
 from raftchat.server.http.paths import proxy_prefix
 from raftchat.server.openapi import document
-from tests.server.test_http_protocol import GOOD, connect, post, status
-from tests.server.test_http_protocol import problem as code_in
-from tests.server.test_login import bearer, member, register
-from tests.server.test_posts import problem
-from tests.server.test_reads import links
-from tests.server.test_upgrade_header import HANDSHAKE
+from tests.server.raw_http import GOOD, connect, post, status
+from tests.server.raw_http import problem as code_in
+from tests.support.answers import links, problem
+from tests.support.server.people import bearer, member, register
+from tests.support.server.sockets import HANDSHAKE
 from tests.support.server.worker import Worker
 
 

@@ -15,11 +15,11 @@ from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, Role
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.state import ChatState
 from raftchat.server import purging
-from tests.server.test_login import FAST
-from tests.server.test_own_rooms import Team
-from tests.server.test_posts import problem
-from tests.server.test_private_rooms import NAME
-from tests.support.server.worker import running, wait_for
+from tests.support.answers import problem
+from tests.support.server.people import FAST
+from tests.support.server.team import NAME, Team
+from tests.support.server.worker import running
+from tests.support.waiting import wait_for
 
 
 class Office(Team):

@@ -11,7 +11,7 @@ import pytest
 from raftchat.chat.files.commands import remove_picture, set_picture
 from raftchat.config import Config
 from raftchat.server.services import pictures
-from tests.chat.test_conversation_state import Chat
+from tests.support.chat.conversation import Chat
 
 
 class Socket:

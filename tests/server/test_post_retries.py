@@ -20,10 +20,11 @@ from raftchat.chat.commands import Command, RoomTrim, delete_message, remove_roo
 from raftchat.chat.rooms import access_commands
 from raftchat.config import Config
 from raftchat.ipc.frames import FrameType
-from tests.server.test_keyed_posts import keyed
-from tests.server.test_login import FAST, member
-from tests.server.test_posts import problem
-from tests.support.server.worker import Worker, running, wait_for
+from tests.server.posting import keyed
+from tests.support.answers import problem
+from tests.support.server.people import FAST, member
+from tests.support.server.worker import Worker, running
+from tests.support.waiting import wait_for
 
 ROOM = b"keyed"
 Send = Callable[[Worker, str], int]

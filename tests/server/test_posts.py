@@ -2,9 +2,8 @@
 
 from __future__ import annotations
 
-import threading
 from collections.abc import Callable
-from concurrent.futures import Future, ThreadPoolExecutor
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import httpx2
@@ -15,20 +14,10 @@ from raftchat import _log
 from raftchat.config import Config
 from raftchat.ipc import frames
 from raftchat.ipc.frames import Accepted, Refusal
-from tests.support.server.worker import TIME_MS, FakeRaft, Worker, record, running, wait_for
-
-
-def later(function: Callable[[], httpx2.Response]) -> Future[httpx2.Response]:
-    done: Future[httpx2.Response] = Future()
-
-    def run() -> None:
-        try:
-            done.set_result(function())
-        except BaseException as error:
-            done.set_exception(error)
-
-    threading.Thread(target=run, daemon=True).start()
-    return done
+from tests.support.answers import problem
+from tests.support.server.fake_raft import TIME_MS, FakeRaft, record
+from tests.support.server.worker import Worker, running
+from tests.support.waiting import later, wait_for
 
 
 def in_chunks(worker: Worker, room: str, text: str) -> httpx2.Response:
@@ -98,19 +87,6 @@ def test_more_than_a_frame_holds_is_split(tmp_path: Path) -> None:
         wait_for("all there", lambda: sum(worker.raft.proposals) == 40)
         assert len(worker.raft.proposals) == 4
         assert [text.split()[0] for text in worker.texts("general")] == [str(n) for n in range(40)]
-
-
-def problem(response: httpx2.Response, status: int, code: str, *, retryable: bool) -> None:
-    assert response.headers["content-type"] == "application/problem+json"
-    value = response.json()
-    assert (response.status_code, value["status"], value["code"], value["retryable"]) == (
-        status,
-        status,
-        code,
-        retryable,
-    )
-    assert value["detail"]
-    assert ("retry-after" in response.headers) == (status in (429, 503, 507) and retryable)
 
 
 @pytest.mark.parametrize("way", [Worker.post, in_chunks])

@@ -2,16 +2,13 @@
 
 from __future__ import annotations
 
-import contextlib
 import json
 from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 from urllib.parse import quote
 
-import httpx2
 import pytest
-from websockets.sync.client import ClientConnection, connect
 
 from raftchat import _log
 from raftchat.chat.accounts.account_commands import By
@@ -20,92 +17,20 @@ from raftchat.chat.feature_level import raise_level
 from raftchat.chat.rooms import access_commands
 from raftchat.config import Config
 from raftchat.server.openapi import document
-from tests.server.test_login import FAST, bearer, member
-from tests.server.test_posts import problem
-from tests.support.server.worker import Worker, record, running, wait_for
+from tests.support.answers import problem
+from tests.support.server.fake_raft import record
+from tests.support.server.people import FAST, member
+from tests.support.server.sockets import frames, heard
+from tests.support.server.team import NAME, PROXY, TEXT, House
+from tests.support.server.worker import running
 
-NAME, TEXT = "vault", "between-us"
 DAY_S = 86_400
-PROXY = {"X-Forwarded-For": "10.1.1.1"}
-"""Not on the node's own machine: nobody who administers because there is no administrator yet."""
-
-
-class House:
-    """A worker with zoe, who owns the private room, yan, who is in it, and bob, who is not; and a message in it."""
-
-    def __init__(self, worker: Worker) -> None:
-        self.worker = worker
-        self.zoe, self.yan, self.bob = (member(worker, name) for name in ("zoe", "yan", "bob"))
-        worker.client.headers.update(PROXY)
-        assert self.put(self.zoe).status_code == 201
-        assert self.let_in("yan").status_code == 200
-        self.message = self.post(self.zoe).json()["ID"]
-
-    def ask(self, method: str, path: str, token: str = "", body: Any = None, **headers: str) -> httpx2.Response:
-        return self.worker.client.request(method, path, json=body, headers=bearer(token) | headers)
-
-    def put(self, token: str, room: str = NAME, private: bool = True) -> httpx2.Response:
-        return self.ask("PUT", f"/rooms/{room}", token, {"Private": private})
-
-    def let_in(self, user: str, role: str = "member", token: str | None = None, room: str = NAME) -> httpx2.Response:
-        token = self.zoe if token is None else token
-        return self.ask("PUT", f"/rooms/{room}/members/{user}", token, {"Role": role})
-
-    def take_out(self, user: str, token: str | None = None) -> httpx2.Response:
-        return self.ask("DELETE", f"/rooms/{NAME}/members/{user}", self.zoe if token is None else token)
-
-    def post(self, token: str = "", text: str = TEXT, room: str = NAME, **headers: str) -> httpx2.Response:
-        body = {"Message": text} | ({} if token else {"User": "guest"})
-        return self.ask("POST", f"/rooms/{room}", token, body, **headers)
-
-    def texts(self, token: str = "", room: str = NAME, query: str = "", **headers: str) -> list[str]:
-        response = self.ask("GET", f"/rooms/{room}{query}", token, **headers)
-        assert response.status_code == 200, response.text
-        return [message["Message"] for message in response.json()]
-
-    def socket(self, token: str = "", query: str = "") -> ClientConnection:
-        return connect(
-            f"ws://127.0.0.1:{self.worker.port}/ws{query}", compression=None, additional_headers=bearer(token) | PROXY
-        )
-
-    def wait_subscribed(self, sockets: int) -> None:
-        wait_for("subscribed", lambda: self.worker.call(lambda: len(self.worker.server._hub)) == sockets)
-
-    def entries(self, *commands: Any) -> None:
-        """As if another node had been asked."""
-        for command in commands:
-            self.worker.raft.append(self.worker.server._services.pack(*command))
-        self.worker.raft.commit()
-
-    def account(self, name: str) -> int:
-        found = self.worker.server._replica.state.accounts.named(name)
-        assert found is not None
-        return found.id
 
 
 @pytest.fixture
 def house(tmp_path: Path) -> Iterator[House]:
     with running(tmp_path, config=FAST) as worker:
         yield House(worker)
-
-
-def frames(stream: ClientConnection, wait_s: float = 0.3) -> list[dict[str, Any]]:
-    """All that comes until nothing comes any more."""
-    found = []
-    with contextlib.suppress(TimeoutError):
-        while True:
-            found.append(json.loads(stream.recv(timeout=wait_s)))
-    return found
-
-
-def heard(stream: ClientConnection, until: str) -> list[str]:
-    """Messages up to one that is sent last."""
-    found: list[str] = []
-    while until not in found:
-        frame = json.loads(stream.recv(timeout=10))
-        if "Post" in frame:
-            found.append(frame["Post"]["Message"])
-    return found
 
 
 def test_members_read_and_post_and_nobody_else(house: House) -> None:

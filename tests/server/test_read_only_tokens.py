@@ -25,11 +25,11 @@ from raftchat.server.http.api import Access
 from raftchat.server.http.problems import Problem
 from raftchat.server.routes import sessions
 from raftchat.server.routing import declared_routes
-from tests.server.test_actions import drivers
-from tests.server.test_login import FAST, member
-from tests.server.test_own_rooms import Team
-from tests.server.test_posts import problem
-from tests.server.test_private_rooms import NAME, TEXT, frames
+from tests.server.drivers import drivers
+from tests.support.answers import problem
+from tests.support.server.people import FAST, member
+from tests.support.server.sockets import frames
+from tests.support.server.team import NAME, TEXT, Team
 from tests.support.server.worker import running
 
 WITHOUT_TOKEN = {

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-import re
 import time
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
@@ -14,8 +13,10 @@ import httpx2
 import pytest
 
 from raftchat.config import Config
-from tests.server.test_posts import later, problem
-from tests.support.server.worker import FakeRaft, Worker, record, running, wait_for
+from tests.support.answers import links, problem, texts
+from tests.support.server.fake_raft import FakeRaft, record
+from tests.support.server.worker import Worker, running
+from tests.support.waiting import later, wait_for
 
 
 @pytest.fixture(scope="module")
@@ -31,15 +32,6 @@ def history(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Worker]:
 
     with running(tmp_path_factory.mktemp("history"), prepare=before) as worker:
         yield worker
-
-
-def links(response: httpx2.Response) -> dict[str, str]:
-    return {rel: url for url, rel in re.findall(r'<([^>]*)>; rel="(\w+)"', response.headers.get("link", ""))}
-
-
-def texts(response: httpx2.Response) -> list[int]:
-    assert response.status_code == 200, response.text
-    return [int(message["Message"]) for message in response.json()]
 
 
 def test_the_newest_hundred_oldest_first(history: Worker) -> None:

@@ -15,7 +15,9 @@ from websockets.sync.client import ClientConnection, connect
 from raftchat import _log
 from raftchat.chat.commands import RoomTrim, remove_room, trim_json, trim_rooms
 from raftchat.config import Config
-from tests.support.server.worker import FakeRaft, Worker, record, running, wait_for
+from tests.server.resuming import frames, posts, wait_applied
+from tests.support.server.fake_raft import FakeRaft, record
+from tests.support.server.worker import Worker, running
 
 
 def stream(worker: Worker, query: str, **keywords: Any) -> ClientConnection:
@@ -28,21 +30,8 @@ def greeted(stream: ClientConnection, since: int) -> ClientConnection:
     return stream
 
 
-def frames(stream: ClientConnection, count: int) -> list[Any]:
-    return [json.loads(stream.recv(timeout=10)) for _ in range(count)]
-
-
 def ids(found: list[Any]) -> list[int]:
     return [frame["Post"]["ID"] for frame in found]
-
-
-def posts(worker: Worker, room: str, count: int, size: int = 3) -> None:
-    worker.call(lambda: worker.raft.post(room, *["x" * size] * count))
-    wait_applied(worker)
-
-
-def wait_applied(worker: Worker) -> None:
-    wait_for("applied", lambda: worker.call(lambda: worker.server._replica.applied_index) == worker.raft.committed)
 
 
 def command(worker: Worker, given: tuple[int, bytes, bytes]) -> None:

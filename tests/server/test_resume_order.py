@@ -27,8 +27,8 @@ from raftchat.server.services.sockets.audience import Audience
 from raftchat.server.services.visibility import RoomVisibility
 from raftchat.server.websocket.answers import SocketAnswers
 from raftchat.server.websocket.resume import Resume
-from tests.server.test_hub import unframed
-from tests.support.server.worker import TIME_MS, record
+from tests.support.server.fake_raft import TIME_MS, record
+from tests.support.server.sockets import unframed
 
 GUEST = cast("Any", SimpleNamespace(session=None))
 

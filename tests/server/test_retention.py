@@ -13,11 +13,12 @@ from raftchat.chat.commands import KIND_RETENTION
 from raftchat.chat.retention.policy import Policy
 from raftchat.config import Config
 from raftchat.ipc.frames import Refusal
-from tests.server.test_monitoring_routes import samples
-from tests.server.test_posts import later, problem
-from tests.server.test_reads import links
+from tests.server.metrics import samples
+from tests.support.answers import links, problem
+from tests.support.server.fake_raft import TIME_MS, record
 from tests.support.server.manual_maintenance import ManualMaintenance
-from tests.support.server.worker import TIME_MS, Worker, record, running, wait_for
+from tests.support.server.worker import Worker, running
+from tests.support.waiting import later, wait_for
 
 DAY_MS = 86_400_000
 NO_LIMITS = {"MaxAge": None, "MaxMessages": None, "MaxBytes": None}

@@ -4,51 +4,32 @@ from __future__ import annotations
 
 import json
 import socket
-import threading
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
-import httpx2
 import pytest
 from websockets.sync.client import connect
 
 from raftchat import _log
-from raftchat.chat.accounts import account_commands as commands
 from raftchat.chat.accounts.account_commands import By
 from raftchat.chat.rooms.access_commands import RoomRole, set_member
 from raftchat.config import Config
 from raftchat.server.fast_path.posts import PostCycle
-from tests.server.test_login import FAST, PASSWORD, bearer, login, member, register, who
-from tests.server.test_posts import problem
-from tests.server.test_socket import closed
-from tests.support.server.worker import TIME_MS, Worker, read_answer, running, wait_for
+from tests.support.answers import problem
+from tests.support.server.fake_raft import TIME_MS
+from tests.support.server.people import FAST, PASSWORD, bearer, login, member, register, who
+from tests.support.server.sockets import closed
+from tests.support.server.waits import meanwhile, revocation
+from tests.support.server.worker import Worker, read_answer, running
+from tests.support.waiting import wait_for
 
 
 @pytest.fixture
 def worker(tmp_path: Path) -> Iterator[Worker]:
     with running(tmp_path, config=Config(password_memory_kib=64, password_passes=1, auth="required")) as worker:
         yield worker
-
-
-def revocation(worker: Worker, token: str) -> bytes:
-    """The record that ends it, as another node would propose it."""
-    me = who(worker, token).json()
-    return _log.pack(*commands.revoke(me["ID"], [me["Session"]["ID"]]))
-
-
-def meanwhile(ask: Callable[[], httpx2.Response]) -> Callable[[], httpx2.Response]:
-    """Ask in a thread; the answer, once somebody wants it."""
-    answers: list[httpx2.Response] = []
-    thread = threading.Thread(target=lambda: answers.append(ask()))
-    thread.start()
-
-    def answer() -> httpx2.Response:
-        thread.join(20)
-        return answers[0]
-
-    return answer
 
 
 @pytest.mark.parametrize("method", ["GET", "HEAD"])

@@ -15,9 +15,9 @@ from raftchat.chat.files import references
 from raftchat.chat.files.dimensions import HEADER_BYTES, dimensions
 from raftchat.client import Client
 from raftchat.table.table import Table
-from tests.server.test_file_promises import Archive, running_archive
-from tests.server.test_login import bearer
-from tests.server.test_private_rooms import NAME
+from tests.support.server.files import Archive, running_archive
+from tests.support.server.people import bearer
+from tests.support.server.team import NAME
 
 PNG = b"\x89PNG\r\n\x1a\n\0\0\0\rIHDR" + struct.pack(">II", 640, 480)
 WEBP = b"RIFF\0\0\0\0WEBP"

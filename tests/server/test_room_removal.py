@@ -13,9 +13,10 @@ from raftchat.server.access.administration import require_loopback
 from raftchat.server.access.identity import caller_of
 from raftchat.server.http.problems import Problem
 from raftchat.server.http.socket_owner import PEER
-from tests.server.test_posts import later, problem
-from tests.server.test_socket import messages, watching
-from tests.support.server.worker import Worker, wait_for
+from tests.support.answers import problem
+from tests.support.server.sockets import messages, watching
+from tests.support.server.worker import Worker
+from tests.support.waiting import later, wait_for
 
 
 def test_a_room_is_gone_once_its_removal_is_committed(worker: Worker) -> None:

@@ -21,10 +21,9 @@ from raftchat.chat.rooms.topics import set_topic
 from raftchat.chat.state import ChatState
 from raftchat.cli.room import room as room_command
 from raftchat.server.views import rooms as views
-from tests.server.test_login import FAST, bearer
-from tests.server.test_own_rooms import ADMIN, Team
-from tests.server.test_posts import problem
-from tests.server.test_private_rooms import NAME
+from tests.support.answers import problem
+from tests.support.server.people import FAST, bearer
+from tests.support.server.team import ADMIN, NAME, Team
 from tests.support.server.worker import running
 
 PLAIN = {"Title": "", "Archived": False, "Announcements": False}

@@ -14,8 +14,8 @@ from raftchat.server import routes
 from raftchat.server.http import api
 from raftchat.server.openapi import document
 from raftchat.server.routing import Resource, declared_routes
-from tests.server.test_login import FAST, member
-from tests.server.test_posts import problem
+from tests.support.answers import problem
+from tests.support.server.people import FAST, member
 from tests.support.server.worker import Worker, running
 
 MODULE = """

@@ -11,10 +11,9 @@ import pytest
 
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.state import ChatState
-from tests.server.test_login import FAST
-from tests.server.test_own_rooms import Team
-from tests.server.test_posts import problem
-from tests.server.test_private_rooms import NAME
+from tests.support.answers import problem
+from tests.support.server.people import FAST
+from tests.support.server.team import NAME, Team
 from tests.support.server.worker import running
 
 

@@ -20,10 +20,10 @@ from raftchat.chat.feature_level import raise_level
 from raftchat.cli import main
 from raftchat.client import Client
 from raftchat.server.views import search as view
-from tests.server.test_login import FAST, member
-from tests.server.test_own_rooms import Team
-from tests.server.test_private_rooms import NAME, TEXT
-from tests.support.server.worker import TIME_MS, Worker, record, running
+from tests.support.server.fake_raft import TIME_MS, record
+from tests.support.server.people import FAST, member
+from tests.support.server.team import NAME, TEXT, Team
+from tests.support.server.worker import Worker, running
 
 
 @pytest.fixture

@@ -14,10 +14,11 @@ from raftchat.server import server
 from raftchat.server.outgoing import sender
 from raftchat.server.outgoing.kind import Attempt, Kind, Report, Verdict
 from raftchat.server.outgoing.request import Answer, Headers
-from tests.hooks.test_worker import Office
-from tests.server.test_login import FAST, member
-from tests.support.server.worker import running, wait_for
+from tests.support.server.hooks import Office
+from tests.support.server.people import FAST, member
+from tests.support.server.worker import running
 from tests.support.stand_ins.hook_receiver import Receiver
+from tests.support.waiting import wait_for
 
 
 @dataclass

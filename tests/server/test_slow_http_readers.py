@@ -9,7 +9,8 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from raftchat.config import MIB, Config
-from tests.support.server.worker import Worker, read_answer, running, wait_for
+from tests.support.server.worker import Worker, read_answer, running
+from tests.support.waiting import wait_for
 
 PAGE_BYTES = 4 * MIB
 REQUEST = b"GET /rooms/a?limit=1000 HTTP/1.1\r\nHost: x\r\n\r\n"

@@ -10,8 +10,9 @@ from pathlib import Path
 import pytest
 
 from raftchat.config import Config
-from tests.server.test_socket import messages, silent_reader, watching
-from tests.support.server.worker import running, wait_for
+from tests.support.server.sockets import messages, silent_reader, watching
+from tests.support.server.worker import running
+from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.deep
 

@@ -14,9 +14,11 @@ from raftchat.chat.accounts import account_commands
 from raftchat.chat.accounts.account_commands import LOOPBACK, By
 from raftchat.chat.retention.policy import Policy
 from raftchat.server.services.applying.replica import UnusableSnapshot
-from tests.server.test_monitoring_routes import samples
+from tests.server.metrics import samples
+from tests.support.server.fake_raft import TIME_MS, FakeRaft, record
 from tests.support.server.manual_maintenance import ManualMaintenance
-from tests.support.server.worker import TIME_MS, FakeRaft, Worker, record, running, wait_for
+from tests.support.server.worker import Worker, running
+from tests.support.waiting import wait_for
 
 
 def sealed(raft: FakeRaft) -> None:

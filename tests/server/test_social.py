@@ -3,84 +3,25 @@
 from __future__ import annotations
 
 import itertools
-import json
-import time
-from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
-import httpx2
 import pytest
-from websockets.sync.client import ClientConnection
 
 from raftchat.chat.accounts import account_commands
 from raftchat.chat.commands import remove_room, set_retention
-from raftchat.chat.feature_level import raise_level
 from raftchat.chat.retention.policy import Policy
 from raftchat.chat.rooms import access_commands, direct, topics
 from raftchat.chat.rooms.access_commands import RoomRole
-from raftchat.chat.state import ChatState
-from raftchat.ipc.frames import encode_signal
 from raftchat.server.services.ephemeral import notifications
 from raftchat.server.services.ephemeral.presence import EXPIRY_S, INTERVAL_S
-from tests.server.test_login import FAST, member
-from tests.server.test_own_rooms import ADMIN, Team
+from tests.server.social_team import People, team
+from tests.support.server.people import FAST, member
+from tests.support.server.team import ADMIN
 from tests.support.server.worker import running
 
-
-class Clock:
-    """Stands still until a test moves it."""
-
-    def __init__(self) -> None:
-        self.now_s = float(int(time.monotonic()))
-
-    def __call__(self) -> float:
-        return self.now_s
-
-
-class People(Team):
-    clock: Clock
-
-    def direct(self, token: str, *users: Any) -> httpx2.Response:
-        return self.ask("POST", "/direct", token, {"Users": users})
-
-    def topic(self, token: str, room: str, text: Any) -> httpx2.Response:
-        return self.ask("PUT", f"/rooms/{room}/topic", token, {"Topic": text})
-
-    def signal(self, *values: Any) -> None:
-        """As if another worker had sent it."""
-        self.worker.call(lambda: self.worker.raft.send(encode_signal(json.dumps(values).encode())))
-        self.ask("GET", "/rooms")
-
-    def wait(self, seconds: int) -> None:
-        for _ in range(seconds):
-            self.clock.now_s += 1
-            self.worker.call(self.worker.server._services.presence.tick)
-            self.ask("GET", "/rooms")
-
-    def told(self, stream: ClientConnection, member: str) -> list[Any]:
-        """That member of all frames so far."""
-        # The first answer shows that the socket's frames were taken, the read that their signals are back.
-        found = []
-        for _ in range(2):
-            self.ask("GET", "/rooms")
-            stream.send("{}")
-            while "Error" not in (frame := json.loads(stream.recv(timeout=20))):
-                found.append(frame)
-        return [frame[member] for frame in found if member in frame]
-
-
-@pytest.fixture
-def team(tmp_path: Path) -> Iterator[People]:
-    clock = Clock()
-    with running(tmp_path, config=FAST, clock_s=clock) as worker:
-        team = People(worker)
-        team.clock = clock
-        team.commit(raise_level(2))
-        team.say("hall", "hello")
-        yield team
-        assert ChatState.decode(team.state.encode()).encode() == team.state.encode()
+__all__ = ["team"]
 
 
 def test_the_same_people_get_the_same_room_and_nobody_else_sees_it(team: People) -> None:

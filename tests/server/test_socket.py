@@ -8,7 +8,6 @@ import logging
 import re
 import socket
 import time
-from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 from urllib.parse import urlencode
@@ -20,33 +19,10 @@ from websockets.sync.client import ClientConnection, connect
 from raftchat.config import Config
 from raftchat.ipc.frames import Refusal
 from raftchat.server.websocket.protocol import SocketProtocol
-from tests.support.server.worker import FakeRaft, Worker, record, running, wait_for
-
-
-@contextlib.contextmanager
-def watching(worker: Worker, query: str = "", **keywords: Any) -> Iterator[ClientConnection]:
-    before = worker.call(lambda: len(worker.server._hub))
-    with connect(f"ws://127.0.0.1:{worker.port}/ws{query}", compression=None, **keywords) as stream:
-        wait_for("subscribed", lambda: worker.call(lambda: len(worker.server._hub)) > before)
-        yield stream
-
-
-def messages(stream: ClientConnection, count: int) -> list[tuple[str, str]]:
-    found = []
-    while len(found) < count:
-        frame = json.loads(stream.recv(timeout=10))
-        if "Post" in frame:
-            found.append((frame["RoomName"], frame["Post"]["Message"]))
-    return found
-
-
-def closed(stream: ClientConnection) -> int:
-    """Read to the end; the code that it was closed with."""
-    while True:
-        try:
-            stream.recv(timeout=10)
-        except ConnectionClosed as end:
-            return end.rcvd.code if end.rcvd else 1006
+from tests.support.server.fake_raft import FakeRaft, record
+from tests.support.server.sockets import closed, messages, silent_reader, watching
+from tests.support.server.worker import Worker, running
+from tests.support.waiting import wait_for
 
 
 def test_every_message_of_every_room(worker: Worker) -> None:
@@ -290,20 +266,6 @@ def test_shutdown_does_not_wait_for_those_that_do_not_read(tmp_path: Path) -> No
         worker.stop()
         assert time.monotonic() - began < 20
         silent.close()
-
-
-def silent_reader(worker: Worker, query: str = "") -> socket.socket:
-    """A WebSocket that never reads after its handshake."""
-    before = worker.call(lambda: len(worker.server._hub))
-    raw = socket.socket()
-    raw.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
-    raw.connect(("127.0.0.1", worker.port))
-    raw.sendall(
-        b"GET /ws%b HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n"
-        b"Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n\r\n" % query.encode()
-    )
-    wait_for("subscribed", lambda: worker.call(lambda: len(worker.server._hub)) > before)
-    return raw
 
 
 def fill(worker: Worker, mebibytes: int) -> None:

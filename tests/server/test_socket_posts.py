@@ -19,7 +19,7 @@ from raftchat.server.monitoring.counters import Counters
 from raftchat.server.services.services import Services
 from raftchat.server.services.sockets.socket_login import SocketLogin
 from raftchat.server.websocket.posts import SocketPosts, WaitingBytes
-from tests.server.test_hub import unframed
+from tests.support.server.sockets import unframed
 
 
 class Worker:

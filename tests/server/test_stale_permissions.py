@@ -8,10 +8,11 @@ from pathlib import Path
 import pytest
 from websockets.sync.client import connect
 
-from tests.server.test_login import FAST
-from tests.server.test_revocation_races import meanwhile
-from tests.server.test_startup import remember
-from tests.support.server.worker import Worker, running, wait_for
+from tests.server.earlier_life import remember
+from tests.support.server.people import FAST
+from tests.support.server.waits import meanwhile
+from tests.support.server.worker import Worker, running
+from tests.support.waiting import wait_for
 
 TAKEN = [
     ("a", {"User": "zoe", "Message": "it is me"}, 3, "name_registered"),

@@ -14,22 +14,16 @@ import pytest
 from websockets.exceptions import InvalidStatus
 from websockets.sync.client import connect
 
-from raftchat import _log
-from raftchat.chat.accounts.account_commands import LOOPBACK, By, Role, register
-from raftchat.chat.rooms.access_commands import make_private
 from raftchat.server.services.applying import replica
-from tests.server.test_login import FAST
-from tests.server.test_posts import problem
-from tests.server.test_revocation_races import meanwhile
-from tests.support.server.worker import TIME_MS, FakeRaft, Worker, record, wait_for
+from tests.server.earlier_life import remember
+from tests.support.answers import problem
+from tests.support.server.fake_raft import TIME_MS, FakeRaft, record
+from tests.support.server.people import FAST
+from tests.support.server.waits import meanwhile
+from tests.support.server.worker import Worker
+from tests.support.waiting import wait_for
 
 FOREIGN = {"Origin": "http://elsewhere.example"}
-
-
-def remember(raft: FakeRaft) -> None:
-    """An earlier life: an administrator, zoe, who owns the room `board`."""
-    zoe = raft.append(_log.pack(*register("zoe", "hash", Role.ADMIN, By(LOOPBACK, ""))))[0]
-    raft.append(_log.pack(*make_private(b"board", By(zoe, ""))))
 
 
 @pytest.fixture

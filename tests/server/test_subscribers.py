@@ -20,10 +20,11 @@ from raftchat.server.services import subscribers
 from raftchat.server.services.applying.applied import Slice, Stage
 from raftchat.server.services.services import Services
 from raftchat.server.services.sockets.account_frames import ACCOUNT_FRAMES, AccountFrame
-from tests.server.test_login import FAST
-from tests.server.test_private_rooms import NAME
-from tests.server.test_social import People
-from tests.support.server.worker import running, wait_for
+from tests.server.social_team import People
+from tests.support.server.people import FAST
+from tests.support.server.team import NAME
+from tests.support.server.worker import running
+from tests.support.waiting import wait_for
 
 
 @pytest.fixture

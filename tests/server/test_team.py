@@ -7,46 +7,16 @@ import json
 from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
-from typing import Any
 
-import httpx2
 import pytest
 
-from raftchat.chat.feature_level import raise_level
 from raftchat.chat.state import ChatState
 from raftchat.chat.team import commands
 from raftchat.chat.team import team as team_part
 from raftchat.client import Client
-from tests.server.test_login import FAST, PASSWORD, login
-from tests.server.test_private_rooms import PROXY, House
-from tests.support.server.worker import Worker, running
-
-
-class Door(House):
-    def __init__(self, worker: Worker) -> None:
-        self.worker = worker
-        self.state = worker.server._replica.state
-        worker.client.headers.update(PROXY)
-        assert self.register("eve", Setup="") == "setup_invalid", "no code is not an empty code"
-        worker.call(lambda: self.entries(raise_level(2, "first"), raise_level(2, "second")))
-        assert self.register("eve", Setup="second") == "setup_invalid"
-        assert self.register("ada", Setup="first") == "admin"
-        self.ada = login(worker, "ada")
-
-    def register(self, user: str, **members: Any) -> str:
-        """The new account's role, or the code of the refusal."""
-        answer = self.ask("POST", "/users", body={"User": user, "Password": PASSWORD, **members}).json()
-        return str(answer.get("code") or answer["Role"])
-
-    def wish(self, token: str = "", **wish: Any) -> httpx2.Response:
-        return self.ask("POST", "/invites", token or self.ada, wish)
-
-    def code(self, token: str = "", **wish: Any) -> str:
-        return str(self.wish(token, **wish).json()["URL"].rpartition("/")[2])
-
-    def join(self, user: str, code: str = "") -> str:
-        assert self.register(user, Invite=code or self.code()) == "member"
-        return login(self.worker, user)
+from tests.support.server.people import FAST, PASSWORD
+from tests.support.server.team import Door
+from tests.support.server.worker import running
 
 
 @pytest.fixture

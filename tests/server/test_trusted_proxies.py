@@ -24,9 +24,10 @@ from raftchat.server.fast_path import http_protocol
 from raftchat.server.http import host_and_tls
 from raftchat.server.http.rate_limits import Connections
 from raftchat.server.http.trusted_proxies import HOPS_MAX, TrustedProxies
-from tests.server.test_login import FAST, PASSWORD, bearer, member
 from tests.support.certificates import Authority
-from tests.support.server.worker import NO_TLS, Worker, read_answer, running, wait_for
+from tests.support.server.people import FAST, PASSWORD, bearer, member
+from tests.support.server.worker import NO_TLS, Worker, read_answer, running
+from tests.support.waiting import wait_for
 
 PROXY, OTHER = "127.0.0.1", "127.0.0.2"
 ANN, BEN = "198.51.100.1", "198.51.100.2"

@@ -18,9 +18,10 @@ from raftchat.chat.messages.message import encode_post
 from raftchat.chat.retention.policy import Policy
 from raftchat.server.services import tails, unread
 from raftchat.server.services.unread import TimeSlices, Unread
-from tests.server.test_own_rooms import ADMIN
+from tests.support.server.fake_raft import TIME_MS
 from tests.support.server.manual_maintenance import ManualMaintenance
-from tests.support.server.worker import TIME_MS, Worker, running
+from tests.support.server.team import ADMIN
+from tests.support.server.worker import Worker, running
 
 HASH = "$argon2id$v=19$m=19456,t=2,p=1$XGCgqICyGVdq80DTMeSbKg$Iih3+Ok25T+pQMW9G+h1B/uE/rITiCymTx1pcH4DspA"
 NAMES = ("yan", "yann", "Zoë", 'o"brien')

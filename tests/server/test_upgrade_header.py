@@ -8,15 +8,12 @@ import time
 
 import pytest
 
-from tests.server.test_http_protocol import GOOD, chunked, connect, post, problem, status
+from tests.server.raw_http import GOOD, chunked, connect, post, problem, status
+from tests.support.server.sockets import HANDSHAKE
 from tests.support.server.worker import Worker, read_answer
 
 H2C = b"Connection: Upgrade, HTTP2-Settings\r\nUpgrade: h2c\r\nHTTP2-Settings: AAEAAEAAAAIAAAAA"
 """As curl and Java send it."""
-HANDSHAKE = (
-    b"Connection: Upgrade\r\nUpgrade: websocket\r\n"
-    b"Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ=="
-)
 OTHERS = [
     H2C,
     b"Upgrade: h2c\r\nConnection: keep-alive\r\nConnection: upgrade",

@@ -17,7 +17,7 @@ from raftchat.config import Config
 from raftchat.server.oidc.failures import Failed
 from raftchat.server.oidc.people import Person
 from raftchat.server.oidc.provider import GOOGLE, Claims
-from tests.server.test_login import PASSWORD, bearer, member, register
+from tests.support.server.people import PASSWORD, bearer, member, register
 from tests.support.server.sign_on import Office, code_of, who
 from tests.support.stand_ins.oidc_provider import DISCOVERY, answer
 

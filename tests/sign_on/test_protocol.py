@@ -16,7 +16,7 @@ import pytest
 import trustme
 
 from raftchat.server.oidc import attempt
-from tests.server.test_login import register
+from tests.support.server.people import register
 from tests.support.server.sign_on import Office, code_of, opened, who
 from tests.support.stand_ins.oidc_provider import DISCOVERY, SECRET, Fault, answer, new_key
 

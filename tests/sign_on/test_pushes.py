@@ -12,8 +12,8 @@ from raftchat.chat.attention.push import SetPolicy
 from raftchat.server.oidc import refreshing
 from raftchat.server.push import logins
 from tests.support.server.sign_on import Office, who
-from tests.support.server.worker import wait_for
 from tests.support.stand_ins.push_service import Phone, PushService
+from tests.support.waiting import wait_for
 
 
 def test_phone_rings_after_a_weekend_and_a_leavers_is_warned_and_removed(

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from raftchat.chat.accounts import account_commands as accounts
-from tests.server.test_login import PASSWORD, bearer, login, member, register
+from tests.support.server.people import PASSWORD, bearer, login, member, register
 from tests.support.server.sign_on import Office, code_of, who
 
 NEW = "a new password"

@@ -15,11 +15,11 @@ from raftchat.chat.accounts.account_commands import register
 from raftchat.chat.commands import RoomTrim, trim_json, trim_rooms
 from raftchat.chat.messages.leftovers import forget_leftovers
 from raftchat.server.slack.calls import METHODS
-from tests.server.test_login import bearer
-from tests.server.test_private_rooms import NAME
 from tests.slack.workspace import Workspace, error_of, running_workspace
 from tests.support.repository import ROOT
-from tests.support.server.worker import TIME_MS
+from tests.support.server.fake_raft import TIME_MS
+from tests.support.server.people import bearer
+from tests.support.server.team import NAME
 
 _MESSAGE = "type user text ts team bot_id app_id bot_profile.{id,name,app_id,team_id,icons,updated,deleted}"
 _CHANNEL = "id name created is_channel is_im is_private is_archived is_member topic.value purpose.value"

@@ -18,9 +18,9 @@ from raftchat.chat.team.commands import set_closed
 from raftchat.server.slack import dispatch
 from raftchat.server.slack.calls import METHODS
 from raftchat.server.slack.upload_urls import upload_path
-from tests.server.test_login import bearer
-from tests.server.test_private_rooms import NAME
 from tests.slack.workspace import Workspace, error_of, running_workspace
+from tests.support.server.people import bearer
+from tests.support.server.team import NAME
 
 USUAL = sorted(name for name, method in METHODS.items() if not method.own_token)
 WRITES = [name for name in USUAL if METHODS[name].writes]

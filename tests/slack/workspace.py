@@ -16,10 +16,10 @@ from raftchat.chat.feature_level import raise_level
 from raftchat.chat.state import ChatState
 from raftchat.server.services.link.raft_link import RaftLink
 from raftchat.server.slack import ids
-from tests.server.test_file_promises import Archive
-from tests.server.test_login import FAST
-from tests.server.test_private_rooms import NAME, PROXY
 from tests.support.bots import make_bot
+from tests.support.server.files import Archive
+from tests.support.server.people import FAST
+from tests.support.server.team import NAME, PROXY
 from tests.support.server.worker import Worker, running
 
 

@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from raftchat.chat.state import ChatState
-from tests.server.test_login import FAST
+from tests.support.server.people import FAST
 from tests.support.server.socket_mode import Office
 from tests.support.server.worker import running
 

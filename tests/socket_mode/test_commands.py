@@ -15,9 +15,10 @@ from raftchat.chat.bots.bot_places import Connect
 from raftchat.client import Client, Ephemeral
 from raftchat.server.slack import ids
 from raftchat.server.slack.socket_mode import commands
-from tests.server.test_posts import problem
-from tests.server.test_private_rooms import NAME, frames
+from tests.support.answers import problem
 from tests.support.server.socket_mode import Office, Socket
+from tests.support.server.sockets import frames
+from tests.support.server.team import NAME
 
 
 def use(office: Office, room: str = "hall", token: str = "", **members: Any) -> httpx2.Response:

@@ -16,10 +16,10 @@ from raftchat.chat.state import ChatState
 from raftchat.ipc.frames import encode_dropped
 from raftchat.server.slack import ids
 from raftchat.server.slack.socket_mode import connection, window
-from tests.server.test_private_rooms import NAME
 from tests.support.server.manual_maintenance import ManualMaintenance, compact_all
 from tests.support.server.socket_mode import Office, Socket, event_of, gists
-from tests.support.server.worker import wait_for
+from tests.support.server.team import NAME
+from tests.support.waiting import wait_for
 
 
 def test_each_kind_of_event_has_slacks_shape(office: Office) -> None:

@@ -6,12 +6,12 @@ import re
 
 import httpx2
 
-from tests.server.test_login import bearer
 from tests.socket_mode.programs import bolt, use_when_connected
 from tests.support.bots import make_bot
 from tests.support.repository import ROOT
+from tests.support.server.people import bearer
 from tests.support.server.socket_mode import Office
-from tests.support.server.worker import wait_for
+from tests.support.waiting import wait_for
 
 
 def test_the_example_rolls_dice_and_answers_a_mention(office: Office) -> None:

@@ -10,18 +10,10 @@ from raftchat._log import CorruptLog
 from raftchat.table.keyspace import Keyspace
 from raftchat.table.layers import Run
 from raftchat.table.table import Table
+from tests.support.storage.table import file_of, flush
 
 NAMES = (b"a", b"b", b"ab", b"x" * 255)
 NUMBERS = (*range(40), 223, 224, 255, 256, 65_535, 65_536, 2**48, 2**64 - 1)
-
-
-def file_of(table, start, stop, index):
-    return Run(b"".join(table.file(start, stop, index, 0)), "some.table", 1)
-
-
-def flush(table):
-    count = len(table.runs)
-    table.adopt([*table.runs, file_of(table, count, count + 1, table.index)], table.index)
 
 
 def in_order(model):

@@ -272,3 +272,18 @@ class Cluster:
     @property
     def _checked(self) -> dict[int, int]:
         return self.__dict__.setdefault("_checked_upto", {})
+
+
+def led(voters: int = 3, learners: int = 0, more: int = 0) -> Cluster:
+    """Node 1 leads; `more` nodes beyond the members are there and empty."""
+    membership = members(range(1, voters + 1), range(voters + 1, voters + 1 + learners))
+    outsiders = range(voters + learners + 1, voters + learners + 1 + more)
+    nodes = [Node(i, membership) for i in membership.members] + [Node(i, Membership()) for i in outsiders]
+    cluster = Cluster(*nodes)
+    cluster.settle()
+    cluster.elect(1)
+    return cluster
+
+
+def change(cluster: Cluster, to: Membership, leader: int = 1) -> int:
+    return cluster[leader].raft.propose_membership(to, 0)

@@ -18,7 +18,9 @@ from raftchat.chat.retention.policy import Policy
 from raftchat.chat.state import ChatState
 from raftchat.datadir import snapshot
 from raftchat.datadir.snapshot import SegmentName, Snapshot
-from tests.support.server.worker import FakeRaft, Worker, wait_for
+from tests.support.server.fake_raft import FakeRaft
+from tests.support.server.worker import Worker
+from tests.support.waiting import wait_for
 
 
 class ManualMaintenance:

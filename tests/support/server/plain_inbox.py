@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
-    from tests.server.test_inbox import Office
+    from tests.support.server.team import Office
 
 
 @dataclass

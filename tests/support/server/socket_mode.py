@@ -10,10 +10,11 @@ from websockets.sync.client import connect
 from raftchat.chat.bots.bot_places import Place
 from raftchat.chat.feature_level import raise_level
 from raftchat.server.slack import ids
-from tests.server.test_login import bearer, member
-from tests.server.test_own_rooms import Team
 from tests.support.bots import make_bot
-from tests.support.server.worker import Worker, wait_for
+from tests.support.server.people import bearer, member
+from tests.support.server.team import Team
+from tests.support.server.worker import Worker
+from tests.support.waiting import wait_for
 
 Json = dict[str, Any]
 

@@ -13,7 +13,7 @@ from raftchat.config import Config
 from raftchat.server.__main__ import load_state
 from raftchat.server.routes.static import web_directory
 from raftchat.server.server import WorkerServer
-from tests.support.server.worker import FakeRaft
+from tests.support.server.fake_raft import FakeRaft
 
 Way = Literal["C", "parser", "ASGI"]
 """How far a request may get: into C, into the Python cycles of the fast path, or only into the application."""

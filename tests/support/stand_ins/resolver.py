@@ -6,6 +6,8 @@ import ipaddress
 import socket
 from typing import Any
 
+import pytest
+
 NOBODYS = "192.0.2.1"
 """RFC 5737: no machine has it."""
 
@@ -26,3 +28,11 @@ class Names(dict[str, list[str]]):
             else (socket.AF_INET, socket.SOCK_STREAM, 6, "", (address, port or 0))
             for address in found
         ]
+
+
+@pytest.fixture
+def names(monkeypatch: pytest.MonkeyPatch) -> Names:
+    """No name is known until the test says what it stands for."""
+    known = Names()
+    monkeypatch.setattr(socket, "getaddrinfo", known.getaddrinfo)
+    return known

@@ -6,8 +6,12 @@ import itertools
 import os
 import shutil
 from pathlib import Path
+from typing import Any
 
 from raftchat import _log
+from raftchat.backup.directory_writer import NewCluster
+from raftchat.backup.restore import Restored, restore
+from raftchat.backup.verify import verify
 from raftchat.chat import keyspaces
 from raftchat.chat.apply import advance
 from raftchat.chat.commands import KIND_POST, KIND_REMOVE_ROOM
@@ -21,6 +25,7 @@ URLS = ["http://127.0.0.1:12379"]
 SEGMENT_SIZE_BYTES = 4096
 
 _ids = itertools.count(1000)
+NEW_URLS = ["http://127.0.0.1:22379", "http://127.0.0.1:32379"]
 
 
 def new_segment_id() -> int:
@@ -187,3 +192,16 @@ def _records(path: Path, file: segment_files.SegmentFile) -> list[tuple[int, str
             found.append((index, data[start : start + key_size].decode(), data[value : start + body_size]))
         offset = start + body_size + (-body_size % 8)
     return found
+
+
+def restored(source: Path, target: Path, member_id: int = 1, epoch: int = 5, **options: Any) -> Restored:
+    cluster = NewCluster(member_id, NEW_URLS, lambda old: epoch, new_segment_id, SEGMENT_SIZE_BYTES)
+    made = restore(str(source), str(target), cluster, **options)
+    report = verify(str(target))
+    assert (report.corrupt, report.unreadable, report.notes) == ([], [], [])
+    return made
+
+
+def state_of(directory):
+    path = max(Path(directory, "snapshots").iterdir())
+    return ChatState.decode(snapshot.load(str(path)).state)

@@ -5,10 +5,15 @@ from __future__ import annotations
 import contextlib
 import itertools
 import os
+import shutil
 import struct
+import tempfile
+from collections.abc import Iterator
 from pathlib import Path
 from types import ModuleType
 from typing import Any
+
+import pytest
 
 SEGMENT_SIZE_BYTES = 4096
 HEADER_BYTES, SEGMENT_HEADER_BYTES = 48, 64
@@ -93,3 +98,22 @@ def descriptors_in(directory: Path) -> list[str]:
         with contextlib.suppress(FileNotFoundError):
             paths.append(os.readlink(f"/proc/self/fd/{fd}"))
     return [path for path in paths if path.startswith(str(directory))]
+
+
+def index_of(segment: Any) -> Path:
+    return Path(segment.path).with_suffix(".idx")
+
+
+def replace(path: Path, data: bytes) -> None:
+    """As the owner would: what somebody has mapped is not written to."""
+    path.with_suffix(".tmp").write_bytes(data)
+    path.with_suffix(".tmp").rename(path)
+
+
+@pytest.fixture
+def fast_directory() -> Iterator[Path]:
+    """In memory where there is such a place: what a sync costs is not what is tested."""
+    memory = Path("/dev/shm")
+    path = Path(tempfile.mkdtemp(prefix="raft-chat-log-", dir=memory if memory.is_dir() else None))
+    yield path
+    shutil.rmtree(path)

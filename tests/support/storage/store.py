@@ -13,7 +13,8 @@ from pathlib import Path
 from typing import Any, cast
 
 from raftchat import _log
-from raftchat.chat.commands import Command
+from raftchat.chat.commands import Command, set_retention
+from raftchat.chat.retention.policy import Policy
 from raftchat.chat.state import ChatState
 from raftchat.config import KIB, Config
 from raftchat.datadir import ownership
@@ -253,3 +254,18 @@ def open_store(
     upkeep = Maintenance(config, identity, opened.start, reader, files, owner, clock, keys)
     hard_state = cast("OsFile", opened.hard_state_file._file)
     return Store(config, path, opened, owner, clock, files, reader, upkeep, hard_state)
+
+
+def again(store: Store) -> Store:
+    """Opened anew, all of the old one applied and nothing proposed any more."""
+    store.owner.leads = False
+    store.rounds(1)
+    store.close()
+    opened = open_store(store.path, store.config, store.clock)
+    opened.owner.commit_index = opened.opened.log.last_index
+    return opened
+
+
+def set_policy(store: Store, policy: Policy | None, room: bytes = b"") -> None:
+    command = set_retention(room, policy)
+    store.owner.append(_log.pack(*command))

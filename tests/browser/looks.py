@@ -1,0 +1,30 @@
+"""Checks and photographs how a page looks."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from playwright.sync_api import Page
+
+from tests.browser import axe
+
+PHONE = {"viewport": {"width": 390, "height": 844}, "is_mobile": True, "has_touch": True, "color_scheme": "dark"}
+ROOT = Path(__file__).parents[2]
+PICTURES = ROOT / "test-output" / "web"
+# Waits for transitions, such as those that a change of size starts.
+AT_REST = """async () => {
+  const frame = () => new Promise((resolve) => requestAnimationFrame(resolve));
+  await frame(); await frame();
+  const ends = (each) => Number.isFinite(each.effect.getComputedTiming().endTime);
+  await Promise.allSettled(document.getAnimations().filter(ends).map((each) => each.finished));
+}"""
+
+
+def assert_accessible(page: Page) -> None:
+    if axe.is_there():
+        assert axe.complaints(page) == []
+
+
+def looks_right(page: Page) -> None:
+    assert page.evaluate("document.documentElement.scrollWidth <= innerWidth")
+    assert not axe.is_there() or axe.complaints(page) == []
