@@ -24,7 +24,8 @@ from bench import history
 from raftchat.datadir import incarnation
 from raftchat.datadir.ownership import bootstrap
 from tests.faults.steady_load import Steady, median_s, share_s
-from tests.support.nodes.cluster import Cluster, Node, wait_for
+from tests.support.nodes.cluster import Cluster, Node
+from tests.support.waiting import wait_for
 
 MESSAGES = int(os.environ.get("RAFTCHAT_BENCH_MESSAGES", "1_000_000"))
 ROOMS = 1_000

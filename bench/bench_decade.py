@@ -25,7 +25,8 @@ from bench.decade.probe import PATIENCE_S, Running, node_on, running, start
 from bench.decade.team import ADMIN, BOT, room_name
 from raftchat.config import MIB, Config
 from tests.faults.steady_load import Sent, Steady, median_s, share_s
-from tests.support.nodes.cluster import Cluster, wait_for
+from tests.support.nodes.cluster import Cluster
+from tests.support.waiting import wait_for
 
 SHIFTS = round(team.SHIFTS * float(os.environ.get("DECADE_PERCENT", "1")) / 100)
 YOUNG_SHIFTS = 10

@@ -16,7 +16,8 @@ import psutil
 
 from bench.bench_history import rss_anon
 from bench.delivery_clients import SAMPLED_EVERY
-from tests.support.nodes.cluster import Cluster, Node, wait_for
+from tests.support.nodes.cluster import Cluster, Node
+from tests.support.waiting import wait_for
 
 SOCKETS = 500
 SILENT = 200

@@ -15,7 +15,8 @@ from contextlib import closing
 from pathlib import Path
 from statistics import median
 
-from tests.support.nodes.cluster import Cluster, Node, wait_for
+from tests.support.nodes.cluster import Cluster, Node
+from tests.support.waiting import wait_for
 
 SIZE_BYTES = 100_000_000
 ROUNDS = 5

@@ -20,7 +20,8 @@ from bench import history, report
 from bench.bench_restart import start_s
 from tests.faults.retention_kit import is_indexed, put
 from tests.faults.steady_load import Steady, median_s
-from tests.support.nodes.cluster import Cluster, Node, wait_for
+from tests.support.nodes.cluster import Cluster, Node
+from tests.support.waiting import wait_for
 
 MESSAGES = int(os.environ.get("RAFTCHAT_BENCH_MESSAGES", "1_000_000"))
 ROOMS = int(os.environ.get("RAFTCHAT_BENCH_ROOMS", "1_000"))

@@ -12,7 +12,8 @@ from pytest_benchmark.fixture import BenchmarkFixture
 
 from bench.scenario import add_figure, run_once
 from tests import released
-from tests.support.nodes.cluster import Cluster, wait_for
+from tests.support.nodes.cluster import Cluster
+from tests.support.waiting import wait_for
 
 
 def spent_ns(cluster: Cluster) -> int:

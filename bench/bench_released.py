@@ -24,7 +24,8 @@ from bench import wrk
 from bench.alternating import Load, compare_loads
 from bench.bench_rest import POST, cpu_s
 from tests import released
-from tests.support.nodes.cluster import Cluster, wait_for
+from tests.support.nodes.cluster import Cluster
+from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.timeout(3600)
 

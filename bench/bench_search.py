@@ -31,7 +31,8 @@ from bench.corpus import UNSPACED, Corpus
 from raftchat import _log
 from raftchat.chat.messages.message import encode_post
 from raftchat.datadir import segment_files
-from tests.support.nodes.cluster import Cluster, Node, wait_for
+from tests.support.nodes.cluster import Cluster, Node
+from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.timeout(3600)
 

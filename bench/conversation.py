@@ -28,7 +28,8 @@ from raftchat.chat.feature_level import raise_level
 from raftchat.chat.messages.message import encode_post
 from raftchat.config import MIB, Config
 from raftchat.datadir.ownership import log_directory
-from tests.support.nodes.cluster import Cluster, wait_for
+from tests.support.nodes.cluster import Cluster
+from tests.support.waiting import wait_for
 
 MESSAGES = 1_250_000
 PEOPLE = 20

@@ -12,7 +12,8 @@ import sys
 import httpx2
 import psutil
 
-from tests.support.nodes.cluster import HOST, free_port, wait_for
+from tests.support.nodes.cluster import HOST, free_port
+from tests.support.waiting import wait_for
 
 
 class StarletteRoute:

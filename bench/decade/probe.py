@@ -12,8 +12,9 @@ import httpx2
 from bench.bench_history import rss_anon
 from bench.decade import team
 from bench.decade.build import History
-from tests.support.nodes.cluster import HOST, Node, free_port, raft_chat, wait_for
+from tests.support.nodes.cluster import HOST, Node, free_port, raft_chat
 from tests.support.plain import NO_TLS
+from tests.support.waiting import wait_for
 
 PATIENCE_S = 1800
 _PROCESS_CPU_CLOCK = 2

@@ -16,7 +16,8 @@ from pathlib import Path
 
 import httpx2
 
-from tests.support.nodes.cluster import HOST, free_port, wait_for
+from tests.support.nodes.cluster import HOST, free_port
+from tests.support.waiting import wait_for
 
 UNPACKED = Path(__file__).resolve().parents[2] / "build" / "peers"
 

@@ -11,10 +11,11 @@ import pytest
 from raftchat.client import SyncClient
 from tests.support.bots import MadeBot, make_bot
 from tests.support.nodes.aged import AUTHOR, FILE, PASSWORD, ROOM, TEXTS, age, compact
-from tests.support.nodes.cluster import Cluster, Node, command, wait_for
+from tests.support.nodes.cluster import Cluster, Node, command
 from tests.support.server.socket_mode import Socket, gists
 from tests.support.stand_ins.hook_receiver import Receiver
 from tests.support.stand_ins.push_service import Phone, PushService
+from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.process
 

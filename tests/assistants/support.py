@@ -14,7 +14,8 @@ import jsonschema_rs
 from raftchat.chat.feature_level import raise_level
 from raftchat.config import Config
 from raftchat.server.mcp.methods import TOOLS
-from tests.support.server.people import FAST, bearer, member
+from tests.support.rest import bearer
+from tests.support.server.people import FAST, member
 from tests.support.server.team import Team
 from tests.support.server.worker import Worker, running
 

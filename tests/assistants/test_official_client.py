@@ -14,7 +14,8 @@ import pytest
 
 from raftchat.client import SyncClient
 from tests.support.examples import finish
-from tests.support.nodes.cluster import Cluster, Node, wait_for
+from tests.support.nodes.cluster import Cluster, Node
+from tests.support.waiting import wait_for
 
 pytestmark = [pytest.mark.process, pytest.mark.deep]
 

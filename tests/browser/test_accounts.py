@@ -10,9 +10,10 @@ from playwright.sync_api import BrowserContext, Page, expect
 
 from tests.support.browser.fixtures import NewContext
 from tests.support.browser.page import enter, log_in, visit
-from tests.support.nodes.cluster import Cluster, Node, wait_for
+from tests.support.nodes.cluster import Cluster, Node
 from tests.support.nodes.people import PASSWORD, register, token_of
 from tests.support.plain import NO_TLS
+from tests.support.waiting import wait_for
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 

@@ -8,9 +8,10 @@ from playwright.sync_api import Page, Route, expect
 
 from tests.support.browser.fixtures import NewContext
 from tests.support.browser.page import enter, visit
-from tests.support.nodes.cluster import Node, wait_for
+from tests.support.nodes.cluster import Node
 from tests.support.nodes.people import register
 from tests.support.plain import NO_TLS
+from tests.support.waiting import wait_for
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 

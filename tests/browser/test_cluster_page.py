@@ -9,7 +9,8 @@ from playwright.sync_api import Page, expect
 from tests.browser.dialogs import act, add_learner, answer
 from tests.support.browser.fixtures import NewContext
 from tests.support.browser.page import open_page, visit
-from tests.support.nodes.cluster import Cluster, Node, wait_for
+from tests.support.nodes.cluster import Cluster, Node
+from tests.support.waiting import wait_for
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 

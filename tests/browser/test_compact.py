@@ -12,8 +12,9 @@ from raftchat.client import SyncClient
 from tests import released
 from tests.support.browser.fixtures import NewContext
 from tests.support.browser.page import log_in
-from tests.support.nodes.cluster import Cluster, wait_for
+from tests.support.nodes.cluster import Cluster
 from tests.support.nodes.people import register, token_of
+from tests.support.waiting import wait_for
 
 pytestmark = [pytest.mark.browser, pytest.mark.process, pytest.mark.deep]
 

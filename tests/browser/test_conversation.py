@@ -13,10 +13,11 @@ from tests.browser.messages import Colleague, as_ada, choose, row
 from tests.browser.refusals import refuse_posts
 from tests.support.browser.fixtures import NewContext
 from tests.support.browser.page import enter, open_room, visit
-from tests.support.nodes.cluster import Cluster, Node, wait_for
+from tests.support.nodes.cluster import Cluster, Node
 from tests.support.nodes.people import register
 from tests.support.nodes.posting import post_all
 from tests.support.plain import NO_TLS
+from tests.support.waiting import wait_for
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 

@@ -15,8 +15,9 @@ from playwright.sync_api import Page, expect
 from tests.browser.refusals import refuse_posts
 from tests.support.browser.fixtures import NewContext
 from tests.support.browser.page import visit
-from tests.support.nodes.cluster import Cluster, Node, wait_for
+from tests.support.nodes.cluster import Cluster, Node
 from tests.support.stand_ins.proxy import network
+from tests.support.waiting import wait_for
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 

@@ -15,8 +15,9 @@ from tests.browser.looks import PHONE, looks_right
 from tests.browser.signing_up import ELSEWHERE
 from tests.support.browser.fixtures import NewContext
 from tests.support.browser.page import enter, log_in, open_page, open_room
-from tests.support.nodes.cluster import Cluster, Node, wait_for
+from tests.support.nodes.cluster import Cluster, Node
 from tests.support.nodes.people import register
+from tests.support.waiting import wait_for
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 

@@ -16,9 +16,10 @@ from playwright.sync_api import Page, expect
 from tests.support.browser.fixtures import NewContext
 from tests.support.browser.page import enter, log_in, open_main_menu
 from tests.support.certificates import Authority, Certificate
-from tests.support.nodes.cluster import Cluster, Node, wait_for
+from tests.support.nodes.cluster import Cluster, Node
 from tests.support.nodes.people import PASSWORD, register
 from tests.support.stand_ins.proxy import https_proxy
+from tests.support.waiting import wait_for
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 

@@ -9,8 +9,9 @@ from playwright.sync_api import Page, expect
 
 from tests.support.browser.fixtures import NewContext
 from tests.support.browser.page import log_in, open_room, visit
-from tests.support.nodes.cluster import Node, wait_for
+from tests.support.nodes.cluster import Node
 from tests.support.nodes.people import register
+from tests.support.waiting import wait_for
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 

@@ -11,9 +11,10 @@ from tests.browser import axe
 from tests.browser.notifications import NOTIFICATIONS, press
 from tests.support.browser.fixtures import NewContext
 from tests.support.browser.page import choose_for_room, enter, log_in, open_room, show_sidebar
-from tests.support.nodes.cluster import Node, wait_for
+from tests.support.nodes.cluster import Node
 from tests.support.nodes.people import asked, register, token_of
 from tests.support.nodes.posting import post_all
+from tests.support.waiting import wait_for
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 

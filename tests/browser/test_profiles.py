@@ -13,8 +13,9 @@ from tests.browser.looks import assert_accessible
 from tests.browser.messages import choose, row
 from tests.support.browser.fixtures import NewContext
 from tests.support.browser.page import log_in, open_page, open_room
-from tests.support.nodes.cluster import Node, wait_for
+from tests.support.nodes.cluster import Node
 from tests.support.nodes.people import register, token_of
+from tests.support.waiting import wait_for
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 

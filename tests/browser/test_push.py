@@ -15,9 +15,10 @@ from playwright.sync_api import Page, Response, expect
 from tests.browser import axe
 from tests.support.browser.fixtures import NewContext
 from tests.support.browser.page import enter, log_in, open_main_menu, open_page, open_room, show_sidebar
-from tests.support.nodes.cluster import Node, wait_for
+from tests.support.nodes.cluster import Node
 from tests.support.nodes.people import PASSWORD, ask, register, token_of
 from tests.support.stand_ins.push_service import Phone, PushService
+from tests.support.waiting import wait_for
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 

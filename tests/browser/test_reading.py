@@ -13,8 +13,9 @@ from playwright.sync_api import Page, Route, WebSocketRoute, expect
 
 from tests.support.browser.fixtures import NewContext
 from tests.support.browser.page import enter, open_account, open_main_menu, open_room, room_link, visit
-from tests.support.nodes.cluster import Node, wait_for
+from tests.support.nodes.cluster import Node
 from tests.support.nodes.posting import post_all
+from tests.support.waiting import wait_for
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 

@@ -12,8 +12,9 @@ from playwright.sync_api import Locator, Page, expect
 from tests.browser.dialogs import agree, press, settings
 from tests.support.browser.fixtures import NewContext
 from tests.support.browser.page import enter, log_in, open_room, room_link, visit
-from tests.support.nodes.cluster import Cluster, Node, wait_for
+from tests.support.nodes.cluster import Cluster, Node
 from tests.support.nodes.people import register, token_of
+from tests.support.waiting import wait_for
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 

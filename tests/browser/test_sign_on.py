@@ -21,11 +21,12 @@ from tests.browser.signing_up import ELSEWHERE
 from tests.support.browser.fixtures import NewContext
 from tests.support.browser.page import enter, log_in, open_page
 from tests.support.nodejs import NODEJS
-from tests.support.nodes.cluster import Cluster, free_port, wait_for
+from tests.support.nodes.cluster import Cluster, free_port
 from tests.support.nodes.people import PASSWORD, register, token_of
 from tests.support.nodes.third_party import AROUND_NGINX, require, running
 from tests.support.stand_ins.oidc_provider import serving
 from tests.support.storage.exports import said, slack
+from tests.support.waiting import wait_for
 
 pytestmark = [pytest.mark.browser, pytest.mark.process, pytest.mark.deep]
 

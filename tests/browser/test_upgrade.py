@@ -5,8 +5,8 @@ from playwright.sync_api import expect
 
 from tests import released
 from tests.support.browser.page import create_room, enter, log_in, open_room, room_link
-from tests.support.nodes.cluster import wait_for
 from tests.support.nodes.people import register
+from tests.support.waiting import wait_for
 
 pytestmark = [pytest.mark.browser, pytest.mark.process, pytest.mark.deep, pytest.mark.timeout(600)]
 

@@ -15,9 +15,10 @@ from playwright.sync_api import Page, expect
 from tests.browser.hostile_texts import ATTACKS
 from tests.support.browser.fixtures import NewContext
 from tests.support.browser.page import create_room, enter, open_room, room_link, visit
-from tests.support.nodes.cluster import Node, wait_for
+from tests.support.nodes.cluster import Node
 from tests.support.nodes.posting import post_all
 from tests.support.plain import NO_TLS
+from tests.support.waiting import wait_for
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 

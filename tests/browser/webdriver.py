@@ -22,7 +22,8 @@ import httpx2
 import psutil
 import pytest
 
-from tests.support.nodes.cluster import free_port, wait_for
+from tests.support.nodes.cluster import free_port
+from tests.support.waiting import wait_for
 
 ENTER, ESCAPE = "\ue007", "\ue00c"
 TIMEOUT_S = 90

@@ -10,6 +10,7 @@ from raftchat.chat.commands import KIND_REMOVE_ROOM, KIND_TRIM, parse_trims
 from raftchat.chat.retention.policy import Policy
 from raftchat.chat.retention.retention import plan
 from raftchat.chat.state import ChatState
+from tests.chat.states import applied
 from tests.support.chat.memory_log import MemoryLog
 
 RECORD_MAX_BYTES = 4096
@@ -27,12 +28,6 @@ class CountingLog(MemoryLog):
     def trim(self, *arguments, **keywords):
         self.looked_up += 1
         return super().trim(*arguments, **keywords)
-
-
-def applied(log):
-    state = ChatState()
-    advance(state, log, 1, log.last_index)
-    return state
 
 
 def planned(log, state, now_ms, cluster=None, rooms=None, **limits):

@@ -7,7 +7,6 @@ import os
 import pty
 import stat
 import subprocess
-from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
 
@@ -20,15 +19,11 @@ from raftchat.cli.secrets import check_out, write_token
 from raftchat.cli.token import token
 from raftchat.cli.user import user
 from tests.support.nodes.cluster import raft_chat
-from tests.support.server.operator import Operator
+from tests.support.server.operator import Operator, operator
 from tests.support.server.people import FAST, PASSWORD, login, member, register, who
 from tests.support.server.worker import running
 
-
-@pytest.fixture
-def operator(tmp_path: Path) -> Iterator[Operator]:
-    with running(tmp_path, config=FAST) as worker:
-        yield Operator(worker, tmp_path)
+__all__ = ["operator"]
 
 
 def test_accounts_from_the_first_administrator_on(operator: Operator) -> None:

@@ -5,8 +5,9 @@ from __future__ import annotations
 from pathlib import Path
 
 from raftchat.chat.feature_level import raise_level
+from tests.support.rest import bearer
 from tests.support.server.operator import Operator
-from tests.support.server.people import FAST, bearer, member
+from tests.support.server.people import FAST, member
 from tests.support.server.worker import running
 from tests.support.waiting import wait_for
 

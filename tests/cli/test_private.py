@@ -4,21 +4,14 @@ from __future__ import annotations
 
 import asyncio
 import json
-from collections.abc import Iterator
-from pathlib import Path
 
 import pytest
 
 from raftchat.client import Client, Refused
-from tests.support.server.operator import Operator
-from tests.support.server.people import FAST, member
-from tests.support.server.worker import running
+from tests.support.server.operator import Operator, operator
+from tests.support.server.people import member
 
-
-@pytest.fixture
-def operator(tmp_path: Path) -> Iterator[Operator]:
-    with running(tmp_path, config=FAST) as worker:
-        yield Operator(worker, tmp_path)
+__all__ = ["operator"]
 
 
 def test_a_private_room_from_its_beginning_to_its_end(operator: Operator) -> None:

@@ -16,9 +16,10 @@ import httpx2
 import pytest
 
 from tests.support.examples import EXAMPLES, finish
-from tests.support.nodes.cluster import Cluster, Node, wait_for
+from tests.support.nodes.cluster import Cluster, Node
 from tests.support.plain import NO_TLS
 from tests.support.storage.exports import Outcome
+from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.process
 

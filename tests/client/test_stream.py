@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import asyncio
 import json
-from collections.abc import Awaitable, Callable, Coroutine
-from typing import Any, TypeVar
+from collections.abc import Awaitable, Callable
+from typing import Any
 
 import pytest
 from websockets.asyncio.server import ServerConnection
@@ -24,13 +24,7 @@ from raftchat.client import (
     Reset,
     stream,
 )
-from tests.client.support import Ceiling, Clock, hello, node, post
-
-T = TypeVar("T")
-
-
-def run(work: Coroutine[Any, Any, T]) -> T:
-    return asyncio.run(asyncio.wait_for(work, 60))
+from tests.client.support import Ceiling, Clock, hello, node, post, run
 
 
 def says(*frames: str, then: Callable[[ServerConnection], Awaitable[None]] | None = None) -> Any:

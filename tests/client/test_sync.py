@@ -19,11 +19,12 @@ import pytest
 from raftchat.chat.feature_level import raise_level
 from raftchat.client import Arrival, Client, Deleted, Edited, Refused, SyncClient, Unknown, Unreachable
 from tests.client.support import Ceiling, Clock, Rest, problem
-from tests.support.nodes.cluster import free_port, wait_for
+from tests.support.nodes.cluster import free_port
 from tests.support.repository import ROOT
 from tests.support.server.files import running_archive
 from tests.support.server.people import FAST, PASSWORD, member
 from tests.support.server.worker import running
+from tests.support.waiting import wait_for
 
 
 @pytest.fixture

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import AsyncIterator, Callable, Coroutine
-from typing import Any, TypeVar
+from typing import Any
 
 import httpx2
 import pytest
@@ -12,15 +12,10 @@ from websockets.asyncio.server import ServerConnection
 
 from raftchat.client import Client, Unknown, Unreachable
 from raftchat.client.nodes import Nodes
-from tests.client.support import Ceiling, Clock, Rest, client, created, hello, node, problem
+from tests.client.support import Ceiling, Clock, Rest, client, created, hello, node, problem, run
 
-T = TypeVar("T")
 Answer = Callable[[httpx2.Request], Coroutine[None, None, httpx2.Response]]
 A, B, C = URLS = ("http://a", "http://b", "http://c")
-
-
-def run(work: Coroutine[Any, Any, T]) -> T:
-    return asyncio.run(asyncio.wait_for(work, 60))
 
 
 async def sent(request: httpx2.Request) -> None:

@@ -3,21 +3,18 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
 
 import pytest
 
 from raftchat.client import Access, Arrival, Client, Refused
-from tests.support.server.people import FAST, PASSWORD, bearer, member
+from tests.support.rest import bearer
+from tests.support.server.fixtures import worker
+from tests.support.server.people import FAST, PASSWORD, member
 from tests.support.server.worker import Worker, running
 
-
-@pytest.fixture
-def worker(tmp_path: Path) -> Iterator[Worker]:
-    with running(tmp_path, config=FAST) as worker:
-        yield worker
+__all__ = ["worker"]
 
 
 def test_a_program_posts_under_its_own_name_until_its_token_is_revoked(worker: Worker) -> None:

@@ -17,13 +17,14 @@ import pytest
 
 from raftchat.client import SyncClient
 from tests.support.certificates import Authority
-from tests.support.nodes.cluster import HOST, Cluster, Node, free_port, wait_for
+from tests.support.nodes.cluster import HOST, Cluster, Node, free_port
 from tests.support.nodes.files import Person
 from tests.support.nodes.people import account
 from tests.support.nodes.small_disk import mounted
 from tests.support.nodes.third_party import DEPLOY, adapted, require, running
 from tests.support.plain import NO_TLS
 from tests.support.stand_ins.push_service import Phone, PushService
+from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.process
 

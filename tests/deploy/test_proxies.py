@@ -23,9 +23,10 @@ from websockets.exceptions import InvalidStatus
 from websockets.sync.client import connect
 
 from tests.support.certificates import Authority
-from tests.support.nodes.cluster import HOST, Cluster, free_port, raft_chat, wait_for
+from tests.support.nodes.cluster import HOST, Cluster, free_port, raft_chat
 from tests.support.nodes.proxies import Site, nginx
 from tests.support.nodes.third_party import as_its_unit, require, running
+from tests.support.waiting import wait_for
 
 pytestmark = [pytest.mark.process, pytest.mark.deep]
 

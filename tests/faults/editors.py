@@ -12,9 +12,10 @@ from typing import Any
 
 import httpx2
 
-from tests.support.nodes.cluster import Node, wait_for
+from tests.support.nodes.cluster import Node
 from tests.support.nodes.people import account
 from tests.support.plain import NO_TLS
+from tests.support.waiting import wait_for
 
 ROOM_MESSAGES = 25
 EARLIER = 7

@@ -13,7 +13,8 @@ from bench import history
 from tests.faults.quiet_disk import quiet_disk
 from tests.faults.retention_kit import is_indexed, occupied_bytes, put
 from tests.faults.steady_load import Sent, Steady
-from tests.support.nodes.cluster import Cluster, wait_for
+from tests.support.nodes.cluster import Cluster
+from tests.support.waiting import wait_for
 
 MIB = 2**20
 HISTORY_MIB = int(os.environ.get("RETENTION_MIB", "64"))

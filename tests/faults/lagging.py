@@ -8,8 +8,9 @@ from typing import Any
 
 import httpx2
 
-from tests.support.nodes.cluster import Node, wait_for
+from tests.support.nodes.cluster import Node
 from tests.support.plain import NO_TLS
+from tests.support.waiting import wait_for
 
 TEXT = "x" * 2_400
 

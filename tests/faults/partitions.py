@@ -12,10 +12,11 @@ import httpx2
 import pytest
 
 from raftchat.config import Config
-from tests.support.nodes.cluster import Node, wait_for
+from tests.support.nodes.cluster import Node
 from tests.support.nodes.namespaces import NetworkCluster
 from tests.support.plain import NO_TLS
 from tests.support.timing import Span
+from tests.support.waiting import wait_for
 
 ELECTION_TIMEOUT_S = Config().election_timeout_ms / 1000
 POST_INTERVAL_S = 0.05

@@ -18,8 +18,9 @@ from raftchat import _log
 from raftchat._log import TERMS_SUFFIX
 from raftchat.chat.messages.message import post_value
 from raftchat.config import Config
-from tests.support.nodes.cluster import Node, wait_for
+from tests.support.nodes.cluster import Node
 from tests.support.plain import NO_TLS
+from tests.support.waiting import wait_for
 
 Message = dict[str, Any]
 Rooms = dict[str, list[Message]]

@@ -18,9 +18,10 @@ from bench import history
 from raftchat.datadir.files import free_bytes
 from tests.faults.lagging import fill, leave_behind, status
 from tests.support.certificates import Authority
-from tests.support.nodes.cluster import Cluster, Node, new_key, tell_the_same, wait_for
+from tests.support.nodes.cluster import Cluster, Node, new_key, tell_the_same
 from tests.support.nodes.small_disk import mounted
 from tests.support.plain import NO_TLS
+from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.process
 KEPT = 300

@@ -15,7 +15,8 @@ import pytest
 
 from bench import history
 from tests.faults.retention_kit import Rooms, details, held_by_all, left_by_age, posted_s, put
-from tests.support.nodes.cluster import Cluster, Node, wait_for
+from tests.support.nodes.cluster import Cluster, Node
+from tests.support.waiting import wait_for
 
 LIBRARY = next(iter(glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")), "")
 

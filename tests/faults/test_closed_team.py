@@ -11,10 +11,11 @@ import pytest
 from websockets.sync.client import connect
 
 from tests import released
-from tests.support.nodes.cluster import Cluster, Node, command, raft_chat, wait_for
+from tests.support.nodes.cluster import Cluster, Node, command, raft_chat
 from tests.support.nodes.people import PASSWORD, asked, setup_link
 from tests.support.server.sockets import frames_until_closed
 from tests.support.server.team import POST
+from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.process
 

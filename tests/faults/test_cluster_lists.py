@@ -10,8 +10,9 @@ from collections.abc import Callable, Sequence
 import httpx2
 import pytest
 
-from tests.support.nodes.cluster import Cluster, Node, tell_the_same, wait_for
+from tests.support.nodes.cluster import Cluster, Node, tell_the_same
 from tests.support.plain import NO_TLS
+from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.process
 

@@ -22,8 +22,9 @@ from raftchat.console.exits import CANNOT_START, CORRUPT, NodeFailed
 from raftchat.datadir import incarnation, ownership
 from raftchat.datadir.errors import StorageError
 from raftchat.node.open_directory import open_directory
-from tests.support.nodes.cluster import Cluster, wait_for
+from tests.support.nodes.cluster import Cluster
 from tests.support.storage.data_dir import URLS, DataDir
+from tests.support.waiting import wait_for
 
 FLIPS_OF_EACH_FILE = 20
 CONFIG = Config(segment_size_bytes=512 * 1024)

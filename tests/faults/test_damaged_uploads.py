@@ -7,8 +7,9 @@ from hashlib import sha256
 
 import pytest
 
-from tests.support.nodes.cluster import Cluster, wait_for
+from tests.support.nodes.cluster import Cluster
 from tests.support.nodes.files import FLAGS, Person, lacks_nothing, path_of
+from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.process
 

@@ -12,8 +12,9 @@ from pathlib import Path
 import httpx2
 import pytest
 
-from tests.support.nodes.cluster import Cluster, Node, wait_for
+from tests.support.nodes.cluster import Cluster, Node
 from tests.support.plain import NO_TLS
+from tests.support.waiting import wait_for
 
 pytestmark = [
     pytest.mark.process,

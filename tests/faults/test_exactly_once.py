@@ -20,8 +20,9 @@ from urllib.parse import urlsplit
 import httpx2
 import pytest
 
-from tests.support.nodes.cluster import Cluster, Node, wait_for
+from tests.support.nodes.cluster import Cluster, Node
 from tests.support.plain import NO_TLS
+from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.process
 POSTS = int(os.environ.get("EXACTLY_ONCE_POSTS", "600"))

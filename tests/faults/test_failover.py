@@ -16,10 +16,11 @@ import pytest
 
 from tests.faults.timed import ELECTION_TIMEOUT_S, KILLS, kill_leaders, time_to_next_201
 from tests.support.nodes.checker import check
-from tests.support.nodes.cluster import Cluster, wait_for
+from tests.support.nodes.cluster import Cluster
 from tests.support.nodes.history import Outcome
 from tests.support.nodes.load import Load
 from tests.support.timing import on_a_slow_machine
+from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.process
 

@@ -22,10 +22,11 @@ from websockets.sync.client import connect
 
 from raftchat.client import Client
 from tests.support.nodejs import NODEJS
-from tests.support.nodes.cluster import HOST, Cluster, Node, wait_for, with_limits
+from tests.support.nodes.cluster import HOST, Cluster, Node, with_limits
 from tests.support.nodes.files import PNG, Person, code, path_of
 from tests.support.nodes.people import PASSWORD, account
 from tests.support.repository import ROOT
+from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.process
 

@@ -25,9 +25,10 @@ from raftchat.backup.verify import verify
 from raftchat.datadir.errors import CorruptFile
 from raftchat.datadir.file_store import FileStore
 from tests.support.certificates import Authority
-from tests.support.nodes.cluster import Cluster, new_key, wait_for, with_limits
+from tests.support.nodes.cluster import Cluster, new_key, with_limits
 from tests.support.nodes.files import FLAGS, PNG, Person, code, lacks_nothing, path_of, stored
 from tests.support.nodes.small_disk import mounted
+from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.process
 

@@ -7,7 +7,8 @@ from collections.abc import Callable
 
 import pytest
 
-from tests.support.nodes.cluster import Cluster, command, wait_for
+from tests.support.nodes.cluster import Cluster, command
+from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.process
 

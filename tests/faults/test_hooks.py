@@ -13,9 +13,10 @@ import pytest
 
 from raftchat.server.outgoing.sender import PAUSE_MAX_S
 from tests.support.nodes.aged import also_aged
-from tests.support.nodes.cluster import Cluster, Node, command, free_port, wait_for
+from tests.support.nodes.cluster import Cluster, Node, command, free_port
 from tests.support.nodes.people import asked
 from tests.support.stand_ins.hook_receiver import Receiver
+from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.process
 OUTAGE_S = int(os.environ.get("HOOK_OUTAGE_S", "1"))

@@ -6,8 +6,9 @@ from collections.abc import Callable, Iterator
 
 import pytest
 
-from tests.support.nodes.cluster import tell_the_same, wait_for
+from tests.support.nodes.cluster import tell_the_same
 from tests.support.nodes.namespaces import AVAILABLE, NamedCluster
+from tests.support.waiting import wait_for
 
 pytestmark = [
     pytest.mark.process,

@@ -21,9 +21,10 @@ from raftchat.backup.restore import restore
 from raftchat.backup.verify import verify
 from raftchat.import_export.exporting import export
 from tests.faults.hot_copy import Chatter, Expected, copy_in_disorder
-from tests.support.nodes.cluster import Cluster, Node, command, wait_for
+from tests.support.nodes.cluster import Cluster, Node, command
 from tests.support.plain import NO_TLS
 from tests.support.storage.data_dir import contents, new_segment_id
+from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.process
 

@@ -18,7 +18,8 @@ from trustme import KeyType
 from websockets.sync.client import connect
 
 from tests.support.certificates import Authority
-from tests.support.nodes.cluster import Cluster, Node, raft_chat, wait_for
+from tests.support.nodes.cluster import Cluster, Node, raft_chat
+from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.process
 

@@ -9,8 +9,9 @@ from collections.abc import Callable
 import httpx2
 import pytest
 
-from tests.support.nodes.cluster import HOST, Cluster, Node, free_port, raft_chat, wait_for
+from tests.support.nodes.cluster import HOST, Cluster, Node, free_port, raft_chat
 from tests.support.plain import NO_TLS
+from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.process
 

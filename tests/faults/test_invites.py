@@ -9,8 +9,9 @@ import pytest
 from click.testing import CliRunner
 
 from raftchat.cli import main
-from tests.support.nodes.cluster import Cluster, Node, wait_for
+from tests.support.nodes.cluster import Cluster, Node
 from tests.support.nodes.people import PASSWORD, asked, setup_link
+from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.process
 

@@ -14,7 +14,8 @@ import pytest
 
 from tests.support.nodes.checker import check
 from tests.support.nodes.cluster import Cluster, Node
-from tests.support.nodes.load import Load, until
+from tests.support.nodes.load import Load
+from tests.support.waiting import until
 
 pytestmark = pytest.mark.process
 KILLS = int(os.environ.get("RANDOM_KILLS", "100"))

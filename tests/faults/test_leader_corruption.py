@@ -10,7 +10,8 @@ from pathlib import Path
 import pytest
 
 from bench import history
-from tests.support.nodes.cluster import Cluster, wait_for
+from tests.support.nodes.cluster import Cluster
+from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.process
 

@@ -19,9 +19,10 @@ from raftchat.config import Config
 from tests.faults.frames import next_frame
 from tests.faults.timed import Growing, grow_to_five_and_shrink
 from tests.support.nodes.aged import also_aged
-from tests.support.nodes.cluster import HOST, Cluster, Node, free_port, raft_chat, tell_the_same, wait_for
+from tests.support.nodes.cluster import HOST, Cluster, Node, free_port, raft_chat, tell_the_same
 from tests.support.plain import NO_TLS
 from tests.support.timing import longest_s, on_a_slow_machine
+from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.process
 ELECTION_TIMEOUT_S = Config().election_timeout_ms / 1000

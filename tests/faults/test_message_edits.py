@@ -13,7 +13,8 @@ import pytest
 from websockets.sync.client import connect
 
 from tests.faults.edited_room import SMALL, Chat, ask, files_with
-from tests.support.nodes.cluster import Cluster, Node, command, wait_for
+from tests.support.nodes.cluster import Cluster, Node, command
+from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.process
 

@@ -10,8 +10,10 @@ from typing import Any
 import pytest
 from websockets.sync.client import ClientConnection, connect
 
-from tests.support.nodes.cluster import Cluster, Node, wait_for
-from tests.support.nodes.people import account, asked, bearer
+from tests.support.nodes.cluster import Cluster, Node
+from tests.support.nodes.people import account, asked
+from tests.support.rest import bearer
+from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.process
 

@@ -19,10 +19,10 @@ import pytest
 from bench import history
 from tests.faults.retention_kit import put
 from tests.faults.steady_load import Steady
-from tests.support.answers import links
 from tests.support.nodes.cluster import Cluster
 from tests.support.pagination import check, identity
 from tests.support.plain import NO_TLS
+from tests.support.rest import links
 
 pytestmark = pytest.mark.process
 T = TypeVar("T", int, str)

@@ -19,8 +19,9 @@ from raftchat.peers.codec import encode
 from raftchat.peers.handshake import Continue, Dialled
 from raftchat.peers.key_proof import ClusterKeys
 from raftchat.raft.messages import RequestVote, TimeoutNow
-from tests.support.nodes.cluster import Cluster, Node, new_key, wait_for
+from tests.support.nodes.cluster import Cluster, Node, new_key
 from tests.support.plain import NO_TLS
+from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.process
 

@@ -14,7 +14,8 @@ import pytest
 from trustme import KeyType
 
 from tests.support.certificates import Authority
-from tests.support.nodes.cluster import Cluster, Node, free_port, raft_chat, wait_for
+from tests.support.nodes.cluster import Cluster, Node, free_port, raft_chat
+from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.process
 

@@ -11,8 +11,9 @@ from pathlib import Path
 import pytest
 
 from raftchat.client import Client, Deleted, PeopleChanged, SyncClient
-from tests.support.nodes.cluster import Cluster, command, wait_for
+from tests.support.nodes.cluster import Cluster, command
 from tests.support.nodes.people import PASSWORD, account
+from tests.support.waiting import wait_for
 
 pytestmark = [pytest.mark.process, pytest.mark.deep]
 

@@ -15,8 +15,10 @@ from websockets.exceptions import ConnectionClosed
 from websockets.sync.client import ClientConnection, connect
 
 from tests.faults.frames import next_frame
-from tests.support.nodes.cluster import Cluster, Node, wait_for
-from tests.support.nodes.people import account, asked, bearer
+from tests.support.nodes.cluster import Cluster, Node
+from tests.support.nodes.people import account, asked
+from tests.support.rest import bearer
+from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.process
 CUT_OFF_WITHIN_S = 1.0

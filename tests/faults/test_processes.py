@@ -13,10 +13,11 @@ import pytest
 
 from tests.faults.timed import stop_the_leader_under_posts
 from tests.support.nodes.checker import check
-from tests.support.nodes.cluster import Cluster, wait_for
+from tests.support.nodes.cluster import Cluster
 from tests.support.nodes.history import Outcome
 from tests.support.nodes.load import Load
 from tests.support.timing import longest_s
+from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.process
 

@@ -19,11 +19,12 @@ import pytest
 from raftchat.client import SyncClient
 from raftchat.server.push.backlog import UNREAD_FOR_S
 from tests.support.nodes.aged import also_aged
-from tests.support.nodes.cluster import Cluster, Node, command, wait_for
+from tests.support.nodes.cluster import Cluster, Node, command
 from tests.support.nodes.people import PASSWORD, account
 from tests.support.server.plain_inbox import Person, Said, act_at_random, require_plain_scan
 from tests.support.server.team import Office
 from tests.support.stand_ins.push_service import Phone, PushService
+from tests.support.waiting import wait_for
 
 pytestmark = [pytest.mark.process, pytest.mark.deep]
 

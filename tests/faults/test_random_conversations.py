@@ -31,6 +31,7 @@ from raftchat.client import (
 )
 from tests.support.nodes.cluster import Cluster
 from tests.support.nodes.people import account
+from tests.support.waiting import until
 
 SECONDS = int(os.environ.get("TALK_SECONDS", "6"))
 KILL_EVERY_S = min(10, SECONDS / 2)
@@ -157,25 +158,19 @@ class Person:
                 assert (record.unread, record.mentions) == (min(1000, len(unread)), mentions)
                 assert record.read_id == self.marks_set.get(room, 0)
                 # Records and topics do not come in the order of the log, so they may follow the last message.
-                await until(lambda r=record: self.marks_told.get(r.room.name, 0) == r.read_id)
-                await until(lambda r=record: self.topics.get(r.room.name, "") == r.room.topic)
-
-
-async def until(holds) -> None:
-    async with asyncio.timeout(60):
-        while not holds():  # noqa: ASYNC110 (processes set no events)
-            await asyncio.sleep(0.05)
+                await until("the mark is told", lambda r=record: self.marks_told.get(r.room.name, 0) == r.read_id, 60)
+                await until("the topic is told", lambda r=record: self.topics.get(r.room.name, "") == r.room.topic, 60)
 
 
 async def kill_in_turn(cluster: Cluster, done: Acknowledged, over: asyncio.Event) -> None:
     loop = asyncio.get_running_loop()
-    await until(lambda: done.acts["react"] > 10)
+    await until("reactions", lambda: done.acts["react"] > 10, 60)
     began_s = loop.time()
     for turn in range(int(SECONDS / KILL_EVERY_S)):
         node = cluster[turn % 3 + 1] if turn % 2 else await asyncio.to_thread(cluster.leader)
         node.kill()
         done.acts["kill"] += 1
-        await until(lambda node=node: not node.leftovers())
+        await until("no process is left", lambda node=node: not node.leftovers(), 60)
         node.start()
         await asyncio.to_thread(node.wait_ready)
         await asyncio.sleep(began_s + (turn + 1) * KILL_EVERY_S - loop.time())
@@ -211,7 +206,7 @@ async def run(cluster: Cluster, tokens: dict[str, str]) -> None:
         await asyncio.gather(kill_in_turn(cluster, done, over), *(person.talk(over) for person in people))
         end = (await first.post("hall", None, "end")).id
         done.mentions[end], done.parents[end] = (), None
-        await until(lambda: all(end in person.messages["hall"] for person in people))
+        await until("the last message", lambda: all(end in person.messages["hall"] for person in people), 60)
         await asyncio.gather(*(person.compare(url) for person in people for url in urls))
         for task in listening:
             task.cancel()

@@ -16,8 +16,9 @@ from pathlib import Path
 
 import pytest
 
-from tests.support.nodes.cluster import START_TIMEOUT_S, STOP_TIMEOUT_S, new_key, raft_chat, wait_for
+from tests.support.nodes.cluster import START_TIMEOUT_S, STOP_TIMEOUT_S, new_key, raft_chat
 from tests.support.nodes.namespaces import AVAILABLE, NamedCluster
+from tests.support.waiting import wait_for
 
 pytestmark = [
     pytest.mark.process,

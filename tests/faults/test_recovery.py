@@ -16,8 +16,9 @@ import httpx2
 import pytest
 
 from tests.faults.hot_copy import Chatter, copy_in_disorder
-from tests.support.nodes.cluster import Cluster, Node, command, raft_chat, tell_the_same, wait_for
+from tests.support.nodes.cluster import Cluster, Node, command, raft_chat, tell_the_same
 from tests.support.plain import NO_TLS
+from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.process
 

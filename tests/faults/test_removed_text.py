@@ -15,8 +15,9 @@ import httpx2
 import pytest
 
 from tests.faults.edited_room import Chat, ask
-from tests.support.nodes.cluster import Cluster, wait_for
+from tests.support.nodes.cluster import Cluster
 from tests.support.plain import NO_TLS
+from tests.support.waiting import wait_for
 
 pytestmark = [pytest.mark.process, pytest.mark.deep]
 

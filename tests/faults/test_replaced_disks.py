@@ -18,9 +18,10 @@ import pytest
 
 from raftchat.datadir.file_store import FileStore
 from tests.faults.steady_load import Steady
-from tests.support.nodes.cluster import Cluster, Node, command, raft_chat, wait_for
+from tests.support.nodes.cluster import Cluster, Node, command, raft_chat
 from tests.support.nodes.files import FLAGS, Person, code, path_of, stored
 from tests.support.nodes.namespaces import AVAILABLE, NetworkCluster
+from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.process
 

@@ -9,8 +9,9 @@ import pytest
 from click.testing import CliRunner
 
 from raftchat.cli import main
-from tests.support.nodes.cluster import Cluster, wait_for
+from tests.support.nodes.cluster import Cluster
 from tests.support.nodes.people import PASSWORD, asked
+from tests.support.waiting import wait_for
 
 pytestmark = [pytest.mark.process, pytest.mark.deep]
 

@@ -33,8 +33,9 @@ from tests.faults.retention_kit import (
     put,
 )
 from tests.faults.steady_load import Steady
-from tests.support.nodes.cluster import Cluster, Node, raft_chat, wait_for
+from tests.support.nodes.cluster import Cluster, Node, raft_chat
 from tests.support.plain import NO_TLS
+from tests.support.waiting import wait_for
 
 __all__ = ["disk"]
 

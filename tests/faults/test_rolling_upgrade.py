@@ -14,10 +14,11 @@ from tests import released
 from tests.faults.editors import Editor
 from tests.faults.lagging import fill, leave_behind
 from tests.faults.retention_kit import put
-from tests.support.nodes.cluster import Cluster, Node, raft_chat, tell_the_same, wait_for, with_limits
+from tests.support.nodes.cluster import Cluster, Node, raft_chat, tell_the_same, with_limits
 from tests.support.nodes.files import Person
 from tests.support.nodes.load import Load
 from tests.support.nodes.people import account, asked
+from tests.support.waiting import wait_for
 
 pytestmark = [pytest.mark.process, pytest.mark.timeout(600)]
 

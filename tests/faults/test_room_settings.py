@@ -10,9 +10,10 @@ import httpx2
 import pytest
 
 from raftchat.client import Refused, RoomSettings, SyncClient
-from tests.support.nodes.cluster import Cluster, command, wait_for
+from tests.support.nodes.cluster import Cluster, command
 from tests.support.nodes.people import PASSWORD, account
 from tests.support.plain import NO_TLS
+from tests.support.waiting import wait_for
 
 pytestmark = [pytest.mark.process, pytest.mark.deep]
 

@@ -11,8 +11,9 @@ import pytest
 from raftchat._log import TERMS_SUFFIX
 from tests import released
 from tests.faults.edited_room import SMALL, files_with
-from tests.support.nodes.cluster import Cluster, Node, command, raft_chat, wait_for
+from tests.support.nodes.cluster import Cluster, Node, command, raft_chat
 from tests.support.nodes.people import account, asked
+from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.process
 

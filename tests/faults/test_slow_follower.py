@@ -11,8 +11,9 @@ import httpx2
 import pytest
 
 from raftchat.config import MIB, Config
-from tests.support.nodes.cluster import Cluster, Node, wait_for
+from tests.support.nodes.cluster import Cluster, Node
 from tests.support.plain import NO_TLS
+from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.process
 TEXT = "x" * 30_000

@@ -21,8 +21,9 @@ from raftchat.client import (
     TopicChanged,
     Typing,
 )
-from tests.support.nodes.cluster import Cluster, Node, wait_for
+from tests.support.nodes.cluster import Cluster, Node
 from tests.support.nodes.people import account
+from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.process
 

@@ -9,8 +9,9 @@ from typing import Any
 
 import pytest
 
-from tests.support.nodes.cluster import Cluster, Node, wait_for
+from tests.support.nodes.cluster import Cluster, Node
 from tests.support.timing import on_a_slow_machine
+from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.process
 

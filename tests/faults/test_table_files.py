@@ -25,10 +25,12 @@ from raftchat.chat.conversation.commands import react
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.state import ChatState
 from raftchat.datadir import snapshot
-from tests.support.nodes.cluster import Cluster, Node, command, raft_chat, wait_for, with_limits
-from tests.support.nodes.people import account, asked, bearer
+from tests.support.nodes.cluster import Cluster, Node, command, raft_chat, with_limits
+from tests.support.nodes.people import account, asked
 from tests.support.nodes.small_disk import TEXT, fill_all, mounted
+from tests.support.rest import bearer
 from tests.support.storage.data_dir import DataDir, new_segment_id
+from tests.support.waiting import wait_for
 
 pytestmark = [pytest.mark.process, pytest.mark.deep, pytest.mark.timeout(300)]
 

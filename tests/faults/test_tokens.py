@@ -16,8 +16,9 @@ from websockets.exceptions import InvalidStatus
 from websockets.sync.client import connect
 
 from tests.support.nodes.cluster import Cluster, Node
-from tests.support.nodes.people import PASSWORD, bearer
+from tests.support.nodes.people import PASSWORD
 from tests.support.plain import NO_TLS
+from tests.support.rest import bearer
 
 pytestmark = pytest.mark.process
 ALPHABET = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"

@@ -19,10 +19,11 @@ from websockets.sync.client import connect
 
 from raftchat.config import Config
 from tests.support.nodes.checker import check
-from tests.support.nodes.cluster import Cluster, Node, wait_for
-from tests.support.nodes.load import Load, until
+from tests.support.nodes.cluster import Cluster, Node
+from tests.support.nodes.load import Load
 from tests.support.plain import NO_TLS
 from tests.support.timing import Span
+from tests.support.waiting import until, wait_for
 
 PASSWORD = "correct horse battery staple"
 REVOKED_WITHIN_S = 1.0

@@ -19,7 +19,8 @@ import httpx2
 import pytest
 
 from raftchat.datadir import snapshot
-from tests.support.nodes.cluster import Cluster, Node, wait_for, with_limits
+from tests.support.nodes.cluster import Cluster, Node, with_limits
+from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.process
 FORMATS = sorted(path.parent for path in Path(__file__).parent.glob("*/directory.tar.xz"))

@@ -15,8 +15,9 @@ from raftchat.datadir.errors import StorageError
 from raftchat.import_export import staging
 from raftchat.import_export.archive import Archive
 from raftchat.import_export.exporting import export
-from tests.support.nodes.cluster import Cluster, command, wait_for
+from tests.support.nodes.cluster import Cluster, command
 from tests.support.storage.exports import Outcome, exported, imported, lines, said, slack, ts, write_zip
+from tests.support.waiting import wait_for
 
 MESSAGES = int(os.environ.get("IMPORT_MESSAGES", "2000"))
 PEOPLE, ROOMS, BLOCK = min(500, MESSAGES // 100), 20, 100

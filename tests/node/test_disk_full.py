@@ -16,9 +16,10 @@ import pytest
 from raftchat.datadir import identity, incarnation
 from raftchat.node.membership.removal import RemovalDetector
 from raftchat.raft import Membership
-from tests.support.nodes.cluster import Cluster, Node, tell_the_same, wait_for
+from tests.support.nodes.cluster import Cluster, Node, tell_the_same
 from tests.support.nodes.small_disk import DISK_BYTES, TEXT, fill_all, mounted
 from tests.support.plain import NO_TLS
+from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.process
 

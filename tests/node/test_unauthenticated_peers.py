@@ -20,7 +20,8 @@ from raftchat.peers.key_proof import ClusterKeys
 from raftchat.peers.sealed_frames import seal
 from raftchat.peers.security import PeerSecurity
 from raftchat.raft.messages import AppendReply, RequestVote, TimeoutNow
-from tests.support.raft.transport import CONFIG, Node, listen, run, two, until, urls
+from tests.support.raft.transport import CONFIG, Node, listen, run, two, urls
+from tests.support.waiting import until
 
 KEYED, STRANGE = PeerSecurity(ClusterKeys([b"k" * 32])), PeerSecurity(ClusterKeys([b"s" * 32]))
 FORGED: list[WireMessage] = [TimeoutNow(2, 7), RequestVote(2, (1 << 61), 9, 9, False, False)]

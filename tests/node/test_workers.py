@@ -4,11 +4,10 @@ from __future__ import annotations
 
 import asyncio
 import socket
-from collections.abc import Callable, Coroutine
+from collections.abc import Callable
 from typing import Any
 
 import pytest
-import uvloop
 
 from raftchat.chat.accounts.attempts import LoginSource
 from raftchat.config import Config
@@ -16,6 +15,8 @@ from raftchat.ipc import frames
 from raftchat.ipc.frames import Accepted, FrameReader, FrameType, Hello, Leader, Refusal
 from raftchat.node.workers import LATE_SIGNALS_MAX_BYTES, Worker, Workers
 from tests.node.fake_segment import Segment
+from tests.support.raft.transport import run
+from tests.support.waiting import until
 
 CONFIG = Config()
 
@@ -101,17 +102,6 @@ async def connect(node: Node, number: int = 1) -> FakeWorker:
     return worker
 
 
-async def until(probe: Any) -> None:
-    async with asyncio.timeout(30):
-        while not probe():  # noqa: ASYNC110 (nobody tells)
-            await asyncio.sleep(0.002)
-
-
-def run(scenario: Coroutine[Any, Any, None]) -> None:
-    with asyncio.Runner(loop_factory=uvloop.new_event_loop) as runner:
-        runner.run(asyncio.wait_for(scenario, 60))
-
-
 def test_a_worker_is_told_where_things_stand_and_then_what_changes() -> None:
     async def scenario() -> None:
         node = Node()
@@ -179,13 +169,13 @@ def test_requests_reach_the_driver_and_answers_come_before_the_commit_that_cover
         node = Node()
         worker = await connect(node)
         await worker.send(frames.encode_propose(5, [b"records"]) + frames.encode_read(6) + frames.encode_serving())
-        await until(lambda: len(node.asked) == 2 and node.serving == [1])
+        await until("asked and serving", lambda: len(node.asked) == 2 and node.serving == [1])
         client = node.asked[0][0]
         assert [asked[1:] for asked in node.asked] == [("propose", 5, b"records"), ("read", 6, b"")]
         assert node.inputs == 2
         node.needs_turn = False
         await worker.send(frames.encode_read(7))
-        await until(lambda: len(node.asked) == 3)
+        await until("asked again", lambda: len(node.asked) == 3)
         assert node.inputs == 2, "a read that needed no turn"
         node.workers.commit(9)
         client.accepted(Accepted(5, 9, 1, 1000))
@@ -213,13 +203,13 @@ def test_counters_are_summed_and_never_go_back_when_a_worker_ends_but_gauges_do(
         one, two = await connect(node, 1), await connect(node, 2)
         await one.send(frames.encode_counters({"posts": 5, "seconds": 0.5, "sockets_open": 3}))
         await two.send(frames.encode_counters({"posts": 2, "sockets_open": 1}))
-        await until(lambda: node.workers.counters() == {"posts": 7, "seconds": 0.5, "sockets_open": 4})
+        await until("counted", lambda: node.workers.counters() == {"posts": 7, "seconds": 0.5, "sockets_open": 4})
         one.sock.close()
-        await until(lambda: len(node.workers) == 1)
+        await until("one worker left", lambda: len(node.workers) == 1)
         assert node.workers.counters() == {"posts": 7, "seconds": 0.5, "sockets_open": 1}
         again = await connect(node, 1)
         await again.send(frames.encode_counters({"posts": 1}))
-        await until(lambda: node.workers.counters()["posts"] == 8)
+        await until("counted on", lambda: node.workers.counters()["posts"] == 8)
 
     run(scenario())
 
@@ -230,7 +220,7 @@ def test_a_worker_that_stands_still_is_told_the_last_commit_and_costs_no_memory(
         worker = await connect(node)
         (client,) = node.workers._workers
         await worker.send(frames.encode_read(1))
-        await until(lambda: len(node.asked) == 1)
+        await until("asked", lambda: len(node.asked) == 1)
         for index in range(100_000):
             node.workers.commit(index)
             node.workers.flush()
@@ -275,7 +265,7 @@ def test_that_a_batch_was_accepted_comes_with_its_commit_and_soon_without_one() 
         node = Node()
         worker = await connect(node)
         await worker.send(frames.encode_propose(1, [b"records"]))
-        await until(lambda: len(node.asked) == 1)
+        await until("asked", lambda: len(node.asked) == 1)
         client = node.asked[0][0]
         client.accepted(Accepted(1, 9, 1, 1000))
         node.workers.flush()
@@ -302,7 +292,7 @@ def test_attempts_are_passed_on_and_answered_under_their_context() -> None:
         assert kind == FrameType.ATTEMPTED
         assert frames.decode_attempted(memoryview(body)) == (77, 1)
         await worker.send(frames.encode_attempt(0, *who[:2], near=True, right=True))
-        await until(lambda: node.attempts == [("ask", who), ("right", who)])
+        await until("attempts told", lambda: node.attempts == [("ask", who), ("right", who)])
 
     run(scenario())
 
@@ -312,9 +302,9 @@ def test_a_bad_frame_disconnects_that_worker_alone() -> None:
         node = Node()
         bad, good = await connect(node, 1), await connect(node, 2)
         await bad.send(frames.encode_commit(5))  # not a worker's to send
-        await until(lambda: len(node.workers) == 1)
+        await until("one worker left", lambda: len(node.workers) == 1)
         await good.send(frames.encode_read(1))
-        await until(lambda: len(node.asked) == 1)
+        await until("asked", lambda: len(node.asked) == 1)
         # An answer for the one that is gone goes nowhere.
         node.workers.commit(3)
         node.workers.flush()
@@ -328,7 +318,7 @@ def test_a_worker_that_died_before_it_was_connected_costs_nobody_else_a_descript
         ours, theirs = socket.socketpair()
         theirs.close()
         await node.workers.connect(1, ours)
-        await until(lambda: len(node.workers) == 0)
+        await until("no worker left", lambda: len(node.workers) == 0)
         # As long as the object holds the number, its end closes whatever bears it by then.
         assert ours.fileno() == -1
 
@@ -348,7 +338,7 @@ def test_a_worker_is_told_what_was_dropped_and_its_word_about_an_index_is_passed
         assert (dropped[0], frames.decode_u64(memoryview(dropped[1]))) == (FrameType.DROPPED, 10)
         await connect(node)  # One that comes later knows nothing else.
         await worker.send(frames.encode_bad_index(2))
-        await until(lambda: node.bad == [2])
+        await until("reported as bad", lambda: node.bad == [2])
 
     run(scenario())
 

@@ -19,9 +19,9 @@ from typing import Any
 import pytest
 
 from tests.packaging.installing import run
-from tests.support.nodes.cluster import wait_for
 from tests.support.nodes.third_party import require
 from tests.support.repository import ROOT
+from tests.support.waiting import wait_for
 
 KEPT = ROOT / "build" / "roots"
 ENVIRONMENT = {

@@ -13,7 +13,7 @@ import psutil
 
 from tests.packaging.installing import run
 from tests.packaging.roots import ENVIRONMENT
-from tests.support.nodes.cluster import wait_for
+from tests.support.waiting import wait_for
 
 
 class Server:

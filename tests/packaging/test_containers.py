@@ -14,9 +14,9 @@ import pytest
 from tests.packaging.containers import Compose, build
 from tests.packaging.installing import run
 from tests.packaging.roots import Visitor, network
-from tests.support.nodes.cluster import wait_for
 from tests.support.nodes.third_party import DEPLOY
 from tests.support.repository import ROOT
+from tests.support.waiting import wait_for
 
 pytestmark = [pytest.mark.packaging, pytest.mark.deep, pytest.mark.timeout(900)]
 

@@ -19,9 +19,9 @@ from tests.packaging.installing import released_wheel, run
 from tests.packaging.roots import Visitor, debian, inside, network
 from tests.packaging.servers import Server
 from tests.support.certificates import Authority
-from tests.support.nodes.cluster import wait_for
 from tests.support.nodes.third_party import DEPLOY, require
 from tests.support.repository import ROOT
+from tests.support.waiting import wait_for
 
 pytestmark = [pytest.mark.packaging, pytest.mark.wheels, pytest.mark.timeout(3600)]
 

@@ -14,9 +14,10 @@ import pytest
 
 from tests.packaging.installing import released_wheel, run
 from tests.packaging.roots import connect, debian, inside, require_root
-from tests.support.nodes.cluster import Cluster, command, wait_for
+from tests.support.nodes.cluster import Cluster, command
 from tests.support.nodes.third_party import require
 from tests.support.repository import ROOT
+from tests.support.waiting import wait_for
 
 pytestmark = [pytest.mark.packaging, pytest.mark.wheels, pytest.mark.timeout(3600)]
 

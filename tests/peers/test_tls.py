@@ -19,7 +19,8 @@ from raftchat.peers.security import PeerFiles, PeerSecurity
 from raftchat.peers.tls import Tls, TlsFailed, peer_contexts
 from raftchat.raft.messages import AppendReply, TimeoutNow
 from tests.support.certificates import Authority, Certificate
-from tests.support.raft.transport import CONFIG, Node, listen, run, until, urls
+from tests.support.raft.transport import CONFIG, Node, listen, run, urls
+from tests.support.waiting import until
 
 REFUSED = "Refused a connection to the peer port: no mutual TLS"
 

@@ -18,7 +18,8 @@ from raftchat.config import Config
 from raftchat.peers.codec import Forward, WireMessage, encode
 from raftchat.peers.handshake import Dialled
 from raftchat.raft.messages import AppendReply, TimeoutNow
-from tests.support.raft.transport import CONFIG, Node, listen, run, two, until, urls
+from tests.support.raft.transport import CONFIG, Node, listen, run, two, urls
+from tests.support.waiting import until
 
 
 def test_messages_arrive_in_order_with_their_sender() -> None:

@@ -24,9 +24,9 @@ from websockets.sync.server import ServerConnection, serve
 from websockets.typing import Subprotocol
 
 from raftchat.server.push.protocol import from_text, to_text
-from tests.support.nodes.cluster import wait_for
 from tests.support.stand_ins.hook_receiver import Received
 from tests.support.stand_ins.push_service import PushService
+from tests.support.waiting import wait_for
 
 PATIENCE_S = 120
 _ELEMENT = "element-6066-11e4-a52e-4f735466cecf"

@@ -13,10 +13,11 @@ import pytest
 
 from tests.push.firefox import PATIENCE_S, Firefox, MozillaService, firefox
 from tests.support.certificates import Authority
-from tests.support.nodes.cluster import Cluster, wait_for
+from tests.support.nodes.cluster import Cluster
 from tests.support.nodes.people import PASSWORD, ask, register, token_of
 from tests.support.repository import ROOT
 from tests.support.stand_ins.proxy import https_proxy
+from tests.support.waiting import wait_for
 
 pytestmark = [pytest.mark.process, pytest.mark.deep, pytest.mark.timeout(600)]
 

@@ -16,7 +16,7 @@ from raftchat.chat.feature_level import raise_level
 from raftchat.chat.state import ChatState
 from raftchat.server.outgoing import sender
 from raftchat.server.push import backlog, devices
-from tests.support.answers import problem
+from tests.support.rest import problem
 from tests.support.server.manual_maintenance import compact_all
 from tests.support.server.pushes import DAY_S, Away, away
 from tests.support.server.team import NAME

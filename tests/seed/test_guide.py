@@ -17,8 +17,9 @@ import pytest
 
 from tests.seed.reader import Reader
 from tests.support.documents import PAGE
-from tests.support.nodes.cluster import free_port, wait_for
+from tests.support.nodes.cluster import free_port
 from tests.support.nodes.terminal import Terminal
+from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.process
 NODE = "raft-chat --id "

@@ -12,8 +12,9 @@ from pathlib import Path
 
 import pytest
 
-from tests.support.nodes.cluster import Cluster, free_port, raft_chat, wait_for
+from tests.support.nodes.cluster import Cluster, free_port, raft_chat
 from tests.support.repository import ROOT
+from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.process
 

@@ -5,8 +5,8 @@ from __future__ import annotations
 import pytest
 
 from tests.support.documents import POST_HELLO, README, THREE, posts
-from tests.support.nodes.cluster import wait_for
 from tests.support.nodes.terminal import Terminal, terminal
+from tests.support.waiting import wait_for
 
 __all__ = ["terminal"]
 pytestmark = pytest.mark.process

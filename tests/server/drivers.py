@@ -10,7 +10,7 @@ from functools import partial
 
 from websockets.sync.client import ClientConnection, connect
 
-from tests.support.server.people import bearer
+from tests.support.rest import bearer
 from tests.support.server.team import Team
 from tests.support.server.worker import read_answer
 

@@ -6,7 +6,7 @@ from typing import Any
 
 import httpx2
 
-from tests.support.server.people import bearer
+from tests.support.rest import bearer
 from tests.support.server.worker import Worker
 
 

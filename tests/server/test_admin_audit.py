@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import logging
-from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
@@ -11,9 +10,9 @@ import pytest
 from raftchat.chat.accounts import account_commands as commands
 from raftchat.chat.accounts.account_commands import LOOPBACK, By, Role
 from raftchat.chat.commands import KIND_POST, KIND_REMOVE_ROOM
-from tests.support.answers import problem
+from tests.support.rest import bearer, problem
 from tests.support.server.fake_raft import TIME_MS
-from tests.support.server.people import FAST, bearer, member
+from tests.support.server.people import FAST, member
 from tests.support.server.worker import Worker, running
 
 ACTS = [
@@ -33,12 +32,6 @@ ACTS = [
     ("GET", "/raft", b"", None, None),
     ("GET", "/raft/1", b"", None, None),
 ]
-
-
-@pytest.fixture
-def worker(tmp_path: Path) -> Iterator[Worker]:
-    with running(tmp_path, config=FAST) as worker:
-        yield worker
 
 
 def test_once_there_is_an_administrator_others_do_not_administer(worker: Worker) -> None:

@@ -2,25 +2,17 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-from pathlib import Path
 from typing import Any
 
 import httpx2
 import pytest
 
 from raftchat.chat.accounts import accounts
-from tests.support.answers import problem
-from tests.support.server.people import FAST, PASSWORD, bearer, login, member, register
-from tests.support.server.worker import Worker, running
+from tests.support.rest import bearer, problem
+from tests.support.server.people import PASSWORD, login, member, register
+from tests.support.server.worker import Worker
 
 OTHER = "another horse battery"
-
-
-@pytest.fixture
-def worker(tmp_path: Path) -> Iterator[Worker]:
-    with running(tmp_path, config=FAST) as worker:
-        yield worker
 
 
 def make_token(worker: Worker, token: str, path: str = "/me/tokens", **wish: Any) -> str:

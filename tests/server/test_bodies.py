@@ -17,7 +17,8 @@ from raftchat.config import Config
 from raftchat.ipc.membership_requests import Action, Change
 from raftchat.server.openapi import document
 from tests.server.raw_http import chunked, connect, post, status
-from tests.support.server.people import PASSWORD, bearer, login, register
+from tests.support.rest import bearer
+from tests.support.server.people import FAST, PASSWORD, login, register
 from tests.support.server.worker import Worker, read_answer, running
 
 MARK = b"\xef\xbb\xbf"
@@ -105,7 +106,7 @@ class House:
 
 @pytest.fixture(scope="module")
 def house(tmp_path_factory: pytest.TempPathFactory) -> Iterator[House]:
-    with running(tmp_path_factory.mktemp("house"), config=Config(password_memory_kib=64, password_passes=1)) as worker:
+    with running(tmp_path_factory.mktemp("house"), config=FAST) as worker:
         yield House(worker)
 
 

@@ -23,8 +23,8 @@ from raftchat.cli import main
 from raftchat.client import SyncClient
 from raftchat.server.access.identity import digest_of
 from tests.reference_log.log import Entry
-from tests.support.answers import problem
 from tests.support.bots import MadeBot, make_bot
+from tests.support.rest import problem
 from tests.support.server.people import FAST, PASSWORD, login, register
 from tests.support.server.team import NAME, Team
 from tests.support.server.worker import running

@@ -23,9 +23,8 @@ from tests.support.server.fake_raft import record
 from tests.support.server.people import FAST, PASSWORD, login
 from tests.support.server.sockets import frames_until_closed
 from tests.support.server.team import POST, PROXY, Door
-from tests.support.server.waits import meanwhile
 from tests.support.server.worker import Worker, read_answer, running
-from tests.support.waiting import wait_for
+from tests.support.waiting import later, wait_for
 
 CLOSE = set_closed(By(LOCAL_ADMIN, ""), closed=True)
 FRAME = json.dumps({"RoomName": "a", **POST})
@@ -194,9 +193,9 @@ def test_a_node_that_lags_lets_no_guest_in(team: Team, method: str, path: str, b
         team.ask("POST", "/rooms/a", body=POST)
     team.close_elsewhere()
     proposals = len(team.worker.raft.proposals)
-    answer = meanwhile(lambda: team.ask(method, path, body=body, **headers))
+    answer = later(lambda: team.ask(method, path, body=body, **headers))
     team.catch_up_when_asked()
-    assert answer().json()["code"] == "login_required"
+    assert answer.result(20).json()["code"] == "login_required"
     assert len(team.worker.raft.proposals) == proposals
 
 

@@ -11,9 +11,9 @@ from pathlib import Path
 import httpx2
 import pytest
 
-from tests.support.answers import problem
+from tests.support.rest import bearer, problem
 from tests.support.server.fake_raft import FakeRaft
-from tests.support.server.people import FAST, PASSWORD, bearer, login, member
+from tests.support.server.people import FAST, PASSWORD, login, member
 from tests.support.server.worker import Worker, running
 
 BY_TLS = {"X-Forwarded-Proto": "https"}

@@ -9,7 +9,7 @@ import pytest
 from raftchat.config import Config
 from raftchat.ipc.membership_requests import Action, Change, ChangeResult
 from raftchat.server.http.problems import KINDS
-from tests.support.answers import problem
+from tests.support.rest import problem
 from tests.support.server.worker import Worker, running
 
 URL = "http://127.0.0.1:42379"

@@ -18,9 +18,9 @@ from websockets.sync.client import connect
 
 from raftchat.server.http import host_and_tls
 from raftchat.server.http.host_and_tls import is_tls_at_proxy
-from tests.support.answers import problem
 from tests.support.certificates import Authority
-from tests.support.server.people import FAST, PASSWORD, bearer, login, member
+from tests.support.rest import bearer, problem
+from tests.support.server.people import FAST, PASSWORD, login, member
 from tests.support.server.worker import Worker, read_answer, running
 
 PLAIN, PREFIXED = "raftchat", "__Host-raftchat"

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from hashlib import sha256
@@ -17,9 +17,10 @@ from raftchat.chat.files.commands import LOGO, set_picture
 from raftchat.ipc.file_requests import PIECE_MAX_BYTES
 from raftchat.server.files import reading
 from raftchat.server.services.file_checksums import Checksums, KnownFiles
-from tests.support.answers import problem
-from tests.support.server.files import Archive, running_archive
-from tests.support.server.people import bearer
+from tests.support.rest import bearer, problem
+from tests.support.server.files import Archive, archive
+
+__all__ = ["archive"]
 
 FILM = Random(2).randbytes(3 * PIECE_MAX_BYTES + 1000)
 SPOT = PIECE_MAX_BYTES + 50
@@ -65,12 +66,6 @@ def received(archive: Archive, copy: Path, headers: dict[str, str]) -> bytes:
 
 def url(copy: Path) -> str:
     return f"/files/{copy.name}/a"
-
-
-@pytest.fixture
-def archive(tmp_path: Path) -> Iterator[Archive]:
-    with running_archive(tmp_path) as archive:
-        yield archive
 
 
 @pytest.fixture

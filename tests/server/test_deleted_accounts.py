@@ -2,26 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-from pathlib import Path
-
 import httpx2
-import pytest
 
 from raftchat import _log
 from raftchat.chat.accounts import account_commands as commands
 from raftchat.chat.accounts.account_commands import By
 from tests.server.posting import delete, edit, page, posted
-from tests.support.answers import problem
+from tests.support.rest import bearer, problem
 from tests.support.server.fake_raft import TIME_MS
-from tests.support.server.people import FAST, bearer, login, member, register, who
-from tests.support.server.worker import Worker, running
-
-
-@pytest.fixture
-def worker(tmp_path: Path) -> Iterator[Worker]:
-    with running(tmp_path, config=FAST) as worker:
-        yield worker
+from tests.support.server.people import login, member, register, who
+from tests.support.server.worker import Worker
 
 
 def remove(worker: Worker, name: str, token: str) -> httpx2.Response:

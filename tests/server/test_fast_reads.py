@@ -14,11 +14,10 @@ from typing import Any
 
 import pytest
 
-from raftchat.config import Config
 from raftchat.ipc import frames
 from raftchat.server.views.pages import PageRequest, Pages
 from tests.support.server.fake_raft import FakeRaft, record
-from tests.support.server.people import member
+from tests.support.server.people import FAST, member
 from tests.support.server.waits import revocation
 from tests.support.server.worker import Worker, read_answer, running
 from tests.support.waiting import wait_for
@@ -32,7 +31,7 @@ def worker(tmp_path: Path) -> Iterator[Worker]:
         for n in range(150):
             raft.append(record("long", str(n)))
 
-    with running(tmp_path, config=Config(password_memory_kib=64, password_passes=1), prepare=before) as worker:
+    with running(tmp_path, config=FAST, prepare=before) as worker:
         yield worker
 
 

@@ -2,23 +2,16 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
 from hashlib import sha256
-from pathlib import Path
 from random import Random
 
 import pytest
 
 from raftchat.ipc.file_requests import PIECE_MAX_BYTES, Holding
-from tests.support.answers import problem
-from tests.support.server.files import UPLOAD_MAX_BYTES, Archive, running_archive
-from tests.support.server.people import bearer
+from tests.support.rest import bearer, problem
+from tests.support.server.files import UPLOAD_MAX_BYTES, Archive, archive
 
-
-@pytest.fixture
-def archive(tmp_path: Path) -> Iterator[Archive]:
-    with running_archive(tmp_path) as archive:
-        yield archive
+__all__ = ["archive"]
 
 
 @pytest.mark.parametrize("lacking", ["Hash", "Preview"])

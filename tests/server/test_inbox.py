@@ -18,7 +18,7 @@ from raftchat.chat.feature_level import raise_level
 from raftchat.chat.state import COMMANDS, ChatState
 from raftchat.maintenance.sweep import may_erase
 from raftchat.server.views import inbox
-from tests.support.answers import problem
+from tests.support.rest import problem
 from tests.support.server.people import FAST, member
 from tests.support.server.plain_inbox import Person, Said, act_at_random, require_plain_scan
 from tests.support.server.team import NAME, Office

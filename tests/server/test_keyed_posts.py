@@ -11,7 +11,7 @@ from raftchat.config import Config
 from raftchat.ipc.frames import Accepted, Refusal
 from raftchat.ipc.outcome import Outcome, Posted
 from tests.server.posting import keyed
-from tests.support.answers import problem
+from tests.support.rest import problem
 from tests.support.server.fake_raft import TIME_MS, record
 from tests.support.server.worker import Worker, running
 from tests.support.waiting import later, wait_for

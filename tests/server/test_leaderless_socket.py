@@ -17,12 +17,6 @@ from tests.support.waiting import wait_for
 
 
 @pytest.fixture
-def worker(tmp_path: Path) -> Iterator[Worker]:
-    with running(tmp_path, config=FAST) as worker:
-        yield worker
-
-
-@pytest.fixture
 def stream(worker: Worker) -> Iterator[ClientConnection]:
     """Of a room where nothing is posted: only answers come. Its leader is gone."""
     with connect(f"ws://127.0.0.1:{worker.port}/ws?room=other", compression=None) as stream:

@@ -20,9 +20,9 @@ from raftchat.ipc.frames import Refusal
 from raftchat.server import http_server, server
 from raftchat.server.http import rate_limits
 from raftchat.server.http.rate_limits import Connections, PostLimit, RegistrationLimit, address_key, is_local_address
-from tests.support.answers import problem
 from tests.support.certificates import Authority
-from tests.support.server.people import bearer, login, member, register
+from tests.support.rest import bearer, problem
+from tests.support.server.people import login, member, register
 from tests.support.server.worker import Worker, read_answer, running
 from tests.support.waiting import wait_for
 

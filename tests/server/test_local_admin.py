@@ -10,8 +10,8 @@ import httpx2
 import pytest
 
 from tests.server.posting import delete, page, posted
-from tests.support.answers import problem
-from tests.support.server.people import FAST, bearer, login, member
+from tests.support.rest import bearer, problem
+from tests.support.server.people import FAST, login, member
 from tests.support.server.worker import Worker, running
 
 NEW = "another horse"

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
@@ -15,18 +14,11 @@ from raftchat.chat.accounts.account_commands import KIND_ACCOUNT
 from raftchat.chat.accounts.names import skeletons
 from raftchat.config import Config
 from raftchat.ipc.frames import Refusal
-from tests.support.answers import problem
+from tests.support.rest import bearer, problem
 from tests.support.server.clock import time_passes
 from tests.support.server.fake_raft import TIME_MS, record
-from tests.support.server.people import FAST, PASSWORD, bearer, login, member, register, who
+from tests.support.server.people import FAST, PASSWORD, login, member, register, who
 from tests.support.server.worker import Worker, running
-
-
-@pytest.fixture
-def worker(tmp_path: Path) -> Iterator[Worker]:
-    with running(tmp_path, config=FAST) as worker:
-        yield worker
-
 
 # Registering
 

@@ -9,8 +9,8 @@ from pathlib import Path
 import httpx2
 import pytest
 
-from tests.support.answers import problem
-from tests.support.server.people import FAST, PASSWORD, bearer, member
+from tests.support.rest import bearer, problem
+from tests.support.server.people import FAST, PASSWORD, member
 from tests.support.server.worker import Worker, running
 from tests.support.waiting import wait_for
 

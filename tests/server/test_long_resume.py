@@ -10,7 +10,8 @@ import pytest
 from websockets.sync.client import ClientConnection, connect
 
 from tests.server.resuming import frames, posts
-from tests.support.server.people import FAST, bearer
+from tests.support.rest import bearer
+from tests.support.server.people import FAST
 from tests.support.server.sockets import heard
 from tests.support.server.team import NAME, House
 from tests.support.server.worker import running

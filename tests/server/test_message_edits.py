@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
@@ -18,21 +17,14 @@ from raftchat.chat.messages.edit_quotas import Quota, Right
 from raftchat.config import Config
 from raftchat.ipc.frames import Accepted
 from tests.server.posting import delete, edit, page, posted
-from tests.support.answers import problem
+from tests.support.rest import bearer, problem
 from tests.support.server.fake_raft import TIME_MS
 from tests.support.server.manual_maintenance import compact_all
-from tests.support.server.people import FAST, bearer, member, who
-from tests.support.server.waits import meanwhile
+from tests.support.server.people import FAST, member, who
 from tests.support.server.worker import Worker, running
-from tests.support.waiting import wait_for
+from tests.support.waiting import later, wait_for
 
 LATER = "2023-11-14T22:13:20.123Z"
-
-
-@pytest.fixture
-def worker(tmp_path: Path) -> Iterator[Worker]:
-    with running(tmp_path, config=FAST) as worker:
-        yield worker
 
 
 def ws(worker: Worker) -> str:
@@ -257,10 +249,10 @@ def test_one_that_was_made_a_moment_ago_elsewhere_is_answered_as_made(worker: Wo
 
     worker.raft.known = Accepted(0, worker.call(elsewhere), 0, TIME_MS)
     before = len(worker.raft.proposals)
-    answer = meanwhile(lambda: edit(worker, first, "better", zoe, key="k"))
+    answer = later(lambda: edit(worker, first, "better", zoe, key="k"))
     wait_for("it is proposed", lambda: len(worker.raft.proposals) > before)
     worker.call(worker.raft.commit)
-    assert answer().status_code == 200
+    assert answer.result(20).status_code == 200
     assert page(worker)[0]["Message"] == "better"
 
 

@@ -18,7 +18,7 @@ from raftchat.server.monitoring import counters
 from raftchat.server.openapi import document
 from raftchat.server.routes import static
 from tests.server.metrics import samples
-from tests.support.answers import problem
+from tests.support.rest import problem
 from tests.support.server.worker import Worker, running
 from tests.support.waiting import wait_for
 

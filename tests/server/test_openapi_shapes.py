@@ -4,23 +4,14 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Iterator
-from pathlib import Path
-
-import pytest
 
 from raftchat.config import Config
 from raftchat.server.openapi import document
-from tests.support.server.people import FAST, bearer, member
-from tests.support.server.worker import Worker, running
+from tests.support.rest import bearer
+from tests.support.server.people import member
+from tests.support.server.worker import Worker
 
 SHAPES = document(Config())["components"]["schemas"]
-
-
-@pytest.fixture
-def worker(tmp_path: Path) -> Iterator[Worker]:
-    with running(tmp_path, config=FAST) as worker:
-        yield worker
 
 
 def test_what_is_left_out_of_a_post_with_a_token_is_not_required(worker: Worker) -> None:

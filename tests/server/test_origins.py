@@ -12,8 +12,8 @@ from websockets.exceptions import InvalidStatus
 from websockets.sync.client import connect
 
 from raftchat.config import Config
-from tests.support.answers import problem
-from tests.support.server.people import PASSWORD, bearer, member
+from tests.support.rest import bearer, problem
+from tests.support.server.people import FAST, PASSWORD, member
 from tests.support.server.worker import Worker, running
 
 FRIEND, NODE, STRANGER = "https://friend.example", "http://10.0.0.2:12380", "https://evil.example"
@@ -121,7 +121,7 @@ def test_a_strangers_page_changes_and_reads_nothing(worker: Worker, token: str) 
 @pytest.mark.parametrize("host", [None, "chat.example.org", "chat.example.org:443", "127.0.0.1:12380"])
 def test_behind_a_proxy_the_host_says_whose_page_it_is(tmp_path: Path, host: str | None) -> None:
     """nginx sends none over HTTP/3 if it is told to send $http_host, and speaks HTTP/1.0 unless told otherwise."""
-    with running(tmp_path, config=Config(password_memory_kib=64, password_passes=1)) as worker:
+    with running(tmp_path, config=FAST) as worker:
         member(worker, "alice")
         body = json.dumps({"User": "alice", "Password": PASSWORD}).encode()
         line = f"Host: {host}\r\n" if host else ""

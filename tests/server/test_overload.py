@@ -20,7 +20,7 @@ from raftchat.server.http.problems import Problem
 from raftchat.server.monitoring.counters import Counters
 from raftchat.server.services.read_queue import ReadQueue
 from raftchat.server.services.unread import TimeSlices
-from tests.support.answers import problem
+from tests.support.rest import problem
 from tests.support.server.people import FAST
 from tests.support.server.team import Team
 from tests.support.server.worker import read_answer, running

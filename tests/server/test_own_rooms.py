@@ -19,7 +19,7 @@ from raftchat.chat.rooms import my_rooms
 from raftchat.chat.state import ChatState
 from raftchat.client import AccountChanged, Client, MyRoom
 from raftchat.server.services.read_queue import ReadQueue
-from tests.support.answers import problem
+from tests.support.rest import problem
 from tests.support.server.people import FAST, member
 from tests.support.server.team import ADMIN, Team
 from tests.support.server.worker import running

@@ -15,8 +15,8 @@ from typing import Any
 import pytest
 
 from raftchat.chat.retention.policy import Policy
-from tests.support.answers import links
 from tests.support.pagination import T, check, identity
+from tests.support.rest import links
 from tests.support.server.fake_raft import TIME_MS, FakeRaft, record
 from tests.support.server.manual_maintenance import ManualMaintenance
 from tests.support.server.worker import Worker, running

@@ -12,7 +12,7 @@ import pytest
 from raftchat import _log
 from raftchat.chat.commands import delete_message
 from raftchat.config import Config
-from tests.support.answers import links, texts
+from tests.support.rest import links, texts
 from tests.support.server.fake_raft import FakeRaft, record
 from tests.support.server.worker import Worker, running
 

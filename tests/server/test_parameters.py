@@ -7,7 +7,7 @@ import pytest
 
 from raftchat.config import Config
 from raftchat.server.openapi import document
-from tests.support.answers import problem
+from tests.support.rest import problem
 from tests.support.server.worker import Worker
 
 PATHS = document(Config())["paths"]

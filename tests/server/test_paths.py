@@ -13,8 +13,8 @@ from raftchat.server.http.paths import proxy_prefix
 from raftchat.server.openapi import document
 from tests.server.raw_http import GOOD, connect, post, status
 from tests.server.raw_http import problem as code_in
-from tests.support.answers import links, problem
-from tests.support.server.people import bearer, member, register
+from tests.support.rest import bearer, links, problem
+from tests.support.server.people import member, register
 from tests.support.server.sockets import HANDSHAKE
 from tests.support.server.worker import Worker
 

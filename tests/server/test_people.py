@@ -15,7 +15,7 @@ from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, Role
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.state import ChatState
 from raftchat.server import purging
-from tests.support.answers import problem
+from tests.support.rest import problem
 from tests.support.server.people import FAST
 from tests.support.server.team import NAME, Team
 from tests.support.server.worker import running

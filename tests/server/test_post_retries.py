@@ -21,7 +21,7 @@ from raftchat.chat.rooms import access_commands
 from raftchat.config import Config
 from raftchat.ipc.frames import FrameType
 from tests.server.posting import keyed
-from tests.support.answers import problem
+from tests.support.rest import problem
 from tests.support.server.people import FAST, member
 from tests.support.server.worker import Worker, running
 from tests.support.waiting import wait_for

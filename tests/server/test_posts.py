@@ -14,7 +14,7 @@ from raftchat import _log
 from raftchat.config import Config
 from raftchat.ipc import frames
 from raftchat.ipc.frames import Accepted, Refusal
-from tests.support.answers import problem
+from tests.support.rest import problem
 from tests.support.server.fake_raft import TIME_MS, FakeRaft, record
 from tests.support.server.worker import Worker, running
 from tests.support.waiting import later, wait_for

@@ -17,7 +17,7 @@ from raftchat.chat.feature_level import raise_level
 from raftchat.chat.rooms import access_commands
 from raftchat.config import Config
 from raftchat.server.openapi import document
-from tests.support.answers import problem
+from tests.support.rest import problem
 from tests.support.server.fake_raft import record
 from tests.support.server.people import FAST, member
 from tests.support.server.sockets import frames, heard

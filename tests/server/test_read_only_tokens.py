@@ -26,7 +26,7 @@ from raftchat.server.http.problems import Problem
 from raftchat.server.routes import sessions
 from raftchat.server.routing import declared_routes
 from tests.server.drivers import drivers
-from tests.support.answers import problem
+from tests.support.rest import problem
 from tests.support.server.people import FAST, member
 from tests.support.server.sockets import frames
 from tests.support.server.team import NAME, TEXT, Team

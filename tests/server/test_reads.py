@@ -13,7 +13,7 @@ import httpx2
 import pytest
 
 from raftchat.config import Config
-from tests.support.answers import links, problem, texts
+from tests.support.rest import links, problem, texts
 from tests.support.server.fake_raft import FakeRaft, record
 from tests.support.server.worker import Worker, running
 from tests.support.waiting import later, wait_for

@@ -14,7 +14,7 @@ from raftchat.chat.retention.policy import Policy
 from raftchat.config import Config
 from raftchat.ipc.frames import Refusal
 from tests.server.metrics import samples
-from tests.support.answers import links, problem
+from tests.support.rest import links, problem
 from tests.support.server.fake_raft import TIME_MS, record
 from tests.support.server.manual_maintenance import ManualMaintenance
 from tests.support.server.worker import Worker, running

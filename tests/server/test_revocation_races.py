@@ -17,13 +17,13 @@ from raftchat.chat.accounts.account_commands import By
 from raftchat.chat.rooms.access_commands import RoomRole, set_member
 from raftchat.config import Config
 from raftchat.server.fast_path.posts import PostCycle
-from tests.support.answers import problem
+from tests.support.rest import bearer, problem
 from tests.support.server.fake_raft import TIME_MS
-from tests.support.server.people import FAST, PASSWORD, bearer, login, member, register, who
+from tests.support.server.people import FAST, PASSWORD, login, member, register, who
 from tests.support.server.sockets import closed
-from tests.support.server.waits import meanwhile, revocation
+from tests.support.server.waits import revocation
 from tests.support.server.worker import Worker, read_answer, running
-from tests.support.waiting import wait_for
+from tests.support.waiting import later, wait_for
 
 
 @pytest.fixture
@@ -53,13 +53,13 @@ def test_a_read_that_waited_is_not_answered_to_a_token_that_ended_meanwhile(
     posted = worker.client.post("/rooms/a", json={"Message": "for those who may"}, headers=bearer(alice)).json()["ID"]
     end = revocation(worker, alice)
     query = f"?consistency=local&min_index={worker.raft.log.last_index + 1}"
-    answer = meanwhile(lambda: worker.client.request(method, path.replace("ID", str(posted)) + query, headers=headers))
+    answer = later(lambda: worker.client.request(method, path.replace("ID", str(posted)) + query, headers=headers))
     wait_for("it waits", lambda: worker.call(lambda: worker.server._replica._waiting))
     worker.call(lambda: (worker.raft.append(end), worker.raft.commit()))
     if method == "GET":
-        problem(answer(), 401, "token_invalid", retryable=False)
-    assert answer().status_code == 401
-    assert "for those who may" not in answer().text
+        problem(answer.result(20), 401, "token_invalid", retryable=False)
+    assert answer.result(20).status_code == 401
+    assert "for those who may" not in answer.result(20).text
 
 
 @pytest.mark.parametrize(
@@ -85,12 +85,10 @@ def test_a_node_that_has_not_caught_up_with_its_leader_does_so_before_it_believe
     posted = worker.client.post("/rooms/a", json={"Message": "m"}, headers=headers).json()["ID"]
     ended_elsewhere(worker, alice)
     proposals = len(worker.raft.proposals)
-    answer = meanwhile(
-        lambda: worker.client.request(method, path.replace("ID", str(posted)), json=body, headers=headers)
-    )
+    answer = later(lambda: worker.client.request(method, path.replace("ID", str(posted)), json=body, headers=headers))
     wait_for("it asks the leader", lambda: worker.raft.reads)
     worker.call(worker.raft.commit)
-    problem(answer(), 401, "token_invalid", retryable=False)
+    problem(answer.result(20), 401, "token_invalid", retryable=False)
     assert len(worker.raft.proposals) == proposals
     assert not worker.raft.changes
 
@@ -269,9 +267,7 @@ def test_who_is_let_into_a_room_and_logged_out_while_a_post_waits_does_not_post(
     let_in = _log.pack(*set_member(b"own", account, RoomRole.MEMBER, By(who(worker, alice).json()["ID"], "")))
     worker.call(lambda: (worker.raft.append(let_in), worker.raft.append(end)))
     worker.raft.committed, worker.raft.reads = worker.raft.log.last_index, 0
-    answer = meanwhile(
-        lambda: worker.client.post("/rooms/own", json={"Message": "m"}, headers={**bearer(bob), **headers})
-    )
+    answer = later(lambda: worker.client.post("/rooms/own", json={"Message": "m"}, headers={**bearer(bob), **headers}))
     wait_for("it asks the leader", lambda: worker.raft.reads)
     worker.call(worker.raft.commit)
-    problem(answer(), 401, "token_invalid", retryable=False)
+    problem(answer.result(20), 401, "token_invalid", retryable=False)

@@ -16,10 +16,10 @@ from websockets.exceptions import InvalidStatus
 from websockets.sync.client import ClientConnection, connect
 
 from raftchat.config import Config
-from tests.support.answers import problem
+from tests.support.rest import bearer, problem
 from tests.support.server.clock import time_passes
 from tests.support.server.fake_raft import TIME_MS, record
-from tests.support.server.people import PASSWORD, bearer, login, member, register
+from tests.support.server.people import PASSWORD, login, member, register
 from tests.support.server.sockets import closed, messages, watching
 from tests.support.server.worker import Worker, read_answer, running
 from tests.support.waiting import wait_for

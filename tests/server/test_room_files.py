@@ -15,8 +15,8 @@ from raftchat.chat.files import references
 from raftchat.chat.files.dimensions import HEADER_BYTES, dimensions
 from raftchat.client import Client
 from raftchat.table.table import Table
+from tests.support.rest import bearer
 from tests.support.server.files import Archive, running_archive
-from tests.support.server.people import bearer
 from tests.support.server.team import NAME
 
 PNG = b"\x89PNG\r\n\x1a\n\0\0\0\rIHDR" + struct.pack(">II", 640, 480)

@@ -13,7 +13,7 @@ from raftchat.server.access.administration import require_loopback
 from raftchat.server.access.identity import caller_of
 from raftchat.server.http.problems import Problem
 from raftchat.server.http.socket_owner import PEER
-from tests.support.answers import problem
+from tests.support.rest import problem
 from tests.support.server.sockets import messages, watching
 from tests.support.server.worker import Worker
 from tests.support.waiting import later, wait_for

@@ -21,8 +21,8 @@ from raftchat.chat.rooms.topics import set_topic
 from raftchat.chat.state import ChatState
 from raftchat.cli.room import room as room_command
 from raftchat.server.views import rooms as views
-from tests.support.answers import problem
-from tests.support.server.people import FAST, bearer
+from tests.support.rest import bearer, problem
+from tests.support.server.people import FAST
 from tests.support.server.team import ADMIN, NAME, Team
 from tests.support.server.worker import running
 

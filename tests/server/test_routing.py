@@ -14,7 +14,7 @@ from raftchat.server import routes
 from raftchat.server.http import api
 from raftchat.server.openapi import document
 from raftchat.server.routing import Resource, declared_routes
-from tests.support.answers import problem
+from tests.support.rest import problem
 from tests.support.server.people import FAST, member
 from tests.support.server.worker import Worker, running
 

@@ -11,7 +11,7 @@ import pytest
 
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.state import ChatState
-from tests.support.answers import problem
+from tests.support.rest import problem
 from tests.support.server.people import FAST
 from tests.support.server.team import NAME, Team
 from tests.support.server.worker import running

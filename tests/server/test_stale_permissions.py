@@ -10,9 +10,8 @@ from websockets.sync.client import connect
 
 from tests.server.earlier_life import remember
 from tests.support.server.people import FAST
-from tests.support.server.waits import meanwhile
 from tests.support.server.worker import Worker, running
-from tests.support.waiting import wait_for
+from tests.support.waiting import later, wait_for
 
 TAKEN = [
     ("a", {"User": "zoe", "Message": "it is me"}, 3, "name_registered"),
@@ -44,10 +43,10 @@ def test_a_guest_does_not_post_by_rights_of_before(
             assert worker.client.post(f"/rooms/{room}", json=post, headers=headers).status_code == 201
         taken_elsewhere(worker)
         proposals = len(worker.raft.proposals)
-        answer = meanwhile(lambda: worker.client.post(f"/rooms/{room}", json=post, headers=headers))
+        answer = later(lambda: worker.client.post(f"/rooms/{room}", json=post, headers=headers))
         wait_for("it asks the leader", lambda: worker.raft.reads, 5)
         worker.call(worker.raft.commit)
-        assert answer().json()["code"] == code
+        assert answer.result(20).json()["code"] == code
         assert len(worker.raft.proposals) == proposals
 
 

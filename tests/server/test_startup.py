@@ -16,12 +16,11 @@ from websockets.sync.client import connect
 
 from raftchat.server.services.applying import replica
 from tests.server.earlier_life import remember
-from tests.support.answers import problem
+from tests.support.rest import problem
 from tests.support.server.fake_raft import TIME_MS, FakeRaft, record
 from tests.support.server.people import FAST
-from tests.support.server.waits import meanwhile
 from tests.support.server.worker import Worker
-from tests.support.waiting import wait_for
+from tests.support.waiting import later, wait_for
 
 FOREIGN = {"Origin": "http://elsewhere.example"}
 
@@ -88,10 +87,10 @@ LOCAL = [
 def test_what_depends_on_accounts_waits_until_the_log_is_read(
     opening: Worker, method: str, path: str, body: Any, headers: dict[str, str], status: int, code: str
 ) -> None:
-    answer = meanwhile(lambda: opening.client.request(method, path, json=body, headers=headers))
+    answer = later(lambda: opening.client.request(method, path, json=body, headers=headers))
     wait_for("it waits", lambda: opening.call(lambda: opening.server._replica._has_replayed._waiters))
     opening.call(opening.raft.tell)  # type: ignore[attr-defined]
-    problem(answer(), status, code, retryable=False)
+    problem(answer.result(20), status, code, retryable=False)
     assert not opening.raft.proposals
 
 
@@ -100,15 +99,15 @@ def test_after_a_crash_it_waits_for_what_the_leader_knows(
     crashed: Worker, method: str, path: str, body: Any, headers: dict[str, str], status: int, code: str
 ) -> None:
     """What was committed last is not known to be: how far it was is written down only now and then."""
-    answer = meanwhile(lambda: crashed.client.request(method, path, json=body, headers=headers))
+    answer = later(lambda: crashed.client.request(method, path, json=body, headers=headers))
     wait_for("it asks the leader", lambda: crashed.raft.reads)
     crashed.call(crashed.raft.commit)
-    problem(answer(), status, code, retryable=False)
+    problem(answer.result(20), status, code, retryable=False)
     assert not crashed.raft.proposals
 
 
 def waiting_read(opening: Worker) -> Callable[[], httpx2.Response]:
-    answer = meanwhile(lambda: opening.client.get("/rooms?consistency=local"))
+    answer = later(lambda: opening.client.get("/rooms?consistency=local"))
     wait_for("it waits", lambda: opening.call(lambda: opening.server._replica._has_replayed._waiters))
     return answer
 
@@ -116,7 +115,7 @@ def waiting_read(opening: Worker) -> Callable[[], httpx2.Response]:
 def test_the_wait_ends_where_there_is_nothing_to_apply(opening: Worker) -> None:
     answer = waiting_read(opening)
     opening.call(lambda: opening.raft.tell(0))  # type: ignore[attr-defined]
-    assert answer().json() == []
+    assert answer.result(20).json() == []
 
 
 def test_the_wait_ends_with_the_last_slice_not_the_first(opening: Worker, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -125,7 +124,7 @@ def test_the_wait_ends_with_the_last_slice_not_the_first(opening: Worker, monkey
     answer = waiting_read(opening)
     opening.call(lambda: [opening.raft.log.append(record(room, "m"), 1, TIME_MS) for room in rooms])
     opening.call(opening.raft.tell)  # type: ignore[attr-defined]
-    assert answer().json() == rooms
+    assert answer.result(20).json() == rooms
 
 
 def test_it_is_not_waited_for_without_end(tmp_path: Path) -> None:

@@ -25,7 +25,8 @@ from raftchat.server.http import host_and_tls
 from raftchat.server.http.rate_limits import Connections
 from raftchat.server.http.trusted_proxies import HOPS_MAX, TrustedProxies
 from tests.support.certificates import Authority
-from tests.support.server.people import FAST, PASSWORD, bearer, member
+from tests.support.rest import bearer
+from tests.support.server.people import FAST, PASSWORD, member
 from tests.support.server.worker import NO_TLS, Worker, read_answer, running
 from tests.support.waiting import wait_for
 

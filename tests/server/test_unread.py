@@ -5,8 +5,6 @@ from __future__ import annotations
 import asyncio
 import json
 import random
-from collections.abc import Iterator
-from pathlib import Path
 
 import pytest
 
@@ -21,7 +19,7 @@ from raftchat.server.services.unread import TimeSlices, Unread
 from tests.support.server.fake_raft import TIME_MS
 from tests.support.server.manual_maintenance import ManualMaintenance
 from tests.support.server.team import ADMIN
-from tests.support.server.worker import Worker, running
+from tests.support.server.worker import Worker
 
 HASH = "$argon2id$v=19$m=19456,t=2,p=1$XGCgqICyGVdq80DTMeSbKg$Iih3+Ok25T+pQMW9G+h1B/uE/rITiCymTx1pcH4DspA"
 NAMES = ("yan", "yann", "Zoë", 'o"brien')
@@ -138,13 +136,6 @@ class Story:
             assert await self.counts.count(account, key, read_id, NoPauses()) == self.scan(account, key, read_id)
         kept = self.counts.tails
         assert kept.rows == sum(tail.size for tail in kept._by_key.values()) <= tails.ROWS_MAX
-
-
-@pytest.fixture
-def worker(tmp_path: Path) -> Iterator[Worker]:
-    with running(tmp_path) as worker:
-        worker.wait_serving()
-        yield worker
 
 
 def run(worker: Worker, work: object) -> None:

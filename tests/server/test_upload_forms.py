@@ -17,8 +17,8 @@ from raftchat.chat.files.attachments import attachment, shortened_name
 from raftchat.client import Client, Refused
 from raftchat.ipc.file_requests import PIECE_MAX_BYTES
 from raftchat.server.files.dispositions import disposition_of
+from tests.support.rest import bearer
 from tests.support.server.files import UPLOAD_MAX_BYTES, Archive, running_archive
-from tests.support.server.people import bearer
 from tests.support.server.worker import read_answer
 
 FORM = {"Content-Type": "multipart/form-data; boundary=B"}

@@ -17,7 +17,8 @@ from raftchat.config import Config
 from raftchat.server.oidc.failures import Failed
 from raftchat.server.oidc.people import Person
 from raftchat.server.oidc.provider import GOOGLE, Claims
-from tests.support.server.people import PASSWORD, bearer, member, register
+from tests.support.rest import bearer
+from tests.support.server.people import PASSWORD, member, register
 from tests.support.server.sign_on import Office, code_of, who
 from tests.support.stand_ins.oidc_provider import DISCOVERY, answer
 

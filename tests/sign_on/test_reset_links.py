@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 from raftchat.chat.accounts import account_commands as accounts
-from tests.support.server.people import PASSWORD, bearer, login, member, register
+from tests.support.rest import bearer
+from tests.support.server.people import PASSWORD, login, member, register
 from tests.support.server.sign_on import Office, code_of, who
 
 NEW = "a new password"

@@ -17,8 +17,8 @@ from raftchat.chat.messages.leftovers import forget_leftovers
 from raftchat.server.slack.calls import METHODS
 from tests.slack.workspace import Workspace, error_of, running_workspace
 from tests.support.repository import ROOT
+from tests.support.rest import bearer
 from tests.support.server.fake_raft import TIME_MS
-from tests.support.server.people import bearer
 from tests.support.server.team import NAME
 
 _MESSAGE = "type user text ts team bot_id app_id bot_profile.{id,name,app_id,team_id,icons,updated,deleted}"

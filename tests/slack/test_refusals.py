@@ -19,7 +19,7 @@ from raftchat.server.slack import dispatch
 from raftchat.server.slack.calls import METHODS
 from raftchat.server.slack.upload_urls import upload_path
 from tests.slack.workspace import Workspace, error_of, running_workspace
-from tests.support.server.people import bearer
+from tests.support.rest import bearer
 from tests.support.server.team import NAME
 
 USUAL = sorted(name for name, method in METHODS.items() if not method.own_token)

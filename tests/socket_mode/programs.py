@@ -13,7 +13,7 @@ import httpx2
 
 from tests.support.bots import MadeBot
 from tests.support.nodejs import NODEJS
-from tests.support.nodes.cluster import wait_for
+from tests.support.waiting import wait_for
 
 
 @contextmanager

@@ -21,10 +21,11 @@ from tests.socket_mode.programs import bolt, team_of, use_when_connected
 from tests.support.bots import make_bot
 from tests.support.certificates import Authority
 from tests.support.nodes.aged import also_aged
-from tests.support.nodes.cluster import HOST, Cluster, free_port, wait_for
+from tests.support.nodes.cluster import HOST, Cluster, free_port
 from tests.support.nodes.proxies import Site, nginx
 from tests.support.nodes.third_party import require, running
 from tests.support.server.socket_mode import Socket, gists
+from tests.support.waiting import wait_for
 
 pytestmark = [pytest.mark.process, pytest.mark.deep]
 

@@ -15,7 +15,7 @@ from raftchat.chat.bots.bot_places import Connect
 from raftchat.client import Client, Ephemeral
 from raftchat.server.slack import ids
 from raftchat.server.slack.socket_mode import commands
-from tests.support.answers import problem
+from tests.support.rest import problem
 from tests.support.server.socket_mode import Office, Socket
 from tests.support.server.sockets import frames
 from tests.support.server.team import NAME

@@ -9,7 +9,7 @@ import httpx2
 from tests.socket_mode.programs import bolt, use_when_connected
 from tests.support.bots import make_bot
 from tests.support.repository import ROOT
-from tests.support.server.people import bearer
+from tests.support.rest import bearer
 from tests.support.server.socket_mode import Office
 from tests.support.waiting import wait_for
 

@@ -19,7 +19,8 @@ import psutil
 import pytest
 
 from raftchat.config import Config
-from tests.support.nodes.cluster import Cluster, free_port, raft_chat, wait_for
+from tests.support.nodes.cluster import Cluster, free_port, raft_chat
+from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.process
 ROOT = Path(__file__).resolve().parents[2]

@@ -12,7 +12,8 @@ import pytest
 
 from raftchat.client import SyncClient
 from tests import released
-from tests.support.nodes.cluster import Cluster, Node, command, wait_for, with_limits
+from tests.support.nodes.cluster import Cluster, Node, command, with_limits
+from tests.support.waiting import wait_for
 
 PASSWORD = "correct horse"
 ROOM, AUTHOR = "archive", "veteran"

@@ -18,23 +18,22 @@ import ssl
 import subprocess
 import sys
 import tempfile
-import time
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import IO, Any, TypeVar
+from typing import IO, Any
 
 import httpx2
 import psutil
 
 from tests.support.plain import NO_TLS
+from tests.support.waiting import wait_for
 
 HOST = "127.0.0.1"
 START_TIMEOUT_S = 60.0
 STOP_TIMEOUT_S = 30.0
 TRANSCRIPT_LINES = 200
 SEED_PORTS = {12379, 12380, 22379, 22380, 32379, 32380, 42379, 42380}
-T = TypeVar("T")
 
 
 def raft_chat() -> list[str]:
@@ -56,17 +55,6 @@ def new_key(directory: Path, name: str = "cluster.key") -> str:
     """Path of a new key for a cluster, for `--cluster-key-file`."""
     command("key", "new", directory / name)
     return str(directory / name)
-
-
-def wait_for(what: str, probe: Callable[[], T | None], timeout_s: float, interval_s: float = 0.02) -> T:
-    """Poll until `probe` returns something true. Raises TimeoutError that names what did not happen."""
-    deadline = time.monotonic() + timeout_s
-    while True:
-        if found := probe():
-            return found
-        if time.monotonic() > deadline:
-            raise TimeoutError(f"{what}: not within {timeout_s:g} s")
-        time.sleep(interval_s)
 
 
 _reserved: dict[int, IO[str]] = {}

@@ -10,7 +10,7 @@ import contextlib
 import itertools
 import json
 import time
-from collections.abc import AsyncIterator, Callable, Sequence
+from collections.abc import AsyncIterator, Sequence
 from random import Random
 
 import httpx2
@@ -20,18 +20,11 @@ from websockets.exceptions import WebSocketException
 from tests.support.nodes.cluster import Node
 from tests.support.nodes.history import History, Message, Outcome, Post, Read, Stream
 from tests.support.plain import NO_TLS
+from tests.support.waiting import until
 
 REQUEST_TIMEOUT_S = 15.0
 NOT_SENT = (httpx2.ConnectError, httpx2.ConnectTimeout, httpx2.PoolTimeout)
 PAGE = 1000
-
-
-async def until(what: str, probe: Callable[[], object], timeout_s: float) -> None:
-    """Let the clients go on until `probe` is true. Fails the test with what did not happen."""
-    deadline = time.monotonic() + timeout_s
-    while not probe():
-        assert time.monotonic() < deadline, f"{what}: not within {timeout_s:g} s"
-        await asyncio.sleep(0.01)
 
 
 class Load:

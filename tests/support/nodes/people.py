@@ -9,8 +9,10 @@ from typing import Any
 
 import httpx2
 
-from tests.support.nodes.cluster import Node, wait_for
+from tests.support.nodes.cluster import Node
 from tests.support.plain import NO_TLS
+from tests.support.rest import bearer
+from tests.support.waiting import wait_for
 
 PASSWORD = "correct horse"
 
@@ -33,10 +35,6 @@ def token_of(node: Node, user: str) -> str:
 
 def setup_link(node: Node) -> str:
     return wait_for("the setup link", lambda: re.search(r"http\S+/#//setup/\w+", node.output.read_text()), 30)[0]
-
-
-def bearer(token: str) -> dict[str, str]:
-    return {"Authorization": f"Bearer {token}"}
 
 
 def asked(node: Node, method: str, path: str, token: str = "", body: Any = None) -> httpx2.Response:

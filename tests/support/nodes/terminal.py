@@ -17,8 +17,8 @@ from typing import Any
 import psutil
 import pytest
 
-from tests.support.nodes.cluster import wait_for
 from tests.support.nodes.namespaces import own_loopback
+from tests.support.waiting import wait_for
 
 
 class Terminal:

@@ -14,8 +14,9 @@ from pathlib import Path
 import httpx2
 import pytest
 
-from tests.support.nodes.cluster import Cluster, wait_for
+from tests.support.nodes.cluster import Cluster
 from tests.support.repository import ROOT
+from tests.support.waiting import wait_for
 
 DEPLOY = ROOT / "deploy"
 SYSTEMD_OPEN_FILES = (1024, 524288)

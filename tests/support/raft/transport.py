@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import socket
-from collections.abc import Callable, Coroutine
+from collections.abc import Coroutine
 from random import Random
 from typing import Any
 
@@ -16,6 +16,7 @@ from raftchat.peers.codec import WireMessage
 from raftchat.peers.security import PeerSecurity
 from raftchat.peers.snapshot_protocol import Manifest
 from raftchat.peers.transport import LocalNode, PeerEvents, Peers
+from tests.support.waiting import until
 
 CONFIG = Config(peer_redial_min_ms=5, peer_redial_max_ms=20, peer_handshake_timeout_ms=300, peer_handshakes_max=4)
 
@@ -73,12 +74,6 @@ def listen() -> socket.socket:
 
 def urls(sockets: dict[int, socket.socket]) -> dict[int, str]:
     return {number: f"http://127.0.0.1:{sock.getsockname()[1]}" for number, sock in sockets.items()}
-
-
-async def until(what: str, probe: Callable[[], object], timeout_s: float = 30) -> None:
-    async with asyncio.timeout(timeout_s):
-        while not probe():  # noqa: ASYNC110 (nobody tells)
-            await asyncio.sleep(0.005)
 
 
 def run(scenario: Coroutine[Any, Any, None]) -> None:

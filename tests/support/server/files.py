@@ -16,7 +16,8 @@ from raftchat.chat.feature_level import raise_level
 from raftchat.datadir.file_store import FileStore
 from raftchat.ipc.file_requests import PIECE_MAX_BYTES, Holding
 from raftchat.server.services.link.raft_link import RaftLink
-from tests.support.server.people import FAST, bearer
+from tests.support.rest import bearer
+from tests.support.server.people import FAST
 from tests.support.server.team import Team
 from tests.support.server.worker import Worker, running
 
@@ -66,4 +67,10 @@ def running_archive(directory: Path) -> Iterator[Archive]:
         archive = Archive(worker)
         monkeypatch.setattr(RaftLink, "files", archive.answer)
         archive.commit(raise_level(2))
+        yield archive
+
+
+@pytest.fixture
+def archive(tmp_path: Path) -> Iterator[Archive]:
+    with running_archive(tmp_path) as archive:
         yield archive

@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from pathlib import Path
 
+import pytest
 from click.testing import CliRunner, Result
 
 from raftchat.cli import main
-from tests.support.server.people import PASSWORD
-from tests.support.server.worker import Worker
+from tests.support.server.people import FAST, PASSWORD
+from tests.support.server.worker import Worker, running
 
 
 class Operator:
@@ -38,3 +40,9 @@ class Operator:
         out = self.directory / f"{name}.token"
         self.with_password("token", "login", name, "--out", str(out))
         self.environment["RAFTCHAT_TOKEN_FILE"] = str(out)
+
+
+@pytest.fixture
+def operator(tmp_path: Path) -> Iterator[Operator]:
+    with running(tmp_path, config=FAST) as worker:
+        yield Operator(worker, tmp_path)

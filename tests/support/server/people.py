@@ -7,6 +7,7 @@ from typing import Any
 import httpx2
 
 from raftchat.config import Config
+from tests.support.rest import bearer
 from tests.support.server.worker import Worker
 
 PASSWORD = "correct horse battery"
@@ -26,10 +27,6 @@ def login(worker: Worker, name: str, password: str = PASSWORD) -> str:
     assert response.status_code == 200, response.text
     token: str = response.json()["Token"]
     return token
-
-
-def bearer(token: str) -> dict[str, str]:
-    return {"Authorization": f"Bearer {token}"} if token else {}
 
 
 def member(worker: Worker, name: str, **members: Any) -> str:

@@ -11,7 +11,8 @@ from raftchat.chat.bots.bot_places import Place
 from raftchat.chat.feature_level import raise_level
 from raftchat.server.slack import ids
 from tests.support.bots import make_bot
-from tests.support.server.people import bearer, member
+from tests.support.rest import bearer
+from tests.support.server.people import member
 from tests.support.server.team import Team
 from tests.support.server.worker import Worker
 from tests.support.waiting import wait_for

@@ -11,7 +11,8 @@ from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By
 from raftchat.chat.commands import Command
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.state import ChatState
-from tests.support.server.people import PASSWORD, bearer, login, member
+from tests.support.rest import bearer
+from tests.support.server.people import PASSWORD, login, member
 from tests.support.server.worker import Worker
 from tests.support.waiting import wait_for
 

@@ -1,4 +1,4 @@
-"""Reads the REST API's answers: problem documents, and pages with their links."""
+"""The REST API's conventions: the header with a token, problem documents, and pages with their links."""
 
 from __future__ import annotations
 
@@ -27,3 +27,7 @@ def links(response: httpx2.Response) -> dict[str, str]:
 def texts(response: httpx2.Response) -> list[int]:
     assert response.status_code == 200, response.text
     return [int(message["Message"]) for message in response.json()]
+
+
+def bearer(token: str) -> dict[str, str]:
+    return {"Authorization": f"Bearer {token}"} if token else {}
