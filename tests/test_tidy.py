@@ -335,6 +335,27 @@ def test_marks_are_named_where_they_are_set() -> None:
                 assert "pytest.mark." in ast.unparse(node.value), path
 
 
+def imports_of_tests(*folders: str) -> Iterator[tuple[Path, Path]]:
+    """Each file in these folders with each file below tests/ that it imports. Both are relative to the root."""
+    for path in tracked(*(f"{folder}/*.py" for folder in folders)):
+        importer = path.relative_to(ROOT)
+        for name in imported(path, ".".join(importer.with_suffix("").parts).removesuffix(".__init__")):
+            if name.startswith("tests.") and (ROOT / (file := Path(*name.split(".")).with_suffix(".py"))).is_file():
+                yield importer, file
+
+
+def test_helpers_are_in_support_or_in_their_own_folder() -> None:
+    """Nothing imports a test file or a conftest.py, and no folder of tests imports the helpers of another."""
+    for_all = {"support", "reference_log", "released.py"}
+    wrong = []
+    for importer, file in imports_of_tests("tests", "bench"):
+        is_in_a_folder = importer.parts[0] == "tests" and len(importer.parts) > 2
+        is_foreign = is_in_a_folder and file.parts[1] not in {importer.parts[1], *for_all}
+        if is_foreign or file.name.startswith("test_") or file.name == "conftest.py":
+            wrong.append(f"{importer} imports {file}")
+    assert not wrong, wrong
+
+
 def test_text_speaks_of_the_project_alone() -> None:
     """No path of one machine, and no word about how the text came to be."""
     forbidden = re.compile(
