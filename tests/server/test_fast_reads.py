@@ -14,11 +14,12 @@ from typing import Any
 
 import pytest
 
+from raftchat import _log
 from raftchat.ipc import frames
 from raftchat.server.views.pages import PageRequest, Pages
+from tests.support.server.changes import revocation
 from tests.support.server.fake_raft import FakeRaft, record
 from tests.support.server.people import FAST, member
-from tests.support.server.waits import revocation
 from tests.support.server.worker import Worker, read_answer, running
 from tests.support.waiting import wait_for
 
@@ -151,7 +152,7 @@ def test_readers_whose_token_ends_meanwhile_get_nothing(worker: Worker) -> None:
     fields = [f"Authorization: Bearer {token}"]
     readers = [Reader(worker, PATHS[0], *fields) for _ in range(3)]
     assert readers[0].before.startswith(b"HTTP/1.1 200 ")
-    end = revocation(worker, token)
+    end = _log.pack(*revocation(worker, token))
     hold_round(worker, readers)
 
     def end_both() -> None:
@@ -179,7 +180,7 @@ def test_a_round_that_fails_is_told_to_each(worker: Worker) -> None:
 def test_a_token_that_is_no_longer_known_is_refused_without_a_second_round(worker: Worker) -> None:
     token = member(worker, "alice")
     reader = Reader(worker, PATHS[0], f"Authorization: Bearer {token}")
-    end = revocation(worker, token)
+    end = _log.pack(*revocation(worker, token))
     worker.call(lambda: (worker.raft.append(end), worker.raft.commit()))
     wait_for("it ended", lambda: worker.call(lambda: worker.server._replica.applied_index) == worker.raft.committed)
     reads = worker.raft.reads

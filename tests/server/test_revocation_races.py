@@ -18,10 +18,10 @@ from raftchat.chat.rooms.access_commands import RoomRole, set_member
 from raftchat.config import Config
 from raftchat.server.fast_path.posts import PostCycle
 from tests.support.rest import bearer, problem
-from tests.support.server.fake_raft import TIME_MS
+from tests.support.server.changes import revocation
 from tests.support.server.people import FAST, PASSWORD, login, member, register, who
 from tests.support.server.sockets import closed
-from tests.support.server.waits import revocation
+from tests.support.server.waits import Wait, during
 from tests.support.server.worker import Worker, read_answer, running
 from tests.support.waiting import later, wait_for
 
@@ -51,15 +51,13 @@ def test_a_read_that_waited_is_not_answered_to_a_token_that_ended_meanwhile(
     alice = member(worker, "alice", Role="admin")
     headers = {**bearer(alice), **headers}
     posted = worker.client.post("/rooms/a", json={"Message": "for those who may"}, headers=bearer(alice)).json()["ID"]
-    end = revocation(worker, alice)
     query = f"?consistency=local&min_index={worker.raft.log.last_index + 1}"
-    answer = later(lambda: worker.client.request(method, path.replace("ID", str(posted)) + query, headers=headers))
-    wait_for("it waits", lambda: worker.call(lambda: worker.server._replica._waiting))
-    worker.call(lambda: (worker.raft.append(end), worker.raft.commit()))
+    with during(worker, Wait.APPLYING, revocation(worker, alice)):
+        answer = worker.client.request(method, path.replace("ID", str(posted)) + query, headers=headers)
     if method == "GET":
-        problem(answer.result(20), 401, "token_invalid", retryable=False)
-    assert answer.result(20).status_code == 401
-    assert "for those who may" not in answer.result(20).text
+        problem(answer, 401, "token_invalid", retryable=False)
+    assert answer.status_code == 401
+    assert "for those who may" not in answer.text
 
 
 @pytest.mark.parametrize(
@@ -95,7 +93,7 @@ def test_a_node_that_has_not_caught_up_with_its_leader_does_so_before_it_believe
 
 def ended_elsewhere(worker: Worker, token: str) -> None:
     """A new leader leads, and has an entry that this worker is not told of yet."""
-    end = revocation(worker, token)
+    end = _log.pack(*revocation(worker, token))
 
     def lead() -> None:
         worker.raft.lead(2, ready=False)
@@ -198,18 +196,6 @@ def test_so_it_is_for_a_post_on_the_short_way(worker: Worker) -> None:
     assert answer.startswith(b"HTTP/1.1 401 "), answer
 
 
-def before_it(worker: Worker, entry: bytes) -> None:
-    """The next record that is proposed comes into the log behind this one of another node."""
-    append = worker.raft.append
-
-    def append_behind(records: bytes, time_ms: int = TIME_MS) -> tuple[int, int]:
-        worker.raft.append = append  # type: ignore[method-assign]
-        append(entry, time_ms)
-        return append(records, time_ms)
-
-    worker.raft.append = append_behind  # type: ignore[method-assign]
-
-
 @pytest.mark.parametrize(
     ("method", "path", "body"),
     [
@@ -225,11 +211,11 @@ def test_whoever_is_logged_out_an_entry_earlier_has_done_nothing(
 ) -> None:
     """Not known here when it was asked for, so it is decided by the order of the entries."""
     alice, path = prepared(worker, path)
-    before_it(worker, revocation(worker, alice))
     proposals = len(worker.raft.proposals)
     state = worker.server._replica.state
     accounts, acts = len(state.accounts), len(state.accounts.audit)
-    answer = worker.client.request(method, path, json=body, headers=bearer(alice))
+    with during(worker, Wait.COMMIT, revocation(worker, alice)):
+        answer = worker.client.request(method, path, json=body, headers=bearer(alice))
     problem(answer, 401, "token_invalid", retryable=False)
     assert len(worker.raft.proposals) == proposals + 1, "what was written down in vain is not done"
     assert not worker.raft.changes
@@ -239,7 +225,7 @@ def test_whoever_is_logged_out_an_entry_earlier_has_done_nothing(
 def test_what_a_socket_had_sent_before_its_token_ended_is_not_posted_after_that(tmp_path: Path) -> None:
     with running(tmp_path, config=replace(FAST, socket_posts_max=1)) as worker:
         alice = member(worker, "alice")
-        end = revocation(worker, alice)
+        end = _log.pack(*revocation(worker, alice))
         with connect(f"ws://127.0.0.1:{worker.port}/ws", additional_headers=bearer(alice)) as stream:
             worker.raft.commit_at_once = False
             for text in ("first", "second"):
@@ -263,11 +249,7 @@ def test_who_is_let_into_a_room_and_logged_out_while_a_post_waits_does_not_post(
     assert register(worker, "bob", token=alice).status_code == 201
     bob = login(worker, "bob")
     assert worker.client.put("/rooms/own", json={"Private": True}, headers=bearer(alice)).status_code == 201
-    account, end = who(worker, bob).json()["ID"], revocation(worker, bob)
-    let_in = _log.pack(*set_member(b"own", account, RoomRole.MEMBER, By(who(worker, alice).json()["ID"], "")))
-    worker.call(lambda: (worker.raft.append(let_in), worker.raft.append(end)))
-    worker.raft.committed, worker.raft.reads = worker.raft.log.last_index, 0
-    answer = later(lambda: worker.client.post("/rooms/own", json={"Message": "m"}, headers={**bearer(bob), **headers}))
-    wait_for("it asks the leader", lambda: worker.raft.reads)
-    worker.call(worker.raft.commit)
-    problem(answer.result(20), 401, "token_invalid", retryable=False)
+    account, owner = who(worker, bob).json()["ID"], By(who(worker, alice).json()["ID"], "")
+    with during(worker, Wait.READ_ROUND, set_member(b"own", account, RoomRole.MEMBER, owner), revocation(worker, bob)):
+        answer = worker.client.post("/rooms/own", json={"Message": "m"}, headers={**bearer(bob), **headers})
+    problem(answer, 401, "token_invalid", retryable=False)

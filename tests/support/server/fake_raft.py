@@ -138,12 +138,7 @@ class FakeRaft(asyncio.Protocol):
                     records = memoryview(self.keys.in_known_form(records, others))
                 self._propose(batch, records)
             elif kind == FrameType.READ:
-                self.reads += 1
-                if self.answer_reads:
-                    index = 0 if self.leaderless_reads else self.committed
-                    self.send(frames.encode_read_at(frames.decode_u64(body), index))
-                else:
-                    self.unanswered_reads.append(frames.decode_u64(body))
+                self._read(frames.decode_u64(body))
             elif kind in (FrameType.STATUS, FrameType.VIEW):
                 if self.answer_status:
                     self.send(frames.encode_status_is(frames.decode_u64(body), json.dumps(self.status()).encode()))
@@ -164,6 +159,13 @@ class FakeRaft(asyncio.Protocol):
                 self.send(frames.encode_signal(frames.decode_signal(body)[1]))
             elif kind == FrameType.SERVING:
                 self.serving += 1
+
+    def _read(self, context: int) -> None:
+        self.reads += 1
+        if self.answer_reads:
+            self.send(frames.encode_read_at(context, 0 if self.leaderless_reads else self.committed))
+        else:
+            self.unanswered_reads.append(context)
 
     def _propose(self, batch: int, records: memoryview) -> None:
         self.proposals.append(_log.check_unstamped(records, 256 * 1024))
