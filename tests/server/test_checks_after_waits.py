@@ -143,6 +143,11 @@ def code_of(answer: httpx2.Response) -> str:
     (Wait.READ_ROUND, "demotion", "ada", "GET /invites", None, "admin_only"),
     (Wait.BODY, "demotion", "ada", "PUT /users/bob/role", {"Role": "admin"}, "admin_only"),
     (Wait.BODY, "demotion", "ada", "POST /raft/transfer", {}, "admin_only"),
+    (Wait.READ_ROUND, "removal", "yan", f"DELETE {ROOM}?dry_run=true", None, "admin_only"),
+    (Wait.READ_ROUND, "revocation", "yan", f"DELETE {ROOM}?dry_run=true", None, "token_invalid"),
+    (Wait.READ_ROUND, "removal", "yan", f"DELETE {ROOM}/retention?dry_run=true", None, "admin_only"),
+    (Wait.READ_ROUND, "demotion", "ada", "PUT /retention?dry_run=true", {"MaxAge": "1d"}, "admin_only"),
+    (Wait.READ_ROUND, "revocation", "ada", "PUT /retention?dry_run=true", {"MaxAge": "1d"}, "token_invalid"),
 )
 def test_the_worker_refuses_and_proposes_nothing(
     scene: Scene, wait: Wait, change: str, user: str, asked: str, body: Any, code: str

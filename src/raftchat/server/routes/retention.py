@@ -24,7 +24,7 @@ from raftchat.chat.retention.retention_clock import RetentionClock
 from raftchat.config import EMPTY_ROOM_AGE_DEFAULT_MS, Config
 from raftchat.server.access.administration import Manager, cluster_manager, room_manager
 from raftchat.server.access.commits import commit_change
-from raftchat.server.access.identity import caller_of
+from raftchat.server.access.identity import caller_of, require_current
 from raftchat.server.access.respond import json_response, no_content
 from raftchat.server.http import api
 from raftchat.server.http.api import Json
@@ -142,7 +142,7 @@ async def _put(services: Services, request: Request) -> Response:
         policy = replace(policy, by_owner=True)
         _check_owner_age(services, policy)
     if dry_run:
-        return await _dry_run(services, key, policy, manager)
+        return await _dry_run(services, request, key, policy)
     if policy.max_file_bytes is not None:
         await services.require_level(FILES_LEVEL)
     await manager.audit(services, "set retention", key.decode())
@@ -150,9 +150,11 @@ async def _put(services: Services, request: Request) -> Response:
     return json_response(services, {**_policy_json(services, key), **await _held_back(services, key, policy)})
 
 
-async def _dry_run(services: Services, key: bytes, policy: Policy | None, manager: Manager) -> Response:
+async def _dry_run(services: Services, request: Request, key: bytes, policy: Policy | None) -> Response:
     """Answer what would be removed under this policy, or without one (None)."""
     await services.wait_current()
+    manager = await _manager(services, request, key)  # The right may have ended meanwhile.
+    require_current(services, manager.session)
     try:
         plan = _plan(services, key, policy, alone=manager.owner_of is not None)
     except (_log.LogError, OSError) as error:
@@ -209,7 +211,7 @@ async def _delete(services: Services, request: Request) -> Response:
     query, key = query_of(services, request), _key_of(services, request)
     manager = await _manager(services, request, key)
     if query.flag("dry_run", strict=True):
-        return await _dry_run(services, key, None, manager)
+        return await _dry_run(services, request, key, None)
     if _stored(services, key) is None:
         # This worker may be behind. A linearizable read confirms that there is no policy, without a log entry.
         await services.wait_current()

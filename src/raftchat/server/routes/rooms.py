@@ -18,7 +18,7 @@ from raftchat.chat.rooms.room import Room
 from raftchat.config import Config
 from raftchat.server.access.administration import room_manager, settled_administrator
 from raftchat.server.access.commits import commit_change
-from raftchat.server.access.identity import caller_of, session_of
+from raftchat.server.access.identity import caller_of, require_current, session_of
 from raftchat.server.access.respond import api_headers, json_response, respond, text_headers
 from raftchat.server.access.rights import require_all_rooms, require_room
 from raftchat.server.http import api
@@ -219,6 +219,8 @@ async def _remove_room(services: Services, scope: Scope, receive: Receive, send:
     manager = await room_manager(services, caller_of(scope), key)
     if Query(scope["query_string"], services.config).flag("dry_run", strict=True):
         await services.wait_current()
+        await room_manager(services, caller_of(scope), key)  # The right may have ended meanwhile.
+        require_current(services, manager.session)
         await json_response(services, plan_json(_losses(services, key)))(scope, receive, send)
         return
     if not _exists(services, key):
