@@ -148,6 +148,7 @@ def code_of(answer: httpx2.Response) -> str:
     (Wait.READ_ROUND, "removal", "yan", f"DELETE {ROOM}/retention?dry_run=true", None, "admin_only"),
     (Wait.READ_ROUND, "demotion", "ada", "PUT /retention?dry_run=true", {"MaxAge": "1d"}, "admin_only"),
     (Wait.READ_ROUND, "revocation", "ada", "PUT /retention?dry_run=true", {"MaxAge": "1d"}, "token_invalid"),
+    (Wait.STORING, "demotion", "ada", "PUT /team/logo", PNG, "admin_only"),
 )
 def test_the_worker_refuses_and_proposes_nothing(
     scene: Scene, wait: Wait, change: str, user: str, asked: str, body: Any, code: str

@@ -149,6 +149,8 @@ async def _put(services: Services, request: Request, owner: int, manager: Manage
         if manager is not None:
             await manager.audit(services, "set logo", "")
         await store_on_majority(services, [file])
+        if manager is not None:
+            cluster_manager(services, caller_of(scope))  # The right may have ended meanwhile.
         await commit_account_change(services, session_of(scope), set_picture(owner, file.digest, file.size_bytes))
     return json_response(services, {"Hash": file.digest})
 
