@@ -23,6 +23,7 @@ from raftchat.chat.rooms.access_commands import RoomRole, set_member
 from raftchat.chat.rooms.settings import ChangeSettings
 from raftchat.chat.team import commands as team_commands
 from raftchat.ipc.file_requests import PIECE_MAX_BYTES
+from raftchat.server.routes import people
 from raftchat.server.services.link.raft_link import RaftLink
 from raftchat.server.slack import ids as slack_ids
 from tests.support.rest import bearer
@@ -292,6 +293,12 @@ def test_a_search_shows_no_message_that_was_deleted_after_it_was_found(scene: Sc
     with during(scene.worker, Wait.READ_QUEUE, delete_message(NAME.encode(), scene.own, scene.account("yan"))):
         found = scene.send("yan", f"GET /search?q=between+in:{NAME}").json()
     assert [row["Post"]["ID"] for row in found] == [scene.message]
+
+
+def test_the_list_of_accounts_is_not_shown_after_a_demotion(scene: Scene, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(people, "_STEP", 2)
+    with during(scene.worker, Wait.TIME_SLICE, scene.change("demotion", "ada")):
+        assert code_of(scene.send("ada", "GET /users")) == "admin_only"
 
 
 @pytest.mark.parametrize(

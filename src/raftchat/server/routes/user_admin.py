@@ -109,6 +109,7 @@ async def _get_users(services: Services, request: Request) -> Response:
     after, part = query.text("after", strict=True), query.text("contains") or ""
     await settled_administrator(services, caller_of(request.scope), query)
     found, more = await find_accounts(services, part, after, limit, disabled=True)
+    administrator(services, caller_of(request.scope))  # The right may have ended between two time slices.
     headers: Headers = []
     if more:
         following = urlencode({"after": found[-1].name, "limit": limit} | ({"contains": part} if part else {}))
