@@ -302,6 +302,21 @@ def test_the_list_of_accounts_is_not_shown_after_a_demotion(scene: Scene, monkey
 
 
 @pytest.mark.parametrize(
+    ("wait", "change", "code"),
+    [(Wait.BODY, "demotion", "admin_only"), (Wait.READ_ROUND, "revocation", "token_invalid")],
+)
+def test_an_empty_change_does_not_show_the_allowed_receivers(scene: Scene, wait: Wait, change: str, code: str) -> None:
+    assert scene.send("ada", "PUT /hooks/outgoing", {"Allowed": ["https://example.org"]}).status_code == 200
+    with during(scene.worker, wait, scene.change(change, "ada")):
+        assert code_of(scene.send("ada", "PUT /hooks/outgoing", {})) == code
+
+
+def test_an_empty_change_does_not_show_a_rooms_settings(scene: Scene) -> None:
+    with during(scene.worker, Wait.READ_ROUND, scene.change("revocation", "yan")):
+        assert code_of(scene.send("yan", f"PUT {ROOM}/settings", {})) == "token_invalid"
+
+
+@pytest.mark.parametrize(
     ("change", "user", "room"), [("revocation", "yan", NAME), ("removal", "yan", NAME), ("closing", "guest", "hall")]
 )
 def test_a_download_is_broken_off(scene: Scene, change: str, user: str, room: str) -> None:

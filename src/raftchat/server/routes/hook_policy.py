@@ -12,7 +12,7 @@ from raftchat.chat.addresses import ALLOWED_MAX, allow_list
 from raftchat.chat.hooks.commands import LEVEL, OFF, allow_targets, switch_outgoing
 from raftchat.server.access.administration import cluster_manager, settled_administrator
 from raftchat.server.access.commits import commit_account_change
-from raftchat.server.access.identity import caller_of
+from raftchat.server.access.identity import caller_of, require_current
 from raftchat.server.access.respond import json_response
 from raftchat.server.http import api
 from raftchat.server.http.body import read_shape
@@ -85,6 +85,9 @@ async def _put_hook_policy(services: Services, request: Request) -> Response:
     allowed, enabled = change.allowed, change.enabled is not False
     await services.wait_current()
     await services.require_level(LEVEL)
+    # If nothing changes, no entry checks the right again.
+    require_current(services, manager.session)
+    cluster_manager(services, caller_of(request.scope))
     hooks, by = services.replica.state.hooks, manager.by.account
     epoch = services.replica.epoch if enabled else OFF
     # The first change ties the hooks to this epoch.

@@ -12,7 +12,7 @@ from starlette.responses import Response
 from raftchat.chat.rooms.settings import LEVEL, TITLE_MAX_CHARACTERS, ChangeSettings, Settings, checked_title
 from raftchat.server.access.administration import room_manager
 from raftchat.server.access.commits import commit_account_change
-from raftchat.server.access.identity import caller_of
+from raftchat.server.access.identity import caller_of, require_current
 from raftchat.server.access.respond import json_response
 from raftchat.server.access.rights import require_room
 from raftchat.server.actions.reach import reach_room
@@ -95,6 +95,7 @@ async def _put_settings(services: Services, request: Request) -> Response:
     if key in state.directs.people and services.visibility.sees(writer.session, key):
         raise Problem("room_direct")
     manager = await room_manager(services, writer, key)
+    require_current(services, writer.session)  # If nothing changes, no entry checks the token again.
     if not state.is_listed(key) or state.access.is_vacant(key):
         raise Problem("room_not_found")
     if key in state.directs.people:
