@@ -17,9 +17,11 @@ from raftchat.chat.state import ChatState
 from raftchat.server.outgoing import sender
 from raftchat.server.push import backlog, devices
 from tests.support.rest import problem
+from tests.support.server import changes
 from tests.support.server.manual_maintenance import compact_all
 from tests.support.server.pushes import DAY_S, Away, away
 from tests.support.server.team import NAME
+from tests.support.server.waits import Wait, during
 from tests.support.stand_ins.push_service import Phone
 from tests.support.waiting import wait_for
 
@@ -247,3 +249,9 @@ def test_a_restored_cluster_keeps_its_key_and_is_silent(away: Away) -> None:
 )
 def test_the_browsers_own_services_are_allowed_from_the_start(url: str, allowed: bool) -> None:
     assert is_allowed(allow_list(list(SERVICES), wildcards=True), target_of(url)) == allowed
+
+
+def test_a_subscription_whose_login_ends_behind_its_entry_is_refused(away: Away) -> None:
+    with during(away.worker, Wait.ANSWER, changes.revocation(away.worker, away.bob)):
+        answer = away.ask("POST", "/me/devices", away.bob, Phone(away.service).subscription)
+    problem(answer, 401, "token_invalid", retryable=False)

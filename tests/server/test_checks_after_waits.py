@@ -11,6 +11,7 @@ from dataclasses import replace
 from hashlib import sha256
 from pathlib import Path
 from typing import Any
+from urllib.parse import quote
 
 import httpx2
 import pytest
@@ -18,6 +19,7 @@ import pytest
 from raftchat.chat.accounts import account_commands
 from raftchat.chat.commands import Command, delete_message
 from raftchat.chat.feature_level import raise_level
+from raftchat.chat.files.commands import note_upload
 from raftchat.chat.hooks.commands import remove_hook
 from raftchat.chat.rooms.access_commands import RoomRole, set_member
 from raftchat.chat.rooms.settings import ChangeSettings
@@ -166,6 +168,18 @@ def test_the_worker_refuses_and_proposes_nothing(
     (Wait.COMMIT, "archiving", "yan", f"PUT {ROOM}/pins/ID", None, "room_archived"),
     (Wait.COMMIT, "archiving", "yan", f"PUT {ROOM}/topic", {"Topic": "t"}, "room_archived"),
     (Wait.COMMIT, "revocation", "yan", f"PUT {ROOM}/pins/ID", None, "token_invalid"),
+    (Wait.COMMIT, "revocation", "yan", f"PUT {ROOM}/topic", {"Topic": "t"}, "token_invalid"),
+    (Wait.COMMIT, "revocation", "yan", f"POST {ROOM}/hooks", {}, "token_invalid"),
+    (Wait.COMMIT, "revocation", "yan", f"PUT /me/saved/{NAME}/ID", None, "token_invalid"),
+    (Wait.COMMIT, "revocation", "yan", f"PUT /me/threads/{NAME}/ID", {"Following": True}, "token_invalid"),
+    (Wait.COMMIT, "revocation", "yan", "POST /me/read", None, "token_invalid"),
+    (Wait.COMMIT, "revocation", "yan", "PUT /me/profile", {"Title": "t"}, "token_invalid"),
+    (Wait.COMMIT, "revocation", "yan", "PUT /me/settings", {"QuietFrom": "19:00"}, "token_invalid"),
+    (Wait.COMMIT, "revocation", "yan", "PUT /rooms/new", {"Create": True}, "token_invalid"),
+    (Wait.COMMIT, "revocation", "yan", "POST /direct", {"Users": ["bob"]}, "token_invalid"),
+    (Wait.COMMIT, "revocation", "ada", "POST /invites", {}, "token_invalid"),
+    (Wait.COMMIT, "revocation", "ada", "POST /team/bots", {"Name": "robot"}, "token_invalid"),
+    (Wait.COMMIT, "revocation", "ada", "POST /users/bob/reset-link", None, "token_invalid"),
     (Wait.COMMIT, "removal", "yan", f"PUT {ROOM}/pins/ID", None, "message_not_found"),
     (Wait.COMMIT, "removal", "yan", f"PUT {ROOM}/topic", {"Topic": "t"}, "room_not_found"),
     (Wait.COMMIT, "removal", "yan", f"PUT /me/saved/{NAME}/ID", None, "message_not_found"),
@@ -175,6 +189,7 @@ def test_the_worker_refuses_and_proposes_nothing(
     (Wait.COMMIT, "demotion", "ada", "DELETE /rooms/hall", None, "admin_only"),
     (Wait.COMMIT, "demotion", "ada", "POST /users/bob/disable", None, "admin_only"),
     (Wait.BODY, "demotion", "ada", "POST /users/bob/tokens", {}, "admin_only"),
+    (Wait.COMMIT, "demotion", "ada", "POST /users/bob/reset-link", None, "admin_only"),
     (Wait.BODY, "demotion", "ada", "POST /invites", {}, "admin_only"),
     (Wait.BODY, "demotion", "ada", "POST /team/bots", {"Name": "robot"}, "admin_only"),
     (Wait.BODY, "demotion", "ada", "PUT /team/profile", {"Closed": True}, "admin_only"),
@@ -198,6 +213,7 @@ def test_the_chat_state_refuses_the_only_entry(
     "body code",
     (Wait.ANSWER, "revocation", "yan", f"PUT /me/rooms/{NAME}", {"Starred": True}, "token_invalid"),
     (Wait.ANSWER, "removal", "yan", f"PUT /me/rooms/{NAME}", {"Starred": True}, "room_not_found"),
+    (Wait.ANSWER, "removal", "yan", f"POST {ROOM}/hooks", {}, "room_private"),
     (Wait.COUNTING, "removal", "yan", f"PUT /me/rooms/{NAME}", {"Starred": True}, "room_not_found"),
     (Wait.ANSWER, "revocation", "yan", f"PUT /me/threads/{NAME}/ID", {"Following": True}, "token_invalid"),
     (Wait.ANSWER, "removal", "yan", f"PUT /me/threads/{NAME}/ID", {"Following": True}, "message_not_found"),
@@ -233,6 +249,26 @@ def test_a_post_that_is_refused_after_its_upload_stores_no_file(scene: Scene, wa
 def test_a_guests_name_is_registered_while_the_post_waits(scene: Scene) -> None:
     with during(scene.worker, Wait.READ_ROUND, account_commands.register("eve", "a hash")):
         assert code_of(scene.send("guest", "POST /rooms/hall", {"User": "eve", "Message": "m"})) == "name_registered"
+
+
+def test_no_direct_room_is_opened_with_an_account_that_was_just_disabled(scene: Scene) -> None:
+    with during(scene.worker, Wait.READ_ROUND, scene.change("disabling", "bob")) as interruption:
+        assert code_of(scene.send("yan", "POST /direct", {"Users": ["bob"]})) == "account_disabled"
+    assert interruption.entries_after == 0
+
+
+def test_nothing_is_posted_to_an_account_that_was_just_disabled(scene: Scene) -> None:
+    room = scene.send("yan", "POST /direct", {"Users": ["bob"]}).json()["Name"]
+    with during(scene.worker, Wait.READ_ROUND, scene.change("disabling", "bob")):
+        assert code_of(scene.post(scene.yan, "hello @bob", quote(room))) == "recipient_disabled"
+
+
+@pytest.mark.parametrize("scene", [{"unposted_max": 1}], indirect=True, ids=["one upload"])
+def test_an_upload_counts_those_that_ended_while_it_arrived(scene: Scene) -> None:
+    me = scene.send("yan", "GET /me").json()
+    other = note_upload({"Hash": "0" * 64, "Name": "a", "Type": "text/plain", "Size": 1}, 60_000)
+    with during(scene.worker, Wait.BODY, account_commands.bind_to_session(other, me["ID"], me["Session"]["ID"])):
+        assert code_of(scene.upload(b"a file")) == "too_many_uploads"
 
 
 def test_a_deletion_whose_token_ends_behind_its_audit_record(scene: Scene) -> None:
@@ -341,6 +377,12 @@ def test_a_login_fails(scene: Scene, wait: Wait, change: str) -> None:
         code = code_of(scene.send("guest", "POST /login", {"User": "yan", "Password": PASSWORD}))
     assert code == ("account_disabled" if (wait, change) == (Wait.HASHING, "disabling") else "login_failed")
     assert not scene.state.accounts.by_id[yan].sessions
+
+
+def test_only_who_still_administers_logs_in_where_passwords_are_off(scene: Scene) -> None:
+    object.__setattr__(scene.worker.config, "oidc_only", True)  # From the start, the team could not have registered.
+    with during(scene.worker, Wait.HASHING, scene.change("demotion", "ada")):
+        assert code_of(scene.send("guest", "POST /login", {"User": "ada", "Password": PASSWORD})) == "passwords_off"
 
 
 def test_an_old_password_does_not_replace_a_newer_one(scene: Scene) -> None:

@@ -240,7 +240,7 @@ def test_what_a_socket_had_sent_before_its_token_ended_is_not_posted_after_that(
         assert worker.texts("a") == ["first"]
 
 
-@pytest.mark.parametrize("headers", [{}, {"Idempotency-Key": "k"}])
+@pytest.mark.parametrize("headers", [{}, {"Idempotency-Key": "k"}, {"Expect": "100-continue"}])
 def test_who_is_let_into_a_room_and_logged_out_while_a_post_waits_does_not_post(
     worker: Worker, headers: dict[str, str]
 ) -> None:

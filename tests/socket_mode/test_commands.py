@@ -16,9 +16,11 @@ from raftchat.client import Client, Ephemeral
 from raftchat.server.slack import ids
 from raftchat.server.slack.socket_mode import commands
 from tests.support.rest import problem
+from tests.support.server import changes
 from tests.support.server.socket_mode import Office, Socket
 from tests.support.server.sockets import frames
 from tests.support.server.team import NAME
+from tests.support.server.waits import Wait, during
 
 
 def use(office: Office, room: str = "hall", token: str = "", **members: Any) -> httpx2.Response:
@@ -166,3 +168,22 @@ def test_the_person_is_told_if_the_room_refuses_the_bots_answer(office: Office) 
         assert use(office).status_code == 202
         socket.ack(socket.next(), text="6", response_type="in_channel")
         assert shown(page)["Text"].startswith("The answer to `/deploy` was refused: `restricted_action")
+
+
+def test_a_response_url_that_expires_while_the_body_arrives_posts_nothing(office: Office) -> None:
+    with office.connect() as bot:
+        assert use(office).status_code == 202
+        url = bot.next()["payload"]["response_url"]
+    office.wait_closed()
+    office.worker.raft.time_ms += REPLY_MS
+    with during(office.worker, Wait.BODY, changes.archiving(NAME)):  # Any entry brings the later time.
+        answer = office.worker.client.post(url, json={"text": "late", "response_type": "in_channel"})
+    assert answer.json()["error"] == "expired_url"
+
+
+def test_no_ephemeral_message_reaches_a_reader_who_was_just_removed(office: Office) -> None:
+    office.let_in("robot")
+    channel, yan = ids.channel_id(office.state, NAME.encode()), office.account("yan")
+    with during(office.worker, Wait.READ_ROUND, changes.removal(yan), skip=1):  # The first round finds the channel.
+        answer = office.slack("chat.postEphemeral", channel=channel, user=ids.user_id(yan), text="psst")
+    assert answer["error"] == "user_not_in_channel"
