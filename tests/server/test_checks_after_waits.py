@@ -246,6 +246,13 @@ def test_a_post_that_is_refused_after_its_upload_stores_no_file(scene: Scene, wa
     assert not list(scene.worker.directory.rglob(f"*{sha256(b'a file').hexdigest()[8:]}*"))
 
 
+def test_a_reply_whose_token_ends(scene: Scene) -> None:
+    """Unlike a mention, it has passed the fast path's first checks before it waits."""
+    with during(scene.worker, Wait.READ_ROUND, scene.change("revocation", "yan")) as interruption:
+        assert code_of(scene.send("yan", f"POST {ROOM}", {"Message": "m", "ReplyTo": scene.own})) == "token_invalid"
+    assert interruption.entries_after == 0
+
+
 def test_a_guests_name_is_registered_while_the_post_waits(scene: Scene) -> None:
     with during(scene.worker, Wait.READ_ROUND, account_commands.register("eve", "a hash")):
         assert code_of(scene.send("guest", "POST /rooms/hall", {"User": "eve", "Message": "m"})) == "name_registered"
@@ -316,7 +323,7 @@ def test_a_demoted_administrator_does_not_change_pushes(scene: Scene) -> None:
 )
 def test_a_read_shows_nothing_of_a_room_that_was_left(scene: Scene, wait: Wait, path: str, shown: str) -> None:
     scene.post(scene.zoe, "for @yan")
-    scene.send("yan", f"POST {ROOM}/hooks", {"Label": "alarms"})
+    scene.send("zoe", f"POST {ROOM}/hooks", {"Label": "alarms"})
     shown = shown.replace(":ID", f":{scene.message}")
     assert shown in scene.send("yan", f"GET {path}").text
     with during(scene.worker, wait, scene.change("removal", "yan")):
