@@ -147,7 +147,6 @@ def test_tools_have_valid_schemas_and_say_whether_they_write(office: Office) -> 
         )
 
 
-@pytest.mark.deep
 def test_a_worker_starts_without_the_driver() -> None:
     code = (
         "import sys, raftchat.server.server as _, raftchat.server.routing as r; r.declared_routes();"

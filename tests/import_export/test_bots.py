@@ -2,15 +2,12 @@
 
 import json
 
-import pytest
-
 from tests.support.storage.exports import exported, imported, lines
 
 BOARD = {"Room": "board", "Kind": "private", "Members": [{"User": "ann", "Role": "owner"}, {"User": "robot"}]}
 POST = {"RoomName": "board", "PostedAt": "2024-01-02T03:04:05.000Z", "User": "robot", "Message": "deployed"}
 
 
-@pytest.mark.deep
 def test_a_bot_is_imported_as_a_bot_without_tokens_password_or_role(tmp_path):
     robot = {"Account": "robot", "Role": "admin", "PasswordHash": "x", "Bot": {"Commands": ["/deploy", "no slash"]}}
     other = {"Account": "other", "Disabled": True, "Bot": {"Commands": ["/deploy", "/roll"]}}

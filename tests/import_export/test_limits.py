@@ -37,13 +37,11 @@ def test_json_that_is_packed_too_well_is_refused_unread(tmp_path, kind, name):
     assert refused(tmp_path, packed(tmp_path, {name: b"{}," * 7 * MIB}), "100 times its size", kind) < 4 * MIB
 
 
-@pytest.mark.deep
 def test_many_small_files_count_together(tmp_path):
     days = {f"C1/{day}.json": b"[]" + b" " * MIB for day in range(20)}
     refused(tmp_path, packed(tmp_path, days), "100 times its size")
 
 
-@pytest.mark.deep
 def test_an_attached_file_may_be_packed_well(tmp_path):
     day = b'[{"ts":"1","files":[{"id":"F1"}]}]'
     path = packed(tmp_path, {"C1/1.json": day, "__uploads/F1/zeros.json": bytes(20 * MIB)})

@@ -37,9 +37,9 @@ def assert_nothing_was_overtaken(frames: list[dict[str, Any]], expected: list[in
     """`expected`: IDs of all messages and changes that the socket is to get."""
     got: set[int] = set()
     for frame in frames:
-        highest = max(got, default=0)
+        highest = max(max(got, default=0), number_of(frame))
         got |= {number_of(frame)} - {0} if "Ack" not in frame else set()
-        late = [each for each in expected if each < max(highest, number_of(frame)) and each not in got]
+        late = [each for each in expected if each < highest and each not in got]
         assert not late, f"{frame} came before {late}"
 
 
@@ -84,7 +84,6 @@ def test_edits_and_deletions_are_not_overtaken_either(worker: Worker) -> None:
     assert_nothing_was_overtaken(frames, [4, 5, 6])
 
 
-@pytest.mark.deep
 @pytest.mark.parametrize("query", ["since=1", "since=1&room=a", "since=1&room=a&room=b"])
 def test_who_resumes_is_told_of_a_post_behind_the_history_below_it(worker: Worker, query: str) -> None:
     """More of it than is on its way at once, to a client that posts before it reads."""
@@ -99,12 +98,13 @@ def test_who_resumes_is_told_of_a_post_behind_the_history_below_it(worker: Worke
     assert sum("Post" in frame for frame in frames) == 1202
 
 
-@pytest.mark.deep
 def test_what_was_posted_before_under_its_key_is_old_and_answered_at_once(worker: Worker) -> None:
     old = worker.post("a", "old").json()["ID"]
     worker.call(lambda: worker.raft.post("a", *["x" * 8000] * 1200))
     worker.raft.known = Accepted(0, old, 0, TIME_MS)
-    with connect(f"ws://127.0.0.1:{worker.port}/ws?since={old}", compression=None, max_queue=1) as stream:
+    url = f"ws://127.0.0.1:{worker.port}/ws?since={old}"
+    # The answer to its close frame is behind history that it does not read.
+    with connect(url, compression=None, max_queue=1, close_timeout=0) as stream:
         post(stream, "a", "k")
         frames = read_until(stream, "k")
         assert frames[-1]["ID"] == old

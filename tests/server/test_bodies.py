@@ -189,7 +189,6 @@ def test_a_member_in_another_spelling_is_named(house: House, route: tuple[str, s
 FORM = b"Content-Type: application/x-www-form-urlencoded"
 
 
-@pytest.mark.deep
 @pytest.mark.parametrize("way", ["short", "long", "chunked"])
 @pytest.mark.parametrize(
     ("body", "expected"),

@@ -165,7 +165,6 @@ def test_a_client_that_closed_its_half_still_gets_its_answer(worker: Worker) -> 
         assert connection.recv(1) == b""
 
 
-@pytest.mark.deep
 @pytest.mark.parametrize(
     "sent", [b"", b"GET / HT", b"GET / HTTP/1.1\r\nHost: x\r\nX-Slow", post(GOOD)[:-5], chunked(GOOD)[:-9]]
 )
@@ -311,7 +310,6 @@ def test_a_client_that_vanishes_with_posts_under_way_does_not_end_the_worker(wor
     assert worker.server.error is None
 
 
-@pytest.mark.deep
 def test_pipelined_requests_do_not_heap_up(worker: Worker) -> None:
     """uvicorn reads on whenever one of them is answered; a client that only sends would fill the memory."""
     worker.raft.commit_at_once = False
@@ -328,15 +326,18 @@ def test_pipelined_requests_do_not_heap_up(worker: Worker) -> None:
         else:
             pytest.fail("everything was taken")
         assert 0 < highest < 8000
+    # Otherwise the worker waits for these posts when it stops.
+    worker.raft.commit_at_once = True
+    worker.call(worker.raft.commit)
 
 
-@pytest.mark.deep
 def test_answers_that_are_not_read_do_not_heap_up(worker: Worker) -> None:
     one = post(GOOD)
     highest = 0
     with connect(worker, timeout_s=0.5) as connection:
         connection.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
         # Otherwise the kernel takes megabytes first, which a slow machine does not fill in time.
+        connection.setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, 16384)
         wait_for("the connection", lambda: connections(worker))
         for accepted in connections(worker):
             accepted.transport.get_extra_info("socket").setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, 16384)

@@ -88,7 +88,6 @@ def test_the_short_way_to_a_room_leads_there(worker: Worker, path: str) -> None:
         )
 
 
-@pytest.mark.deep
 @pytest.mark.parametrize(
     ("method", "path", "expected"),
     [

@@ -277,7 +277,6 @@ def wait_applied(worker: Worker) -> None:
     wait_for("applied", lambda: worker.call(lambda: worker.server._replica.applied_index) == worker.raft.log.last_index)
 
 
-@pytest.mark.deep
 def test_a_slow_reader_is_closed_with_1013_and_others_get_everything(worker: Worker) -> None:
     silent = silent_reader(worker)
     with watching(worker, max_queue=None) as stream:
@@ -296,6 +295,8 @@ def test_a_slow_reader_is_closed_with_1013_and_others_get_everything(worker: Wor
     with contextlib.suppress(ConnectionError):
         while chunk := silent.recv(1 << 16):
             received += chunk
+            if received.endswith(b"reading too slowly"):
+                silent.shutdown(socket.SHUT_WR)  # Otherwise the worker waits five seconds for an answer.
     assert received.endswith(b"\x03\xf5reading too slowly")
     silent.close()
 

@@ -243,7 +243,6 @@ def test_bad_arguments_get_slacks_errors(space: Workspace) -> None:
         assert errors(space, space.client(space.zoe), [name], good | bad) == {name: error}, bad
 
 
-@pytest.mark.deep
 def test_no_value_of_an_argument_makes_a_method_fail(space: Workspace) -> None:
     deep: Any = "x"
     for _ in range(200):

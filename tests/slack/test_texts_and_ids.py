@@ -96,7 +96,6 @@ def test_no_typed_text_becomes_a_reference_that_was_not_meant() -> None:
         assert not set(rest) & set("<>&\0"), markdown
 
 
-@pytest.mark.deep
 def test_the_name_of_every_emoji_leads_back_to_it() -> None:
     for char in map(usual_form, emoji.EMOJI_DATA):
         assert (emoji_of(name := emoji_name(char)) or name) == char
@@ -123,7 +122,6 @@ def test_ids_never_change_since_programs_store_them() -> None:
     assert ts_of(1_234_567, 1_700_000_000_123) == "1700000000.134567"
 
 
-@pytest.mark.deep
 def test_a_worker_loads_the_driver_only_when_it_is_asked() -> None:
     code = "import sys, raftchat.server.server, raftchat.server.routing as r; r.declared_routes(); print(*sys.modules)"
     loaded = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True).stdout.split()
