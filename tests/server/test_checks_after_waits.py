@@ -15,9 +15,10 @@ from urllib.parse import quote
 
 import httpx2
 import pytest
+from websockets.exceptions import ConnectionClosed
 
 from raftchat.chat.accounts import account_commands
-from raftchat.chat.commands import Command, delete_message
+from raftchat.chat.commands import KIND_POST, Command, delete_message
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.files.commands import note_upload
 from raftchat.chat.hooks.commands import remove_hook
@@ -297,6 +298,17 @@ def test_a_repeated_post_is_not_posted_again_without_the_right(scene: Scene, cha
     assert interruption.entries_after == 0
 
 
+def test_a_guests_repeated_post_is_not_posted_again_under_a_name_that_was_taken(scene: Scene) -> None:
+    scene.worker.call(scene.worker.raft.know_keys)
+    key = {"Idempotency-Key": "k"}
+    with during(scene.worker, Wait.COMMIT, changes.archiving("hall")):
+        assert code_of(scene.post(room="hall", **key)) == "room_archived"
+    scene.commit(ChangeSettings(archived=False).command(b"hall"))
+    # A guest's post has a round of its own before it is proposed.
+    with during(scene.worker, Wait.READ_ROUND, account_commands.register("guest", "a hash"), skip=1):
+        assert code_of(scene.post(room="hall", **key)) == "name_registered"
+
+
 def test_a_demoted_administrator_does_not_change_pushes(scene: Scene) -> None:
     assert scene.send("ada", "GET /team/push").json()["On"]
     with during(scene.worker, Wait.BODY, scene.change("demotion", "ada")):
@@ -471,13 +483,15 @@ def test_a_tool_of_mcp_shows_nothing_to_a_token_that_ended(scene: Scene) -> None
 def test_a_socket_whose_handshake_waited_is_closed(scene: Scene, change: str, user: str) -> None:
     """It resumes from the change, which this worker has yet to apply."""
     since = scene.worker.raft.log.last_index + 1
+    later = Command(KIND_POST, b"hall", b'"User":"zoe","Message":"later"')
     with (
-        during(scene.worker, Wait.READ_ROUND, scene.change(change, user), skip=user == "guest"),
+        during(scene.worker, Wait.READ_ROUND, scene.change(change, user), later, skip=user == "guest"),
         scene.socket(getattr(scene, user), f"?since={since}") as stream,
     ):
         if user == "guest":
-            stream.send(json.dumps({"RoomName": "hall", "User": "eve", "Message": "m"}))
-        assert closed(stream) == 1008
+            stream.send(json.dumps({"RoomName": "hall", "User": "eve", "Message": "m"}))  # In place of a token.
+        with pytest.raises(ConnectionClosed, match="1008"):
+            stream.recv(timeout=10)
 
 
 @pytest.mark.parametrize(
@@ -497,3 +511,15 @@ def test_a_frame_of_a_socket(scene: Scene, change: str, frame: dict[str, Any], c
             while "Error" not in (said := json.loads(stream.recv(timeout=10))):
                 pass
         assert (said["Error"]["code"], interruption.entries_after) == (code, 0)
+
+
+def test_a_socket_posts_nothing_for_a_token_that_ended(scene: Scene) -> None:
+    scene.commit(ChangeSettings(announcements=True).command(NAME.encode()))  # So a plain post waits, too.
+    with (
+        scene.socket(scene.yan) as stream,
+        during(scene.worker, Wait.READ_ROUND, scene.change("revocation", "yan")) as interruption,
+    ):
+        stream.send(json.dumps({"RoomName": NAME, "Message": "late"}))
+        assert closed(stream) == 1008
+    assert "late" not in scene.texts(scene.zoe)
+    assert interruption.entries_after == 0
