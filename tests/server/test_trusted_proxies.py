@@ -25,9 +25,10 @@ from raftchat.server.http import host_and_tls
 from raftchat.server.http.rate_limits import Connections
 from raftchat.server.http.trusted_proxies import HOPS_MAX, TrustedProxies
 from tests.support.certificates import Authority
+from tests.support.plain import NO_TLS
 from tests.support.rest import bearer
 from tests.support.server.people import FAST, PASSWORD, member
-from tests.support.server.worker import NO_TLS, Worker, read_answer, running
+from tests.support.server.worker import Worker, read_answer, running
 from tests.support.waiting import wait_for
 
 PROXY, OTHER = "127.0.0.1", "127.0.0.2"

@@ -15,9 +15,10 @@ import httpx2
 from raftchat.chat.commands import Command
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.state import ChatState
+from tests.support.plain import NO_TLS
 from tests.support.server.fake_raft import TIME_MS
 from tests.support.server.people import FAST
-from tests.support.server.worker import NO_TLS, running
+from tests.support.server.worker import running
 from tests.support.stand_ins.oidc_provider import CLIENT_ID, SECRET, StandIn, serving
 
 
