@@ -19,8 +19,7 @@ def test_each_size_is_read_by_a_test_that_is_run(name: str) -> None:
         path, _, function = test.partition("::")
         text = (ROOT / path).read_text()
         assert f"def {function or 'test_'}" in text
-        read += text + "".join(
-            (ROOT / f"tests/{name}.py").read_text() for name in re.findall(r"from tests\.(\w+) import", text)
-        )
+        helpers = (ROOT / f"{module.replace('.', '/')}.py" for module in re.findall(r"from (tests\.\S+) import", text))
+        read += text + "".join(helper.read_text() for helper in helpers if helper.exists())
     for size in FULL[name].sizes:
         assert f'os.environ.get("{size}"' in read
