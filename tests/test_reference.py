@@ -12,7 +12,7 @@ import pytest
 
 from raftchat.server.http.problems import KINDS
 from raftchat.server.routing import declared_routes
-from tests.repository import ROOT
+from tests.support.repository import ROOT
 
 FOLDER = ROOT / "docs" / "reference"
 

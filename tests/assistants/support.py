@@ -14,9 +14,10 @@ import jsonschema_rs
 from raftchat.chat.feature_level import raise_level
 from raftchat.config import Config
 from raftchat.server.mcp.methods import TOOLS
-from tests.server.support import Worker, running
-from tests.server.test_login import FAST, bearer, member
-from tests.server.test_own_rooms import Team
+from tests.support.rest import bearer
+from tests.support.server.people import FAST, member
+from tests.support.server.team import Team
+from tests.support.server.worker import Worker, running
 
 MODERN = "2026-07-28"
 VERSION = "io.modelcontextprotocol/protocolVersion"

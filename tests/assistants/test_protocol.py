@@ -13,8 +13,8 @@ import jsonschema_rs
 import pytest
 
 from tests.assistants.support import META, MODERN, VERSION, Office, office_in, request
-from tests.server.support import running
-from tests.server.test_login import FAST
+from tests.support.server.people import FAST
+from tests.support.server.worker import running
 
 HEADER = "MCP-Protocol-Version"
 LISTING = {HEADER: MODERN, "Mcp-Method": "tools/list"}
@@ -147,7 +147,6 @@ def test_tools_have_valid_schemas_and_say_whether_they_write(office: Office) -> 
         )
 
 
-@pytest.mark.deep
 def test_a_worker_starts_without_the_driver() -> None:
     code = (
         "import sys, raftchat.server.server as _, raftchat.server.routing as r; r.declared_routes();"

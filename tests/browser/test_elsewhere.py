@@ -10,8 +10,8 @@ from pathlib import Path
 
 import pytest
 
-from tests.browser.conftest import NewContext
-from tests.faults.cluster import Node
+from tests.support.browser.fixtures import NewContext
+from tests.support.nodes.cluster import Node
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
 

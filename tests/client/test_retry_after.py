@@ -11,8 +11,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from raftchat.client.timing import RETRY_AFTER_MAX_S, retry_after_s
-from tests.client.support import Clock, Rest, client, created, problem
-from tests.client.test_requests import run
+from tests.client.support import Clock, Rest, client, created, problem, run
 
 DATE = "Sun, 06 Nov 1994 08:49:37 GMT"
 
@@ -43,7 +42,6 @@ def test_without_a_date_of_the_answer_it_counts_from_now() -> None:
     assert retry_after_s(None, DATE) == 0
 
 
-@pytest.mark.deep
 @given(st.text(max_size=40), st.text(max_size=40))
 def test_whatever_it_says_the_wait_has_a_bound(retry_after: str, date: str) -> None:
     assert 0 <= retry_after_s(retry_after, date) <= RETRY_AFTER_MAX_S

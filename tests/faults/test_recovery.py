@@ -15,9 +15,10 @@ from random import Random
 import httpx2
 import pytest
 
-from tests.faults.cluster import Cluster, Node, command, raft_chat, tell_the_same, wait_for
 from tests.faults.hot_copy import Chatter, copy_in_disorder
-from tests.plain import NO_TLS
+from tests.support.nodes.cluster import Cluster, Node, command, raft_chat, tell_the_same
+from tests.support.plain import NO_TLS
+from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.process
 

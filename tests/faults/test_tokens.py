@@ -15,17 +15,14 @@ import pytest
 from websockets.exceptions import InvalidStatus
 from websockets.sync.client import connect
 
-from tests.faults.cluster import Cluster, Node
-from tests.plain import NO_TLS
+from tests.support.nodes.cluster import Cluster, Node
+from tests.support.nodes.people import PASSWORD
+from tests.support.plain import NO_TLS
+from tests.support.rest import bearer
 
 pytestmark = pytest.mark.process
-PASSWORD = "correct horse battery"
 ALPHABET = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_"
 TRIES = int(os.environ.get("WORTHLESS_TOKENS", "400"))
-
-
-def bearer(token: str) -> dict[str, str]:
-    return {"Authorization": f"Bearer {token}"}
 
 
 def login(client: httpx2.Client, node: Node) -> str:

@@ -6,11 +6,12 @@ import os
 import subprocess
 import sys
 from pathlib import Path
+from typing import NamedTuple
 
 import pytest
 
-from tests.fresh import FRESH
-from tests.repository import ROOT, listed
+from tests.support.fresh import FRESH
+from tests.support.repository import ROOT, listed
 
 OF_THIS_RUN = {"PYTHONPATH", "MAKEFLAGS", "MAKELEVEL"}
 ENVIRONMENT = {name: value for name, value in os.environ.items() if name not in OF_THIS_RUN}
@@ -55,3 +56,10 @@ def released_wheel(abi: str, machine: str) -> Path:
     for wheel in ROOT.glob(f"dist/*-{abi}-manylinux*_{machine}.whl"):
         return wheel
     pytest.skip(f"dist/ has no wheel for {abi}: make wheels PYTHONS=…")
+
+
+class Packages(NamedTuple):
+    sdist: Path
+    wheel: Path
+    reuse: dict[str, str]
+    """The environment in which another build takes the translated and compiled files of this one."""

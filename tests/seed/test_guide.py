@@ -15,12 +15,13 @@ from pathlib import Path
 
 import pytest
 
-from tests.faults.cluster import free_port, wait_for
-from tests.seed.test_quick_start import Terminal
-from tests.seed.test_readme import Reader
+from tests.seed.reader import Reader
+from tests.support.documents import PAGE
+from tests.support.nodes.cluster import free_port
+from tests.support.nodes.terminal import Terminal
+from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.process
-PAGE = Path(__file__).resolve().parents[2] / "docs" / "api.md"
 TOUR = "".join(PAGE.with_name(name).read_text() for name in ("api.md", "accounts.md", "retention.md"))
 """The other two go on with the administrator and the room that the first one creates."""
 NODE = "raft-chat --id "

@@ -16,9 +16,10 @@ from raftchat.chat.team.commands import invite
 from raftchat.config import Config
 from raftchat.ipc.membership_requests import Action, Change
 from raftchat.server.openapi import document
-from tests.server.support import Worker, read_answer, running
-from tests.server.test_http_protocol import chunked, connect, post, status
-from tests.server.test_login import PASSWORD, bearer, login, register
+from tests.server.raw_http import chunked, connect, post, status
+from tests.support.rest import bearer
+from tests.support.server.people import FAST, PASSWORD, login, register
+from tests.support.server.worker import Worker, read_answer, running
 
 MARK = b"\xef\xbb\xbf"
 GOOD = '{"Message":"grün","User":"zoë"}'
@@ -105,7 +106,7 @@ class House:
 
 @pytest.fixture(scope="module")
 def house(tmp_path_factory: pytest.TempPathFactory) -> Iterator[House]:
-    with running(tmp_path_factory.mktemp("house"), config=Config(password_memory_kib=64, password_passes=1)) as worker:
+    with running(tmp_path_factory.mktemp("house"), config=FAST) as worker:
         yield House(worker)
 
 
@@ -188,7 +189,6 @@ def test_a_member_in_another_spelling_is_named(house: House, route: tuple[str, s
 FORM = b"Content-Type: application/x-www-form-urlencoded"
 
 
-@pytest.mark.deep
 @pytest.mark.parametrize("way", ["short", "long", "chunked"])
 @pytest.mark.parametrize(
     ("body", "expected"),

@@ -18,11 +18,12 @@ from raftchat.server.feeds.frame import Frame
 from raftchat.server.http import api
 from raftchat.server.routing import declared_routes
 from raftchat.server.services.feature import FEATURES
-from tests.repository import ROOT
-from tests.server.support import running, wait_for
-from tests.server.test_login import FAST
-from tests.server.test_private_rooms import NAME
-from tests.server.test_social import People
+from tests.server.social_team import People
+from tests.support.repository import ROOT
+from tests.support.server.people import FAST
+from tests.support.server.team import NAME
+from tests.support.server.worker import running
+from tests.support.waiting import wait_for
 
 TYPES = ROOT / "scripts" / "protocol_types.py"
 

@@ -21,10 +21,11 @@ from raftchat.server import http_server, server
 from raftchat.server.http import rate_limits
 from raftchat.server.http.rate_limits import Connections, PostLimit, RegistrationLimit, address_key, is_local_address
 from raftchat.server.routes import own_account
-from tests.certificates import Authority
-from tests.server.support import Worker, read_answer, running, wait_for
-from tests.server.test_login import bearer, login, member, register
-from tests.server.test_posts import problem
+from tests.support.certificates import Authority
+from tests.support.rest import bearer, problem
+from tests.support.server.people import login, member, register
+from tests.support.server.worker import Worker, read_answer, running
+from tests.support.waiting import wait_for
 
 
 @pytest.mark.parametrize(

@@ -21,10 +21,11 @@ from raftchat.server.monitoring.counters import Counters
 from raftchat.server.services.read_queue import ReadQueue
 from raftchat.server.services.time_slices import TimeSlices
 from raftchat.server.websocket.sockets import OpenSockets
-from tests.server.support import read_answer, running, wait_for
-from tests.server.test_login import FAST
-from tests.server.test_own_rooms import Team
-from tests.server.test_posts import problem
+from tests.support.rest import problem
+from tests.support.server.people import FAST
+from tests.support.server.team import Team
+from tests.support.server.worker import read_answer, running
+from tests.support.waiting import wait_for
 
 
 class Bench:

@@ -17,9 +17,10 @@ from raftchat.chat.accounts.account_commands import SessionKind
 from raftchat.chat.accounts.accounts import SESSIONS_MAX
 from raftchat.server.services.applying.applied import Slice
 from raftchat.server.websocket.sockets import OpenSockets
-from tests.server.support import Worker, running, wait_for
-from tests.server.test_login import FAST, PASSWORD, bearer, login, member, register, who
-from tests.server.test_posts import problem
+from tests.support.rest import bearer, problem
+from tests.support.server.people import FAST, PASSWORD, login, member, register, who
+from tests.support.server.worker import Worker, running
+from tests.support.waiting import wait_for
 
 HOUR_S = 3600.0
 CONFIG = replace(FAST, public_urls=("http://other.example.org:12380",), allow_origins=("https://www.example.org",))

@@ -11,13 +11,12 @@ import pytest
 from raftchat.config import Config
 from raftchat.server.http.paths import proxy_prefix
 from raftchat.server.openapi import document
-from tests.server.support import Worker
-from tests.server.test_http_protocol import GOOD, connect, post, status
-from tests.server.test_http_protocol import problem as code_in
-from tests.server.test_login import bearer, member, register
-from tests.server.test_posts import problem
-from tests.server.test_reads import links
-from tests.server.test_upgrade_header import HANDSHAKE
+from tests.server.raw_http import GOOD, connect, post, status
+from tests.server.raw_http import problem as code_in
+from tests.support.rest import bearer, links, problem
+from tests.support.server.people import member, register
+from tests.support.server.sockets import HANDSHAKE
+from tests.support.server.worker import Worker
 
 
 def ask(worker: Worker, method: str, path: str, **headers: str) -> httpx2.Response:
@@ -89,7 +88,6 @@ def test_the_short_way_to_a_room_leads_there(worker: Worker, path: str) -> None:
         )
 
 
-@pytest.mark.deep
 @pytest.mark.parametrize(
     ("method", "path", "expected"),
     [

@@ -12,7 +12,7 @@ from raftchat.chat.files.commands import remove_picture, set_picture
 from raftchat.config import Config
 from raftchat.server.feeds import pictures
 from raftchat.server.feeds.feed import Subscription
-from tests.chat.test_conversation_state import Chat
+from tests.support.chat.conversation import Chat
 
 
 class Socket:

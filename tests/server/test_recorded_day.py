@@ -29,7 +29,7 @@ from raftchat.server.access.identity import digest_of, new_token
 from raftchat.server.feeds.feed import declared_feeds
 from raftchat.server.openapi import document
 from raftchat.server.websocket.frames import FROM_NODE
-from tests.server.support import Worker, running
+from tests.support.server.worker import Worker, running
 
 RECORDING = Path(__file__).with_name("recorded_day.txt")
 FLAGS = "conversation settings presence pictures team people me saved threads inbox ephemeral"

@@ -17,10 +17,13 @@ from websockets.sync.client import ClientConnection, connect
 
 from raftchat.config import Config
 from raftchat.server.websocket.sockets import OpenSockets
-from tests.server.support import TIME_MS, Worker, read_answer, record, running, wait_for
-from tests.server.test_login import PASSWORD, bearer, login, member, register, time_passes
-from tests.server.test_posts import problem
-from tests.server.test_socket import closed, messages, watching
+from tests.support.rest import bearer, problem
+from tests.support.server.clock import time_passes
+from tests.support.server.fake_raft import TIME_MS, record
+from tests.support.server.people import PASSWORD, login, member, register
+from tests.support.server.sockets import closed, messages, watching
+from tests.support.server.worker import Worker, read_answer, running
+from tests.support.waiting import wait_for
 
 Start = Callable[..., Worker]
 

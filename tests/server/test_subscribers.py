@@ -15,9 +15,9 @@ from raftchat.chat.rooms.access import AccessChanged
 from raftchat.chat.rooms.topics import TopicChanged, set_topic
 from raftchat.chat.state import ChatState
 from raftchat.server.services.applying.applied import Slice, Stage
-from tests.server.support import running
-from tests.server.test_login import FAST
-from tests.server.test_social import People
+from tests.server.social_team import People
+from tests.support.server.people import FAST
+from tests.support.server.worker import running
 
 
 @pytest.fixture

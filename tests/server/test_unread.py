@@ -5,8 +5,6 @@ from __future__ import annotations
 import asyncio
 import json
 import random
-from collections.abc import Iterator
-from pathlib import Path
 
 import pytest
 
@@ -19,9 +17,10 @@ from raftchat.chat.retention.policy import Policy
 from raftchat.server.services.time_slices import TimeSlices
 from raftchat.server.views import tails, unread
 from raftchat.server.views.unread import Unread, UnreadCounts
-from tests.server.manual_maintenance import ManualMaintenance
-from tests.server.support import TIME_MS, Worker, running
-from tests.server.test_own_rooms import ADMIN
+from tests.support.server.fake_raft import TIME_MS
+from tests.support.server.manual_maintenance import ManualMaintenance
+from tests.support.server.team import ADMIN
+from tests.support.server.worker import Worker
 
 HASH = "$argon2id$v=19$m=19456,t=2,p=1$XGCgqICyGVdq80DTMeSbKg$Iih3+Ok25T+pQMW9G+h1B/uE/rITiCymTx1pcH4DspA"
 NAMES = ("yan", "yann", "Zoë", 'o"brien')
@@ -138,13 +137,6 @@ class Story:
             assert await self.counts.count(account, key, read_id, NoPauses()) == self.scan(account, key, read_id)
         kept = self.counts.tails
         assert kept.rows == sum(tail.size for tail in kept._by_key.values()) <= tails.ROWS_MAX
-
-
-@pytest.fixture
-def worker(tmp_path: Path) -> Iterator[Worker]:
-    with running(tmp_path) as worker:
-        worker.wait_serving()
-        yield worker
 
 
 def run(worker: Worker, work: object) -> None:

@@ -1,0 +1,171 @@
+"""A worker without a node: the real server in its own thread, and a fake Raft process that the test controls.
+
+`FakeRaft` exchanges real frames over a real socket pair and appends to a real log. It has no elections or peers: the
+test decides terms, commits and refusals.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import socket
+import threading
+import time
+from collections.abc import Callable, Iterator
+from contextvars import ContextVar
+from pathlib import Path
+from typing import Any
+
+import httpx2
+import uvicorn.server
+import uvloop
+
+from raftchat import _log
+from raftchat.config import Config
+from raftchat.server.__main__ import load_state
+from raftchat.server.routes.static import web_directory
+from raftchat.server.server import WorkerServer
+from tests.support.plain import NO_TLS
+from tests.support.server.fake_raft import FakeRaft
+from tests.support.waiting import T, wait_for
+
+_discarded: ContextVar[asyncio.Event] = ContextVar("discarded")
+"""In a worker's thread: its test is over."""
+
+
+class _AsyncioForUvicorn:
+    """uvicorn sleeps twice for 0.1 s before it ends, which is longer than most tests take. Teardown cuts that short."""
+
+    def __getattr__(self, name: str) -> Any:
+        return getattr(asyncio, name)
+
+    async def sleep(self, delay_s: float) -> None:
+        discarded = _discarded.get(asyncio.Event())
+        with contextlib.suppress(TimeoutError):
+            await asyncio.wait_for(discarded.wait(), delay_s)
+            await asyncio.sleep(0.001)
+
+
+uvicorn.server.asyncio = _AsyncioForUvicorn()
+
+
+class Worker:
+    """A running worker. `client` and plain sockets talk to it; `call` runs something in its loop."""
+
+    def __init__(
+        self,
+        directory: Path,
+        config: Config | None = None,
+        prepare: Callable[[FakeRaft], None] | None = None,
+        segment_size_bytes: int = 1 << 20,
+        clock_s: Callable[[], float] = time.monotonic,
+        tls: tuple[str, str] | None = None,
+    ) -> None:
+        """`prepare` is given the Raft process before it says hello; it may replace `raft.hello`."""
+        self.config = config or Config()
+        self.directory = directory
+        self.raft = FakeRaft(directory / "log", segment_size_bytes)
+        if prepare is not None:
+            prepare(self.raft)
+        self.error: Exception | None = None
+        self._clock_s = clock_s
+        self._tls = tls
+        self._listening = socket.create_server(("127.0.0.1", 0))
+        self.port: int = self._listening.getsockname()[1]
+        self.client = httpx2.Client(base_url=f"http://127.0.0.1:{self.port}", timeout=15, verify=NO_TLS)
+        self._started = threading.Event()
+        self._discarded = asyncio.Event()
+        self._thread = threading.Thread(target=self._run, name="worker")
+
+    def __enter__(self) -> Worker:
+        self._thread.start()
+        assert self._started.wait(10)
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.client.close()
+        with contextlib.suppress(RuntimeError):  # It has ended already.
+            self._loop.call_soon_threadsafe(self._discarded.set)
+        self.stop()
+
+    def stop(self) -> None:
+        if self._thread.is_alive():
+            with contextlib.suppress(RuntimeError):
+                self._loop.call_soon_threadsafe(self.server.stop)
+            self._thread.join(15)
+            assert not self._thread.is_alive(), "the worker did not end"
+
+    def call(self, function: Callable[[], T]) -> T:
+        async def run() -> T:
+            return function()
+
+        return asyncio.run_coroutine_threadsafe(run(), self._loop).result(30)
+
+    def _run(self) -> None:
+        uvloop.run(self._serve())
+
+    async def _serve(self) -> None:
+        self._loop = asyncio.get_running_loop()
+        _discarded.set(self._discarded)
+        ours, theirs = socket.socketpair()
+        for sock in (ours, theirs, self._listening):
+            sock.setblocking(False)
+        await self._loop.create_unix_connection(lambda: self.raft, sock=theirs)
+        self.server = WorkerServer(
+            self.config,
+            open_reader=_log.LogReader,
+            load_state=load_state,
+            pack=_log.pack,
+            web=web_directory(),
+            clock_s=self._clock_s,
+            tls=self._tls,
+        )
+        self.raft.hello()
+        self._loop.call_later(0, self._started.set)
+        try:
+            await self.server.serve([self._listening], ours)
+            self.error = self.server.error
+        finally:
+            if self.raft.transport is not None:
+                self.raft.transport.close()
+            self.raft.log.close()
+
+    def post(self, room: str, text: str, user: str = "u") -> httpx2.Response:
+        return self.client.post(f"/rooms/{room}", json={"Message": text, "User": user})
+
+    def wait_serving(self) -> None:
+        wait_for("serving", lambda: self.raft.serving)
+
+    def texts(self, room: str, **params: Any) -> list[str]:
+        return [message["Message"] for message in self.client.get(f"/rooms/{room}", params=params).json()]
+
+    def exchange(self, request: bytes, *, shut: bool = False, timeout_s: float = 10) -> bytes:
+        """Send raw bytes; everything that comes back until the server closes or has answered once."""
+        with socket.create_connection(("127.0.0.1", self.port), timeout=timeout_s) as connection:
+            with contextlib.suppress(ConnectionError):
+                connection.sendall(request)
+            if shut:
+                connection.shutdown(socket.SHUT_WR)
+            return read_answer(connection)
+
+
+def read_answer(connection: socket.socket) -> bytes:
+    answer = b""
+    while chunk := connection.recv(65536):
+        answer += chunk
+        head, separator, body = answer.partition(b"\r\n\r\n")
+        if separator and head.startswith((b"HTTP/1.1 204", b"HTTP/1.1 304")):
+            return answer
+        if separator and not head.startswith(b"HTTP/1.1 100"):
+            for line in head.lower().split(b"\r\n"):
+                if line.startswith(b"content-length:") and len(body) >= int(line.split(b":")[1]):
+                    return answer
+    return answer
+
+
+@contextlib.contextmanager
+def running(directory: Path, **keywords: Any) -> Iterator[Worker]:
+    """A worker that serves."""
+    with Worker(directory, **keywords) as worker:
+        worker.wait_serving()
+        yield worker
