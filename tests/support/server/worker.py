@@ -12,12 +12,10 @@ import socket
 import threading
 import time
 from collections.abc import Callable, Iterator
-from contextvars import ContextVar
 from pathlib import Path
 from typing import Any
 
 import httpx2
-import uvicorn.server
 import uvloop
 
 from raftchat import _log
@@ -28,25 +26,6 @@ from raftchat.server.server import WorkerServer
 from tests.support.plain import NO_TLS
 from tests.support.server.fake_raft import FakeRaft
 from tests.support.waiting import T, wait_for
-
-_discarded: ContextVar[asyncio.Event] = ContextVar("discarded")
-"""In a worker's thread: its test is over."""
-
-
-class _AsyncioForUvicorn:
-    """uvicorn sleeps twice for 0.1 s before it ends, which is longer than most tests take. Teardown cuts that short."""
-
-    def __getattr__(self, name: str) -> Any:
-        return getattr(asyncio, name)
-
-    async def sleep(self, delay_s: float) -> None:
-        discarded = _discarded.get(asyncio.Event())
-        with contextlib.suppress(TimeoutError):
-            await asyncio.wait_for(discarded.wait(), delay_s)
-            await asyncio.sleep(0.001)
-
-
-uvicorn.server.asyncio = _AsyncioForUvicorn()
 
 
 class Worker:
@@ -74,7 +53,6 @@ class Worker:
         self.port: int = self._listening.getsockname()[1]
         self.client = httpx2.Client(base_url=f"http://127.0.0.1:{self.port}", timeout=15, verify=NO_TLS)
         self._started = threading.Event()
-        self._discarded = asyncio.Event()
         self._thread = threading.Thread(target=self._run, name="worker")
 
     def __enter__(self) -> Worker:
@@ -84,8 +62,6 @@ class Worker:
 
     def __exit__(self, *_: object) -> None:
         self.client.close()
-        with contextlib.suppress(RuntimeError):  # It has ended already.
-            self._loop.call_soon_threadsafe(self._discarded.set)
         self.stop()
 
     def stop(self) -> None:
@@ -106,7 +82,6 @@ class Worker:
 
     async def _serve(self) -> None:
         self._loop = asyncio.get_running_loop()
-        _discarded.set(self._discarded)
         ours, theirs = socket.socketpair()
         for sock in (ours, theirs, self._listening):
             sock.setblocking(False)
