@@ -118,20 +118,29 @@ def test_a_member_that_began_anew_alone_is_a_stranger_to_the_others(new_cluster:
     assert cluster[1].texts("general") == ["of all"]
 
 
-def test_wiped_founder_recovers_with_join(new_cluster: Callable[..., Cluster]) -> None:
-    """The members have never changed, so no entry of the log names them."""
-    cluster = new_cluster(3).start()
-    cluster[1].must_post("general", "before")
-    wiped = cluster[3]
+@pytest.mark.parametrize("restarted", [0, 1, 2], ids=["no snapshot", "follower from snapshot", "both from snapshots"])
+def test_wiped_founder_recovers_with_join(new_cluster: Callable[..., Cluster], restarted: int) -> None:
+    """The members have never changed, so no entry names them. A node that starts from a snapshot dates them to that."""
+    cluster = new_cluster(3, "--segment-size", "512KiB").start()
+    leader, (other, wiped) = cluster.leader(), cluster.followers()
+    leader.must_post("general", "before")
+    for _ in range(20 if restarted else 0):
+        leader.must_post("filler", "x" * 30_000)
+    for node in (other, leader)[:restarted]:
+        wait_for("a snapshot", lambda node=node: list(node.data_dir.glob("snapshots/*.snap*")), 60)
+        node.stop()
+        node.start()
+        node.wait_ready()
     wiped.stop()
     shutil.rmtree(wiped.data_dir)
     wiped.command = [*wiped.command, "--join"]
     wiped.start()
     wiped.wait_ready()
-    wait_for("three voters", lambda: voters(cluster[1]) == [1, 2, 3], 60)
-    cluster[1].stop()
+    wait_for("three voters", lambda: voters(other) == [1, 2, 3], 60)
     wiped.stop()
     wiped.start()
     wiped.wait_ready()
+    assert [member["ID"] for member in wiped.get("/raft").json()["Members"]] == [1, 2, 3]
+    leader.stop()
     wiped.must_post("general", "after")
     assert wiped.texts("general") == ["before", "after"]

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import logging
 from collections.abc import Iterator
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -11,7 +12,7 @@ import pytest
 from raftchat.config import Config
 from raftchat.console.exits import CANNOT_START, NodeFailed
 from raftchat.datadir import identity, ownership, removed
-from raftchat.datadir.cluster_view import ClusterView
+from raftchat.datadir.cluster_view import ClusterView, latest
 from raftchat.datadir.errors import CorruptFile
 from raftchat.node.open_directory import open_directory
 from raftchat.peers import cluster_info
@@ -173,3 +174,22 @@ def test_a_bootstrapped_identity_is_written_as_before() -> None:
     assert b"JoinedAt" not in identity.encode(mine)
     assert identity.decode(identity.encode(mine), "x") == mine
     assert mine.own_url == URLS[0]
+
+
+THREE = dict(enumerate(URLS[:3], start=1))
+
+
+@pytest.mark.parametrize(
+    ("views", "initial"),
+    [
+        ([replace(view(THREE, 0), founders=THREE)], THREE),
+        ([view(THREE, 9), replace(view(THREE, 5), founders=THREE)], THREE),
+        ([view(THREE, 9), view(THREE, 0)], THREE),
+        ([replace(view(THREE, 9), founders={1: URLS[0]})], {}),
+    ],
+    ids=["unchanged", "the latest has joined itself", "older versions", "grown from this node"],
+)
+def test_founders_are_stored_only_while_they_are_the_members(views: list[ClusterView], initial: dict[int, str]) -> None:
+    sent = [cluster_info.decode(cluster_info.encode(each)) for each in views]
+    own = identity.joined_by(latest(sent), 1)
+    assert (own.members, own.own_url, own.joined_at) == (initial, URLS[0], views[0].members_at)

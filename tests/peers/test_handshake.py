@@ -155,6 +155,14 @@ def test_others_are_told_as_of_when_they_are_no_members(at: int, url: str) -> No
     assert failed.value.not_member_at == 5
 
 
+def test_node_without_members_tells_nobody_of_a_removal() -> None:
+    side = dialled(1, 0)
+    outcome = Accepted("c1", 2, set, lambda: 5).feed(side.request)
+    with pytest.raises(HandshakeFailed, match="not a member") as failed:
+        side.feed(outcome.reply)
+    assert failed.value.not_member_at is None
+
+
 def test_other_refusals_say_nothing_of_membership() -> None:
     side = Dialled("c2", 9, 2, "localhost:1")
     outcome = knowing(5).feed(side.request)

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from collections.abc import Sequence
+from dataclasses import dataclass, field, replace
 
 
 @dataclass(frozen=True, slots=True)
@@ -17,8 +18,17 @@ class ClusterView:
     """URL of the node's HTTP API."""
     is_new: bool | None = None
     """The node has taken part in nothing: its cluster has not started. None: an older version, which does not say."""
+    founders: dict[int, str] = field(default_factory=dict)
+    """The initial members. Empty: the node does not know them, or is of an older version."""
 
     @property
     def has_begun(self) -> bool:
         """Whether the cluster is running or has ever run."""
         return bool(self.members) and (self.members_at > 0 if self.is_new is None else not self.is_new)
+
+
+def latest(views: Sequence[ClusterView]) -> ClusterView:
+    """The most recent of several views of one cluster, with the founders if any of them knows these."""
+    # Only the initial members are valid at index 0.
+    known = (view.founders or (view.members if view.members_at == 0 else {}) for view in views)
+    return replace(max(views, key=lambda view: view.members_at), founders=next(filter(None, known), {}))

@@ -10,9 +10,9 @@ id is the hash of the peer URLs in order. So all nodes compute the same id, and 
 URLs are equal. A cluster of one gets a random id: if its node starts over, members added earlier refuse it. After
 bootstrap the id is only compared. The log's membership entries build on the initial members in this file.
 
-A node that joined after a change of members has no initial ones; the log or a snapshot tells it all. Its file has two
-more fields, `"URL":"http://…","JoinedAt":57`: its peer URL, and an index at which it was a member. A member whose URL
-has changed also has these fields.
+A node that joined a running cluster has two more fields, `"URL":"http://…","JoinedAt":57`: its peer URL, and an index
+at which it was a member. It has initial members only if they were still the members then; otherwise the log or a
+snapshot names the later ones. A member whose URL has changed also has these two fields.
 
 A restored directory belongs to a new cluster with a new epoch. During the restore it has the file `restoring` and no
 identity, so no node starts on it.
@@ -94,10 +94,10 @@ def joined(member_id: int, url: str, cluster_id: str, epoch: int, joined_at: int
 
 def joined_by(view: ClusterView, member_id: int) -> Identity:
     """The identity of a member with an empty directory, from another node's view that lists it."""
-    if view.members_at == 0:
-        # These are the initial members. They may never have changed, and then no entry of the log would name them.
-        return Identity(view.cluster_id, member_id, view.epoch, dict(view.members))
-    return joined(member_id, view.members[member_id], view.cluster_id, view.epoch, view.members_at)
+    own = joined(member_id, view.members[member_id], view.cluster_id, view.epoch, view.members_at)
+    # If the members have never changed, no entry of the log names them. Otherwise it must not start from the founders:
+    # the only founder of a grown cluster would be a majority of them.
+    return replace(own, members=dict(view.founders)) if view.founders == view.members else own
 
 
 def moved(before: Identity, url: str, as_of: int = 0) -> Identity:

@@ -13,7 +13,7 @@ from urllib.parse import urlsplit
 import orjson
 
 from raftchat.console.exits import CANNOT_START, NodeFailed
-from raftchat.datadir.cluster_view import ClusterView
+from raftchat.datadir.cluster_view import ClusterView, latest
 from raftchat.peers import blocking_connection
 from raftchat.peers.handshake import HandshakeFailed
 from raftchat.peers.listen import is_loopback
@@ -35,6 +35,7 @@ def encode(view: ClusterView) -> bytes:
             "Members": {str(node): url for node, url in view.members.items()},
             "API": view.api,
             "New": view.is_new,
+            "Founders": {str(node): url for node, url in view.founders.items()},
         }
     )
 
@@ -53,6 +54,7 @@ def decode(data: bytes) -> ClusterView:
             members,
             api,
             is_new if isinstance(is_new, bool) else None,
+            {int(node): str(url) for node, url in fields.get("Founders", {}).items()},
         )
     except (KeyError, TypeError, AttributeError, ValueError) as error:
         raise ValueError(f"not the answer of a node: {error!r}") from None
@@ -91,9 +93,9 @@ def wait_until_member(
         views, silent = ask_all(others, ask)
         # A new node only repeats its own --cluster list, so prefer the others.
         views = [view for view in views if view.has_begun] or views
-        view = max(views, key=lambda view: view.members_at, default=None)
-        if view is not None:
+        if views:
             _require_one_cluster(views)
+            view = latest(views)
             require_no_conflict(view, node_id, own_url)
             if node_id in view.members:
                 log.info("This node is a member", extra={"cluster": view.cluster_id, "as_of": view.members_at})

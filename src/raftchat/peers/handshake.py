@@ -368,7 +368,9 @@ class Accepted:
             return self._refuse(409, text, "two processes")
         if sender not in self._members() and announcement is None:
             text = f"Node {sender} is not a member of this cluster as of entry {members_at}."
-            return self._refuse(403, text, "no member", [(NOT_MEMBER_AT.decode(), str(members_at))])
+            # The peer would take the header as its removal. A node that has yet to learn the members cannot know that.
+            removal = [(NOT_MEMBER_AT.decode(), str(members_at))] if self._members() else []
+            return self._refuse(403, text, "no member", removal)
         ours = raw(
             [
                 ("Connection", "Upgrade"),

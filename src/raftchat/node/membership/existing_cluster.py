@@ -12,7 +12,7 @@ from collections.abc import Callable, Mapping
 
 from raftchat.console.exits import NodeFailed
 from raftchat.console.logs import LogThrottle
-from raftchat.datadir.cluster_view import ClusterView
+from raftchat.datadir.cluster_view import ClusterView, latest
 from raftchat.datadir.identity import Identity, joined_by
 from raftchat.peers.cluster_info import how_to_add, require_no_conflict
 from raftchat.units import format_cluster
@@ -68,7 +68,7 @@ def choose_cluster(identity: Identity, views: Mapping[str, ClusterView]) -> tupl
     begun = {other: view for other, view in foreign.items() if view.has_begun}
     found = [view for view in begun.values() if view.members.get(node) == url]
     if len({(view.cluster_id, view.epoch) for view in found}) == 1:
-        return max(found, key=lambda view: view.members_at), ""
+        return latest(found), ""
     if found:
         return None, (
             f"The nodes at {' and '.join(begun)} are in different clusters, and each has this node as a member: stop "

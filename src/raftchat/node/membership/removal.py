@@ -45,9 +45,10 @@ class RemovalDetector:
         """The answer to `GET /raft/cluster`."""
         index, membership = self._committed()
         identity = self._identity
-        return cluster_info.encode(
-            ClusterView(identity.cluster_id, identity.epoch, index, membership.members, self._api, self._is_new())
+        view = ClusterView(
+            identity.cluster_id, identity.epoch, index, membership.members, self._api, self._is_new(), identity.members
         )
+        return cluster_info.encode(view)
 
     def on_not_member(self, peer: int, index: int) -> None:
         """A peer says that this node is not a member as of entry `index`. A peer that lags behind is ignored.
