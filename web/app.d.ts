@@ -3,7 +3,7 @@
 import type * as frames from "./protocol.js";
 import type { RaftChat } from "./raftchat.js";
 
-/** The arguments of each event of `RaftChat.on` that the page uses. The frames of feeds come by `onFrame`. */
+/** The arguments of each event of `RaftChat.on` that checked modules use. A new feed needs no event. */
 type Events = {
   message: [room: string, message: frames.Message];
   edited: [room: string, message: frames.Message];

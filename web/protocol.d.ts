@@ -3,12 +3,12 @@
 /** By flag of `/ws`, and by name. */
 export type Feeds = {
   conversation: {
+    Topic: TopicFrame;
     Changed: ChangedFrame;
     Reacted: ReactedFrame;
-    Topic: TopicFrame;
   };
   settings: {
-    Settings: OwnSettingsFrame | RoomSettingsFrame;
+    Settings: RoomSettingsFrame | OwnSettingsFrame;
   };
   presence: {
     Presence: PresenceFrame;
@@ -31,15 +31,15 @@ export type Feeds = {
   inbox: {
     AllRead: AllReadFrame;
   };
-  me: {
-    MyRoom: MyRoomFrame;
-    Account: AccountFrame;
+  threads: {
+    MyThread: MyThreadFrame;
   };
   saved: {
     Saved: SavedFrame;
   };
-  threads: {
-    MyThread: MyThreadFrame;
+  me: {
+    MyRoom: MyRoomFrame;
+    Account: AccountFrame;
   };
 };
 

@@ -19,9 +19,15 @@ from websockets.sync.client import ClientConnection, connect
 
 from raftchat.chat.accounts import account_commands as accounts
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, By, Role, SessionKind
+from raftchat.chat.attention.quiet import SetQuiet
+from raftchat.chat.attention.read_before import ReadAll
+from raftchat.chat.attention.threads import mark_thread
 from raftchat.chat.commands import Command
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.files.commands import set_picture
+from raftchat.chat.messages.saved import save
+from raftchat.chat.rooms.settings import ChangeSettings
+from raftchat.chat.rooms.topics import set_topic
 from raftchat.config import Config
 from raftchat.ipc.frames import encode_signal
 from raftchat.server import server
@@ -120,6 +126,7 @@ def live(day: Day) -> None:
     day.tick()
     day.send("page", Typing={"RoomName": "hall"})
     day.send("old-page", RoomName="hall", Message="@ada a reply", ReplyTo=root, Key="k")
+    reply = day.services.replica.applied_index
     day.send("page", Read={"RoomName": "hall", "ID": root}, answers=1)
     day.send("page", Read={"RoomName": "hall"})
     day.ask("bob", f"PUT /rooms/hall/messages/{root}/reactions/👍")
@@ -147,6 +154,15 @@ def live(day: Day) -> None:
     day.tick()
     day.commit(set_picture(day.account("bob"), "a" * 64, 10))
     day.tick()
+    bob = day.account("bob")
+    day.commit(  # In one slice.
+        save(b"hall", reply, bob),
+        SetQuiet(bob, paused_until_ms=5).command(),
+        mark_thread(b"hall", root, bob, True, None),
+        ReadAll(bob, reply).command(),
+        ChangeSettings(title="together").command(b"hall"),
+        set_topic(b"hall", "together"),
+    )
     day.ask("ada", "PUT /users/bob/role", Role="admin")
     day.ask("ada", "PUT /team/profile", Name=TEXT)
     day.send("guest", Token=TOKENS["bob"])

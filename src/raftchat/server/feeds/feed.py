@@ -13,7 +13,7 @@
                 self.send(event.key, StarredFrame(event.key.decode(), event.on))
 
 `make reference` then writes its row of the reference and its type in `web/protocol.d.ts`. The page listens with
-`chat.onFrame("stars", "Starred", listener)`.
+`chat.onFrame("stars", "Starred", listener)`. Add its flag and one use to `tests/server/test_recorded_day.py`.
 
 | base class | who gets a frame |
 |---|---|
@@ -41,8 +41,11 @@ from raftchat.server.services.feature import FEATURES, Feature
 from raftchat.server.services.services import Services
 from raftchat.server.services.visibility import Login
 
-_RELEASED_ORDER = ("conversation", "settings", "presence", "pictures", "team", "people")
-"""Sockets get the first frames of these feeds in this order. The other feeds follow by their flags."""
+_RELEASED_ORDER = (
+    *("topics", "room_settings", "presence", "pictures", "team", "people"),
+    *("typing", "ephemeral", "inbox", "threads", "own_settings", "saved"),
+)
+"""Modules, in the order in which releases send the frames of one moment. Other feeds follow by name."""
 _NAMES = {"room", "since", "epoch", "login", "compact", "heartbeat"}
 """The parameters of `/ws` and the fields of frames that are taken."""
 _SHARED_NAMES = {"RoomName", "Index", "AsOf", "Settings", "conversation", "settings", "presence"}
@@ -220,6 +223,6 @@ def declared_feeds() -> list[type[Feed]]:
     package = import_module(__name__.rpartition(".")[0])
     for module in pkgutil.iter_modules(package.__path__, f"{package.__name__}."):
         import_module(module.name)
-    rank = {flag: place for place, flag in enumerate(_RELEASED_ORDER)}
+    rank = {f"{package.__name__}.{name}": number for number, name in enumerate(_RELEASED_ORDER)}
     feeds = [feature for feature in FEATURES if issubclass(feature, Feed)]
-    return sorted(feeds, key=lambda feed: (rank.get(feed.flag, len(rank)), feed.flag, feed.__name__))
+    return sorted(feeds, key=lambda feed: (rank.get(feed.__module__, len(rank)), feed.__name__))

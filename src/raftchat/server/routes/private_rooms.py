@@ -1,6 +1,6 @@
 """Private rooms: `PUT /rooms/{room}` creates a room or sets its privacy; `/rooms/{room}/members` has its members.
 
-Does not know the effects on reads, posts and streams (`server/services/visibility.py`, `server/services/sockets/`),
+Does not know the effects on reads, posts and streams (`server/services/visibility.py`, `server/websocket/audience.py`),
 nor the checks made when a change is applied (`chat/rooms/access.py`).
 """
 

@@ -36,9 +36,11 @@ class Feature:
         return cast("Self", services.features[cls])
 
     def tick(self) -> None:
-        """Called once a second."""
+        """Called once a second, for the features in the order of their creation."""
 
 
 def start_features(services: Services) -> list[Feature]:
-    """Create and return them all. Call it once the routes are imported, and before the first entry is applied."""
-    return [feature.of(services) for feature in FEATURES]
+    """Create those that are missing, before the first entry is applied. Returns all, in the order of their creation."""
+    for feature in FEATURES:
+        feature.of(services)
+    return cast("list[Feature]", list(services.features.values()))

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from itertools import groupby
 from typing import cast
 
 from msgspec.structs import fields
@@ -30,8 +29,8 @@ def _table(left: str, right: str, rows: dict[str, str]) -> str:
 
 def _flags() -> list[Json]:
     flags = []
-    for flag, group in groupby(declared_feeds(), lambda feed: feed.flag):
-        feeds = list(group)
+    for flag in dict.fromkeys(feed.flag for feed in declared_feeds()):
+        feeds = [feed for feed in declared_feeds() if feed.flag == flag]
         names = dict.fromkeys(f"`{frame.name()}`" for feed in feeds for frame in feed.frames if not frame.is_compact)
         notes = (feed.note for feed in feeds if feed.note)
         flags.append(api.flag(flag, " ".join((f"`true`: also {' and '.join(names)}.", *notes))))

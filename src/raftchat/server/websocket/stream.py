@@ -62,6 +62,7 @@ class _StreamOptions(NamedTuple):
 class Stream:
     def __init__(self, services: Services) -> None:
         self._services = services
+        # Before the feeds, so that its tick closes the sockets of expired logins before theirs send anything.
         self._sockets = OpenSockets.of(services)
         self._feeds = [feed.of(services) for feed in declared_feeds()]
         self._open = 0
