@@ -27,6 +27,7 @@ from raftchat.node.files.local import LocalFiles
 from raftchat.node.files.service import FileService
 from raftchat.server.files import receiving
 from raftchat.server.files.storing import store_on_majority
+from raftchat.server.files.worker_files import WorkerFiles
 from raftchat.server.http.problems import Problem
 from tests.faults.crash_inspect import Found
 from tests.faults.crash_kit import Operation, Say
@@ -127,7 +128,7 @@ class Upload(_FileOperation):
     async def _upload(self, data_dir: str, say: Say) -> None:
         files = SimpleNamespace(store=FileStore(data_dir), writers=_InTurn())
         replica = SimpleNamespace(committed_index=1)
-        services = cast("Any", SimpleNamespace(files=files, replica=replica, link=_OnlyMember(data_dir)))
+        services = SimpleNamespace(features={WorkerFiles: files}, replica=replica, link=_OnlyMember(data_dir))
         for content in self.contents:
             file = receiving.IncomingFile(services, "name", "")
             try:
