@@ -9,12 +9,14 @@ from pathlib import Path
 import pytest
 from websockets.sync.client import ClientConnection, connect
 
+from raftchat.server.websocket.protocol import SocketProtocol
 from tests.server.resuming import frames, posts
 from tests.support.rest import bearer
 from tests.support.server.people import FAST
 from tests.support.server.sockets import heard
 from tests.support.server.team import NAME, House
-from tests.support.server.worker import running
+from tests.support.server.worker import Worker, running
+from tests.support.waiting import wait_for
 
 BACKLOG = 500
 """Messages of 8 kB: far more than the system's buffers take."""
@@ -59,3 +61,28 @@ def test_the_history_of_a_room_ends_when_its_reader_is_taken_out(house: House, r
         texts = heard(stream, "end")
     assert "about yan" not in texts
     assert len(texts) < BACKLOG
+
+
+def test_history_that_was_read_ahead_is_not_sent_to_a_reader_who_was_taken_out(
+    worker: Worker, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    house, state = House(worker), worker.server._replica.state
+    posts(worker, NAME, 240)  # Small ones, so that a step grows to 256 entries.
+    for _ in range(8):
+        posts(worker, NAME, 32, 32_000)
+    yan, write, sockets, late = house.account("yan"), SocketProtocol.write, set(), []
+
+    def watched(socket: SocketProtocol, data: bytes) -> None:
+        sockets.add(socket)
+        if state.access.role(NAME.encode(), yan) is None:
+            late.append(data.count(b'{"RoomName":"%b","Post"' % NAME.encode()))
+        write(socket, data)
+
+    monkeypatch.setattr(SocketProtocol, "write", watched)
+    with stalled(house, "") as stream:
+        frames(stream, 245)
+        wait_for("the stream to stand still", lambda: not all(each.writable.is_set() for each in sockets))
+        assert house.take_out("yan").is_success
+        assert house.post(house.zoe, "end", "hall").is_success
+        heard(stream, "end")
+    assert sum(late) == 0

@@ -7,7 +7,7 @@ no await between reaching the applied index and subscribing, so no message can b
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Iterable
+from collections import deque
 
 import orjson
 
@@ -83,7 +83,7 @@ class Resume:
                 self._skip()
                 continue
             unreadable_until_s = None
-            await self._send(payload for _, payload in frames)
+            await self._send(frames)
             self._missed.sent(len(changed))
             self._position = last
             if not frames:
@@ -108,23 +108,24 @@ class Resume:
             return None
         return room.floor
 
-    async def _send(self, payloads: Iterable[bytes]) -> None:
+    async def _send(self, frames: list[tuple[bytes, bytes]]) -> None:
         """Each write holds whole frames, because pings and answers may be written in between."""
         chunk_bytes = self._services.config.socket_chunk_bytes
-        parts: list[bytes] = []
-        size_bytes = sent_bytes = 0
-        for payload in payloads:
-            parts += (frame_head(len(payload)), payload)
-            size_bytes += len(payload)
-            if size_bytes >= chunk_bytes:
-                await self._socket.drained()
-                self._socket.write(b"".join(parts))
-                sent_bytes += size_bytes
-                parts, size_bytes = [], 0
-        if parts:
+        pending = deque(frames)
+        sent_bytes = 0
+        while pending:
             await self._socket.drained()
+            # The reader may have lost a room during the wait.
+            hidden = self._services.visibility.hides(self._login.session)
+            parts: list[bytes] = []
+            size_bytes = 0
+            while pending and size_bytes < chunk_bytes:
+                key, payload = pending.popleft()
+                if key not in hidden:
+                    parts += (frame_head(len(payload)), payload)
+                    size_bytes += len(payload)
             self._socket.write(b"".join(parts))
-        sent_bytes += size_bytes
+            sent_bytes += size_bytes
         if sent_bytes > chunk_bytes:
             self._entries = max(_ENTRIES_MIN, self._entries // 2)
         elif sent_bytes * 2 < chunk_bytes:
