@@ -220,8 +220,8 @@ def type_text(shape: Json) -> str:
     """The type of a value, with its range and default."""
     if "$ref" in shape:
         return f"[{_name(shape)}](bodies.md#{_name(shape).lower()})"
-    if "oneOf" in shape:
-        return " or ".join(type_text(one) for one in shape["oneOf"])
+    if options := shape.get("oneOf") or shape.get("anyOf"):
+        return " or ".join(type_text(one) for one in options)
     if "const" in shape:
         return f"`{str(shape['const']).lower()}`"
     if "enum" in shape:
