@@ -640,7 +640,7 @@ def test_the_compiled_one_makes_the_same_system_calls(fast_directory: Path) -> N
     traced(
         fast_directory,
         ["-y", "-e", calls, "-o", str(trace)],
-        "from tests.log.test_compacted import life\nlife(kit)",
+        f"from {__name__} import life\nlife(kit)",
     )
     # The compiled one does not know the size of the new file beforehand, so it is not reserved.
     expected = [(what, name) for what, name in disk.steps if (what, name[:7]) != ("create", "compact")]

@@ -79,7 +79,7 @@ def test_the_compiled_one_makes_the_same_system_calls(fast_directory: Path) -> N
     trace = fast_directory / "trace"
     (fast_directory / "log").mkdir()
     calls = "trace=openat,fsync,fdatasync,rename,renameat,renameat2,unlink,unlinkat,fallocate"
-    traced(fast_directory, ["-y", "-e", calls, "-o", str(trace)], "live(kit)")
+    traced(fast_directory, ["-y", "-e", calls, "-o", str(trace)], f"from {__name__} import live\nlive(kit)")
     assert parse_trace(trace.read_text(), fast_directory / "log") == [("sync", "directory"), *STEPS]
 
 

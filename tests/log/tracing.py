@@ -80,7 +80,6 @@ def traced(directory: Path, options: list[str], program: str) -> str:
         "import pathlib\n"
         "from raftchat import _log\n"
         "from tests.support.storage.log_kit import Kit\n"
-        "from tests.log.test_disk import live\n"
         f"kit = Kit(_log, pathlib.Path({str(directory)!r}))\n"
     )
     done = subprocess.run(

@@ -19,7 +19,7 @@ from raftchat.server.push import backlog, devices
 from tests.support.rest import problem
 from tests.support.server import changes
 from tests.support.server.manual_maintenance import compact_all
-from tests.support.server.pushes import DAY_S, Away, away
+from tests.support.server.pushes import BACKLOGS, DAY_S, Away, away
 from tests.support.server.team import NAME
 from tests.support.server.waits import Wait, during
 from tests.support.stand_ins.push_service import Phone
@@ -56,6 +56,7 @@ def test_what_is_read_deleted_muted_or_lost_while_it_waits_is_not_pushed(away: A
     assert away.ask("PUT", "/me/activity", away.yan, {"Active": True}).status_code == 204
     say = partial(away.write, away.zoe)
     read, deleted, *_ = (say(f"@yan {room}", room) for room in ("read", "deleted", "muted", NAME, "unread"))
+    wait_for("they are queued", lambda: away.worker.call(lambda: any(each.queues for each in BACKLOGS)))
     away.set("read", ReadID=read)
     away.ask("DELETE", f"/rooms/deleted/messages/{deleted}", away.zoe)
     away.set("muted", Notify="nothing")
