@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Iterator
+from functools import cache
 from typing import Any
 from urllib.parse import parse_qs, urlsplit
 
@@ -16,12 +17,14 @@ import requests
 import schemathesis
 from hypothesis import HealthCheck, settings
 from schemathesis.config import SchemathesisConfig
+from schemathesis.core.parameters import ParameterLocation
 from schemathesis.specs.openapi.checks import negative_data_rejection, positive_data_acceptance
 
 from raftchat.config import Config
 from raftchat.server.http.query import INDEX_MAX
 from raftchat.server.openapi import document
 from tests.support.nodes.cluster import Cluster, Node
+from tests.support.nodes.people import PASSWORD
 
 pytestmark = pytest.mark.process
 
@@ -41,6 +44,8 @@ CANNOT_BE_SAID = {
     "message_too_long",
     "room_invisible_character",  # which characters shape their neighbours (chat/invisible.py)
     "user_invisible_character",
+    "title_invisible_character",
+    "profile_character",
     "retention_out_of_range",  # of quantities with a unit
     "url_invalid",  # a port above 65535
     "user_space",  # which names may be registered (chat/accounts/names.py)
@@ -60,6 +65,7 @@ CANNOT_BE_SAID = {
     "target_invalid",  # URLs and words of hooks
     "target_missing",
     "word_invalid",
+    "body_unknown_member",  # which names count as misspellings
     "invalid_search",  # the query language, and the names of time zones
 }
 """Codes of what is refused although it is as the document says: limits that JSON Schema has no words for."""
@@ -105,6 +111,7 @@ def session() -> Iterator[requests.Session]:
     suppress_health_check=list(HealthCheck),
 )
 def test_every_answer_is_as_the_document_says(case: schemathesis.Case, node: Node, session: requests.Session) -> None:
+    name_what_exists(case, node)
     wait_for_nothing(case)
     make_no_administrator(case)
     response = case.call(base_url=node.url, session=session, timeout=DEADLINE_S, allow_redirects=False)
@@ -129,7 +136,26 @@ def test_every_answer_is_as_the_document_says(case: schemathesis.Case, node: Nod
         allowed = allowed or len(CURSORS & set(case.query or ())) > 1
         # A form needs a text or a file.
         allowed = allowed or (is_upload and response.json()["code"].startswith(("message_", "user_", "invalid_")))
+        allowed = allowed or (response.json()["code"] == "email_invalid" and may_be_invisible(case.body["Email"]))
         assert allowed, f"{response.status_code} {response.text}: {case.as_curl_command()}"
+
+
+def name_what_exists(case: schemathesis.Case, node: Node) -> None:
+    """A generated path gets 404 before its body is checked, unless an earlier test happened to create what it names."""
+    path = case.meta.components.get(ParameterLocation.PATH)
+    if path and path.mode.is_positive and case.operation.body and case.path_parameters.keys() & {"room", "user"}:
+        existing = existing_for(node.url, "for-" + case.operation.definition.raw["operationId"])
+        case.path_parameters = {name: existing[name] for name in case.path_parameters}
+
+
+@cache
+def existing_for(url: str, name: str) -> dict[str, Any]:
+    """Path parameters of a new account, and of a new room with one message."""
+    requests.post(f"{url}/users", json={"User": name, "Password": PASSWORD}, timeout=DEADLINE_S).raise_for_status()
+    message = {"User": f"guest-of-{name}", "Message": "hello"}
+    posted = requests.post(f"{url}/rooms/{name}", json=message, timeout=DEADLINE_S)
+    posted.raise_for_status()
+    return {"user": name, "room": name, "id": posted.json()["ID"]}
 
 
 def wait_for_nothing(case: schemathesis.Case) -> None:
@@ -143,6 +169,10 @@ def make_no_administrator(case: schemathesis.Case) -> None:
     """From then on all that is for administrators would be answered with 401."""
     if isinstance(case.body, dict) and case.body.get("Role") == "admin":
         case.body["Role"] = "member"
+
+
+def may_be_invisible(text: str) -> bool:
+    return not (text.isascii() and text.isprintable())
 
 
 def says_nothing(case: schemathesis.Case, response: schemathesis.Response) -> bool:

@@ -25,7 +25,8 @@ _UNSEEN = re.compile(
     "[\x00-\x1f\x7f-\x9f\ud800-\udfff\u2800\ufff0-\ufff8\ufffc\U00016fe4\U0001bca0-\U0001bca3\U0001d159"
     "\U000e0080-\U000e00ff\U000e01f0-\U000e0fff]"
 )
-_EMAIL = re.compile(r"[^@\s<>,;]+@[^@\s<>,;]+")
+EMAIL_PATTERN = r"[^@\s<>,;]+@[^@\s<>,;]+"
+_EMAIL = re.compile(EMAIL_PATTERN)
 _TIME_ZONE = re.compile(r"[A-Za-z][\w+-]*(/[\w+-]+){0,2}", re.ASCII)
 
 

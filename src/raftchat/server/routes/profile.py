@@ -9,7 +9,7 @@ from starlette.requests import Request
 from starlette.responses import Response
 
 from raftchat.chat.accounts.accounts import Account
-from raftchat.chat.accounts.profile_texts import DISPLAY_NAME_MAX, EMAIL_MAX, STATUS_MAX, TITLE_MAX
+from raftchat.chat.accounts.profile_texts import DISPLAY_NAME_MAX, EMAIL_MAX, EMAIL_PATTERN, STATUS_MAX, TITLE_MAX
 from raftchat.chat.accounts.profiles import LEVEL, set_profile
 from raftchat.chat.commands import Command
 from raftchat.chat.errors import Refused
@@ -41,7 +41,10 @@ class NewProfile(Shape):
 
 
 class NewProfileWithEmail(NewProfile):
-    email: Annotated[str | UnsetType, Rule("No mail is sent to it.", schema={"maxLength": EMAIL_MAX})] = UNSET
+    email: Annotated[
+        str | UnsetType,
+        Rule("No mail is sent to it.", schema={"maxLength": EMAIL_MAX, "pattern": f"^({EMAIL_PATTERN})?$"}),
+    ] = UNSET
 
 
 def profile_command(account: Account, new: Shape) -> Command:
