@@ -73,7 +73,7 @@ def test_notifications_are_offered_after_the_first_message_and_turned_on(
     phone, ada = Phone(service), token_of(node, "Ada")
     page = browser_of(new_context, phone)
     log_in(page, node, "Ada")
-    offer = page.get_by_role("region", name="Hear of replies and mentions")
+    offer = page.get_by_role("region", name="Notify me of replies and mentions")
     expect(offer).to_have_count(0)
     enter(page, "hello")
     offer.get_by_role("button", name="Turn on").click()

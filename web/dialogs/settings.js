@@ -198,7 +198,7 @@ export class RoomSettings {
         <div class="buttons">
           ${may.isPrivate && !may.members && button("members", "Members", "", showMembers)}${privacy}
         </div>`)}
-      ${listed && !archived && section("Who can begin messages", "writers", writers, manages &&
+      ${listed && !archived && section("Who can post", "writers", writers, manages &&
         button("writers", announcements ? "Allow everyone" : "Announcements only", "", toggleWriters))}
       ${explains && html`<section>
         <h3>Message history</h3>

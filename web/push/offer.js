@@ -34,7 +34,7 @@ export function mountOffer({ store, chat, find }, device, turnOn) {
 
   return () => shownFor === store.account?.ID && isOfUse() && html`
     <section class="offer" id="offer" aria-labelledby="offer-title">
-      <h2 id="offer-title">Hear of replies and mentions</h2>
+      <h2 id="offer-title">Notify me of replies and mentions</h2>
       <p>${obstacle() ? OBSTACLES.uninstalled : "Also when this page is closed."}</p>
       <div class="buttons">
         <button class="yes" type="button" ?hidden=${obstacle()} @click=${accept}>Turn on</button>

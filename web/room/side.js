@@ -152,7 +152,7 @@ export class SideView {
     const toggle = () =>
       threads.follow(this.#room, this.shown, !following).catch((problem) => this.composer?.showError(errorText(problem)));
     return following !== undefined && html`
-      <button id="follow" type="button" title=${following ? "Stop following this thread" : "Hear of new replies"}
+      <button id="follow" type="button" title=${following ? "Stop following this thread" : "Notify me of replies"}
         @click=${toggle}>${icon(following ? "bell" : "bell-off")}${following ? "Following" : "Follow"}</button>`;
   }
 
