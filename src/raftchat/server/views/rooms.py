@@ -79,8 +79,13 @@ def is_recent(services: Services, key: bytes) -> bool:
         return False  # One damaged message must not cost an account its list of rooms.
 
 
-async def my_room_json(services: Services, session: Session, key: bytes, slices: TimeSlices) -> dict[str, Any] | None:
-    """One room as the session's account has it. None if the session sees no such room."""
+async def my_room_json(
+    services: Services, session: Session, key: bytes, slices: TimeSlices, counts: UnreadCounts | None = None
+) -> dict[str, Any] | None:
+    """One room as the session's account has it. None if the session sees no such room.
+
+    A list passes `counts`, to look them up once instead of for each room.
+    """
     state = services.replica.state
     room = state.listed_room(key)
     if room is None or not services.visibility.sees(session, key):
@@ -93,7 +98,7 @@ async def my_room_json(services: Services, session: Session, key: bytes, slices:
         read_before := state.read_before.in_room(session.account.id, key, read_id)
     ):
         read_id = min(read_before, room.last_id)
-    unread = await UnreadCounts.of(services).count(session.account, key, read_id, slices)
+    unread = await (counts or UnreadCounts.of(services)).count(session.account, key, read_id, slices)
     if state.applied_index != index and not services.visibility.sees(session, key):
         return None
     if not record.changed_at and not record.joined and is_recent(services, key):
@@ -148,10 +153,11 @@ async def my_rooms_page(
         index, commands = state.applied_index, state.commands
         rooms, more = page_of_rooms(services, session, limit, after, prefix)
         state.my_rooms.read_ahead(session.account.id)
+        counts = UnreadCounts.of(services)
         for room in rooms:
             await slices.pause_if_due()
             key = room.name.encode()
-            if (record := await my_room_json(services, session, key, slices)) is not None:
+            if (record := await my_room_json(services, session, key, slices, counts)) is not None:
                 records[key] = orjson.dumps(record)
         return index, commands, rooms[-1].name if more else None
 
