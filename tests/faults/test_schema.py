@@ -102,6 +102,14 @@ def session() -> Iterator[requests.Session]:
         yield session
 
 
+@pytest.fixture(autouse=True)
+def stays_open(node: Node) -> Iterator[None]:
+    """Otherwise later operations would only get 401, and pass."""
+    yield
+    assert node.get("/rooms").status_code == 200, "the team was closed"
+    assert node.get("/users").status_code == 200, "an administrator was created"
+
+
 # The allow lists of hooks and pushes stay as they are, so that the node never connects to a generated address.
 @SCHEMA.exclude(path="/ws").exclude(operation_id=["putHookPolicy", "putTeamPush"]).parametrize()
 @settings(
@@ -115,9 +123,8 @@ def test_every_answer_is_as_the_document_says(case: schemathesis.Case, node: Nod
     wait_for_nothing(case)
     make_no_administrator(case)
     response = case.call(base_url=node.url, session=session, timeout=DEADLINE_S, allow_redirects=False)
-    if case.method == "PUT" and case.path.endswith("/retention") and response.status_code == 200:
-        # All operations share the node: a policy that stayed would refuse the uploads of later ones.
-        session.delete(node.url + case.formatted_path, timeout=DEADLINE_S).raise_for_status()
+    if case.method == "PUT" and response.status_code < 300:
+        undo(case, node, session)
     excluded = [positive_data_acceptance]
     # What is too large to be read (413) is refused, too, which that check does not know.
     # In a form or a file, every value is bytes, whatever its type was.
@@ -156,6 +163,15 @@ def existing_for(url: str, name: str) -> dict[str, Any]:
     posted = requests.post(f"{url}/rooms/{name}", json=message, timeout=DEADLINE_S)
     posted.raise_for_status()
     return {"user": name, "room": name, "id": posted.json()["ID"]}
+
+
+def undo(case: schemathesis.Case, node: Node, session: requests.Session) -> None:
+    """All operations share the node. A policy would refuse the uploads of later ones, and a closed team all of them."""
+    url = node.url + case.formatted_path
+    if case.path.endswith("/retention"):
+        session.delete(url, timeout=DEADLINE_S).raise_for_status()
+    elif case.path == "/team/profile":
+        session.put(url, json={"Closed": False}, timeout=DEADLINE_S).raise_for_status()
 
 
 def wait_for_nothing(case: schemathesis.Case) -> None:
