@@ -152,19 +152,20 @@ def test_a_node_without_room_for_a_second_copy_waits_for_it_and_leaves_the_disk_
 def test_a_node_that_dies_again_and_again_while_it_catches_up_needs_no_hand(
     new_cluster: Callable[..., Cluster],
 ) -> None:
-    """Row 20, with real processes: killed at moments that no plan chose."""
+    """Row 20, with real processes: killed a few milliseconds after each step, however fast the machine is."""
     cluster = new_cluster(3, *FLAGS).start()
     numbers = itertools.count()
     away = cluster.followers()[0]
     others = [node for node in cluster if node is not away]
     away.kill()
     leave_behind(others, numbers)
-    for hundredths in (30, 45, 55, 65, 75, 90, 120):
+    for step in ("Started", "Receiving a snapshot", "Installing a snapshot", "Installed the received snapshot"):
         away.start()
-        with pytest.raises(TimeoutError):
-            wait_for("never", lambda: None, hundredths / 100)
+        # A kill may come so late that the step after it is done as well.
+        wait_for(step, lambda step=step: step in away.said() or away.ready(), 60, interval_s=0.002)
         away.kill()
     away.start()
     away.wait_ready(60)
-    assert "Installed the received snapshot" in away.output.read_text()
+    # Only this line is written before its step. A kill can fall between a later step and its line.
+    assert "Receiving a snapshot" in away.output.read_text()
     tell_the_same([*others, away])

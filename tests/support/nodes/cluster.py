@@ -140,10 +140,13 @@ class Node:
                 start_new_session=True,
             )
 
+    def said(self) -> str:
+        """Its output since it was last started."""
+        return self.output.read_text(errors="replace").rpartition("--- start ")[2]
+
     def ready(self) -> bool:
         """It has said so since it was started, and says so when asked."""
-        said = self.output.read_text(errors="replace").rpartition("--- start ")[2]
-        if f" ready on {self.url}\n" not in said:
+        if f" ready on {self.url}\n" not in self.said():
             return False
         with contextlib.suppress(httpx2.TransportError):
             return httpx2.get(f"{self.url}/readyz", timeout=2, verify=self.verify).status_code == 200
