@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from raftchat._log import CorruptLog
-from raftchat.chat.errors import UnknownKind
+from raftchat.chat.errors import EntryFailed, UnknownKind
 from raftchat.console.exits import CANNOT_START, CORRUPT, RUNTIME, NodeFailed
 from raftchat.node.process_exit import failure_of
 
@@ -15,6 +15,7 @@ from raftchat.node.process_exit import failure_of
     [
         (CorruptLog("log/00000001.log", 4096, "the checksum does not match"), CORRUPT, "log/00000001.log, byte 4096"),
         (UnknownKind(99, 7), CANNOT_START, "kind 99"),
+        (EntryFailed(22, 7, KeyError("x")), RUNTIME, "entry 7 of kind 22 cannot be applied"),
         (NodeFailed(CANNOT_START, "the port is taken"), CANNOT_START, "the port is taken"),
         (KeyError("x"), RUNTIME, "the Raft process failed: KeyError: 'x'"),
     ],

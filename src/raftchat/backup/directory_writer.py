@@ -6,7 +6,7 @@ from __future__ import annotations
 import contextlib
 import os
 import shutil
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Collection, Sequence
 from contextlib import closing
 from dataclasses import dataclass
 from functools import partial
@@ -15,6 +15,7 @@ from raftchat import _log
 from raftchat.backup.backup import OnProgress
 from raftchat.backup.copies import Copy, RecoveryCandidate
 from raftchat.backup.ended import ended_by_restore
+from raftchat.backup.failed_entries import LeftOut, advance_without
 from raftchat.backup.lost_rows import salvage_rows
 from raftchat.backup.recount import recounted, replay
 from raftchat.backup.segment_repair import Gap
@@ -22,7 +23,7 @@ from raftchat.backup.spill import advance_spilling, settle, spill
 from raftchat.backup.table_repair import LostKeys
 from raftchat.chat.apply import apply_runs
 from raftchat.chat.commands import KIND_DELETE, KIND_EDIT, KIND_POST
-from raftchat.chat.errors import NewerState, UnknownKind
+from raftchat.chat.errors import NewerState
 from raftchat.chat.events import Restored
 from raftchat.chat.messages.keys import META_SIZE_BYTES, Keys
 from raftchat.chat.state import ChatState
@@ -97,9 +98,10 @@ class DirectoryWriter:
         *,
         gaps: Sequence[Gap] | None = None,
         lost_keys: Sequence[LostKeys] = (),
+        without: Collection[int] = (),
     ) -> None:
         """`gaps`: the known gaps of a salvaged log. None: the log must hold every message of the state.
-        `lost_keys`: those of a salvaged table."""
+        `lost_keys`: those of a salvaged table. `without`: the indexes of entries to leave out."""
         self._data_dir = data_dir
         self._log_directory = os.path.join(data_dir, "log")
         self._snapshots_directory = os.path.join(data_dir, "snapshots")
@@ -110,6 +112,9 @@ class DirectoryWriter:
         self._on_progress = on_progress
         self._gaps = gaps
         self._lost_keys = lost_keys
+        self._without = without
+        self.without: list[LeftOut] = []
+        """Those of them that came after the snapshot, and so were left out."""
         self.lost_rows: list[str] = []
         """What was lost with these keys, for the user."""
         self.ended: list[str] = []
@@ -184,12 +189,14 @@ class DirectoryWriter:
                 with candidate.tail_reader(self._copy.log_directory) as reader:
                     first_index = state.applied_index + 1
                     if self._gaps is None:
-                        advance_spilling(state, reader, candidate.last_index, self._snapshots_directory)
+                        advance_to = partial(advance_spilling, state, reader, directory=self._snapshots_directory)
                     else:
                         gaps = [gap for gap in self._gaps if gap.last_index >= first_index]
-                        replay(state, reader, candidate.last_index, gaps)
+                        advance_to = partial(replay, state, reader, gaps=gaps)
+                    self.without = advance_without(state, reader, candidate.last_index, self._without, advance_to)
+                    # The keys of what was left out stay, or a client's retry would stop the new cluster too.
                     self._keys += _keys_of(reader, first_index, candidate.last_index)
-        except (NewerState, UnknownKind) as error:
+        except NewerState as error:
             raise StorageError(f"{self._copy.directory}: {error}; restore with that version of raft-chat") from error
         except ValueError as error:
             raise CandidateRejected(f"a snapshot cannot be read: {error}") from error

@@ -11,6 +11,7 @@ from __future__ import annotations
 
 import os
 import shutil
+from collections.abc import Collection
 from contextlib import closing
 from dataclasses import dataclass, field, replace
 
@@ -19,9 +20,11 @@ from raftchat.backup import salvage
 from raftchat.backup.backup import LOST_AND_FOUND, OnProgress, require_empty
 from raftchat.backup.copies import CLEAN_END, NO_CANDIDATE, Copy, Loss, RecoveryCandidate
 from raftchat.backup.directory_writer import CandidateRejected, DirectoryWriter, NewCluster
+from raftchat.backup.failed_entries import LeftOut, Tolerated, beside_failures
 from raftchat.backup.late_files import shortened
 from raftchat.backup.salvage import CopyView
 from raftchat.backup.uploaded_files import LATE, copied_files, restore_files
+from raftchat.chat.errors import EntryFailed
 from raftchat.chat.state import ChatState
 from raftchat.datadir import identity, lock
 from raftchat.datadir.errors import CorruptFile, StorageError
@@ -29,6 +32,7 @@ from raftchat.datadir.files import make_directory_durably, write_durably
 
 _ADVICE = "acknowledged messages are lost there: restore another copy, or all that can be read with --up-to-fault"
 _NOT_KEPT = "it ends before that, or its snapshots are all newer"
+_NOT_REPLAYED = "the log ends before it, or a snapshot already has its effect"
 _VIEW = "salvage"
 """A temporary subdirectory of the new directory."""
 
@@ -56,6 +60,8 @@ class Restored:
     ended: list[str] = field(default_factory=list)
     """What worked in the old cluster, and does not in the new one."""
     is_closed: bool = False
+    without: list[LeftOut] = field(default_factory=list)
+    """Entries before the last one that were not applied."""
 
 
 def restore(
@@ -66,12 +72,14 @@ def restore(
     *,
     up_to_fault: bool = False,
     up_to_entry: int | None = None,
+    without: Collection[int] = (),
 ) -> Restored:
-    """Durable on return. Raises StorageError, CorruptFile, LogError, OSError; then `data_dir` has no identity, and the
-    call may be repeated.
+    """Durable on return. Raises StorageError, CorruptFile, LogError, OSError, BadEntry; then `data_dir` has no
+    identity, and the call may be repeated.
 
     `on_progress(bytes done, bytes in all)`. `up_to_fault`: accept the loss of entries that were provably durable.
     `up_to_entry`: the last entry to take. None: all, except what came too late for its files (`late_files.py`).
+    `without`: the indexes of entries to leave out. `up_to_fault` adds those that raise (`failed_entries.py`).
     """
     old, identity_fault = salvage.identity_of(source, incomplete=up_to_fault)
     inside, outside = sorted((os.path.realpath(source) + os.sep, os.path.realpath(data_dir) + os.sep), key=len)
@@ -87,11 +95,14 @@ def restore(
     with closing(lock.DirectoryLock(data_dir)):
         marker = os.path.join(data_dir, identity.RESTORING)
         write_durably(marker, b"A restore is under way here, or was broken off: give the command again.\n")
-        attempts = _Attempts(source, data_dir, cluster, old, epoch, on_progress)
+        tolerated = (EntryFailed,) if up_to_fault else ()
+        attempts = _Attempts(source, data_dir, cluster, old, epoch, on_progress, without, tolerated)
         try:
             restored = attempts.lossless(identity_fault, up_to_entry, up_to_fault=up_to_fault) or attempts.salvaged()
             if up_to_entry not in (None, restored.last_index):
                 raise StorageError(f"{source} cannot be restored up to entry {up_to_entry}: {_NOT_KEPT}")
+            if unmet := set(without).difference(entry.index for entry in restored.without):
+                raise StorageError(f"{source}: entry {min(unmet)} cannot be left out: {_NOT_REPLAYED}")
         finally:
             shutil.rmtree(os.path.join(data_dir, _VIEW), ignore_errors=True)
         restored.lost_files.extend(
@@ -124,7 +135,11 @@ class _Attempts:
         old: identity.Identity,
         epoch: int,
         on_progress: OnProgress,
+        without: Collection[int],
+        tolerated: Tolerated,
     ) -> None:
+        self._without = without
+        self._tolerated = tolerated
         self._source = source
         self._data_dir = data_dir
         self._cluster = cluster
@@ -202,9 +217,20 @@ class _Attempts:
         self, view: CopyView, copy: Copy, candidate: RecoveryCandidate, *, incomplete: bool = False
     ) -> Restored | None:
         """None: the candidate was rejected."""
+        restored, _ = beside_failures(
+            lambda failed: self._write(view, copy, candidate, sorted({*self._without, *failed}), incomplete=incomplete),
+            self._tolerated,
+        )
+        return restored
+
+    def _write(
+        self, view: CopyView, copy: Copy, candidate: RecoveryCandidate, without: list[int], *, incomplete: bool
+    ) -> Restored | None:
         old = self._old
+        # Members that lack different entries must get different cluster ids.
+        if without:
+            old = replace(old, cluster_id=f"{old.cluster_id} without {without}")
         if view.gaps or view.unknown or view.lost_keys:
-            # Members that lack different messages must get different cluster ids.
             old = replace(old, cluster_id=f"{old.cluster_id} {view.digest()}")
         cluster = self._cluster
         new = identity.restored(
@@ -218,7 +244,15 @@ class _Attempts:
         )
         gaps = view.gaps if incomplete else None
         directory = DirectoryWriter(
-            self._data_dir, copy, candidate, cluster, new, self._on_progress, gaps=gaps, lost_keys=view.lost_keys
+            self._data_dir,
+            copy,
+            candidate,
+            cluster,
+            new,
+            self._on_progress,
+            gaps=gaps,
+            lost_keys=view.lost_keys,
+            without=without,
         )
         try:
             self.state = state = directory.make()
@@ -244,4 +278,5 @@ class _Attempts:
             max(missing, 0),
             ended=directory.ended,
             is_closed=state.team.closed,
+            without=directory.without,
         )

@@ -14,9 +14,9 @@ from typing import NamedTuple
 
 from raftchat import _log
 from raftchat.backup.copies import Copy, RecoveryCandidate
+from raftchat.backup.failed_entries import replayed
 from raftchat.backup.late_files import last_whole_index
-from raftchat.chat.apply import advance
-from raftchat.chat.errors import NewerState, UnknownKind
+from raftchat.chat.errors import BadCommand, BadEntry, EntryFailed, NewerState
 from raftchat.chat.state import ChatState
 from raftchat.datadir import snapshot
 from raftchat.datadir.errors import CorruptFile, StorageError
@@ -39,7 +39,7 @@ def copied_files(directory: str) -> CopiedFiles:
     """Nothing is missing if the directory's state cannot be read."""
     try:
         return _copied_files(directory)
-    except (StorageError, _log.LogError, OSError, ValueError, NewerState, UnknownKind):
+    except (StorageError, _log.LogError, OSError, ValueError, NewerState, BadEntry):
         # `verify` and `restore` report these themselves, or they come from a node that replaces its files meanwhile.
         return CopiedFiles([])
 
@@ -58,16 +58,11 @@ def _copied_files(directory: str) -> CopiedFiles:
 
 def _state_at(copy: Copy, candidate: RecoveryCandidate, index: int) -> ChatState:
     """An empty state if there is no sign of any file: decoding a state takes many times its size in memory."""
-    state = ChatState()
-    if candidate.snapshot is not None:
-        encoded, runs = snapshot.load_state(candidate.snapshot_path)
-        if not os.path.isdir(FileStore(copy.directory).directory) and not re.search(rb'"Files":\{', encoded):
-            return state
-        state = ChatState.decode(encoded, runs)
-    if index > state.applied_index:
-        with candidate.tail_reader(copy.log_directory) as reader:
-            advance(state, reader, state.applied_index + 1, index)
-    return state
+    if candidate.snapshot is not None and not os.path.isdir(FileStore(copy.directory).directory):
+        encoded, _ = snapshot.load_state(candidate.snapshot_path)
+        if not re.search(rb'"Files":\{', encoded):
+            return ChatState()
+    return replayed(copy, candidate, index, (EntryFailed, BadCommand)).state
 
 
 def restore_files(

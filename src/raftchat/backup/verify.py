@@ -16,6 +16,8 @@ from raftchat._log import ForeignFile as LogForeignFile
 from raftchat.backup import missing_entries, uploaded_files
 from raftchat.backup.backup import OnProgress
 from raftchat.backup.copies import NO_CANDIDATE, Copy, Loss
+from raftchat.backup.failed_entries import TooManyFailures, replayed
+from raftchat.chat.errors import BadCommand, BadEntry, EntryFailed, NewerState
 from raftchat.datadir import (
     ballast,
     file_store,
@@ -83,7 +85,7 @@ class Report:
     corrupt: list[Finding] = field(default_factory=list)
     """Bytes that are not what was written."""
     unreadable: list[Finding] = field(default_factory=list)
-    """What could not be read or understood: permissions, a bad sector, a newer format."""
+    """What could not be read or understood: permissions, a bad sector, a newer format, an entry that raises."""
     warnings: list[Finding] = field(default_factory=list)
     """A copy ends before entries that its files refer to: it was copied before they were written, or lost them."""
     notes: list[Finding] = field(default_factory=list)
@@ -141,6 +143,7 @@ class _Verifier:
         self._snapshots(snapshots, self._path(snapshots_place))
         self._missing_entries()
         self._uploads()
+        self._apply_entries()
         for name in files:
             if name.endswith(".tmp"):
                 self._note(name, None, "left over or being written; it is not part of the data")
@@ -411,6 +414,23 @@ class _Verifier:
                 if not store.is_intact(digest, self._count):
                     self._corrupt(name, None, uploaded_files.DAMAGED, FETCHED_AGAIN)
                 self._report.files += 1
+
+    def _apply_entries(self) -> None:
+        """Name the entries at which a node would halt, although their bytes are intact."""
+        if self._report.corrupt or self._report.unreadable:
+            return
+        place, failures = self._path(self._log_place), list[BadEntry]()
+        try:
+            copy = Copy(self._directory)
+            if (candidate := next(copy.candidates(), None)) is not None and candidate.tail:
+                failures = replayed(copy, candidate, candidate.last_index, (EntryFailed, BadCommand)).failures
+        except BadEntry as error:
+            failures = [error]
+        except TooManyFailures as error:
+            self._report.unreadable.append(Finding(place, None, str(error)))
+        except (StorageError, LogError, OSError, ValueError, NewerState):
+            pass  # A running node has replaced these files, or a start names the snapshot that it cannot decode.
+        self._report.unreadable += [Finding(place, None, failure.reason, failure.remedy) for failure in failures]
 
     # Checking for missing entries
 

@@ -7,7 +7,7 @@ from typing import Protocol
 
 from raftchat.chat.commands import KIND_POST, KINDS_IN_RUNS
 from raftchat.chat.entries import Entry, Run
-from raftchat.chat.errors import BadCommand, UnknownKind
+from raftchat.chat.errors import BadCommand, UnknownKind, blame_entry
 from raftchat.chat.messages.message import members_in
 from raftchat.chat.rooms.rooms import RichPost
 from raftchat.chat.state import COMMANDS, OWNERS, ChatState
@@ -21,7 +21,7 @@ class Source(Protocol):
 
 
 def apply_command(state: ChatState, entry: Entry) -> None:
-    """Apply one command, the entry after those applied so far. Raises UnknownKind before anything was changed."""
+    """Apply one command, the entry after those applied so far. Raises as `advance` does."""
     assert entry.index == state.applied_index + 1, (entry.index, state.applied_index)
     row = COMMANDS.get(entry.kind)
     if row is None:
@@ -32,6 +32,8 @@ def apply_command(state: ChatState, entry: Entry) -> None:
         refusal = row.apply(getattr(state, OWNERS[entry.kind]), state, entry)
     except ValueError as error:
         raise BadCommand(entry.kind, entry.index, str(error)) from error
+    except Exception as error:
+        blame_entry(entry.kind, entry.index, error)
     if refusal is not None:
         state.refuse(entry.index, refusal)
     state.applied_index = entry.index
@@ -41,7 +43,7 @@ def apply_command(state: ChatState, entry: Entry) -> None:
 def apply_runs(state: ChatState, last_index: int, runs: Sequence[Run]) -> None:
     """Apply the entries after those applied so far, up to `last_index`; no commands among them.
 
-    Raises UnknownKind before anything was changed.
+    Raises as `advance` does.
     """
     assert last_index >= state.applied_index
     time_ms, posts = state.applied_time_ms, []
@@ -64,7 +66,8 @@ def advance(
     Stops early, right before a command whose kind is in `stop_before`, unless that command is the first entry.
 
     Posts of different rooms commute, so they are applied in runs between the commands. Raises the log's read errors,
-    and UnknownKind with the state as it was before that entry. The process must then halt, or its state would be wrong.
+    UnknownKind with the state as it was before that entry, and EntryFailed. The process must then halt, or its state
+    would be wrong.
     """
     assert first_index == state.applied_index + 1, (first_index, state.applied_index)
     runs = source.scan(first_index, last_index)
@@ -82,6 +85,18 @@ def advance(
     return True
 
 
+def leave_out(state: ChatState, source: Source, entry: Entry) -> None:
+    """Pass the next entry without its effect. Never for a node, whose state would differ from that of the others."""
+    assert entry.index == state.applied_index + 1, (entry.index, state.applied_index)
+    room = state.room(entry.key) if entry.kind == KIND_POST else None
+    if room is None:
+        apply_runs(state, entry.index, [])
+    else:
+        # The log finds a room's posts by themselves, so this one has to be counted, as a deleted message.
+        apply_runs(state, entry.index, source.scan(entry.index, entry.index))
+        state.changes.void(room, entry.key, entry.index)
+
+
 def _advance_posts(state: ChatState, source: Source, last_index: int) -> None:
     first_index = state.applied_index + 1
     if first_index <= last_index:
@@ -93,8 +108,18 @@ def _apply_posts(state: ChatState, source: Source, last_index: int, runs: Sequen
     rich = [index for run in runs for index in run.referring]
     if restricted := state.room_settings.restricted:
         judged = [index for run in runs if run.kind == KIND_POST and run.key in restricted for index in run.indexes]
-        refused = {at for at in sorted(judged) if not state.room_settings.admits(state, source.entries(at, at)[0])}
+        refused = {at for at in sorted(judged) if not _admits(state, source.entries(at, at)[0])}
         rich = [index for index in rich if index not in refused]
     for index in sorted(rich):
         (entry,) = source.entries(index, index)
-        state.tell(RichPost(entry, members_in(entry.value)))
+        try:
+            state.tell(RichPost(entry, members_in(entry.value)))
+        except Exception as error:
+            blame_entry(KIND_POST, index, error)
+
+
+def _admits(state: ChatState, post: Entry) -> bool:
+    try:
+        return state.room_settings.admits(state, post)
+    except Exception as error:
+        blame_entry(KIND_POST, post.index, error)

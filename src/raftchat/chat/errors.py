@@ -1,12 +1,17 @@
-"""The chat's exceptions: invalid input, and entries or snapshots that this version cannot read."""
+"""The chat's exceptions: invalid input, and entries or snapshots that this version cannot use."""
 
 from __future__ import annotations
 
 from collections.abc import Iterable
 from itertools import islice
+from typing import NoReturn
+
+from raftchat.table.layers import CorruptLog
 
 _CHECKED_MEMBERS_MAX = 20
 _MEMBER_NAME_MAX = 40
+_INSTALL = "Install that version on this node"
+_LEAVE_OUT = "restore the directory with --without-entry {} (docs/troubleshooting.md)"
 
 
 class Refused(ValueError):
@@ -26,29 +31,54 @@ def missing_member_detail(name: str, body: Iterable[str]) -> str:
     return f"The body has no member {name}."
 
 
-class UnknownKind(Exception):
-    """A committed entry that this version cannot interpret. Skipping it would make this node diverge."""
+class BadEntry(Exception):
+    """A committed entry that cannot be applied. A node halts there, since skipping it would make that node diverge."""
 
-    def __init__(self, kind: int, index: int, reason: str | None = None) -> None:
-        super().__init__(
-            reason
-            or f"entry {index} is of kind {kind}, which this version does not know: it was written by a newer one. "
-            f"Install that version on this node."
-        )
+    def __init__(self, kind: int, index: int, reason: str, remedy: str) -> None:
+        super().__init__(f"{reason}. {remedy}.")
         self.kind = kind
         self.index = index
+        self.reason = reason
+        self.remedy = remedy
+
+
+class UnknownKind(BadEntry):
+    """An entry that this version cannot interpret."""
+
+    def __init__(self, kind: int, index: int, reason: str = "", remedy: str = _INSTALL) -> None:
+        unknown = f"entry {index} is of kind {kind}, which this version does not know: it was written by a newer one"
+        super().__init__(kind, index, reason or unknown, remedy)
 
 
 class BadCommand(UnknownKind):
-    """A committed command of a known kind whose key or value this version cannot read. Every node halts at it alike."""
+    """A command of a known kind whose key or value this version cannot read. Every node halts at it alike."""
 
     def __init__(self, kind: int, index: int, reason: str) -> None:
         super().__init__(
             kind,
             index,
-            f"entry {index} of kind {kind} cannot be interpreted ({reason}): it was written by a newer version. "
-            f"Install that version on this node.",
+            f"entry {index} of kind {kind} cannot be interpreted ({reason}): a newer version may have written it",
+            f"{_INSTALL}. If no node ran a newer one, {_LEAVE_OUT.format(index)}",
         )
+
+
+class EntryFailed(BadEntry):
+    """Applying an entry raised. The state may be half changed, and must not be used any more."""
+
+    def __init__(self, kind: int, index: int, error: Exception) -> None:
+        super().__init__(
+            kind,
+            index,
+            f"entry {index} of kind {kind} cannot be applied because of a bug ({type(error).__name__}: {error})",
+            f"To go on without that entry, {_LEAVE_OUT.format(index)}",
+        )
+
+
+def blame_entry(kind: int, index: int, error: Exception) -> NoReturn:
+    """Raise EntryFailed for an error in applying this entry. A fault of the disk or the machine is raised as it is."""
+    if isinstance(error, (CorruptLog, OSError, MemoryError)):
+        raise error
+    raise EntryFailed(kind, index, error) from error
 
 
 class NewerState(Exception):

@@ -15,6 +15,7 @@ from typing import Any
 import click
 
 from raftchat._log import CorruptLog, LogError
+from raftchat.chat.errors import BadEntry
 from raftchat.console import logs
 from raftchat.console.exits import CANNOT_START, CORRUPT, RUNTIME, NodeFailed
 from raftchat.console.terminal import as_text
@@ -41,7 +42,7 @@ def exit_on_error() -> Iterator[None]:
         _exit(failure.code, str(failure))
     except (CorruptFile, CorruptLog) as error:
         _exit(CORRUPT, str(error))
-    except (StorageError, LogError) as error:
+    except (StorageError, LogError, BadEntry) as error:
         _exit(CANNOT_START, str(error))
     except OSError as error:
         _exit(CANNOT_START, explain_os_error(error))

@@ -55,8 +55,16 @@ Exit codes: 0 done, 2 wrong usage, 3 cannot read or write, 4 the copy is corrupt
     help="The new data directory. It must be empty or not exist.  [default: ./raft-chat-<id>]",
 )
 @click.option("--epoch", type=Number(2, 2**53), help="The epoch that the first node's restore printed.")
-@click.option("--up-to-fault", is_flag=True, help="Skip the messages that cannot be read.")
+@click.option("--up-to-fault", is_flag=True, help="Skip what cannot be read or applied.")
 @click.option("--up-to-entry", metavar="N", type=Number(1, 2**63 - 1), help="The last entry of the copy to take.")
+@click.option(
+    "--without-entry",
+    "without",
+    metavar="N",
+    multiple=True,
+    type=Number(1, 2**63 - 1),
+    help="Leave out an entry that cannot be applied. May be repeated.",
+)
 @click.option("--no-retention", is_flag=True, help="Drop the retention policies of the copy.")
 def restore(
     source: str,
@@ -66,6 +74,7 @@ def restore(
     epoch: int | None,
     up_to_fault: bool,
     up_to_entry: int | None,
+    without: tuple[int, ...],
     no_retention: bool,
 ) -> None:
     """Create the data directory for one node of a new cluster, with the messages, rooms and policies of a copy."""
@@ -80,11 +89,15 @@ def restore(
         retention=not no_retention,
     )
     with output.exit_on_error(), output.progress(f"Restoring {source}") as on_progress:
-        made = restore_directory(source, target, new, on_progress, up_to_fault=up_to_fault, up_to_entry=up_to_entry)
+        made = restore_directory(
+            source, target, new, on_progress, up_to_fault=up_to_fault, up_to_entry=up_to_entry, without=without
+        )
     for fault in made.faults:
         output.echo(f"not used: {fault}")
     for loss in [*made.lost, *made.lost_files]:
         output.echo(f"lost: {loss}", is_bad=True)
+    for entry in made.without:
+        output.echo(f"left out: {entry}", is_bad=True)
     if made.lost_files:
         output.echo(f"files missing: {len(made.lost_files)} (for each: {COPY_AGAIN})")
     if made.left_out and up_to_entry is None:
@@ -105,6 +118,8 @@ def restore(
     if made.left_out or made.lost_files:
         # Where a copy ends by itself depends on its files' times, which may be lost on the way to the other servers.
         flags += ["--up-to-entry", str(made.last_index)]
+    for entry in made.without:
+        flags += ["--without-entry", str(entry.index)]
     if epoch is None:
         place = " --data-dir DIR" if data_dir else ""
         for other in range(1, len(cluster) + 1):

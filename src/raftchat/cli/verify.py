@@ -26,8 +26,8 @@ Examples:
   raft-chat verify /mnt/backup/raft-chat   a backup, or a copy made with cp -a
   raft-chat verify --json ./raft-chat-1
 
-Exit codes: 0 no fault (also for a copy that is intact but ends early), 2 wrong usage, 3 something could not be read, 4
-something is corrupt or lost.
+Exit codes: 0 no fault (also for a copy that is intact but ends early), 2 wrong usage, 3 something could not be read or
+applied, 4 something is corrupt or lost.
 """
 
 

@@ -10,21 +10,20 @@ import shutil
 from collections.abc import Iterator
 from contextlib import closing, suppress
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 
 import orjson
 
 from raftchat import _log
 from raftchat.backup.backup import OnProgress
 from raftchat.backup.copies import CLEAN_END, NO_CANDIDATE, Copy, RecoveryCandidate
+from raftchat.backup.failed_entries import LeftOut, replayed
 from raftchat.backup.late_files import shortened
 from raftchat.backup.uploaded_files import LATE, copied_files
-from raftchat.chat.apply import advance
-from raftchat.chat.errors import NewerState, UnknownKind
+from raftchat.chat.errors import EntryFailed, NewerState
 from raftchat.chat.events import AccountExported, Exported, MessageExported, RoomExported, TeamExported
 from raftchat.chat.messages.rendering import render_messages
 from raftchat.chat.state import ChatState
-from raftchat.datadir import snapshot
 from raftchat.datadir.errors import CorruptFile, StorageError
 from raftchat.datadir.file_store import STEP_BYTES, FileStore
 from raftchat.datadir.files import sync_directory
@@ -37,16 +36,22 @@ log = logging.getLogger(__name__)
 _IDS_AT_ONCE = 256
 
 
+class Written(NamedTuple):
+    counts: Counts
+    missing: list[str]
+    """The files that this node lacks or has damaged."""
+    left_out: list[LeftOut]
+    """The entries that cannot be applied."""
+
+
 def files_folder(destination: str) -> Path:
     return Path(destination.removesuffix(".jsonl") + ".files")
 
 
-def export(
-    data_dir: str, destination: str, on_progress: OnProgress, *, seen_by: str | None = None
-) -> tuple[Counts, list[str]]:
-    """Returns what was written, and the files that this node lacks or has damaged. The node may be running.
+def export(data_dir: str, destination: str, on_progress: OnProgress, *, seen_by: str | None = None) -> Written:
+    """The node may be running. Raises StorageError, LogError, OSError, BadEntry.
 
-    `seen_by`: only what this account may read; empty: only public rooms. Raises StorageError, LogError, OSError.
+    `seen_by`: only what this account may read; empty: only public rooms.
     """
     for path in (destination, files_folder(destination)):
         if os.path.lexists(path):
@@ -74,10 +79,16 @@ def _candidates(copy: Copy) -> Iterator[RecoveryCandidate]:
 
 def _write(
     copy: Copy, candidate: RecoveryCandidate, destination: str, on_progress: OnProgress, seen_by: str | None
-) -> tuple[Counts, list[str]]:
+) -> Written:
     store = FileStore(copy.directory)
     with closing(_log.LogReader(copy.log_directory)) as reader:
-        writer = _Export(_state(candidate, reader), reader, store, files_folder(destination), seen_by)
+        for segment in (*candidate.base, *candidate.tail):
+            reader.add_segment(segment.sequence, segment.base_index, segment.revision)
+        try:
+            state, left_out, _ = replayed(copy, candidate, candidate.last_index, (EntryFailed,))
+        except NewerState as error:
+            raise StorageError(f"{error}; export with that version of raft-chat") from error
+        writer = _Export(state, reader, store, files_folder(destination), seen_by)
         try:
             with open(destination + ".tmp", "wb", opener=private_opener) as file:
                 for line in writer.lines(on_progress):
@@ -92,19 +103,7 @@ def _write(
             raise
     os.rename(destination + ".tmp", destination)
     sync_directory(os.path.dirname(os.path.abspath(destination)))
-    return writer.counts(), writer.missing
-
-
-def _state(candidate: RecoveryCandidate, reader: _log.LogReader) -> ChatState:
-    for segment in (*candidate.base, *candidate.tail):
-        reader.add_segment(segment.sequence, segment.base_index, segment.revision)
-    try:
-        state = ChatState.decode(*snapshot.load_state(candidate.snapshot_path)) if candidate.snapshot else ChatState()
-        if candidate.last_index > state.applied_index:
-            advance(state, reader, state.applied_index + 1, candidate.last_index)
-    except (NewerState, UnknownKind) as error:
-        raise StorageError(f"{error}; export with that version of raft-chat") from error
-    return state
+    return Written(writer.counts(), writer.missing, left_out)
 
 
 class _Export:

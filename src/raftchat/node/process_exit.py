@@ -10,7 +10,7 @@ import sys
 from typing import NoReturn
 
 from raftchat._log import CorruptLog
-from raftchat.chat.errors import UnknownKind
+from raftchat.chat.errors import EntryFailed, UnknownKind
 from raftchat.console.exits import CANNOT_START, CORRUPT, DONE, RUNTIME, NodeFailed
 from raftchat.datadir import mapping_limit, table_files
 from raftchat.ipc import control
@@ -25,6 +25,9 @@ def failure_of(error: BaseException, what: str) -> NodeFailed:
             return error
         case UnknownKind():
             return NodeFailed(CANNOT_START, str(error))
+        case EntryFailed():
+            # A service manager then starts the node again, which helps if only this process's memory was wrong.
+            return NodeFailed(RUNTIME, str(error))
         case CorruptLog():
             # The message has file and offset. Continuing would serve or replicate corrupt data.
             return NodeFailed(CORRUPT, table_files.explained(error))

@@ -3,6 +3,8 @@
 from mmap import mmap
 from typing import final
 
+from raftchat._log import CorruptLog as CorruptLog
+
 class Layer:
     """For Cython only."""
 

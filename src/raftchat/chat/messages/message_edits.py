@@ -132,9 +132,11 @@ class Changes(TablePart, ChangeRows):
         return True
 
     def void(self, room: Room | None, key: bytes, message_id: int) -> None:
-        """Have a post that its room refuses delete itself."""
+        """Have a post delete itself, because its room refuses it or a restore leaves it out."""
         if room is not None and room.floor <= message_id <= room.last_id:
             self.set(message_id, Change(key, message_id, True))
+            if self.quotas is not None:
+                self.quotas.charge(message_id, message_id, charged_to(LOOPBACK, Right.ADMIN))
 
     @on(MessagesRemoved)
     def _forget_removed(self, state: ChatState, removed: MessagesRemoved) -> None:
@@ -183,12 +185,12 @@ class Changes(TablePart, ChangeRows):
             key = name.encode()
             room, fits = state.rooms[key], bool(messages) and key not in self._changed
             for index, number, account in sorted(entries):
-                fits &= number < index <= state.applied_index and index not in seen and account >= 0
+                fits &= number <= index <= state.applied_index and index not in seen and account >= 0
                 seen.add(index)
                 quotas.charge(number, index, account)
             for number, index, deleted in messages:
                 fits &= room.floor <= number <= room.last_id and self.of(number) is None
-                fits &= index in dict(quotas.charged[number])
+                fits &= index in dict(quotas.charged[number]) and (deleted or number < index)
                 self.set(number, Change(key, index, deleted))
             if not fits or {number for _, number, _ in entries} != {number for number, _, _ in messages}:
                 raise ValueError(f"not a chat state: the changes of room {name!r} do not fit")

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple
 
 from raftchat.chat.commands import KIND_POST, KIND_REMOVE_ROOM, KIND_TRIM, RoomTrim, parse_remove, parse_trims
 from raftchat.chat.entries import Entry, Run
-from raftchat.chat.errors import BadCommand
+from raftchat.chat.errors import BadCommand, blame_entry
 from raftchat.chat.events import OF_EVERY_PART, MessagesRemoved, RoomRemoved
 from raftchat.chat.journal import Journal
 from raftchat.chat.part import Part, command
@@ -98,7 +98,7 @@ class Rooms(Part, dict[bytes, Room]):
     # Posts
 
     def post(self, state: ChatState, runs: Sequence[Run]) -> None:
-        """`runs`: of posts. Raises BadCommand before anything was changed."""
+        """`runs`: of posts. Raises BadCommand before anything was changed, and EntryFailed."""
         names: dict[bytes, str] = {}
         for run in runs:
             if run.key not in self:
@@ -107,11 +107,14 @@ class Rooms(Part, dict[bytes, Room]):
                 except UnicodeDecodeError:
                     raise BadCommand(KIND_POST, run.indexes[0], "the room's name is not UTF-8") from None
         for run in runs:
-            room = self.get(run.key)
-            if room is None:
-                room = self[run.key] = Room(names[run.key], run.indexes[0])
-                state.tell(RoomAppeared(run.key, run.indexes[0]))
-            self._count_posts(room, run)
+            try:
+                room = self.get(run.key)
+                if room is None:
+                    room = self[run.key] = Room(names[run.key], run.indexes[0])
+                    state.tell(RoomAppeared(run.key, run.indexes[0]))
+                self._count_posts(room, run)
+            except Exception as error:
+                blame_entry(KIND_POST, run.indexes[0], error)
         if names:
             self._add_sorted_keys(names)
 
