@@ -57,7 +57,8 @@ class Story:
             index = self.log.command(command)
             advance(self.state, self.log, index, index)
             refusal = self.state.refusal(index)
-            if number % 50 == 0:
+            # Without a push key, 0.3.0 may keep a cursor until it loads a snapshot. Later versions drop it at once.
+            if number % 50 == 0 or command.kind == push.KIND_PUSH:
                 self.state = ChatState.decode(self.state.encode())
             yield f"{command.kind} {command.key!r} {command.value!r} {refusal} {self.state.state_hash()}"
 

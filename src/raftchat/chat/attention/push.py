@@ -199,6 +199,7 @@ class Push(Part):
                 self._remove(device for device in self.of.get(given.by, ()) if device.id == given.id)
             case NoteProgress():
                 self._note_progress(entry, given)
+        self._drop_unstored_cursor()
         return None
 
     @command(KIND_PUSH_WARNING, since_level=WARNING_LEVEL, may_change_rights=False)
@@ -228,8 +229,7 @@ class Push(Part):
         self._add(Device(entry.index, account, session, *keys, given.page, entry.time_ms, entry.index))
 
     def _note_progress(self, entry: Entry, given: NoteProgress) -> None:
-        if self:
-            self.cursor = max(self.cursor, min(given.cursor, entry.index))
+        self.cursor = max(self.cursor, min(given.cursor, entry.index))
         for outcome in given.outcomes:
             if (device := self.devices.get(outcome.device)) is None:
                 continue
@@ -238,6 +238,11 @@ class Push(Part):
                 device.tried_ms, device.error = outcome.time_ms, outcome.error
             if outcome.is_gone:
                 self._remove([device])
+
+    def _drop_unstored_cursor(self) -> None:
+        """A snapshot leaves an empty part out, so a restart would lose its cursor. No device waits behind it."""
+        if not self:
+            self.cursor = 0
 
     def _add(self, device: Device) -> None:
         self.devices[device.id] = self._by_url[device.url] = device
@@ -254,6 +259,7 @@ class Push(Part):
     @on(AccountDeleted)
     def _forget_account(self, state: ChatState, deleted: AccountDeleted) -> None:
         self._remove(self.of.get(deleted.account, ()))
+        self._drop_unstored_cursor()
 
     @on(Restored)
     def _fall_silent(self, state: ChatState, restored: Restored) -> None:
