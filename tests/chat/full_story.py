@@ -1,0 +1,296 @@
+"""A random log with every kind of entry and every operation, as workers and leaders with stale views would write it.
+
+It adds to `random_story.py`, which may use only what the last release has. A new kind or operation gets a line here.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+
+import orjson
+
+from raftchat.chat import commands, values
+from raftchat.chat.accounts import account_commands as accounts
+from raftchat.chat.accounts import names, profiles, purges, renewals, reset_links, sign_on
+from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, LOOPBACK, By, Role, SessionKind
+from raftchat.chat.addresses import target_of
+from raftchat.chat.attention import push, quiet, threads
+from raftchat.chat.bots import bot_passes, bot_places, bots
+from raftchat.chat.commands import KIND_MEMBERSHIP, KIND_NOOP, KIND_POST, Command
+from raftchat.chat.conversation.commands import pin
+from raftchat.chat.feature_level import FIRST, KNOWN, raise_level
+from raftchat.chat.files import commands as files
+from raftchat.chat.files.attachments import attachment
+from raftchat.chat.hooks import commands as hooks
+from raftchat.chat.messages import leftovers, saved
+from raftchat.chat.messages.message import GUEST_LEVEL, MEMBERS_LEVEL, encode_post
+from raftchat.chat.retention.policy import Policy
+from raftchat.chat.rooms import access_commands as access
+from raftchat.chat.rooms import direct
+from raftchat.chat.rooms.my_rooms import Mark, set_marks
+from raftchat.chat.rooms.record_rows import NOTIFY
+from raftchat.chat.rooms.settings import ChangeSettings
+from raftchat.chat.state import COMMANDS
+from raftchat.chat.team import commands as team
+from raftchat.config import Config
+from tests.chat.account_story import DAY_MS
+from tests.chat.random_story import ROOMS, TEXT, URL, Story
+
+SHAPES = values._shapes()
+OPERATIONS = {(kind, act) for kind in COMMANDS for act in (kind in SHAPES and values._acts(SHAPES[kind])) or [None]}
+"""Kind and `Act` of all that the state can apply. A kind without operations has None."""
+NAMES = [*(f"u{number}" for number in range(16)), "U1", "o'b", "o\u2019b"]
+MAYBE = (None, True, False)
+
+
+def operation(command):
+    has_acts = command.kind in COMMANDS and (command.kind, None) not in OPERATIONS
+    return command.kind, orjson.loads(command.value)["Act"] if has_acts else None
+
+
+class FullStory(Story):
+    """The caller applies each entry to `state` before it takes the next."""
+
+    def entries(self, count):
+        random, delayed = self.random, defaultdict(list)
+        # Some bugs need an operation to stay away for long, such as the one that sets the key for pushes.
+        self._weights = defaultdict(lambda: random.choice((0.02, 1, 1, 1, 1, 1, 2, 3)))
+        is_upgraded = random.random() < 0.5
+        for level in range(FIRST + 1, KNOWN + 1) if is_upgraded else [KNOWN]:
+            delayed[random.randrange(count // 2) if is_upgraded else 0].append(raise_level(level, "setup"))
+        step = 0
+        while self.log.last_index < count:
+            for command in self._proposals():
+                # By the time of a late or repeated one, what it refers to may be gone.
+                for delay in random.choices(([0], [random.randrange(30)], [0, random.randrange(30)]), (16, 3, 1))[0]:
+                    delayed[step + delay].append(command)
+            for command in delayed.pop(step, ()):
+                pause_ms = random.choices((0, 1, 100, 3_600_000, DAY_MS), (300, 680, 15, 3, 2))[0]
+                self.log.command(command, self.state.applied_time_ms + pause_ms)
+                yield self.log.all[-1]
+            step += 1
+
+    def _proposals(self):
+        random, level = self.random, self.state.level
+        self._choose_subjects()
+        if random.random() < 0.06:  # Only entries that are no commands, and stand in a row, are applied together.
+            return [self._post_or_other() for _ in range(random.randint(1, 6))]
+        groups = [self._messages, self._accounts, self._rooms, self._others]
+        groups += [self._more_accounts, self._more_rooms, self._private_rooms, self._team, self._hooks]
+        if level >= 3:
+            groups += [self._people, self._attention, self._bots, self._push, self._reset_links]
+            groups += [self._sign_on, self._bot_sockets] * 2
+        found = [each for each in random.choice(groups)() if _level_for(each) <= level]
+        if not found:
+            return []
+        (command,) = random.choices(found, [self._weights[operation(each)] for each in found])
+        can_bind = issubclass(SHAPES.get(command.kind, object), values.Requested) and b'"Session"' not in command.value
+        if can_bind and random.random() < 0.2:
+            command = accounts.bind_to_session(command, self.account, self.session)
+        return [command]
+
+    def _choose_subjects(self):
+        pick, by_id = self.random.choice, self.state.accounts.by_id
+        self.key = pick([*ROOMS, *list(self.state.directs.people)[:1]])
+        self.account, self.other = self._one_of(by_id), self._one_of(by_id)
+        self.session = self._one_of(by_id[self.account].sessions if self.account in by_id else ())
+        admin = self._one_of(id for id in by_id if by_id[id].is_admin)
+        self.by = By(pick((self.account, admin, admin, LOCAL_ADMIN, LOOPBACK)), "::1")
+
+    def _one_of(self, ids):
+        """Mostly one of these IDs. Any other index names something that is gone, or never existed."""
+        ids = list(ids)
+        if ids and self.random.random() < 0.95:
+            return self.random.choice(ids)
+        return self.random.randint(1, max(1, self.log.last_index))
+
+    def _name(self, account):
+        return self.state.accounts.by_id[account].name if account in self.state.accounts.by_id else "nobody"
+
+    def _owners(self):
+        """The accounts that have something rare, which their deletion has to clean up."""
+        state = self.state
+        linked = [link.account for link in state.reset_links.links.values()]
+        return [*linked, *state.renewals.grants, *state.bot_places.by_bot, *state.push.of]
+
+    def _message(self):
+        """The ID of a recent post to the room, which may be gone. 0: there was none."""
+        return self.random.choice([entry.index for entry in self.log.posts(self.key)][-6:] or [0])
+
+    def _members(self):
+        pick, level, message = self.random.choice, self.state.level, self._message()
+        file = attachment(pick("123") * 64, TEXT, 10) | pick(({}, {"Preview": "4" * 64, "PreviewSize": 3}))
+        reply = {"ReplyTo": message, "Thread": self.state.conversation.root_of(self.key, message)}
+        hook = {"Hook": {"ID": self._one_of(self.state.hooks.by_id)}}
+        options = [reply, {"Mentions": [self._name(self.other)]}, {"Files": [file]}, hook] * (level >= MEMBERS_LEVEL)
+        options += [reply | {"ThreadOnly": bool(message)}, {"Guest": True}] * (level >= GUEST_LEVEL)
+        return {name: value for each in options if self.random.random() < 0.25 for name, value in each.items()}
+
+    def _post_or_other(self):
+        if self.random.random() < 0.1:
+            voters = orjson.dumps({"Voters": {"1": "http://127.0.0.1:12379"}, "Learners": {}})
+            return self.random.choice((Command(KIND_NOOP, b"", b""), Command(KIND_MEMBERSHIP, b"", voters)))
+        self._choose_subjects()
+        return Command(KIND_POST, self.key, encode_post(self._name(self.account), TEXT, self._members()))
+
+    def _more_accounts(self):
+        pick, account, by, digest = self.random.choice, self.account, self.by, self.random.randbytes(32)
+        read_only = self.state.level >= accounts.READ_ONLY_LEVEL and pick((True, False))
+        lasting = {"lifetime_ms": pick((DAY_MS, 30 * DAY_MS))}
+        return [
+            *[accounts.begin_session(account, digest, SessionKind.LOGIN, **lasting)] * 4,
+            accounts.begin_session(account, digest, SessionKind.API, read_only=read_only, by=by, **lasting),
+            accounts.register(pick(NAMES), "hash", pick([*Role]), by),
+            accounts.delete(self._one_of(self._owners()), by),
+            accounts.set_password(account, "new", if_password=None, keep=self.session),
+        ]
+
+    def _more_rooms(self):
+        pick, key, level, message = self.random.choice, self.key, self.state.level, self._message()
+        people = set(pick([(self.account, self.other)] * 3 + [*self.state.directs.people.values()][:1]))
+        saved_id, saved_key = next(self.state.saved.below(self.account, self.log.last_index + 1), (message, key))
+        policy = Policy(max_file_bytes=20, by_owner=True) if pick((True, False)) else None
+        mark = Mark(self.account, self.session, key.decode(), pick(MAYBE), read_id=message, back=pick((True, False)))
+        found = [
+            set_marks([mark, mark._replace(room=pick(ROOMS).decode(), notify=pick(NOTIFY))]),
+            commands.set_retention(key, policy),
+            commands.set_retention(b"", Policy(max_rooms=3, max_file_bytes=25), if_unset=pick((True, False))),
+            files.note_upload(attachment(pick("123") * 64, TEXT, 10), DAY_MS),
+            leftovers.forget_leftovers(self.state.applied_time_ms + DAY_MS),
+            ChangeSettings(pick((None, "", "ü")), pick((None, False)), pick(MAYBE)).command(key),
+        ]
+        if len(people) > 1 or level >= direct.NOTES_LEVEL:
+            found.append(direct.open_direct(direct.new_key(self.random.randbytes), people))
+        if not message:
+            return found
+        deleter = self._one_of([*self.state.purges.by_id, LOOPBACK])
+        return [
+            *found,
+            commands.remove_room(key, message),
+            commands.edit_message(key, message, self.account, "u1", TEXT, Config(), self._members()),
+            commands.delete_message(key, message, deleter),
+            saved.save(key, message, self.account),
+            saved.save(saved_key, saved_id, self.account, on=False),
+            pin(key, pick(self.state.conversation.pins(key) or [message]), self.account, on=False),
+            threads.BeginThread(message, sorted(people)).command(key),
+            threads.mark_thread(key, message, self.account, pick(MAYBE), self._message()),
+        ]
+
+    def _private_rooms(self):
+        pick, rooms = self.random.choice, self.state.access.rooms
+        key = pick([key for key in rooms if rooms[key].maker] or [self.key])
+        members = rooms[key].members if key in rooms else ()
+        by = pick((self.by, By(self._one_of(members), "::1")))
+        return [
+            access.make_private(pick((self.key, b"new")), self.by),
+            access.open_to_all(key, by),
+            *(access.set_member(key, self.other, role, by) for role in access.RoomRole),
+            access.remove_member(key, self._one_of(members), by),
+            access.note(key, TEXT, "of", by),
+        ]
+
+    def _team(self):
+        pick, state, by, closed = self.random.choice, self.state, self.by, self.random.random() < 0.3
+        code, rooms = pick("45"), [key.decode() for key in ROOMS]
+        found = [
+            *[team.invite(code, 30 * DAY_MS, pick((0, 2)), rooms, by), team.accept(code, pick(NAMES), "hash", "")] * 2,
+            team.revoke(self._one_of(invite.id for invite in state.team.invites.values()), by),
+            purges.end_purge(self._one_of(state.purges.by_id)),
+            profiles.set_profile(self.account, title="", display_name=pick(("", "Name")), email=""),
+            quiet.SetQuiet(self.account, *pick((("19:00", "07:00"), ("", ""))), 0).command(),
+        ]
+        if state.level >= team.CLOSED_LEVEL:
+            found += [team.set_closed(by, closed=closed, name=name) for name in (None, pick(("", TEXT)))]
+            found.append(team.set_up(pick(NAMES), "hash", by, closed=closed))
+        return found
+
+    def _hooks(self):
+        pick, state, by = self.random.choice, self.state, self.by.account
+        id = self._one_of(state.hooks.by_id)
+        key, started_at = (hook.key, hook.started_at) if (hook := state.hooks.by_id.get(id)) else (self.key, id)
+        return [
+            hooks.allow_targets(by, pick(([], *[[target_of(URL).origin]] * 3))),
+            *(hooks.create_hook(pick((self.key, b"hooks")), by, TEXT, "secret", url) for url in ("", URL, URL)),
+            hooks.remove_hook(key, id),
+            hooks.retry_hook(key, id),
+            hooks.report_progress([hooks.Progress(id, started_at, self.log.last_index, True, [])]),
+            *[hooks.take_hook(key, id, by)] * (state.level >= hooks.TAKE_LEVEL),
+        ]
+
+    def _reset_links(self):
+        pick, state, code = self.random.choice, self.state, self.random.choice("12")
+        linked, person = self._one_of(link.account for link in state.reset_links.links.values()), self._arrival()
+        return [
+            *[reset_links.create_link(self.other, code, state.applied_time_ms + DAY_MS, self.by)] * 3,
+            reset_links.use_link(code, "hash", person.login, "::1"),
+            sign_on.LinkByCode(person, team.code_digest(code)).command(),
+            sign_on.Import(self.account, URL, pick("1234")).command(),
+            *[reset_links.RevokeLink(linked, *self.by).command()] * (state.level >= accounts.MAKERS_LEVEL),
+        ]
+
+    def _arrival(self):
+        pick, login = self.random.choice, reset_links.NewLogin(self._digest(), "browser", DAY_MS)
+        (issuer, former), role = pick(((URL, ""), (f"{URL}/new", URL))), pick((None, *Role))
+        return sign_on.Arrival(issuer, pick("123"), pick(NAMES), "", self._digest(), login, "::1", role, former)
+
+    def _sign_on(self):
+        pick, state, person = self.random.choice, self.state, self._arrival()
+        name, role = person.name, person.role
+        linked = self._one_of(state.sign_on.identities)
+        logins = state.sign_on.identities[linked].logins[-2:] if linked in state.sign_on.identities else ()
+        session = pick((*[(linked, self._one_of(logins))] * 3, (self.account, self.session)))
+        token = renewals.Token(self._digest(), state.applied_time_ms + 100)
+        holder = self._one_of(state.renewals.grants)
+        grant = holder, state.renewals.grants[holder].revision if holder in state.renewals.grants else 1
+        return [
+            sign_on.LogIn(person, sign_on.NewAccount(name, tuple(names.guards(name)))).command(),
+            sign_on.Continue(person, False, pick((True, False)), session=session).command(),
+            *(renewals.Use(pick((200, 9 * DAY_MS)), each, session=session).command() for each in (None, token, token)),
+            renewals.Rotate(*grant, token).command(),
+            renewals.Confirm(
+                *grant, state.applied_time_ms + 2 * DAY_MS, pick(("", name)), "a@example.org", role
+            ).command(),
+            renewals.Drop(*grant).command(),
+        ]
+
+    def _push(self):
+        pick, state, cursor = self.random.choice, self.state, self.log.last_index
+        device = self._one_of(state.push.devices)
+        owner = state.push.devices[device].account if device in state.push.devices else self.account
+        outcome = push.Outcome(device, cursor, self.random.random() < 0.3, state.applied_time_ms, pick(("", TEXT)))
+        return [
+            push.SetPolicy(self.by.account, on=pick((True, False))).command(),
+            push.SetPolicy(self.by.account, contact=pick(("", "mailto:a@example.org"))).command(),
+            push.SetPolicy(self.by.account, allowed=pick([None] * 8 + [[], [URL]])).command(),
+            push.AddDevice(f"{URL}/{pick('123')}", "k", "s", URL, session=(self.account, self.session)).command(),
+            push.RemoveDevice(owner, device).command(),
+            push.NoteProgress(pick((0, cursor)), [outcome]).command(),
+            push.WarnDevices([(device, pick((1, 2)) * DAY_MS)]).command(),
+        ]
+
+    def _bot_sockets(self):
+        pick, state, by = self.random.choice, self.state, accounts.requester(self.by)
+        bot, ticket = self._one_of([*state.bots.by_id, *[*state.bot_places.by_bot] * 2]), self._digest()
+        place, login = state.bot_places.by_bot.get(bot), bot in state.bots.by_id and state.bots.by_id[bot].session
+        holder, last = place.holder if place else 0, bot_places.end_of(self.log.last_index)
+        numbers = [note.number for note in state.bot_places.notes(0, last)]
+        unacknowledged, settled = (tuple(each for each in numbers if pick((True, False))) for _ in "12")
+        slash_commands = pick(((), ("/a",), ("/a", "/b")))
+        tokens = pick((None, *[bots.Tokens(self._digest(), self._digest())] * 3))
+        passes = [(each.bot, digest) for digest, each in state.bot_passes._by_digest.items()]
+        return [
+            bots.create_bot(pick(("bot1", "bot2", "u1")), slash_commands, tokens, self.by),
+            bots.ChangeBot(bot, slash_commands, pick((None, False)), tokens, **by).command(),
+            bot_passes.IssuePass(ticket, bot).command(),
+            bot_passes.IssuePass(ticket, bot, self.account, self._message()).command(self.key),
+            bot_places.Connect(*pick(passes[-2:] or [(bot, ticket)])).command(),
+            bot_places.TakeOver(bot, pick((holder, 0))).command(),
+            bot_places.Progress(bot, pick([*numbers, last]), unacknowledged, settled, pick((holder, 0))).command(),
+            set_marks([Mark(bot, login.id if login else 1, self.key.decode(), pick((True, False)))]),
+        ]
+
+
+def _level_for(command):
+    if command.kind == KIND_POST:
+        return FIRST if command.value.startswith(b'"User"') else MEMBERS_LEVEL
+    return COMMANDS[command.kind].since_level

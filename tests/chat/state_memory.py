@@ -1,0 +1,48 @@
+"""What the parts of a chat state hold in memory, as plain values.
+
+The hash covers only what a snapshot has. A field that a snapshot loses shows in it much later, or never.
+"""
+
+from __future__ import annotations
+
+from collections import Counter, deque
+
+from raftchat.chat.accounts.accounts import Session
+from raftchat.chat.conversation._rows import Rows
+from raftchat.chat.journal import Journal
+from raftchat.chat.state import PARTS
+from raftchat.table.keyspace import Keyspace
+
+NOT_COMPARED = {
+    *("accounts.revision", "files.pictures_revision"),  # They tell a process that its caches are stale.
+    "accounts._alike",  # A cache.
+    "accounts._expiries",  # A heap that may keep ended sessions.
+    "room_settings.refused_posts",  # Only for the answers to requests.
+}
+"""In no snapshot, on purpose. The effect of an entry must not depend on them."""
+
+
+def memory_of(state):
+    """By `part.attribute`. The table's rows are left to the hash."""
+    found = {"rooms": _plain(state.rooms)}  # That part is a dict itself.
+    for name, part in zip(PARTS, state.parts(), strict=True):
+        for attribute in {*vars(part), "has_old_limits"}:  # It has a default in the class.
+            if (path := f"{name}.{attribute}") not in NOT_COMPARED:
+                found[path] = _plain(getattr(part, attribute))
+    return found
+
+
+def _plain(value):
+    if value is None or isinstance(value, (int, str, bytes, set, frozenset)):
+        return value
+    if isinstance(value, Counter):
+        return +value
+    if isinstance(value, dict):
+        return {key: _plain(each) for key, each in value.items()}
+    if isinstance(value, (list, tuple, deque)):
+        return [_plain(each) for each in value]
+    if callable(value) or isinstance(value, (Journal, Keyspace, Rows)):
+        return None
+    names = getattr(value, "__slots__", None) or vars(value)
+    # A session and its account refer to each other.
+    return {name: _plain(getattr(value, name)) for name in names if (type(value), name) != (Session, "account")}
