@@ -163,6 +163,18 @@ tests:
         expr: count by (instance, member) (ALERTS{alertname="RaftChatFilesMissing", alertstate="firing"})
         exp_samples: [{labels: '{instance="a"}', value: 1}]
 
+  - name: damage that stays alerts, damage that is repaired does not
+    interval: 1m
+    input_series:
+      - series: raftchat_store_damaged_files{job="raft-chat", instance="a"}
+        values: 1x20
+      - series: raftchat_store_damaged_files{job="raft-chat", instance="b"}
+        values: 1x5 0x15
+    promql_expr_test:
+      - eval_time: 16m
+        expr: count by (instance, member) (ALERTS{alertname="RaftChatFilesDamaged", alertstate="firing"})
+        exp_samples: [{labels: '{instance="a"}', value: 1}]
+
   - name: pushes that mostly fail alert, a few that fail do not
     interval: 1m
     input_series:

@@ -60,6 +60,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot read or write some files. Its log names them."
 
+      # Most damage is repaired from the other members within seconds.
+      - alert: RaftChatFilesDamaged
+        expr: raftchat_store_damaged_files > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has not been able to repair {{ $value }} damaged files. Its log names them."
+
       # A new member lacks files for a while, until it has fetched them.
       - alert: RaftChatFilesMissing
         expr: raftchat_files_missing > 0

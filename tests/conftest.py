@@ -10,6 +10,7 @@ import pytest
 import trustme
 from hypothesis import HealthCheck, settings
 
+from raftchat import _log
 from tests.support.fresh import FRESH
 from tests.support.nodes.fixtures import CLUSTERS, new_cluster, three_nodes
 
@@ -82,3 +83,9 @@ def pytest_runtest_makereport(
         for cluster in item.stash.get(CLUSTERS, []):
             report.sections.extend(cluster.transcript())
     return report
+
+
+@pytest.fixture(autouse=True)
+def no_suspects() -> None:
+    """A worker in this process would report the files that an earlier test has damaged."""
+    _log.suspects.clear()

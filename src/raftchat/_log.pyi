@@ -31,6 +31,9 @@ class LogError(Exception):
     offset: int | None
     reason: str
 
+suspects: Final[set[str]]
+"""The paths of all `CorruptLog` errors of this process. Whoever checks a file takes it out."""
+
 class CorruptLog(LogError): ...
 class ForeignFile(LogError): ...
 class NewerFormat(LogError): ...

@@ -24,7 +24,7 @@ from collections import namedtuple
 
 from raftchat.log.compact import Compacted, compact, place
 from raftchat.log.directory import TERMS_SUFFIX
-from raftchat.log.header import SEGMENT_HEADER_BYTES, CorruptLog, ForeignFile, LogError, NewerFormat, Segment
+from raftchat.log.header import SEGMENT_HEADER_BYTES, CorruptLog, ForeignFile, LogError, NewerFormat, Segment, suspects
 from raftchat.log.index import has_index
 from raftchat.log.index_writer import write_index
 from raftchat.log.lookup import Trim

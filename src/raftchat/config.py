@@ -190,6 +190,14 @@ class Config:
     table_merge_step_bytes: int = 8 * MIB
     """A merge of these files writes this much in each `store_interval_ms`."""
 
+    # Repair (node/repair/)
+    scrub_period_ms: int = 7 * 24 * 3_600_000
+    """A node reads and checks each of its files once in this time."""
+    scrub_rate_max_bytes_per_s: int = 8 * MIB
+    """It reads at most this fast, and down to an eighth of that while posts wait for the disk."""
+    repair_patience_ms: int = 600_000
+    """A node that cannot run with a damaged file tries for this long to repair it from the others. Then it ends."""
+
     # Files
     upload_max_bytes: int = 100 * MIB
     """One upload, or all files of one form."""
@@ -475,6 +483,7 @@ class Config:
             1 <= self.transfer_rate_min_bytes_per_s <= self.transfer_rate_max_bytes_per_s,
             "lowest rate of a transfer ≤ highest",
         )
+        _require(min(self.scrub_period_ms, self.scrub_rate_max_bytes_per_s) >= 1, "the scrub needs a period and a rate")
         _require(self.unlink_rate_max_bytes_per_s >= 1, "unlink rate must be positive")
 
     def _check_client_limits(self) -> None:

@@ -20,6 +20,7 @@ from tests.support.certificates import Authority
 from tests.support.nodes.cluster import HOST, Cluster, Node, free_port
 from tests.support.nodes.files import Person
 from tests.support.nodes.people import account
+from tests.support.nodes.rot import flip
 from tests.support.nodes.small_disk import mounted
 from tests.support.nodes.third_party import DEPLOY, adapted, require, running
 from tests.support.plain import NO_TLS
@@ -140,6 +141,12 @@ def test_each_alert_fires_and_each_panel_has_data(
         for alert in ("DiskFilling", "DiskFull", "StoreFailing"):
             prometheus.wait_firing(alert, instance=instance(troubled))
         prometheus.wait_firing("MemberLagging", member=str(troubled.id))
+
+        for each in disks:  # No member has an intact copy.
+            path = min((each / "node/log").glob("*.log"))
+            flip(path, path.read_bytes().index(b"@yan 3"))
+        assert other.get("/rooms/general", after=0).status_code == 503
+        prometheus.wait_firing("FilesDamaged", instance=instance(other))
 
         troubled.kill()
         prometheus.wait_firing("NodeDown", instance=instance(troubled))

@@ -1,32 +1,21 @@
-"""Corrupt data on the leader that a member needs: the leader names the file, and the cluster continues without it."""
+"""Corrupt data on the leader that a member needs: the leader names the file, hands over, and repairs it."""
 
 from __future__ import annotations
 
-import os
 import time
 from collections.abc import Callable
-from pathlib import Path
 
 import pytest
 
 from bench import history
 from tests.support.nodes.cluster import Cluster
+from tests.support.nodes.rot import flip
 from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.process
 
 
-def flip(path: Path, offset: int) -> None:
-    """One bit, under the node that has the file mapped."""
-    fd = os.open(path, os.O_RDWR)
-    try:
-        (byte,) = os.pread(fd, 1, offset)
-        os.pwrite(fd, bytes([byte ^ 4]), offset)
-    finally:
-        os.close(fd)
-
-
-def test_a_bad_entry_that_a_member_lacks_ends_the_leader_with_file_and_offset(
+def test_a_bad_entry_that_a_member_lacks_is_named_and_repaired(
     new_cluster: Callable[..., Cluster],
 ) -> None:
     cluster = new_cluster(3).start()
@@ -37,14 +26,14 @@ def test_a_bad_entry_that_a_member_lacks_ends_the_leader_with_file_and_offset(
     (segment,) = (leader.data_dir / "log").glob("*.log")
     flip(segment, segment.read_bytes().index(b"message 2"))
     away.start()
-    assert leader.process is not None
-    assert leader.process.wait(30) == 4
+    wait_for("the repair", lambda: "Repaired damaged entries from the other members" in leader.said(), 60)
     said = leader.output.read_text()
     assert f"{segment}, byte " in said
     assert "Traceback" not in said
     away.wait_ready()
     assert [message["ID"] for message in other.history("general")] == ids
-    assert away.history("general") == other.history("general")
+    leader.wait_ready()
+    assert away.history("general") == leader.history("general") == other.history("general")
 
 
 @pytest.mark.timeout(280)
@@ -70,5 +59,6 @@ def test_a_damaged_file_does_not_keep_a_new_member_out(new_cluster: Callable[...
     assert "This node hands leadership over: its files are damaged" in leader.output.read_text()
     successor = cluster.leader()
     assert successor is not leader
+    wait_for("the repair", lambda: "The damaged file is repaired" in leader.said())
     name = history.room_name(7)
     assert newcomer.history(name) == successor.history(name)

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import contextlib
 import gc
-import shutil
 import subprocess
 import threading
 from collections.abc import Callable, Iterator
@@ -164,20 +163,16 @@ def test_copies_under_edits_and_reactions_are_restored(new_cluster: Callable[...
         assert restored(new_cluster, source) in talker.history[between], source
 
 
-def test_a_member_with_a_damaged_table_ends_and_recovers_from_the_others(new_cluster: Callable[..., Cluster]) -> None:
+def test_a_member_with_a_damaged_table_repairs_it_while_the_others_merge_and_compact(
+    new_cluster: Callable[..., Cluster],
+) -> None:
     cluster = merging(new_cluster(3, "--election-timeout", "3s")).start()
     leader, member = cluster.leader(), cluster.followers()[0]
     talker = Talker(leader)
     talker.until("merges and compaction", lambda: all(merges(node) and is_compacted(node) for node in cluster))
-    talker.until("its end", lambda: spoil(member) or not member.running())
-    assert member.process is not None
-    assert member.process.returncode == 4
-    assert ".table, byte" in member.tail()
-    assert "can start without its directory" in member.tail()
-    shutil.rmtree(member.data_dir)
-    member.start()
-    talker.until("its recovery", lambda: member.ready() and member.get("/raft").json()["Recovery"] is None)
-    assert "Installed the received snapshot" in member.tail(1000)
+    talker.until("its restart", lambda: "for a repair" in member.said() or spoil(member))
+    talker.until("its repair", lambda: "Installed the received snapshot" in member.said() and member.ready())
+    assert ".table, byte" in member.said()
     for node in cluster:
         assert shown(node) == talker.history[-1]
     index = leader.must_post("other", "last")

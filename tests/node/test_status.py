@@ -54,7 +54,7 @@ def test_the_size_of_the_log_is_told_without_looking_at_its_files(
         raise AssertionError("a file was looked at")
 
     store = Counters(applied_index=40, snapshot_index=30, live_bytes=9, retired_bytes=8, compactions=2)
-    store.table_bytes, store.table_merges = 7, 3
+    store.table_bytes, store.table_merges, store.damaged_files = 7, 3, 2
     with monkeypatch.context() as patched:
         for name in ("stat", "lstat", "fstat", "open", "listdir", "scandir"):
             patched.setattr(os, name, no_system_call)
@@ -64,6 +64,7 @@ def test_the_size_of_the_log_is_told_without_looking_at_its_files(
     assert (told["DiskFull"], told["Members"][0]["DiskFull"]) == (False, False)
     assert told["Store"] == {
         "SnapshotIndex": 30,
+        "DamagedFiles": 2,
         "AppliedIndex": 40,
         "Lag": 1,
         "SearchLag": 0,

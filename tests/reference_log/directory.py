@@ -266,7 +266,7 @@ class Directory:
         if firsts and lasts and firsts[0] <= lasts[0]:
             first, after = firsts[0], lasts[0] + 1
             revision = max(known.header.revision for known in self.live[first:after])
-            if (revision + 1, self.live[after].base_index - 1) == (compacted.revision, compacted.last_index):
+            if revision < compacted.revision and self.live[after].base_index - 1 == compacted.last_index:
                 return first, after
         raise ValueError(f"what {compacted.path} was made of is not live")
 

@@ -12,6 +12,7 @@ from urllib.parse import parse_qsl, urlsplit
 import httpx2
 import pytest
 
+from raftchat import _log
 from raftchat.config import Config
 from tests.support.rest import links, problem, texts
 from tests.support.server.fake_raft import FakeRaft, record
@@ -364,7 +365,6 @@ def test_an_entry_of_an_unknown_kind_ends_the_worker_and_is_named(
     tmp_path: Path, caplog: pytest.LogCaptureFixture
 ) -> None:
     """Row 33: to skip it would be to disagree with newer nodes for ever."""
-    from raftchat import _log
     from raftchat.chat.errors import UnknownKind
 
     with Worker(tmp_path) as worker:
@@ -382,10 +382,20 @@ def test_an_entry_of_an_unknown_kind_ends_the_worker_and_is_named(
     assert "entry 3 is of kind 99" in caplog.text
 
 
+def test_a_worker_that_cannot_apply_answers_the_posts_that_wait(tmp_path: Path) -> None:
+    """Otherwise they would delay its end, and with it the repair, until they are cancelled with 500."""
+    with Worker(tmp_path) as worker:
+        worker.wait_serving()
+        worker.raft.commit_at_once = False
+        worker.call(lambda: worker.raft.append(_log.pack(99, b"", b"")))
+        answer = later(lambda: worker.post("general", "hello"))
+        wait_for("the proposal", lambda: worker.raft.proposals)
+        worker.call(worker.raft.commit)
+        assert (answer.result().status_code, answer.result().json()["code"]) == (503, "outcome_unknown")
+
+
 def test_a_corrupt_entry_is_never_served(tmp_path: Path) -> None:
     """Neither in a page, where it is 503 and told in the log, nor by a worker that comes later, which ends."""
-    from raftchat import _log
-
     with Worker(tmp_path) as worker:
         worker.wait_serving()
         for n in range(3):

@@ -104,6 +104,7 @@ def test_a_snapshot_that_cannot_be_used_ends_the_worker_and_the_next_begins_from
         worker._thread.join(10)
         assert isinstance(worker.error, UnusableSnapshot)
         assert worker.raft.serving == 0
+        wait_for("the Raft process is told", lambda: str(paths[0]) in worker.raft.suspects, 5)
     assert f"the snapshot {paths[0]} cannot be used" in caplog.text
     # What the supervisor does next. The Raft process may well know of none that is newer.
     with running(tmp_path) as worker:

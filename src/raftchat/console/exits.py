@@ -15,3 +15,13 @@ class NodeFailed(Exception):
     def __init__(self, code: int, message: str) -> None:
         super().__init__(message)
         self.code = code
+
+
+class Damaged(NodeFailed):
+    """The log or a snapshot is damaged, which the other members may be able to repair."""
+
+    def __init__(self, message: str, path: str = "", *, is_fatal: bool = True) -> None:
+        """`path`: the file, if it is known. `is_fatal`: the node cannot run unless the repair succeeds."""
+        super().__init__(CORRUPT, message)
+        self.path = path
+        self.is_fatal = is_fatal

@@ -35,6 +35,7 @@ COPIED = "the directory is a copy, was moved to another file system, or was put 
 ROLLED_BACK = "its disk was put back to an earlier state"
 UNREADABLE = "the file life cannot be read"
 MISSING = "the file life is missing"
+LOST_END = "the end of its log was damaged"
 MAKES_ROOM = "its log has to make room for a snapshot"
 MADE_ROOM = "its log made room for a snapshot"
 LOOKS_COPIED = (COPIED, UNREADABLE, MISSING)

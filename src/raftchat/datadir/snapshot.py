@@ -66,7 +66,7 @@ _TABLE = Struct("<QQQ")
 _FIELDS_OFFSET = _START.size + _CHECKSUM.size
 HEADER_SIZE_BYTES = _FIELDS_OFFSET + _FIELDS.size
 _BEFORE_ROWS = b"}\n"
-_NAME = re.compile(r"([0-9]{20})-([0-9]{1,20})\.snapshot")
+NAME = re.compile(r"([0-9]{20})-([0-9]{1,20})\.snapshot")
 _TEMPORARY = re.compile(r"[0-9]{20}-[0-9]{1,20}\.snapshot\.tmp")
 
 
@@ -150,7 +150,7 @@ def _pieces(snapshot: Snapshot) -> list[Buffer]:
 
 def decode(data: bytes, path: str) -> Snapshot:
     """`path`: where the bytes are from; its last part is the name. Raises CorruptFile, ForeignFile, NewerFormat."""
-    named = _NAME.fullmatch(os.path.basename(path))
+    named = NAME.fullmatch(os.path.basename(path))
     if len(data) < HEADER_SIZE_BYTES:
         raise CorruptFile(path, f"has {len(data)} bytes, which is less than a header")
     version, magic, size_bytes = _START.unpack_from(data)
@@ -263,7 +263,7 @@ def paths(directory: str) -> list[str]:
         names = os.listdir(directory)
     except FileNotFoundError:
         return []
-    found = sorted(((int(m[1]), int(m[2]), m[0]) for m in map(_NAME.fullmatch, names) if m), reverse=True)
+    found = sorted(((int(m[1]), int(m[2]), m[0]) for m in map(NAME.fullmatch, names) if m), reverse=True)
     return [os.path.join(directory, file_name) for _, _, file_name in found]
 
 

@@ -26,8 +26,8 @@ NAME = re.compile(r"([0-9]{20})-([0-9a-f]{16})\.table")
 _TEMPORARY = re.compile(r"[0-9]{20}-[a-z]+\.table\.tmp")
 MISSING = "this file of a snapshot is missing"
 REMEDY = (
-    "a member of a larger cluster can start without its directory, and gets everything from the others; otherwise "
-    "restore a backup, or this directory with `raft-chat restore` (docs/troubleshooting.md)"
+    "a member of a larger cluster repairs this from the others; a single node needs `raft-chat restore` of a backup, "
+    "or of this directory (docs/troubleshooting.md)"
 )
 _STEP_BYTES = 1 << 20
 CHECKED_AT_START_BYTES = 16 << 20

@@ -15,7 +15,9 @@ Each message is one JSON object. A worker's socket is passed along with its mess
 | receiving   | raft | snapshot progress: bytes `Here` and in `Total`, seconds `Left` or null |
 | restart     | raft | exit 0 follows; restart all children, for example to install a snapshot |
 | removed     | raft | this node is not a member as of entry `Index`; shut down gracefully |
-| failed      | raft | `Code`, `Message`: this process exits with that code |
+| failed      | raft | `Code`, `Message`: this process exits with that code. `Damaged`: null, or the path to repair |
+| damaged     | raft | `Path` can only be repaired at a start; restart gracefully |
+| repaired    | raft | the `Outcome` of the repair that this run began with |
 """
 
 from __future__ import annotations
@@ -26,6 +28,7 @@ import logging
 import os
 import socket
 import sys
+from enum import StrEnum
 from typing import Any, NoReturn
 
 import orjson
@@ -33,6 +36,13 @@ import orjson
 log = logging.getLogger(__name__)
 
 MESSAGE_MAX_BYTES = 16 * 1024
+
+
+class RepairOutcome(StrEnum):
+    REPAIRED = "repaired"
+    NOTHING_FOUND = "nothing found"
+    """What a start needs is intact. The damaged file may have been replaced just before the restart."""
+    FAILED = "failed"
 
 
 def pair() -> tuple[socket.socket, socket.socket]:
@@ -87,10 +97,10 @@ class Sender:
             self._loop.remove_writer(fd)
 
 
-def fail(channel: socket.socket, code: int, message: str) -> NoReturn:
+def fail(channel: socket.socket, code: int, message: str, damaged: str | None = None) -> NoReturn:
     """Exit at once, without flushing data or answering requests. The supervisor reports the message."""
     try:
-        send(channel, {"Type": "failed", "Code": code, "Message": message})
+        send(channel, {"Type": "failed", "Code": code, "Message": message, "Damaged": damaged})
     except OSError:
         log.critical(message)
     sys.stderr.flush()

@@ -14,6 +14,7 @@ stream, and the functions encode and decode bodies.
 | VIEW      | worker | u64 context: as STATUS, and a follower asks the leader how far the members are |
 | COUNTERS  | worker | JSON object of numbers since start, for /metrics |
 | BAD_INDEX | worker | u64 sequence: the index of this segment is corrupt and must be rebuilt |
+| SUSPECT   | worker | the path of a file in which it met damage, in the file system's encoding |
 | CHANGE    | worker | u64 context, JSON (membership_requests.py): a membership change |
 | BEGIN     | worker | nothing: the worker has started and asks for its initial state |
 | SERVING   | worker | nothing: it has applied what was committed and accepts connections |
@@ -45,6 +46,7 @@ own. Its INDEXED follows.
 
 from __future__ import annotations
 
+import os
 from collections.abc import Iterable, Sequence
 from enum import IntEnum
 from struct import Struct
@@ -82,6 +84,7 @@ class FrameType(IntEnum):
     RIGHT = 10
     BEGIN = 11
     PROPOSE_KEYED = 12
+    SUSPECT = 13
     HELLO = 16
     SEGMENT = 17
     COMMIT = 18
@@ -285,6 +288,10 @@ def encode_indexed(sequence: int) -> bytes:
 
 def encode_bad_index(sequence: int) -> bytes:
     return encode_numbered(FrameType.BAD_INDEX, sequence)
+
+
+def encode_suspect(path: str) -> bytes:
+    return _frame(FrameType.SUSPECT, os.fsencode(path))
 
 
 def encode_dropped(first_index: int) -> bytes:

@@ -50,8 +50,17 @@ class LogError(Exception):
         return f"{self.path}{where}: {self.reason}"
 
 
+suspects = set()
+
+
 class CorruptLog(LogError):
+    """Adds its path to `suspects`. Many readers go on after such an error, and none of them can forget to report it."""
+
     __module__ = "raftchat._log"
+
+    def __init__(self, path, offset, reason):
+        super().__init__(path, offset, reason)
+        suspects.add(path)
 
 
 class ForeignFile(LogError):

@@ -100,6 +100,13 @@ class Counters:
     """Gauge: size of the files in their grace period."""
     failures: int = 0
     """Steps that failed and were postponed."""
+    damaged_files: int = 0
+    """Gauge: segments, snapshots and files of the table that are known to be damaged."""
+    repairs: int = 0
+    """Such files that were repaired or replaced while the node ran."""
+    repair_bytes: int = 0
+    """Received from other members for that."""
+    scrubbed_bytes: int = 0
     applied_index: int = 0
     live_bytes: int = 0
     """Gauge: size of all messages."""

@@ -34,6 +34,7 @@ from raftchat.maintenance.interfaces import (
 )
 from raftchat.maintenance.leftovers import Leftovers
 from raftchat.maintenance.reclaim import Reclaim
+from raftchat.maintenance.repairs import Repairs
 from raftchat.maintenance.retention import Retention
 from raftchat.maintenance.retry_tracker import RetryTracker
 from raftchat.maintenance.sweep import Sweep, may_erase
@@ -76,8 +77,11 @@ class Maintenance:
         self._membership = start.membership
         self._snapshots = start.snapshots
         self._retries = RetryTracker(config.store_retry_ms, clock.monotonic_ms, self.counters)
+        self.repairs = Repairs()
+        self._filled = self._obsolete = 0
+        """The counts of `repairs` that were acted on."""
         sweep = Sweep(config, start, reader, files.faults, clock)
-        self._reclaim = Reclaim(config, files, owner, clock, self._retries, self.counters, sweep)
+        self._reclaim = Reclaim(config, files, owner, clock, self._retries, self.counters, sweep, self.repairs)
         self._tables = Tables(config, files, clock, self._retries, self.counters)
         self._leftovers = Leftovers(config, owner, clock)
         self._ballast = Ballast(config, files, owner, clock, self._retries)
@@ -99,7 +103,7 @@ class Maintenance:
         self._distrusted: set[int] = set()
         """Sequences of the segments whose index was reported corrupt."""
         self._unreadable: set[tuple[int, int]] = set()
-        """(sequence, revision) of the segments with a corrupt record. They are left untouched."""
+        """(sequence, revision) of the segments with a corrupt record. They are left untouched until a repair."""
         now_ms = clock.monotonic_ms()
         self._surplus: dict[str, float] = dict.fromkeys(start.surplus, now_ms + self._grace_ms)
         """Obsolete snapshots: path → when to delete it."""
@@ -124,12 +128,16 @@ class Maintenance:
     def round(self) -> None:
         """Errors from reading or applying a committed entry propagate. Maintenance cannot continue after one."""
         began_ms = self._clock.monotonic_ms()
+        obsolete = self.repairs.obsolete  # Before the view, which must show the replacement.
         view = self._owner.view()
         # First, so that a new segment does not take what is left of ballast released to start on a full disk.
         reclaimable_bytes = max(self._reclaim.reclaimable_bytes, self._tables.reclaimable_bytes)
         self._ballast.round(view, reclaimable_bytes=reclaimable_bytes, snapshot_bytes=self._snapshot_bytes)
         self._prepare(view)
         self._follow(view.segments)
+        if self._filled != self.repairs.filled:
+            self._filled, self._all_indexed = self.repairs.filled, ()
+            self._unreadable.clear()
         # Index before applying, so that the reader need not track each post in memory.
         self._index(view)
         self._apply(view)
@@ -137,9 +145,11 @@ class Maintenance:
         full = view.full or self._retries.waits_for_space
         self._again_ms = began_ms + self._full_retry_ms if view.full else math.inf
         scarce = full or self._ballast.is_filling
-        if scarce:
+        if scarce and not self._was_scarce:
+            log.warning("The disk is full, or nearly: obsolete files are deleted without waiting for --delete-grace")
+        if scarce or obsolete != self._obsolete:
             self._end_grace(view)
-        self._was_scarce = scarce
+        self._was_scarce, self._obsolete = scarce, obsolete
         self._remove(view)
         self._drop_incoming(INDEX_MAX if full else view.commit_index)
         self._feature_level.round(view, self.state)
@@ -375,10 +385,8 @@ class Maintenance:
     # Deleting obsolete files
 
     def _end_grace(self, view: LogView) -> None:
-        """End the grace that protects running backups: refusing posts is worse than having to repeat a backup."""
+        """End the grace that protects running backups: repeating one beats refusing posts, or copying damage."""
         now_ms = self._clock.monotonic_ms()
-        if not self._was_scarce:
-            log.warning("The disk is full, or nearly: obsolete files are deleted without waiting for --delete-grace")
         self._retired = {segment.path: min(now_ms, self._retired.get(segment.path, now_ms)) for segment in view.retired}
         self._surplus = {path: min(now_ms, due_ms) for path, due_ms in self._surplus.items()}
 

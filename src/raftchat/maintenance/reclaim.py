@@ -36,6 +36,7 @@ from raftchat.maintenance.interfaces import (
 )
 from raftchat.maintenance.old_text import OldTextFinder
 from raftchat.maintenance.recent_segments import RecentSegments
+from raftchat.maintenance.repairs import Repairs
 from raftchat.maintenance.retry_tracker import RetryTracker
 from raftchat.maintenance.sweep import Sweep
 
@@ -67,7 +68,11 @@ class Reclaim:
         retries: RetryTracker,
         counters: Counters,
         sweep: Sweep,
+        repairs: Repairs,
     ) -> None:
+        self._repairs = repairs
+        self._repair_waits = False
+        """A repair needs newer snapshots."""
         self._config = config
         self._files = files
         self._owner = owner
@@ -165,6 +170,7 @@ class Reclaim:
             self._active_sequence, self._rolled_ms = view.segments[-1].sequence, self._clock.monotonic_ms()
         self._compact_ms = self._recent_ms = inf
         self._single = len(snapshots) == 1
+        self._repair_waits = (snapshots[-2].index if len(snapshots) >= 2 else 0) < self._repairs.snapshot_index
         if self._snapshot_ms is None and state.applied_index:
             self._snapshot_ms = self._clock.monotonic_ms() - self._age_ms(snapshots)
         if len(snapshots) >= 2 and self._retries.may_try("reclaim"):
@@ -184,7 +190,10 @@ class Reclaim:
                     else:
                         between = [one for one in view.segments[:-1] if older.index < one.last_index <= newest.index]
                         self._older.erasing += self._sweep.may_erase_in([one for one in between if not one.revision])
-                self._compact(view, older.index, older.kept, unreadable, indexed)
+                if self._replace_damaged(view, older.index, older.kept):
+                    self._compact_ms = self._clock.monotonic_ms()  # The view is out of date.
+                else:
+                    self._compact(view, older.index, older.kept, unreadable, indexed)
         self._seal(view)
 
     def _age_ms(self, snapshots: Sequence[StoredSnapshot]) -> int:
@@ -194,6 +203,19 @@ class Reclaim:
         except Unreadable:
             return 0
         return max(0, self._clock.wall_ms() - time_ms)
+
+    def _replace_damaged(self, view: LogView, index: int, kept: SnapshotReferences) -> bool:
+        """Carry out an order that the older snapshot allows. False: there is none. A failed one is given again."""
+        rewrites = self._repairs.rewrites
+        path = next((path for path, order in list(rewrites.items()) if order.snapshot_index <= index), None)
+        if path is None:
+            return False
+        try:
+            if any(segment.path == path for segment in view.segments):
+                self._rewrite([rewrites[path].stand_in], kept, set())
+        finally:
+            self._files.discard(rewrites.pop(path).stand_in)
+        return True
 
     def _compact(
         self,
@@ -339,6 +361,8 @@ class Reclaim:
             if view.commit_index >= view.segments[-1].base_index:
                 self._owner.roll()
                 self._sealed = True
+                if self._repair_waits:
+                    self._compact_ms = self._rolled_ms  # The next round takes the snapshot.
             elif view.leads or self._full or waited:
                 # An empty segment cannot be sealed. The entry also reaches the followers' segments. A follower that
                 # sealed later than the leader may need another entry, and proposes it itself.
@@ -354,10 +378,10 @@ class Reclaim:
         after a transfer. Eventually if anything was removed."""
         removed = self._newest.removed_bytes + self._older.removed_bytes
         posted = self._newest.posted_bytes + self._older.posted_bytes
-        urgent = self._full or (self._lacking and removed >= self._worth_bytes)
+        urgent = self._full or self._repair_waits or (self._lacking and removed >= self._worth_bytes)
         if (self._single or self._overdue) and not urgent:
             return self._rolled_ms + self._config.roll_interval_ms
-        if not removed:
+        if not removed and not self._repair_waits:
             # That frees no space, so it must not use up what a full disk has left.
             erases = (self._newest.erasing or self._older.erasing) and not self._full
             return self._erasing_due_ms() if erases else inf

@@ -14,6 +14,7 @@ Does not know HTTP, nor what an entry means, apart from membership and idempoten
     step_down           voluntary leadership transfers
     membership/         adding and removing members
     files/              uploaded files
+    repair/             repairs damaged files from the other members; the scrub
     maintenance_thread  runs `maintenance/` beside the event loop
     status              `GET /raft`
     member_reports      what other members add to it

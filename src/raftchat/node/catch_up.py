@@ -272,11 +272,9 @@ class FailedTransfers:
             )
             self._send_entries(peer)
         else:
+            # The error has made the file a suspect, so its repair begins.
             log.error(
-                "A peer cannot get the snapshot from here, as a file is damaged: %s. With a majority up without this "
-                "node, stop it and start it with an empty directory (docs/troubleshooting.md)",
-                damage,
-                extra={"peer": peer},
+                "A peer cannot get the snapshot from here, as a file is damaged: %s", damage, extra={"peer": peer}
             )
             self._step_down()
 

@@ -29,6 +29,7 @@ from raftchat.maintenance.files import StoreFiles, used_bytes
 from raftchat.maintenance.interfaces import Counters, InitialState, LogView, Segment, Stopping, StoredSnapshot
 from raftchat.maintenance.io_throttle import FlushTimes
 from raftchat.maintenance.maintenance import Maintenance
+from raftchat.maintenance.repairs import Repairs
 from raftchat.node import heap
 from raftchat.node.catch_up import better_below
 from raftchat.node.driver import Driver
@@ -316,6 +317,19 @@ class MaintenanceThread:
         """Rebuild a segment index that a worker reported as corrupt. Thread-safe."""
         self._maintenance.distrust(sequence)
         self._wake.set()
+
+    @property
+    def repairs(self) -> Repairs:
+        return self._maintenance.repairs
+
+    def repairs_changed(self) -> None:
+        """Thread-safe."""
+        self._wake.set()
+        self._indexer.retry_unreadable()
+
+    def table_paths(self) -> list[str]:
+        """Thread-safe."""
+        return [run.path for run in self._maintenance.state.table.runs]
 
     def committed(self) -> None:
         """Wake the thread, because there is more to apply. Very cheap."""

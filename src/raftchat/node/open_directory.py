@@ -19,7 +19,7 @@ from raftchat.chat.messages.keys import Keys
 from raftchat.chat.snapshot_references import references_of
 from raftchat.chat.state import ChatState
 from raftchat.config import MIB, Config
-from raftchat.console.exits import CANNOT_START, CORRUPT, NodeFailed
+from raftchat.console.exits import CANNOT_START, CORRUPT, Damaged, NodeFailed
 from raftchat.datadir import ballast, identity, incarnation, incoming, segment_files, table_files
 from raftchat.datadir import snapshot as snapshots
 from raftchat.datadir.errors import DISK_FULL, CorruptFile, ForeignFile, StorageError
@@ -42,7 +42,7 @@ def _log_explained() -> Iterator[None]:
     try:
         yield
     except _log.CorruptLog as error:
-        raise NodeFailed(CORRUPT, str(error)) from error
+        raise Damaged(str(error), error.path) from error
     except _log.NewerFormat as error:
         if segment_files.has_corrupt_version(error.path):
             raise NodeFailed(CORRUPT, f"{error.path}, byte 0: {segment_files.BAD_CHECKSUM}") from error
@@ -248,12 +248,11 @@ def _require_contiguous(
     )
     if index < opened.first_index - 1:
         if damage := next(filter(table_files.is_damage, bad.values()), None):
-            raise NodeFailed(CORRUPT, table_files.explained(damage))
+            raise Damaged(table_files.explained(damage), damage.path)
         have = f"the newest snapshot is of entry {index}" if taken else "there is no snapshot that can be used"
-        raise NodeFailed(
-            CORRUPT,
+        raise Damaged(
             f"{data_dir}: the log holds all entries only from {opened.first_index} on, what came before is in a "
-            f"snapshot, and {have}; {remedy}",
+            f"snapshot, and {have}; {remedy}"
         )
     if taken and opened.term_at(index) != taken.term:
         raise NodeFailed(

@@ -11,7 +11,7 @@ from typing import NoReturn
 
 from raftchat._log import CorruptLog
 from raftchat.chat.errors import EntryFailed, UnknownKind
-from raftchat.console.exits import CANNOT_START, CORRUPT, DONE, RUNTIME, NodeFailed
+from raftchat.console.exits import CANNOT_START, DONE, RUNTIME, Damaged, NodeFailed
 from raftchat.datadir import mapping_limit, table_files
 from raftchat.ipc import control
 
@@ -30,7 +30,7 @@ def failure_of(error: BaseException, what: str) -> NodeFailed:
             return NodeFailed(RUNTIME, str(error))
         case CorruptLog():
             # The message has file and offset. Continuing would serve or replicate corrupt data.
-            return NodeFailed(CORRUPT, table_files.explained(error))
+            return Damaged(table_files.explained(error), error.path)
         case MemoryError() | OSError(errno=errno.ENOMEM):
             # A restart would not help.
             return NodeFailed(CANNOT_START, f"{what} failed: {mapping_limit.explain(error)}")
@@ -43,7 +43,7 @@ def exit_with_error(channel: socket.socket, error: BaseException, what: str) -> 
     failure = failure_of(error, what)
     if failure.code == RUNTIME and failure is not error:
         log.critical("Unexpected failure", exc_info=error)
-    control.fail(channel, failure.code, str(failure))
+    control.fail(channel, failure.code, str(failure), failure.path if isinstance(failure, Damaged) else None)
 
 
 def exit_cleanly() -> NoReturn:

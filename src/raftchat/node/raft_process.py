@@ -13,6 +13,7 @@ import logging
 import signal
 import socket
 import sys
+import threading
 import time
 from collections.abc import Coroutine, Mapping
 from functools import partial
@@ -30,8 +31,9 @@ from raftchat.datadir.identity import Identity
 from raftchat.datadir.ownership import join_instead, log_directory, snapshots_directory
 from raftchat.ipc import control
 from raftchat.ipc.child import ChildConfig, read_child_config
+from raftchat.ipc.event_loop import call_on_loop
 from raftchat.ipc.frames import Hello
-from raftchat.maintenance.io_throttle import FlushTimes, transfer_throttle
+from raftchat.maintenance.io_throttle import FlushTimes, IoThrottle, transfer_throttle
 from raftchat.maintenance.slow_disk import SlowDisk
 from raftchat.node import heap
 from raftchat.node.catch_up import CatchUp, FailedTransfers, MemberDiskSpace, SnapshotFetcher
@@ -54,12 +56,17 @@ from raftchat.node.membership.removal import RemovalDetector
 from raftchat.node.open_directory import OpenDirectory, open_directory
 from raftchat.node.process_exit import exit_cleanly, exit_with_error
 from raftchat.node.recovery import Recovery
+from raftchat.node.repair.at_start import repair_at_start
+from raftchat.node.repair.donor import CommittedLog, Donor
+from raftchat.node.repair.donors import Donors
+from raftchat.node.repair.running import Repairer, RunningNode
 from raftchat.node.status import status_of
 from raftchat.node.step_down import ShutdownTransfer, StepDownReason
 from raftchat.node.turn_scheduler import TurnScheduler
 from raftchat.node.workers import Workers
 from raftchat.peers.cluster_info import fetch
 from raftchat.peers.codec import AnyMessage, Attempt, AttemptAnswer, Signal
+from raftchat.peers.file_transfer import FileServer
 from raftchat.peers.security import PeerFiles
 from raftchat.peers.signal_relay import SignalRelay
 from raftchat.peers.snapshot_files import SnapshotFiles
@@ -86,6 +93,9 @@ class RaftProcess:
         self._recovery_log_ms = 0.0
         self._stopped = asyncio.Event()
         self._tasks: set[asyncio.Task[None]] = set()
+        self._peer_files = PeerFiles(**child.settings.get("peers", {}))
+        self._security = self._peer_files.load()
+        self._repair_damage()
         opened = open_directory(self._config, child.data_dir)
         self._cluster_list = ClusterList(child.settings.get("cluster", ()), child.node_id, child.data_dir)
         opened.identity = self._cluster_list.settle(
@@ -134,6 +144,17 @@ class RaftProcess:
         )
         self._event_logger = EventLogger(self._config, child.node_id, now_ms())
 
+    def _repair_damage(self) -> None:
+        """Repair what ended the last run, if anything did."""
+        child = self._child
+        if (damage := child.settings.get("damage")) is None:
+            return
+        # A node that can run with the damage tries only once, so that it is soon back.
+        patience_ms = self._config.repair_patience_ms if damage["is_fatal"] else 0
+        cluster = child.settings.get("cluster", ())
+        outcome = repair_at_start(self._config, child.data_dir, cluster, self._security, damage["path"], patience_ms)
+        self._send_control({"Type": "repaired", "Outcome": outcome})
+
     def _new_core(self, node_log: NodeLog, random: Random) -> Raft:
         child, opened = self._child, self._opened
         # A sole voter need not wait for a leader: it starts with an expired election timeout.
@@ -158,8 +179,6 @@ class RaftProcess:
 
     def _wire_peers(self, snapshot_files: SnapshotFiles, random: Random) -> None:
         child, opened = self._child, self._opened
-        self._peer_files = PeerFiles(**child.settings.get("peers", {}))
-        self._security = self._peer_files.load()
         removal = RemovalDetector(
             opened.identity,
             child.data_dir,
@@ -270,6 +289,40 @@ class RaftProcess:
         self._maintenance.keep_files = self._files.round
         self._peers.file_server = files.server
         self._workers.on_files = files.ask
+        self._wire_repair(members, files.server)
+
+    def _wire_repair(self, members: Members, server: FileServer) -> None:
+        config, child, maintenance = self._config, self._child, self._maintenance
+
+        def committed() -> CommittedLog:
+            return call_on_loop(self._loop, lambda: CommittedLog(self._log_owner.segments(), self._raft.commit_index))
+
+        def want_snapshots(index: int) -> None:
+            maintenance.repairs.want_snapshots(index)
+            maintenance.repairs_changed()
+
+        def step_down() -> None:
+            if self._driver.step_down(StepDownReason.FILES):
+                self._turns.wake()
+
+        rate = config.scrub_rate_max_bytes_per_s
+        node = RunningNode(
+            committed,
+            maintenance.table_paths,
+            maintenance.repairs,
+            maintenance.repairs_changed,
+            maintenance.distrust,
+            self._files.check,
+            partial(call_on_loop, self._loop, step_down),
+            lambda path: self._send_control({"Type": "damaged", "Path": path}),
+            lambda: IoThrottle(self._flushes, rate, rate / 8),
+        )
+        stopping = self._log_owner.stopping
+        repairer = Repairer(
+            config, child.data_dir, child.node_id, node, Donors(members), maintenance.counters, stopping
+        )
+        self._repair_thread = threading.Thread(target=repairer.run, name="repair", daemon=True)
+        server.answer_repair = Donor(snapshots_directory(child.data_dir), committed, want_snapshots).answer
 
     async def run(self) -> None:
         """Run until the supervisor sends `stop`."""
@@ -285,6 +338,7 @@ class RaftProcess:
         gc.freeze()
         self._turns.wake()
         self._maintenance.start()
+        self._repair_thread.start()
         existing = ExistingCluster(self._opened.identity, lambda url: fetch(url, self._child.node_id, self._security))
         self._spawn(existing.find(lambda: self._raft.is_new and self._recovery.may_be_new, self._restart))
         self._spawn(answer_backups(self._child.data_dir, self._raft, self._driver, self._turns.wake))

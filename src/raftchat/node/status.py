@@ -82,6 +82,7 @@ def status_of(
             "LiveBytes": store.live_bytes,
             "RetiredBytes": store.retired_bytes,
             "TableBytes": store.table_bytes,
+            "DamagedFiles": store.damaged_files,
         },
         "CatchUp": catch_up,
         "Incarnation": f"{status.incarnation:016x}",
@@ -106,6 +107,9 @@ def _counters(driver: Driver, workers: Workers, peers: Peers, store: Counters) -
         "reclaimed_bytes": store.reclaimed_bytes,
         "retention_plans": store.retention_plans,
         "store_failures": store.failures,
+        "repairs": store.repairs,
+        "repair_bytes": store.repair_bytes,
+        "scrubbed_bytes": store.scrubbed_bytes,
         "keys_forgotten_early": driver.keys_forgotten_early,
         **workers.counters(),
     }

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import logging
+import os
 import socket
 from collections import Counter
 from collections.abc import Callable, Sequence
@@ -11,7 +12,7 @@ from functools import partial
 from math import inf
 from typing import Any, cast
 
-from raftchat._log import Segment
+from raftchat._log import Segment, suspects
 from raftchat.chat.accounts.attempts import LoginSource
 from raftchat.config import MIB, Config
 from raftchat.ipc import file_requests, frames
@@ -240,6 +241,8 @@ class Worker(asyncio.Protocol):
                     self._workers.on_files(request, partial(self._send_files_answer, context))
                 elif kind == FrameType.BAD_INDEX:
                     self._workers.on_bad_index(frames.decode_u64(body))
+                elif kind == FrameType.SUSPECT:
+                    suspects.add(os.fsdecode(bytes(body)))
                 elif kind == FrameType.BEGIN:
                     self._workers.begin(self)
                 elif kind == FrameType.SERVING:

@@ -9,6 +9,7 @@ Frames are those of `snapshot_protocol.py`, with a MAC if the cluster has a key.
 | `{"Want":"piece","Hash":…,"Offset":n,"Size":n}` | `{"Size":n,"Hash":of the piece}` and the bytes; or `{}` |
 | `{"Want":"check","Hash":…}` | `{}`. The peer then hashes its copy, and replaces it if it is damaged |
 | `{"Want":"status"}` | `Files` of `GET /raft` |
+| any other | those of a repair (`node/repair/donor.py`), with `Size` and `Hash` as for a piece |
 
 The bytes need no MAC of their own: the receiver compares them with a SHA-256 that it trusts.
 """
@@ -22,7 +23,7 @@ import logging
 import os
 import socket
 import threading
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from typing import IO, Any, Protocol
 
 from raftchat.chat.files.attachments import ATTACHMENTS_MAX, is_digest, is_size
@@ -92,6 +93,8 @@ class FileServer:
     def __init__(self, holder: Holder, timeout_s: float) -> None:
         self._holder = holder
         self._timeout_s = timeout_s
+        self.answer_repair: Callable[[dict[str, Any]], tuple[dict[str, Any], bytes]] | None = None
+        """Returns the head and the bytes of an answer. Set once, before the first request."""
         self._slots = threading.Semaphore(CONNECTIONS_MAX)
 
     def take(self, welcome: Welcome, transport: asyncio.Transport, tls: Tls | None) -> None:
@@ -145,9 +148,16 @@ class FileServer:
                         _send(stream, file)
                     else:
                         data = _piece(file, request.get("Offset"), request.get("Size"))
-                        stream.sendall(frame({"Size": len(data), "Hash": hashlib.sha256(data).hexdigest()}, mac) + data)
+                        stream.sendall(frame(_head(data), mac) + data)
+            case {"Want": "entries" | "snapshot" | "stored"} if self.answer_repair is not None:
+                fields, data = self.answer_repair(request)
+                stream.sendall(frame(fields | _head(data), mac) + data)
             case _:
                 raise BadTransfer("an unknown or malformed request")
+
+
+def _head(data: bytes) -> dict[str, Any]:
+    return {"Size": len(data), "Hash": hashlib.sha256(data).hexdigest()}
 
 
 def _piece(file: IO[bytes], offset: Any, size_bytes: Any) -> bytes:

@@ -118,8 +118,8 @@ class SnapshotReceiver:
     def ended(self) -> bool:
         return not self._thread.is_alive()
 
-    def join(self) -> None:
-        self._thread.join()
+    def join(self, timeout_s: float | None = None) -> None:
+        self._thread.join(timeout_s)
 
     def _run(self) -> None:
         with ExitStack() as held:

@@ -108,6 +108,11 @@ class Indexer:
         }
         self._complete = ()
 
+    def retry_unreadable(self) -> None:
+        """From any thread."""
+        self._unreadable.clear()
+        self._complete = ()
+
     def step(self, extent: Extent) -> bool:
         """Write one run. False: none is due. Raises OSError."""
         for segment, last_index in self._pending(extent):
@@ -187,6 +192,11 @@ class IndexerThread(threading.Thread):
         """The log has changed. From any thread; very cheap."""
         if not self._wake.is_set():
             self._wake.set()
+
+    def retry_unreadable(self) -> None:
+        """A segment was repaired. From any thread."""
+        self._indexer.retry_unreadable()
+        self.wake()
 
     def stop(self) -> None:
         """The thread ends after the run that it is building."""

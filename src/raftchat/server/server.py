@@ -15,7 +15,7 @@ from typing import Any
 
 import msgspec
 
-from raftchat._log import CorruptLog
+from raftchat._log import CorruptLog, suspects
 from raftchat.certificates import BadCertificate, Renewable, renewed_server_context, server_context
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
@@ -208,6 +208,7 @@ class WorkerServer:
     def _fail(self, error: Exception) -> None:
         if self.error is None:
             self.error = error
+            self._send_suspects()
             log.error("This worker must end: %s", table_files.explained(error), extra={"error": type(error).__name__})
         self._server.stop()
 
@@ -236,6 +237,7 @@ class WorkerServer:
             self.tick()
             self._send_counters()
             self._send_bad_indexes()
+            self._send_suspects()
             await self._adopt_table_files()
 
     async def _adopt_table_files(self) -> None:
@@ -272,6 +274,10 @@ class WorkerServer:
         for sequence in bad - self._reported_indexes:
             self._link.send_bad_index(sequence)
         self._reported_indexes = bad
+
+    def _send_suspects(self) -> None:
+        while suspects:
+            self._link.send_suspect(suspects.pop())
 
     def _send_counters(self) -> None:
         counters = self._services.counted()

@@ -16,6 +16,7 @@ import resource
 import signal
 import socket
 import sys
+import time
 from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager
 from dataclasses import dataclass, field
@@ -24,7 +25,7 @@ from typing import Any
 
 from raftchat.certificates import latest_expiry, renewed_server_context
 from raftchat.config import Config
-from raftchat.console.exits import CANNOT_START, CORRUPT, DONE, RUNTIME, NodeFailed
+from raftchat.console.exits import CANNOT_START, CORRUPT, DONE, RUNTIME, Damaged, NodeFailed
 from raftchat.datadir.files import memory_file
 from raftchat.datadir.lock import still_locks
 from raftchat.ipc import control
@@ -33,6 +34,7 @@ from raftchat.ipc.transfer_progress import OnProgress
 from raftchat.peers.security import PeerFiles
 from raftchat.supervisor.certificate_watch import CertificateWatch, WatchedCertificate
 from raftchat.supervisor.credential_copies import CredentialCopies
+from raftchat.supervisor.repair_attempt import RepairAttempt
 from raftchat.supervisor.worker_runner import RaftGone, WorkerRunner
 
 log = logging.getLogger(__name__)
@@ -72,9 +74,13 @@ class NodeSettings:
 
 
 class Supervisor:
-    def __init__(self, settings: NodeSettings, copies: CredentialCopies | None = None) -> None:
-        """`copies`: every file that `settings` names for children; None: there are none."""
+    def __init__(
+        self, settings: NodeSettings, copies: CredentialCopies | None = None, damage: Damaged | None = None
+    ) -> None:
+        """`copies`: every file that `settings` names for children; None: there are none. `damage`: what ended the
+        last run. The Raft process tries to repair it before it opens the directory."""
         self._settings = settings
+        self._repair = None if damage is None else RepairAttempt(damage, time.monotonic())
         self._copies = copies or CredentialCopies([])
         self._loop = asyncio.get_running_loop()
         self._channel, self._raft_channel = control.pair()
@@ -143,8 +149,16 @@ class Supervisor:
         """After `run`: whether the Raft process asked to restart all processes, for example to install a snapshot."""
         return self._restart_requested and self._stop_requested_s is None
 
+    def may_repair(self, failure: NodeFailed | None) -> bool:
+        """Whether this failure should lead to a restart with a repair."""
+        if not isinstance(failure, Damaged) or self._stop_requested_s is not None:
+            return False
+        return self._repair is None or not self._repair.holds_back(failure, time.monotonic())
+
     def _exit_code(self) -> int:
-        if self._failure is not None:
+        # A node that was about to restart for damage that it can run with may be stopped like any other.
+        is_harmless = isinstance(self._failure, Damaged) and not self._failure.is_fatal
+        if self._failure is not None and not (is_harmless and self._stop_requested_s is not None):
             raise self._failure
         assert self._raft is not None
         code = self._raft.returncode
@@ -196,6 +210,7 @@ class Supervisor:
             "peers": peers,
             "progress_bar": self._settings.on_progress is not None,
             "cluster": self._settings.cluster,
+            "damage": self._repair and {"path": self._repair.damage.path, "is_fatal": self._repair.damage.is_fatal},
         }
 
     def _runner(self, number: int) -> WorkerRunner:
@@ -245,7 +260,11 @@ class Supervisor:
                 self._settings.on_progress(message["Here"], message["Total"], message["Left"])
             case "removed":
                 self._removed(message["Index"])
-            case "restart" | "failed":
+            case "damaged":
+                damage = Damaged(f"{message['Path']} is damaged", message["Path"], is_fatal=False)
+                if self.may_repair(damage) and not self._stopping.is_set():
+                    self._fail(damage)
+            case "restart" | "failed" | "repaired":
                 self._on_exit_message(message)
         if not self._ready_sent and self._raft_ready and all(worker.serving for worker in self._workers):
             self._ready_sent = True
@@ -268,6 +287,10 @@ class Supervisor:
     def _on_exit_message(self, message: dict[str, Any]) -> None:
         if message["Type"] == "restart":
             self._restart_requested = True
+        elif message["Type"] == "repaired" and self._repair is not None:
+            self._repair.outcome = control.RepairOutcome(message["Outcome"])
+        elif message["Type"] == "failed" and message.get("Damaged") is not None:
+            self._failure = Damaged(message["Message"], message["Damaged"])
         elif message["Type"] == "failed":
             self._failure = NodeFailed(message["Code"], message["Message"])
 
@@ -341,7 +364,8 @@ class Supervisor:
 
     async def _stop_gracefully(self, raft_ended: asyncio.Task[int]) -> None:
         """Transfer leadership, let the workers finish their requests, then let the Raft process flush and exit."""
-        notify("STOPPING=1", self._settings.environ)
+        if not self.may_repair(self._failure):  # systemd would kill a node that restarts.
+            notify("STOPPING=1", self._settings.environ)
         forced = asyncio.create_task(self._forced.wait())
         orderly = asyncio.create_task(self._stop_children(raft_ended))
         limit_s = (2 * self._settings.config.shutdown_timeout_ms + self._settings.config.election_timeout_ms) / 1000
@@ -421,10 +445,18 @@ def run_node(settings: NodeSettings) -> int:
         raise NodeFailed(CANNOT_START, str(error)) from error
 
     async def run() -> int:
+        damage = None
         while True:
             with settings.announced():
-                node = Supervisor(settings, copies)
-                code = await node.run()
+                node = Supervisor(settings, copies, damage)
+                try:
+                    code, damage = await node.run(), None
+                except Damaged as failure:
+                    if not node.may_repair(failure):
+                        raise
+                    damage = failure
+                    log.error("Restarting the node's processes for a repair: %s", damage)
+                    continue
             if not node.restarts:
                 return code
             log.info("Restarting the node's processes on the new data")

@@ -14,7 +14,7 @@ from asyncio.subprocess import Process
 from collections.abc import Awaitable, Callable
 
 from raftchat.config import Config
-from raftchat.console.exits import CANNOT_START, CORRUPT, RUNTIME, NodeFailed
+from raftchat.console.exits import CANNOT_START, CORRUPT, RUNTIME, Damaged, NodeFailed
 
 log = logging.getLogger(__name__)
 
@@ -74,7 +74,8 @@ class WorkerRunner:
                 return
             if code in (CANNOT_START, CORRUPT):
                 # Committed entries are unreadable or unknown. A new worker would fail in the same way.
-                self._fail(NodeFailed(code, f"worker {self.number} cannot go on with this log: see its error above"))
+                message = f"worker {self.number} cannot go on with this log: see its error above"
+                self._fail(Damaged(message) if code == CORRUPT else NodeFailed(code, message))
                 return
             if self.serving:
                 delay_ms, failures = config.worker_restart_min_ms, 0

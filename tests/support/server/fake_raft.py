@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import itertools
 import json
+import os
 from pathlib import Path
 from typing import Any, cast
 
@@ -66,6 +67,7 @@ class FakeRaft(asyncio.Protocol):
         """What else the leader tells of itself."""
         self.disk_full = False
         self.serving = 0
+        self.suspects: list[str] = []
         self.proposals: list[int] = []
         """Records in each PROPOSE."""
         self.reads = 0
@@ -157,6 +159,8 @@ class FakeRaft(asyncio.Protocol):
                 self.right.append(frames.decode_attempt(body)[1:])
             elif kind == FrameType.SIGNAL:
                 self.send(frames.encode_signal(frames.decode_signal(body)[1]))
+            elif kind == FrameType.SUSPECT:
+                self.suspects.append(os.fsdecode(bytes(body)))
             elif kind == FrameType.SERVING:
                 self.serving += 1
 

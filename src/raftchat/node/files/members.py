@@ -1,4 +1,4 @@
-"""Sends requests about files to the other members, from threads, with the handshake of every peer connection."""
+"""Sends requests about files and repairs to the other members, from threads, each with a handshake."""
 
 from __future__ import annotations
 
@@ -6,7 +6,6 @@ import asyncio
 import time
 from collections.abc import Iterator
 from contextlib import closing, contextmanager
-from functools import partial
 from typing import Any
 
 from raftchat.chat.files.commands import LEVEL
@@ -31,7 +30,7 @@ class Members:
     def __init__(
         self, config: Config, identity: Identity, raft: Raft, driver: Driver, peers: Peers, security: PeerSecurity
     ) -> None:
-        self._timeout_s = config.transfer_timeout_ms / 1000
+        self._config = config
         self._identity = identity
         self._raft = raft
         self._driver = driver
@@ -58,15 +57,22 @@ class Members:
         if url is None:
             raise NotConnected("it is not connected")
         try:
-            stream = blocking_connection.dial(url, self._timeout_s, self._security, partial(self._dialled, peer))
-            with closing(stream):
-                yield Answer(stream, request)
+            with ask_at(self._config, self._identity, self._security, peer, url, request) as answer:
+                yield answer
         except TimeoutError:
             self._timed_out_s[peer] = time.monotonic()
             raise
 
-    def _dialled(self, peer: int, host: str) -> Dialled:
-        identity, keys, nonce = self._identity, self._security.keys, self._security.nonce()
-        return Dialled(
-            identity.cluster_id, identity.member_id, peer, host, FILES, epoch=identity.epoch, keys=keys, nonce=nonce
-        )
+
+@contextmanager
+def ask_at(
+    config: Config, own: Identity, security: PeerSecurity, peer: int, url: str, request: dict[str, Any]
+) -> Iterator[Answer]:
+    """Raises one of `file_transfer.FAILURES`."""
+
+    def dialled(host: str) -> Dialled:
+        keys, nonce = security.keys, security.nonce()
+        return Dialled(own.cluster_id, own.member_id, peer, host, FILES, epoch=own.epoch, keys=keys, nonce=nonce)
+
+    with closing(blocking_connection.dial(url, config.transfer_timeout_ms / 1000, security, dialled)) as stream:
+        yield Answer(stream, request)

@@ -44,6 +44,10 @@ _STORE_GAUGES = {
     "LiveBytes": ("store_live_bytes", "Size of all messages in the log."),
     "RetiredBytes": ("store_retired_bytes", "Size of files that are kept only until --delete-grace ends."),
     "TableBytes": ("store_table_bytes", "Size of the files of the table: edits, reactions, threads and the like."),
+    "DamagedFiles": (
+        "store_damaged_files",
+        "Files of the log, snapshots and table that are damaged and not repaired yet.",
+    ),
 }
 _DISK_GAUGES = {
     "DiskFree": ("disk_free_bytes", "Free space on the file system of the data directory."),
@@ -69,6 +73,9 @@ _RAFT_COUNTERS = {
     "reclaimed_bytes": "Bytes freed by rewriting and dropping segments, at once or after --delete-grace.",
     "retention_plans": "Retention plans that this node proposed as the leader.",
     "store_failures": "Times the maintenance thread postponed work after a read or write error.",
+    "repairs": "Damaged files that were repaired or replaced without a restart.",
+    "repair_bytes": "Bytes received from other members for these repairs.",
+    "scrubbed_bytes": "Bytes that the weekly scrub has read and checked.",
     "keys_forgotten_early": "Idempotency keys forgotten before their 24 h, because there were too many newer ones.",
 }
 

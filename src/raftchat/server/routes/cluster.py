@@ -337,6 +337,7 @@ def _status_shape() -> Json:
         "SearchLag": number | {"description": "Committed entries without a term index. Searches scan them."},
         "LiveBytes": number | {"description": "The size of all messages."},
         "TableBytes": number | {"description": "The size of the files that hold edits, reactions and the like."},
+        "DamagedFiles": number | {"description": "Files of the log, snapshots and table that are not repaired yet."},
         "RetiredBytes": number | {"description": "Files that are kept only for `--delete-grace`."},
     }
     return {

@@ -18,7 +18,7 @@ from typing import Any, Protocol
 
 import orjson
 
-from raftchat._log import Entry, Mapped
+from raftchat._log import Entry, Mapped, suspects
 from raftchat.chat import apply
 from raftchat.chat.commands import KIND_POST
 from raftchat.chat.conversation.store import Changed
@@ -164,6 +164,7 @@ class Replica:
             try:
                 self.state = self._load_state(snapshot)
             except Exception as error:
+                suspects.add(snapshot)  # No worker can start until it is replaced.
                 self._fail(UnusableSnapshot(f"the snapshot {snapshot} cannot be used: {error}"))
             else:
                 self.committed_index = self.snapshot_index = self.state.applied_index
@@ -206,6 +207,8 @@ class Replica:
 
     def advance(self) -> None:
         """Apply the next slice. The rest follows in later loop turns, so that a long replay does not block the loop."""
+        if self.failed:
+            self._pending.abandon()
         if self.failed or self._scheduled:
             return
         first = self.applied_index + 1
@@ -294,7 +297,12 @@ class Replica:
             self._pending.abandon()
 
     def _fail(self, error: Exception) -> None:
+        """Requests that wait are answered now, or they would hold up the worker's end."""
         self.failed = True
+        self._pending.abandon()
+        for _, _, future in self._waiting:
+            if not future.done():
+                future.set_exception(NotApplied())
         self._on_fatal(error)
 
     def _adapt(self, entries: int, took_s: float) -> None:

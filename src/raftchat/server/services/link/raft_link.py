@@ -271,6 +271,9 @@ class RaftLink(asyncio.Protocol):
     def send_bad_index(self, sequence: int) -> None:
         self._send(frames.encode_bad_index(sequence))
 
+    def send_suspect(self, path: str) -> None:
+        self._send(frames.encode_suspect(path))
+
     def send_serving(self) -> None:
         self._send(frames.encode_serving())
 

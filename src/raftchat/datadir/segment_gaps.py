@@ -1,0 +1,195 @@
+"""Finds the gaps of a damaged segment, reads the records around them, and fills them with those of another member.
+
+Records are the same on every node, except for their first 16 bytes (docs/log-format.md, "Record"). Between these
+functions they travel *unsalted*: as if segment ID and `synced` were 0.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import os
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import dataclass, replace
+from struct import Struct
+from typing import NamedTuple
+
+import xxhash
+
+from raftchat._log import RECORD_HEADER_BYTES, Segment
+from raftchat.datadir.segment_files import SegmentFile, new_segment_id, pack_header
+from raftchat.datadir.segment_records import WINDOW_BYTES, Records
+from raftchat.log.check import Place, find, walk
+
+_SALT = Struct("<QQ")
+_HEADER = Struct("<QQI4xQQ")
+"""Of a record: checksum, synced, body size, index, term."""
+
+
+@dataclass(frozen=True, slots=True)
+class Gap:
+    """Bytes that hold no valid record, and the entries that belong there. A compacted segment had only some of them."""
+
+    offset: int
+    end: int | None
+    """The offset of the next valid record. None: there is none."""
+    first_index: int
+    last_index: int
+    next_term: int
+    """The term of that next record, or 0."""
+    reason: str
+
+
+class Stretch(NamedTuple):
+    """Valid records without a gap between them, and the entries that they stand for."""
+
+    offset: int
+    end: int
+    first_index: int
+    last_index: int
+
+
+@dataclass(frozen=True, slots=True)
+class Survey:
+    file: SegmentFile
+    last_index: int
+    stretches: list[Stretch]
+    """Before each gap, and after the last one if a valid record follows. Some may be empty."""
+    gaps: list[Gap]
+    records: int
+    """The number of valid records."""
+
+
+class Excerpt(NamedTuple):
+    """What a member has of the entries from some index up to `last_index`."""
+
+    records: bytes
+    """Unsalted."""
+    last_index: int
+    is_whole: bool
+    """Every entry is there as it was written. Otherwise compaction has dropped or blanked what was removed."""
+
+
+def survey(file: SegmentFile, last_index: int, on_bytes: Callable[[int], None] = lambda count: None) -> Survey:
+    """Check the records up to `last_index`, which for a compacted segment must be its last. Raises OSError."""
+    stretches, gaps = [], []
+    with Records(file, on_bytes=on_bytes) as records:
+        while True:
+            start = records.place
+            fault = records.walk(last_index)
+            reached = last_index if fault is None else fault.index - 1
+            stretches.append(Stretch(start.offset, records.place.offset, start.index, reached))
+            if fault is None:
+                break
+            following, _ = next(records.later(last_index), (None, 0))
+            if following is None:
+                gaps.append(Gap(fault.offset, None, fault.index, last_index, 0, fault.reason))
+                break
+            term = _HEADER.unpack(b"".join(_read(file.path, following.offset, following.offset + _HEADER.size)))[-1]
+            gaps.append(Gap(fault.offset, following.offset, fault.index, following.index - 1, term, fault.reason))
+            records.place = following
+        return Survey(file, last_index, stretches, gaps, records.place.records)
+
+
+def excerpt(found: Survey, first_index: int, last_index: int, size_max_bytes: int) -> Excerpt | None:
+    """The records from `first_index` up to a gap or a limit, but at least one. None: that entry lies in a gap."""
+    file = found.file
+    stretch = next((one for one in found.stretches if one.first_index <= first_index <= one.last_index), None)
+    if stretch is None:
+        return None
+    last_index = min(last_index, stretch.last_index)
+    # `find` begins 8 bytes after the offset that it is given.
+    data = b"".join(_read(file.path, stretch.offset - 8, stretch.end))
+    start = end = (find(data, 0, file.segment_id, first_index - 1, last_index) or (len(data),))[0]
+    for offset, stop, index, _ in _headers(data, start):
+        if index > last_index:
+            break
+        if offset > start and stop - start > size_max_bytes:
+            last_index = index - 1
+            break
+        end = stop
+    return Excerpt(_resalted(data[start:end], file.segment_id, 0, 0), last_index, not file.revision)
+
+
+def is_valid(found: Excerpt, first_index: int) -> bool:
+    """Whether these are intact records of the entries that the excerpt claims."""
+    place, fault = walk(found.records, Place(0, first_index, 0, 0, 0), 0, found.last_index, gaps=not found.is_whole)
+    return fault is None and place.offset == len(found.records) and first_index <= found.last_index
+
+
+def last_term(records: bytes) -> int:
+    """0 if there are no records."""
+    return max((term for *_, term in _headers(records, 0)), default=0)
+
+
+def fill(file: SegmentFile, gap: Gap, records: bytes) -> bool:
+    """Write a plain segment's lost records in place. False: their size is not that of the gap. Raises OSError.
+
+    Every process that maps the file sees them at once, and the segment's indexes stay right. Durable on return.
+    """
+    assert not file.revision
+    end = gap.offset + len(records)
+    if end > file.size_bytes or gap.end not in (None, end):
+        return False
+    with open(file.path, "r+b") as target:
+        target.seek(gap.offset)
+        target.write(_resalted(records, 0, file.segment_id, file.base_index - 1))
+        target.flush()
+        os.fdatasync(target.fileno())
+    return True
+
+
+def write_stand_in(found: Survey, fillings: Sequence[bytes], following: SegmentFile) -> Segment:
+    """Write a temporary compacted segment with the valid records and one filling for each gap. Raises OSError.
+
+    It is only an input for compaction, which drops what was removed. `following`: the segment after the damaged one.
+    """
+    file, segment_id = found.file, found.file.segment_id
+    path = os.path.join(os.path.dirname(file.path), f"repair-{new_segment_id():016x}.tmp")
+    header = replace(
+        file,
+        revision=file.revision or 1,
+        last_index=found.last_index,
+        last_term=following.prev_term,
+        last_time_ms=following.prev_time_ms,
+        records=found.records + sum(1 for filling in fillings for _ in _headers(filling, 0)),
+    )
+    try:
+        with open(os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL | os.O_CLOEXEC, 0o600), "wb") as target:
+            target.seek(header.start.offset)
+            for stretch, filling in zip(found.stretches, [*fillings, b""], strict=False):
+                target.writelines(_read(file.path, stretch.offset, stretch.end))
+                target.write(_resalted(filling, 0, segment_id, file.base_index - 1))
+            size_bytes = target.tell()
+            target.seek(0)
+            target.write(pack_header(replace(header, size_bytes=size_bytes), file.edits))
+    except BaseException:
+        with contextlib.suppress(OSError):
+            os.unlink(path)
+        raise
+    return Segment(file.sequence, file.base_index, segment_id, path, header.revision, found.last_index, size_bytes)
+
+
+def _headers(data: bytes | bytearray, offset: int) -> Iterator[tuple[int, int, int, int]]:
+    """Offset, end, index and term of each record from `offset` on. The records must have been checked."""
+    while offset < len(data):
+        _, _, body_size, index, term = _HEADER.unpack_from(data, offset)
+        end = offset + RECORD_HEADER_BYTES + body_size + (-body_size & 7)
+        yield offset, end, index, term
+        offset = end
+
+
+def _resalted(records: bytes, old_id: int, new_id: int, synced: int) -> bytes:
+    """The checksums are not computed anew, so a record that changed since its check still fails the next one."""
+    data, new_salt = bytearray(records), xxhash.xxh3_64_intdigest(_SALT.pack(new_id, synced))
+    for offset, *_ in _headers(records, 0):
+        checksum, old_synced = _SALT.unpack_from(records, offset)
+        old_salt = xxhash.xxh3_64_intdigest(_SALT.pack(old_id, old_synced))
+        _SALT.pack_into(data, offset, checksum ^ old_salt ^ new_salt, synced)
+    return bytes(data)
+
+
+def _read(path: str, offset: int, end: int) -> Iterator[bytes]:
+    with open(path, "rb", buffering=0) as file:
+        while offset < end and (data := os.pread(file.fileno(), min(WINDOW_BYTES, end - offset), offset)):
+            yield data
+            offset += len(data)

@@ -1,0 +1,97 @@
+"""Answers the requests of a member that repairs itself. They arrive like those for files (`peers/file_transfer.py`).
+
+| request | answer |
+|---|---|
+| `{"Want":"entries","First":n,"Last":n}` | `{"Last":n,"Whole":bool,"Commit":n}` and an `Excerpt`'s records; or `{}` |
+| `{"Want":"snapshot","First":n,"Last":n}` | `{"Name":the newest in that range or null,"Newest":its highest index}` |
+| `{"Want":"stored","Name":…,"Offset":n}` | a piece of a snapshot or a file of its table, empty at the end; or `{}` |
+
+Only committed entries are given, so it does not matter whether this node leads, or has a leader.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import os
+from collections.abc import Callable, Sequence
+from typing import Any, NamedTuple
+
+from raftchat._log import LogError, suspects
+from raftchat.datadir import segment_gaps, snapshot, table_files
+from raftchat.datadir.segment_files import read_header
+from raftchat.datadir.segment_gaps import Excerpt
+from raftchat.maintenance.interfaces import Segment
+from raftchat.peers.snapshot_protocol import BadTransfer
+
+PIECE_BYTES = 4 * 1024 * 1024
+
+
+class CommittedLog(NamedTuple):
+    segments: Sequence[Segment]
+    """The live ones, oldest first."""
+    commit_index: int
+
+    def last_index(self, segment: Segment) -> int:
+        """The last committed entry of a segment. Only committed entries are sure to stay where they are."""
+        return self.commit_index if segment is self.segments[-1] else min(segment.last_index, self.commit_index)
+
+
+class Donor:
+    def __init__(
+        self, snapshots_directory: str, committed: Callable[[], CommittedLog], want_snapshots: Callable[[int], None]
+    ) -> None:
+        """`want_snapshots(index)` has this node take snapshots that reach the index."""
+        self._directory = snapshots_directory
+        self._committed = committed
+        self._want_snapshots = want_snapshots
+
+    def answer(self, request: dict[str, Any]) -> tuple[dict[str, Any], bytes]:
+        """The head of the answer, and its bytes. Called in the connection's thread. Raises BadTransfer, OSError."""
+        match request:
+            case {"Want": "entries", "First": int(first), "Last": int(last)} if 0 < first <= last:
+                found = self._excerpt(first, last)
+                if found is None:
+                    return {}, b""
+                # Read last, so that it is at or above every snapshot by which these records were compacted.
+                commit_index = self._committed().commit_index
+                return {"Last": found.last_index, "Whole": found.is_whole, "Commit": commit_index}, found.records
+            case {"Want": "snapshot", "First": int(first), "Last": int(last)}:
+                return self._snapshot(first, last), b""
+            case {"Want": "stored", "Name": str(name), "Offset": int(offset)} if (
+                _is_stored(name) and 0 <= offset < 2**60
+            ):
+                with contextlib.suppress(FileNotFoundError), open(os.path.join(self._directory, name), "rb") as file:
+                    return {"Offset": offset}, os.pread(file.fileno(), PIECE_BYTES, offset)
+                return {}, b""
+        raise BadTransfer("an unknown or malformed request")
+
+    def _excerpt(self, first_index: int, last_index: int) -> Excerpt | None:
+        log = self._committed()
+        if first_index > log.commit_index:
+            return None
+        if first_index < log.segments[0].base_index:
+            # These segments were dropped, because nothing in them was needed any more.
+            return Excerpt(b"", min(last_index, log.segments[0].base_index - 1), False)
+        segment = next(each for each in reversed(log.segments) if each.base_index <= first_index)
+        last_index = min(last_index, log.last_index(segment))
+        try:
+            found = segment_gaps.survey(
+                read_header(segment.path), segment.last_index if segment.revision else last_index
+            )
+            if found.gaps:
+                suspects.add(segment.path)
+            return segment_gaps.excerpt(found, first_index, last_index, PIECE_BYTES)
+        except (LogError, FileNotFoundError):
+            return None
+
+    def _snapshot(self, first_index: int, last_index: int) -> dict[str, Any]:
+        paths = snapshot.paths(self._directory)
+        fitting = (os.path.basename(path) for path in paths if first_index <= snapshot.index_of(path) <= last_index)
+        newest = snapshot.index_of(paths[0]) if paths else 0
+        if newest < first_index <= self._committed().commit_index:
+            self._want_snapshots(first_index)
+        return {"Name": next(fitting, None), "Newest": newest}
+
+
+def _is_stored(name: str) -> bool:
+    return bool(snapshot.NAME.fullmatch(name) or table_files.NAME.fullmatch(name))

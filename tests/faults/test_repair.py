@@ -1,0 +1,334 @@
+"""Bits flip under real nodes, and the cluster repairs itself: no command is given, and no wrong byte is served."""
+
+from __future__ import annotations
+
+import contextlib
+import shutil
+import time
+from functools import partial
+from pathlib import Path
+from random import Random
+
+import httpx2
+import pytest
+
+from bench import history
+from raftchat.backup.copies import Copy
+from raftchat.backup.failed_entries import replayed
+from raftchat.backup.verify import verify
+from raftchat.datadir import snapshot
+from tests.faults.edited_room import Chat, files_with
+from tests.support.nodes.cluster import Cluster, Node, command, new_key, tell_the_same, with_limits
+from tests.support.nodes.people import account, asked
+from tests.support.nodes.posting import post_all
+from tests.support.nodes.rot import flip, live_segments, spoil_table, spoil_text, tables
+from tests.support.waiting import wait_for
+
+pytestmark = [pytest.mark.process, pytest.mark.timeout(200)]
+
+SMALL = ("--segment-size", "260KiB")
+ROUNDS = 20
+PADDING = "m" * 2000
+
+
+def fill(cluster: Cluster, first: int = 0) -> None:
+    """Enough to seal a segment on each node, and so to take a snapshot."""
+    index = cluster[1].must_post("filler", "begin")
+    post_all(cluster[1], [("general", "tester", f"<{number}> {PADDING}") for number in range(first, first + 300)])
+    for node in cluster:
+        wait_for("a snapshot", lambda node=node: node.get("/raft").json()["Store"]["SnapshotIndex"] > index + 100)
+
+
+def read_until_repaired(node: Node, room: str, expected: list) -> None:
+    """Each answer is right, or a refusal."""
+
+    def probe() -> bool:
+        with contextlib.suppress(httpx2.TransportError):
+            answer = node.get(f"/rooms/{room}", limit=1000)
+            assert answer.json() == expected if answer.status_code == 200 else answer.status_code == 503
+            return answer.status_code == 200
+        return False
+
+    wait_for(f"node {node.id} serves the room", probe, 60, interval_s=0.1)
+
+
+def assert_healthy(cluster: Cluster) -> None:
+    """No node was started by hand in between, all have the same state, and their directories are intact."""
+    for node in cluster:
+        wait_for(
+            "no damage is known", lambda node=node: asked(node, "GET", "/raft").json()["Store"]["DamagedFiles"] == 0
+        )
+    index = wait_for("a post", lambda: cluster[1].post("last", "last").json().get("ID"))
+    tell_the_same(cluster.nodes)
+    hashes = set()
+    for node in cluster:
+        node.kill()
+    for node in cluster:
+        assert "Traceback" not in node.output.read_text()
+        command("verify", node.data_dir)
+        copy = Copy(str(node.data_dir))
+        candidate = next(each for each in copy.candidates() if each.snapshot_index <= index)
+        hashes.add(replayed(copy, candidate, index, ()).state.state_hash())
+    assert len(hashes) == 1
+
+
+def with_tables(cluster: Cluster) -> tuple[str, int]:
+    """Start it, and fill a file of each table. Returns an account's token, and a message with its reaction."""
+    for node in cluster:
+        with_limits(node, table_memory_max_bytes=0)
+    token = account(cluster.start()[1], "ann")
+    number = asked(cluster[1], "POST", "/rooms/talk", token, {"Message": "hello"}).json()["ID"]
+    assert asked(cluster[1], "PUT", f"/rooms/talk/messages/{number}/reactions/👍", token).is_success
+    fill(cluster)
+    fill(cluster, 300)  # So the older snapshot needs that file too.
+    assert all(map(tables, cluster))
+    return token, number
+
+
+def test_an_old_message_on_the_leader_is_repaired_in_place_when_it_is_read(new_cluster, tmp_path):
+    cluster = new_cluster(3, *SMALL, "--cluster-key-file", new_key(tmp_path)).start()
+    fill(cluster)
+    leader = cluster.leader()
+    expected, processes = leader.history("general"), leader.processes()
+    spoil_text(leader, "<7> ")
+    assert leader.get("/search", q="7").status_code in (200, 503)
+    read_until_repaired(leader, "general", expected)
+    assert len(leader.get("/search", q="7").json()) == 1
+    wait_for("it is counted", lambda: leader.metrics()["raftchat_repairs_total"] == 1)
+    assert len(PADDING) < leader.metrics()["raftchat_repair_bytes_total"] < 2 * len(PADDING)
+    assert leader.processes() == processes
+    assert_healthy(cluster)
+
+
+def test_a_compacted_segment_is_rewritten_and_removed_text_does_not_return(new_cluster):
+    """Only the damaged node has compacted, so the others send it the text that it has erased."""
+    cluster = new_cluster(3, *SMALL)
+    node = cluster[2]
+    node.command = [*node.command, "--delete-grace", "0s"]
+    with_limits(node, roll_interval_ms=100, compaction_turn_ms=2)
+    token = account(cluster.start()[1], "ann")
+    _, secret, _ = (
+        asked(node, "POST", "/rooms/talk", token, {"Message": text}).json()["ID"] for text in ("<a>", "<secret>", "<b>")
+    )
+    assert asked(node, "DELETE", f"/rooms/talk/messages/{secret}", token).is_success
+    wait_for("it is compacted", lambda: live_segments(node)[0].name.count("-") == 2, 60)
+    expected = node.history("talk")
+    path = live_segments(node)[0]
+    start, stop = (path.read_bytes().index(text) for text in (b"<a>", b"<b>"))
+    with path.open("r+b") as file:
+        file.seek(start)
+        file.write(bytes(stop + 1 - start))
+    read_until_repaired(node, "talk", expected)
+    wait_for("the damaged file is gone", lambda: not path.exists())
+    assert b"<secret>" not in live_segments(node)[0].read_bytes()
+    assert_healthy(cluster)
+    assert not files_with(node.data_dir, [b"<secret>"])
+
+
+def test_a_plain_segment_whose_entries_the_others_have_compacted_is_rewritten(new_cluster):
+    cluster = new_cluster(3, *SMALL)
+    node, *others = cluster
+    for other in others:
+        other.command = [*other.command, "--delete-grace", "0s"]
+        with_limits(other, roll_interval_ms=100, compaction_turn_ms=2)
+    cluster.start()[1].must_post("kept", "<kept>")
+    fill(cluster)
+    assert asked(node, "DELETE", "/rooms/general").is_success
+    for other in others:
+        wait_for("compaction", lambda other=other: other.get("/raft").json()["FirstIndex"] > 300, 60)
+    expected = node.history("kept")
+    path = spoil_text(node, "<kept>")
+    assert path.name.count("-") == 1
+    read_until_repaired(node, "kept", expected)
+    wait_for("the damaged file is gone", lambda: not path.exists())
+    assert_healthy(cluster)
+
+
+def test_a_follower_with_a_damaged_table_takes_the_table_of_another(new_cluster):
+    cluster = new_cluster(3, *SMALL)
+    token, number = with_tables(cluster)
+    leader, follower = cluster.leader(), cluster.followers()[0]
+    segments = {path: path.stat().st_ino for path in live_segments(follower)}
+    spoil_table(follower)
+    time.sleep(1.5)  # A worker trusts a page that it has checked for a second.
+    assert asked(leader, "PUT", f"/rooms/talk/messages/{number}/reactions/🎉", token).is_success
+    read_until_repaired(follower, "talk", leader.history("talk"))
+    assert "Replacing the snapshots and the table" in follower.said()
+    assert segments == {path: path.stat().st_ino for path in segments}
+    command("restore", follower.data_dir, "--data-dir", cluster.directory / "restored")
+    assert_healthy(cluster)
+
+
+def test_two_damaged_tables_and_a_deleted_account(new_cluster):
+    cluster = new_cluster(3, *SMALL)
+    with_tables(cluster)
+    leader, (follower, intact) = cluster.leader(), cluster.followers()
+    for node in (leader, follower):
+        spoil_table(node)
+    time.sleep(1.5)
+    assert asked(intact, "DELETE", "/users/ann").status_code in (200, 204, 404)
+    expected = asked(intact, "GET", "/rooms/talk").json()
+    for node in (leader, follower):
+        read_until_repaired(node, "talk", expected)
+        assert "Replacing the snapshots and the table" in node.said()
+    assert_healthy(cluster)
+
+
+def test_a_new_disk_recovers_although_both_other_nodes_have_a_damaged_segment(new_cluster):
+    cluster = new_cluster(3, "--segment-size", "1MiB")
+    ends_ms = int(time.time() * 1000)
+    for node in cluster:
+        history.make(
+            node.data_dir, messages=30_000, rooms=20, size_bytes=130, urls=cluster.peers, node_id=node.id,
+            ends_ms=ends_ms, segment_size_bytes=2**20,
+        )  # fmt: skip
+    for node in cluster.start():
+        wait_for("a snapshot", lambda node=node: node.get("/raft").json()["Store"]["SnapshotIndex"], 60)
+    replaced = cluster.followers()[0]
+    assert replaced.stop() == 0
+    shutil.rmtree(replaced.data_dir)
+    for node, offset in zip((node for node in cluster if node is not replaced), (400_000, 500_000), strict=True):
+        flip(live_segments(node)[1], offset)
+    replaced.start()
+    replaced.wait_ready(120)
+    for node in cluster:
+        wait_for("it is repaired", lambda node=node: node is replaced or node.metrics()["raftchat_repairs_total"], 60)
+    assert_healthy(cluster)
+
+
+def test_a_damaged_active_segment_is_repaired_at_the_start_as_soon_as_another_member_runs(new_cluster):
+    cluster = new_cluster(3).start()
+    for number in range(5):
+        cluster[1].must_post("general", f"<{number}>")
+    tell_the_same(cluster.nodes)
+    for node in cluster:
+        assert node.stop() == 0
+    life = (cluster[1].data_dir / "life").read_bytes()
+    spoil_text(cluster[1], "<2>")
+    cluster[1].start()
+    wait_for("it waits", lambda: "Cannot repair this node yet" in cluster[1].said())
+    cluster[2].start()
+    cluster[1].wait_ready()
+    assert (cluster[1].data_dir / "life").read_bytes() == life, "it has forgotten nothing, and so it votes"
+    cluster[3].start()
+    cluster[3].wait_ready()
+    assert_healthy(cluster)
+
+
+@pytest.mark.parametrize("lost", ["entries that the others have compacted", "the header of a sealed segment"])
+def test_a_log_that_cannot_be_filled_is_replaced_by_a_snapshot_past_its_end(new_cluster, lost):
+    cluster = new_cluster(3, *SMALL, "--delete-grace", "0s")
+    for node in cluster:
+        with_limits(node, roll_interval_ms=100, compaction_turn_ms=2)
+    fill(cluster.start())
+    cluster[1].must_post("kept", "<kept>")
+    cluster[1].must_post("kept", "<next>")
+    tell_the_same(cluster.nodes)
+    node, *others = cluster
+    assert node.stop() == 0
+    life = (node.data_dir / "life").read_bytes()
+    if lost.startswith("entries"):
+        spoil_text(node, "<kept>")
+        assert asked(others[0], "DELETE", "/rooms/general").is_success
+        for other in others:
+            wait_for("compaction", lambda other=other: other.get("/raft").json()["FirstIndex"] > 306, 60)
+    else:
+        flip(live_segments(node)[1], 20)
+    node.start()
+    node.wait_ready()
+    assert "Receiving a snapshot" in node.said()
+    assert (node.data_dir / "life").read_bytes() == life
+    assert_healthy(cluster)
+
+
+def test_a_node_that_nobody_can_help_ends_with_file_and_offset(new_cluster):
+    cluster = new_cluster(2).start()
+    for number in range(5):
+        cluster[1].must_post("general", f"<{number}>")
+    for node in cluster:
+        assert node.stop() == 0
+    node = cluster[1]
+    path = spoil_text(node, "<2>")
+    with_limits(node, repair_patience_ms=500)
+    node.start()
+    assert node.process.wait(60) == 4
+    assert f"{path}, byte " in node.tail(1)
+    assert node.said().count("Restarting the node's processes for a repair") == 1
+
+
+def test_the_scrub_finds_what_nobody_reads(new_cluster):
+    cluster = new_cluster(3, *SMALL)
+    node = cluster[3]
+    with_limits(node, scrub_period_ms=2000)
+    token = account(cluster.start()[1], "ann")
+    upload = httpx2.post(
+        f"{node.url}/files?name=a.txt", content=b"<upload>", headers={"Authorization": f"Bearer {token}"}
+    )
+    assert upload.status_code == 201, upload.text
+    fill(cluster)
+    (stored,) = (path for path in (node.data_dir / "files").iterdir() if path.is_file())
+    newest = Path(snapshot.paths(str(node.data_dir / "snapshots"))[0])
+    index = live_segments(node)[1].with_suffix(".idx")
+    wait_for("the index", index.exists)
+    intact_index = index.read_bytes()
+    spoil_text(node, "<7> ")
+    for path, offset in ((stored, 0), (newest, 200), (index, len(intact_index) - 4)):
+        flip(path, offset)
+    wait_for("segment and snapshot", lambda: node.metrics()["raftchat_repairs_total"] == 2, 60)
+    wait_for("the index", lambda: index.read_bytes() == intact_index, 60)
+    wait_for("the damaged snapshot is gone", lambda: not newest.exists())
+    wait_for("the upload", lambda: stored.exists() and stored.read_bytes() == b"<upload>", 60)
+    assert_healthy(cluster)
+
+
+@pytest.mark.deep
+@pytest.mark.timeout(900)
+@pytest.mark.parametrize("seed", range(3))
+def test_random_damage_under_edits_compaction_and_kills(new_cluster, figure, seed):
+    """One node at a time is damaged, so an intact copy of everything remains."""
+    random, cluster = Random(seed), new_cluster(3, *SMALL)
+    for node in cluster:
+        node.command = [*node.command, "--delete-grace", random.choice(["0s", "2s", "8s"])]
+        with_limits(
+            node, table_memory_max_bytes=0, roll_interval_ms=random.choice([500, 3000]), compaction_turn_ms=2,
+            scrub_period_ms=2000,
+        )  # fmt: skip
+    chat = Chat(cluster.start(), "talk", "ann")
+
+    def talk(steps: int) -> None:
+        for _ in range(steps):
+            which, dice, text = random.randrange(3), random.random(), f"{random.random()} {PADDING}"
+            if dice < 0.5 or len(chat.said) < 5:
+                chat.post(which, text)
+            elif dice < 0.7:
+                chat.edit(which, random.choice(list(chat.said)), text)
+            else:
+                chat.delete(which, random.choice(list(chat.said)))
+
+    def is_intact(node: Node) -> bool:
+        assert node.running(), node.tail()
+        talk(2)
+        return node.ready() and not verify(str(node.data_dir)).corrupt
+
+    talk(150)
+    for _ in range(ROUNDS):
+        node = random.choice(cluster.nodes)
+        is_killed = random.random() < 0.3
+        if is_killed:
+            node.kill()
+            talk(random.choice([0, 60]))
+        with contextlib.suppress(FileNotFoundError):  # The node has replaced the file.
+            path = random.choice(random.choice([live_segments(node)] * 3 + [tables(node) or live_segments(node)]))
+            # Neither a header, nor the last records, whose damage looks like a power failure.
+            if (used_bytes := len(path.read_bytes().rstrip(b"\0")) - (0 if path.suffix == ".table" else 5000)) > 200:
+                flip(path, random.randrange(200, used_bytes))
+        if is_killed:
+            node.start()
+        talk(20)
+        wait_for(f"node {node.id} is intact", partial(is_intact, node), 90, interval_s=0.3)
+        chat.check()
+    said = "".join(node.output.read_text() for node in cluster)
+    kinds = "file is repaired", "file is replaced", "Repaired damaged entries", "Replacing the snap", "Receiving a snap"
+    figure(", ".join(f"{kind}: {said.count(kind)}" for kind in kinds))
+    assert sum(map(said.count, kinds[:-1])) > ROUNDS / 4
+    assert_healthy(cluster)
