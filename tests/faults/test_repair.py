@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import shutil
 import time
+from collections.abc import Sequence
 from functools import partial
 from pathlib import Path
 from random import Random
@@ -17,7 +18,10 @@ from raftchat.backup.copies import Copy
 from raftchat.backup.failed_entries import replayed
 from raftchat.backup.verify import verify
 from raftchat.datadir import snapshot
+from tests import released
 from tests.faults.edited_room import Chat, files_with
+from tests.support.certificates import Authority
+from tests.support.nodes import aged
 from tests.support.nodes.cluster import Cluster, Node, command, new_key, tell_the_same, with_limits
 from tests.support.nodes.people import account, asked
 from tests.support.nodes.posting import post_all
@@ -72,16 +76,16 @@ def assert_healthy(cluster: Cluster) -> None:
     assert len(hashes) == 1
 
 
-def with_tables(cluster: Cluster) -> tuple[str, int]:
-    """Start it, and fill a file of each table. Returns an account's token, and a message with its reaction."""
-    for node in cluster:
+def with_tables(cluster: Cluster, nodes: Sequence[Node] = ()) -> tuple[str, int]:
+    """Start it, and fill a file of the table on these nodes, or all. Returns a token, and a message's ID."""
+    for node in nodes or cluster:
         with_limits(node, table_memory_max_bytes=0)
     token = account(cluster.start()[1], "ann")
     number = asked(cluster[1], "POST", "/rooms/talk", token, {"Message": "hello"}).json()["ID"]
     assert asked(cluster[1], "PUT", f"/rooms/talk/messages/{number}/reactions/👍", token).is_success
     fill(cluster)
     fill(cluster, 300)  # So the older snapshot needs that file too.
-    assert all(map(tables, cluster))
+    assert all(map(tables, nodes or cluster))
     return token, number
 
 
@@ -279,6 +283,39 @@ def test_the_scrub_finds_what_nobody_reads(new_cluster):
     wait_for("the damaged snapshot is gone", lambda: not newest.exists())
     wait_for("the upload", lambda: stored.exists() and stored.read_bytes() == b"<upload>", 60)
     assert_healthy(cluster)
+
+
+@pytest.mark.deep
+@pytest.mark.timeout(400)
+def test_an_aged_cluster_repairs_an_imported_message_and_a_table(new_cluster):
+    """The first node's identity and --cluster are from the time when it was alone."""
+    cluster = aged.age(new_cluster(1))
+    node, expected = cluster[1], cluster[2].history(aged.ROOM)
+    spoil_text(node, aged.TEXTS[0])
+    read_until_repaired(node, aged.ROOM, expected)
+    assert node.stop() == 0
+    for path in node.data_dir.glob("snapshots/*.table"):
+        flip(path, 5000)
+    node.set_option("--cluster", cluster.peers[0])
+    node.start()
+    node.wait_ready()
+    assert "Installed the received snapshot" in node.said()
+    assert node.history(aged.ROOM) == expected
+    assert_healthy(cluster)
+
+
+@pytest.mark.deep
+def test_over_tls_a_member_of_the_last_release_is_passed_over(new_cluster, tmp_path):
+    cluster = new_cluster(3, *SMALL, *Authority(tmp_path).issue().peer_flags, scheme="https")
+    cluster[1].command = [*released.LATEST.command(), *cluster[1].command[1:]]
+    with_tables(cluster, cluster.nodes[1:])
+    node, expected = cluster[3], cluster[2].history("general")
+    spoil_text(node, "<7> ")
+    read_until_repaired(node, "general", expected)
+    spoil_table(node)
+    wait_for("the repair", lambda: asked(node, "GET", "/rooms/talk") and "Replacing the snapshots" in node.said(), 60)
+    read_until_repaired(node, "talk", cluster[2].history("talk"))
+    tell_the_same(cluster.nodes)
 
 
 @pytest.mark.deep

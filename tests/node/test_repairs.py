@@ -14,7 +14,8 @@ from raftchat.backup.verify import verify
 from raftchat.chat.commands import delete_message
 from raftchat.chat.feature_level import raise_level
 from raftchat.config import Config
-from raftchat.datadir import incarnation, segment_files, segment_gaps, snapshot
+from raftchat.datadir import hard_state, incarnation, segment_files, segment_gaps, snapshot
+from raftchat.datadir.incoming import Incoming
 from raftchat.ipc.control import RepairOutcome
 from raftchat.node.open_directory import open_directory
 from raftchat.node.repair import at_start, donor
@@ -22,8 +23,8 @@ from raftchat.node.repair.donor import CommittedLog, Donor
 from raftchat.node.repair.donors import Donors, Unrepaired
 from raftchat.node.repair.scrub import SLOTS, ScrubSchedule
 from raftchat.peers.security import PeerSecurity
-from raftchat.peers.snapshot_protocol import BadTransfer
-from tests.support.storage.data_dir import DataDir, flip
+from raftchat.peers.snapshot_protocol import BadTransfer, Manifest
+from tests.support.storage.data_dir import DataDir, flip, new_segment_id
 
 URLS = [f"http://127.0.0.1:{port}" for port in (1, 2, 3)]
 CONFIG = Config(segment_size_bytes=512 * 1024)
@@ -76,6 +77,8 @@ class Three:
         self.own, self.second, self.third = self.all
         self.down: set[int] = set()
         self.change = lambda data: data
+        self.receive = lambda peer, index: None
+        """Stands for the transfer of a whole snapshot, which the tests with real nodes cover."""
 
     def post(self, count: int) -> None:
         for member in self.all:
@@ -106,6 +109,7 @@ class Three:
 def three(tmp_path, monkeypatch):
     made = Three(tmp_path)
     monkeypatch.setattr(at_start, "ask_at", lambda config, own, security, peer, url, request: made.ask(peer, request))
+    monkeypatch.setattr(at_start._Repair, "_receive", lambda self, peer, index: made.receive(peer, index))
     yield made
     for member in made.all:
         member.log.close()
@@ -183,6 +187,56 @@ def test_a_member_that_may_have_lost_the_end_of_its_log_does_not_vote(three, zer
     assert three.opened()[:2] == (expected[:last_committed], reason)
 
 
+def test_a_post_that_the_others_have_blanked_is_not_written_into_a_plain_segment(three):
+    """It has the same size, but a follower or a replay would take the blank for the message."""
+    three.post(10)
+    three.second.seal()
+    log, floors = three.second.log, three.second.state().rooms.floors()
+    directory = str(three.second.path / "log")
+    log.install(_log.compact(directory, log.segments()[:1], floors, new_segment_id=new_segment_id, blanked=[4]))
+    three.down.add(3)
+    path, offset = three.own.place(4)
+    three.own.close()
+    flip(path, offset + 60)
+    before = path.read_bytes()
+    asked = []
+    three.receive = lambda peer, index: asked.append((peer, index))
+    assert not three.repair()
+    assert (path.read_bytes(), asked) == (before, [(2, 10)])
+
+
+@pytest.mark.parametrize("lost", ["nothing", "a record", "the active segment"])
+def test_only_a_snapshot_past_all_that_may_have_been_acknowledged_replaces_the_log(three, lost):
+    three.post(60)
+    path, offset = three.own.place(60)
+    three.own.close(commit=59)
+    flip(three.own.path / "log" / "00000001-00000000000000000001.log", 20)
+    if lost == "a record":
+        flip(path, offset + 60)
+    elif lost == "the active segment":
+        path.unlink()
+    three.second.post("a", 10)
+    three.second.seal()
+    asked = []
+    three.receive = lambda peer, index: asked.append(index)
+    assert not three.repair()
+    if lost == "the active segment":
+        assert asked == []
+    else:
+        assert 60 <= asked[0] <= 70
+
+
+def test_the_term_rises_to_that_of_a_snapshot_that_replaces_the_log(three):
+    """A node does not start with entries of a term that it has not seen."""
+    three.post(60)
+    three.own.close()
+    flip(three.own.path / "log" / "00000001-00000000000000000001.log", 20)
+    three.second.seal()
+    three.receive = lambda peer, index: Incoming(str(three.own.path)).begin(b"", {}) or Manifest(60, 9, "", 0, (), ())
+    assert three.repair()
+    assert max(hard_state.read_slots(str(three.own.path))).term == 9
+
+
 def test_only_committed_entries_are_given(three):
     three.post(10)
     three.second.commit_index = three.third.commit_index = 6
@@ -257,6 +311,14 @@ def test_a_snapshot_in_the_middle_of_a_segment_can_be_verified_and_copied(three,
     for path in (three.own.path, tmp_path / "copy"):
         report = verify(str(path))
         assert (report.corrupt, report.warnings, report.last_index) == ([], [], 52)
+
+
+def test_a_snapshot_of_another_term_than_the_own_entry_is_not_taken(three, caplog):
+    three.second.term = 4
+    with_tables(three)
+    assert not three.repair()
+    assert "does not belong to this node's log" in caplog.text
+    assert not (three.own.path / "incoming").exists()
 
 
 def test_a_snapshot_before_the_own_older_one_is_not_taken_and_a_newer_one_is_asked_for(three):
