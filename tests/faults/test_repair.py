@@ -4,11 +4,13 @@ from __future__ import annotations
 
 import contextlib
 import shutil
+import socket
 import time
 from collections.abc import Sequence
 from functools import partial
 from pathlib import Path
 from random import Random
+from urllib.parse import urlsplit
 
 import httpx2
 import pytest
@@ -22,7 +24,7 @@ from tests import released
 from tests.faults.edited_room import Chat, files_with
 from tests.support.certificates import Authority
 from tests.support.nodes import aged
-from tests.support.nodes.cluster import Cluster, Node, command, new_key, tell_the_same, with_limits
+from tests.support.nodes.cluster import HOST, Cluster, Node, command, new_key, tell_the_same, with_limits
 from tests.support.nodes.people import account, asked
 from tests.support.nodes.posting import post_all
 from tests.support.nodes.rot import flip, live_segments, spoil_table, spoil_text, tables
@@ -211,6 +213,10 @@ def test_a_damaged_active_segment_is_repaired_at_the_start_as_soon_as_another_me
     spoil_text(cluster[1], "<2>")
     cluster[1].start()
     wait_for("it waits", lambda: "Cannot repair this node yet" in cluster[1].said())
+    # Another member that repairs itself must not have to wait for a time-out here.
+    with socket.create_connection((HOST, urlsplit(cluster.peers[0]).port), timeout=20) as peer:
+        assert peer.recv(1) == b""
+    assert cluster[1].get("/readyz").status_code == 503
     cluster[2].start()
     cluster[1].wait_ready()
     assert (cluster[1].data_dir / "life").read_bytes() == life, "it has forgotten nothing, and so it votes"

@@ -67,6 +67,7 @@ from raftchat.node.workers import Workers
 from raftchat.peers.cluster_info import fetch
 from raftchat.peers.codec import AnyMessage, Attempt, AttemptAnswer, Signal
 from raftchat.peers.file_transfer import FileServer
+from raftchat.peers.hang_up import hanging_up
 from raftchat.peers.security import PeerFiles
 from raftchat.peers.signal_relay import SignalRelay
 from raftchat.peers.snapshot_files import SnapshotFiles
@@ -152,7 +153,10 @@ class RaftProcess:
         # A node that can run with the damage tries only once, so that it is soon back.
         patience_ms = self._config.repair_patience_ms if damage["is_fatal"] else 0
         cluster = child.settings.get("cluster", ())
-        outcome = repair_at_start(self._config, child.data_dir, cluster, self._security, damage["path"], patience_ms)
+        with hanging_up(child.fds["peer"]):
+            outcome = repair_at_start(
+                self._config, child.data_dir, cluster, self._security, damage["path"], patience_ms
+            )
         self._send_control({"Type": "repaired", "Outcome": outcome})
 
     def _new_core(self, node_log: NodeLog, random: Random) -> Raft:

@@ -121,15 +121,21 @@ class _Repair:
         self._security = security
         self._suspect = suspect
         self._donors = Donors(self)
+        self._timed_out_s: dict[int, float] = {}
         self.has_repaired = False
 
     def others(self) -> list[int]:
-        return sorted(self._urls)
+        """A member that timed out comes last, so that a dead machine does not delay every request."""
+        return sorted(self._urls, key=lambda peer: (self._timed_out_s.get(peer, 0.0), peer))
 
     @contextmanager
     def ask(self, peer: int, request: dict[str, Any]) -> Iterator[Answer]:
-        with ask_at(self._config, self._own, self._security, peer, self._urls[peer], request) as answer:
-            yield answer
+        try:
+            with ask_at(self._config, self._own, self._security, peer, self._urls[peer], request) as answer:
+                yield answer
+        except TimeoutError:
+            self._timed_out_s[peer] = time.monotonic()
+            raise
 
     def attempt(self) -> None:
         """Raises Unrepaired, and as reading and writing the files does."""
@@ -205,9 +211,9 @@ class _Repair:
                 return True
             # Compaction has dropped what only a snapshot before the older one would refer to.
             first_index = max(older_index, own.first_index - 1, 1)
-            offers = self._donors.snapshots(first_index, own.last_index)
-            reasons = []
-            for peer, name, _ in offers:
+            reasons, newest_index = [], 0
+            for peer, name, its_newest_index in self._donors.snapshots(first_index, own.last_index):
+                newest_index = max(newest_index, its_newest_index)
                 if name is not None:
                     try:
                         self._adopt(peer, name, own)
@@ -215,7 +221,7 @@ class _Repair:
                     except (*FAILURES, *_UNUSABLE) as error:
                         Incoming(self._data_dir).discard()
                         reasons.append(f"node {peer}: {error}")
-            if any(offer.newest_index > own.last_index for offer in offers):
+            if newest_index > own.last_index:
                 return False
             raise Unrepaired("; ".join(reasons) or f"no member has offered a snapshot from entry {first_index} on")
 
@@ -283,9 +289,8 @@ class _Repair:
 
     def _replace_all(self, last_index: int) -> None:
         """As a follower installs a snapshot. Its entry is committed, and so makes all of this node's obsolete."""
-        offers = [offer for offer in self._donors.snapshots(last_index, INDEX_MAX) if offer.name is not None]
-        for offer in offers:
-            if (manifest := self._receive(offer.peer, last_index)) is not None:
+        for offer in self._donors.snapshots(last_index, INDEX_MAX):
+            if offer.name is not None and (manifest := self._receive(offer.peer, last_index)) is not None:
                 file = HardStateFile(OsFile(hard_state_path(self._data_dir)))
                 if manifest.term > file.term:
                     file.write(manifest.term, 0, file.commit)

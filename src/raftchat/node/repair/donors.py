@@ -84,19 +84,17 @@ class Donors:
             raise BadTransfer("its records are not those that were asked for")
         return found, commit_index
 
-    def snapshots(self, first_index: int, last_index: int) -> list[SnapshotOffer]:
-        """The offers of the members that answer. One whose snapshots are all too old begins to take another."""
-        offers = []
+    def snapshots(self, first_index: int, last_index: int) -> Iterator[SnapshotOffer]:
+        """Asks one member after the other. One whose snapshots are all too old begins to take another."""
         for peer in self._members.others():
             try:
                 with self._members.ask(peer, {"Want": "snapshot", "First": first_index, "Last": last_index}) as answer:
-                    match answer.fields:
-                        case {"Name": str() | None as name, "Newest": int(newest)}:
-                            is_named = name is not None and snapshot.NAME.fullmatch(name)
-                            offers.append(SnapshotOffer(peer, name if is_named else None, newest))
+                    fields = answer.fields
             except FAILURES:
                 continue
-        return offers
+            match fields:
+                case {"Name": str() | None as name, "Newest": int(newest)}:
+                    yield SnapshotOffer(peer, name if snapshot.NAME.fullmatch(name or "") else None, newest)
 
     def stored(self, peer: int, name: str) -> Iterator[bytes]:
         """The pieces of a snapshot, or of a file of its table. Raises one of `FAILURES`."""

@@ -271,7 +271,7 @@ class Repairer:
             newest = max(map(snapshot.index_of, snapshot.paths(self._snapshots)), default=0)
             self._node.repairs.want_snapshots(newest + 1)
             self._node.wake()
-        elif not self._donors.snapshots(0, 0):
+        elif not any(self._donors.snapshots(0, 0)):
             raise Unrepaired("no other member answers")
         else:
             self._node.restart(path)
