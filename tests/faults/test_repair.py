@@ -4,13 +4,11 @@ from __future__ import annotations
 
 import contextlib
 import shutil
-import socket
 import time
 from collections.abc import Sequence
 from functools import partial
 from pathlib import Path
 from random import Random
-from urllib.parse import urlsplit
 
 import httpx2
 import pytest
@@ -24,7 +22,7 @@ from tests import released
 from tests.faults.edited_room import Chat, files_with
 from tests.support.certificates import Authority
 from tests.support.nodes import aged
-from tests.support.nodes.cluster import HOST, Cluster, Node, command, new_key, tell_the_same, with_limits
+from tests.support.nodes.cluster import Cluster, Node, command, new_key, tell_the_same, with_limits
 from tests.support.nodes.people import account, asked
 from tests.support.nodes.posting import post_all
 from tests.support.nodes.rot import flip, live_segments, spoil_table, spoil_text, tables
@@ -34,6 +32,7 @@ pytestmark = [pytest.mark.process, pytest.mark.timeout(200)]
 
 SMALL = ("--segment-size", "260KiB")
 ROUNDS = 20
+HEADER_OFFSETS = {"a version": 0, "a magic": 3, "a sequence": 20}
 PADDING = "m" * 2000
 
 
@@ -78,10 +77,10 @@ def assert_healthy(cluster: Cluster) -> None:
     assert len(hashes) == 1
 
 
-def with_tables(cluster: Cluster, nodes: Sequence[Node] = ()) -> tuple[str, int]:
+def with_tables(cluster: Cluster, nodes: Sequence[Node] = (), **limits: int) -> tuple[str, int]:
     """Start it, and fill a file of the table on these nodes, or all. Returns a token, and a message's ID."""
     for node in nodes or cluster:
-        with_limits(node, table_memory_max_bytes=0)
+        with_limits(node, table_memory_max_bytes=0, **limits)
     token = account(cluster.start()[1], "ann")
     number = asked(cluster[1], "POST", "/rooms/talk", token, {"Message": "hello"}).json()["ID"]
     assert asked(cluster[1], "PUT", f"/rooms/talk/messages/{number}/reactions/👍", token).is_success
@@ -202,31 +201,40 @@ def test_a_new_disk_recovers_although_both_other_nodes_have_a_damaged_segment(ne
     assert_healthy(cluster)
 
 
-def test_a_damaged_active_segment_is_repaired_at_the_start_as_soon_as_another_member_runs(new_cluster):
-    cluster = new_cluster(3).start()
+@pytest.mark.parametrize("security", ["key", pytest.param("TLS", marks=pytest.mark.deep)])
+def test_members_that_all_cannot_start_repair_each_other(new_cluster, tmp_path, security):
+    """Each has another entry of its active segment damaged, and they come up one by one, as after a power cut."""
+    if security == "key":
+        cluster = new_cluster(3, "--cluster-key-file", new_key(tmp_path)).start()
+    else:
+        cluster = new_cluster(3, *Authority(tmp_path).issue().peer_flags, scheme="https").start()
     for number in range(5):
         cluster[1].must_post("general", f"<{number}>")
     tell_the_same(cluster.nodes)
     for node in cluster:
         assert node.stop() == 0
-    life = (cluster[1].data_dir / "life").read_bytes()
-    spoil_text(cluster[1], "<2>")
+        spoil_text(node, f"<{node.id}>")
+    lives = [(node.data_dir / "life").read_bytes() for node in cluster]
     cluster[1].start()
     wait_for("it waits", lambda: "Cannot repair this node yet" in cluster[1].said())
-    # Another member that repairs itself must not have to wait for a time-out here.
-    with socket.create_connection((HOST, urlsplit(cluster.peers[0]).port), timeout=20) as peer:
-        assert peer.recv(1) == b""
-    assert cluster[1].get("/readyz").status_code == 503
-    cluster[2].start()
-    cluster[1].wait_ready()
-    assert (cluster[1].data_dir / "life").read_bytes() == life, "it has forgotten nothing, and so it votes"
-    cluster[3].start()
-    cluster[3].wait_ready()
+    assert asked(cluster[1], "GET", "/livez").status_code == 200
+    for node in cluster.nodes[1:]:
+        node.start()
+    for node in cluster:
+        node.wait_ready()
+    assert [(node.data_dir / "life").read_bytes() for node in cluster] == lives, "they have forgotten nothing"
     assert_healthy(cluster)
 
 
-@pytest.mark.parametrize("lost", ["entries that the others have compacted", "the header of a sealed segment"])
-def test_a_log_that_cannot_be_filled_is_replaced_by_a_snapshot_past_its_end(new_cluster, lost):
+@pytest.mark.parametrize(
+    "lost",
+    [
+        "entries that the others have compacted",
+        "the active segment's header",
+        *(pytest.param(each, marks=pytest.mark.deep) for each in (*HEADER_OFFSETS, "the oldest segment")),
+    ],
+)
+def test_a_log_that_cannot_be_filled_is_replaced_by_a_snapshot(new_cluster, lost):
     cluster = new_cluster(3, *SMALL, "--delete-grace", "0s")
     for node in cluster:
         with_limits(node, roll_interval_ms=100, compaction_turn_ms=2)
@@ -237,17 +245,39 @@ def test_a_log_that_cannot_be_filled_is_replaced_by_a_snapshot_past_its_end(new_
     node, *others = cluster
     assert node.stop() == 0
     life = (node.data_dir / "life").read_bytes()
-    if lost.startswith("entries"):
+    if lost in HEADER_OFFSETS:
+        flip(live_segments(node)[1], HEADER_OFFSETS[lost])
+    elif lost == "the oldest segment":
+        live_segments(node)[0].unlink()
+    elif lost == "the active segment's header":
+        flip(live_segments(node)[-1], 20)
+    else:
         spoil_text(node, "<kept>")
         assert asked(others[0], "DELETE", "/rooms/general").is_success
         for other in others:
             wait_for("compaction", lambda other=other: other.get("/raft").json()["FirstIndex"] > 306, 60)
-    else:
-        flip(live_segments(node)[1], 20)
     node.start()
     node.wait_ready()
     assert "Receiving a snapshot" in node.said()
-    assert (node.data_dir / "life").read_bytes() == life
+    has_recovered = (node.data_dir / "life").read_bytes() != life
+    assert has_recovered == (lost == "the active segment's header")
+    assert_healthy(cluster)
+
+
+def test_a_node_that_still_serves_is_not_restarted_while_the_cluster_needs_it(new_cluster):
+    cluster = new_cluster(3, *SMALL)
+    with_tables(cluster, scrub_period_ms=2000)
+    node, away = cluster.followers()
+    assert away.stop() == 0
+    wait_for("it knows", lambda: not node.get("/raft").json()["Members"][away.id - 1]["Connected"])
+    processes = node.processes()
+    spoil_table(node)
+    wait_for("it waits", lambda: "the other voters are no majority" in node.said())
+    node.must_post("general", "it still serves")  # A new room would need the table.
+    assert (node.processes(), node.metrics()["raftchat_store_damaged_files"] > 0) == (processes, True)
+    away.start()
+    wait_for("the repair", lambda: "Replacing the snapshots and the table" in node.said(), 60)
+    away.wait_ready()
     assert_healthy(cluster)
 
 

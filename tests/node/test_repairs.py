@@ -24,6 +24,7 @@ from raftchat.node.repair.donors import Donors, Unrepaired
 from raftchat.node.repair.scrub import SLOTS, ScrubSchedule
 from raftchat.peers.security import PeerSecurity
 from raftchat.peers.snapshot_protocol import BadTransfer, Manifest
+from raftchat.raft import Membership
 from tests.support.storage.data_dir import DataDir, flip, new_segment_id
 
 URLS = [f"http://127.0.0.1:{port}" for port in (1, 2, 3)]
@@ -95,7 +96,7 @@ class Three:
         yield Answer(fields, self.change(data))
 
     def repair(self) -> bool:
-        outcome = at_start.repair_at_start(CONFIG, str(self.own.path), (), PeerSecurity(), "", 0)
+        outcome = at_start.repair_at_start(CONFIG, str(self.own.path), (), PeerSecurity(), (), "", 0)
         assert outcome is not RepairOutcome.NOTHING_FOUND
         return outcome is RepairOutcome.REPAIRED
 
@@ -218,12 +219,71 @@ def test_only_a_snapshot_past_all_that_may_have_been_acknowledged_replaces_the_l
     three.second.post("a", 10)
     three.second.seal()
     asked = []
-    three.receive = lambda peer, index: asked.append(index)
-    assert not three.repair()
+    three.receive = lambda peer, index: asked.append(index) or received(three, 70)
+    assert three.repair()
+    reason = incarnation.resume(str(three.own.path)).recovering
     if lost == "the active segment":
-        assert asked == []
+        assert (asked, reason) == ([59], incarnation.LOST_END)
     else:
         assert 60 <= asked[0] <= 70
+        assert reason == incarnation.NOT_RECOVERING
+
+
+def received(three: Three, index: int, term: int = 3) -> Manifest:
+    Incoming(str(three.own.path)).begin(b"", {})
+    return Manifest(index, term, "", 0, (), ())
+
+
+def test_the_commit_index_of_a_copy_is_not_trusted(three):
+    """Its log was copied with an entry that a later leader replaced, and its hard state after that."""
+    three.post(5)
+    three.own.post("a")
+    three.own.close(commit=9)
+    for member in three.all[1:]:
+        member.term = 4
+        member.post("a", 4)
+        member.seal()
+    incarnation.begin(str(three.own.path), incarnation.COPIED)
+    before, asked = three.own.log_path().read_bytes(), []
+    three.receive = lambda peer, index: asked.append(index) or received(three, 9)
+    assert three.repair()
+    assert (three.own.log_path().read_bytes(), asked) == (before, [9])
+
+
+def test_a_member_of_two_voters_does_not_give_up_the_end_of_its_log(three, monkeypatch, caplog):
+    monkeypatch.setattr(at_start, "_newest_membership", lambda *_: Membership({1: URLS[0], 2: URLS[1]}, {3: URLS[2]}))
+    three.post(5)
+    three.second.seal()
+    three.own.close()
+    flip(three.own.log_path(), 20)
+    assert not three.repair()
+    assert "with fewer than three voters" in caplog.text
+    assert not incarnation.resume(str(three.own.path)).recovering
+
+
+def test_compacted_entries_that_no_start_replays_are_left_to_the_running_node(three):
+    three.post(60)
+    three.own.seal()
+    three.second.remove("a")
+    three.second.seal()
+    three.second.compact(0, 1)
+    three.down.add(3)
+    path, offset = three.own.place(4)
+    three.own.close()
+    flip(path, offset + 60)
+    outcome = at_start.repair_at_start(CONFIG, str(three.own.path), (), PeerSecurity(), (), str(path), 0)
+    assert (outcome, str(path) in _log.suspects) == (RepairOutcome.NOTHING_FOUND, True)
+
+
+def test_reading_past_the_page_cache_finds_the_same_gaps(three):
+    three.post(90)
+    for index in (1, 30, 31):
+        flip(three.third.place(index)[0], three.third.place(index)[1] + 60)
+    segment = three.third.log.segments()[0]
+    file = segment_files.read_header(segment.path)
+    found = segment_gaps.survey(file, segment.last_index, from_disk=True)
+    assert [(gap.first_index, gap.last_index) for gap in found.gaps] == [(1, 1), (30, 31)]
+    assert found == segment_gaps.survey(file, segment.last_index)
 
 
 def test_the_term_rises_to_that_of_a_snapshot_that_replaces_the_log(three):
@@ -232,7 +292,7 @@ def test_the_term_rises_to_that_of_a_snapshot_that_replaces_the_log(three):
     three.own.close()
     flip(three.own.path / "log" / "00000001-00000000000000000001.log", 20)
     three.second.seal()
-    three.receive = lambda peer, index: Incoming(str(three.own.path)).begin(b"", {}) or Manifest(60, 9, "", 0, (), ())
+    three.receive = lambda peer, index: received(three, 60, term=9)
     assert three.repair()
     assert max(hard_state.read_slots(str(three.own.path))).term == 9
 
@@ -278,7 +338,7 @@ def test_only_snapshots_and_their_tables_are_given(three, name):
         three.second.donor.answer({"Want": "stored", "Name": name, "Offset": 0})
 
 
-def with_tables(three: Three) -> Path:
+def with_tables(three: Three, *, is_compacted: bool = True) -> Path:
     """Node 1 has snapshots of entries 22 and 42, and node 2 one of 32. Returns the file that both of node 1's need."""
     for member in three.all:
         member.say(raise_level(3))
@@ -287,6 +347,8 @@ def with_tables(three: Three) -> Path:
     for member in (three.own, three.second, three.own):
         member.seal()
         three.post(10)
+    if is_compacted:
+        three.own.compact(0, 0)
     three.own.close()
     (table,) = three.own.path.glob("snapshots/*.table")
     flip(table, 5000)
@@ -294,7 +356,7 @@ def with_tables(three: Three) -> Path:
 
 
 def test_a_snapshot_of_another_member_is_used_with_the_own_log(three, tmp_path):
-    with_tables(three)
+    with_tables(three, is_compacted=False)
     three.third.seal()
     flip(next(three.second.path.glob("snapshots/*.table")), 5000)
     assert three.repair(), "node 3 has an intact one"
@@ -302,7 +364,7 @@ def test_a_snapshot_of_another_member_is_used_with_the_own_log(three, tmp_path):
 
 
 def test_a_snapshot_in_the_middle_of_a_segment_can_be_verified_and_copied(three, tmp_path):
-    with_tables(three)
+    with_tables(three, is_compacted=False)
     assert three.repair()
     entries, recovering, state = three.opened()
     assert (entries, recovering, state.applied_index) == (three.second.entries(), incarnation.NOT_RECOVERING, 32)
@@ -311,6 +373,14 @@ def test_a_snapshot_in_the_middle_of_a_segment_can_be_verified_and_copied(three,
     for path in (three.own.path, tmp_path / "copy"):
         report = verify(str(path))
         assert (report.corrupt, report.warnings, report.last_index) == ([], [], 52)
+
+
+def test_a_node_that_has_its_whole_log_does_not_wait_for_the_others(three):
+    with_tables(three, is_compacted=False)
+    three.down |= {2, 3}
+    assert three.repair()
+    assert three.opened()[0] == three.second.entries()
+    assert not [*three.own.path.glob("snapshots/*")]
 
 
 def test_a_snapshot_of_another_term_than_the_own_entry_is_not_taken(three, caplog):

@@ -20,8 +20,9 @@ class NodeFailed(Exception):
 class Damaged(NodeFailed):
     """The log or a snapshot is damaged, which the other members may be able to repair."""
 
-    def __init__(self, message: str, path: str = "", *, is_fatal: bool = True) -> None:
-        """`path`: the file, if it is known. `is_fatal`: the node cannot run unless the repair succeeds."""
-        super().__init__(CORRUPT, message)
+    def __init__(self, message: str, path: str = "", *, is_fatal: bool = True, code: int = CORRUPT) -> None:
+        """`path`: the file, if known, or the log's directory if it lacks one.
+        `is_fatal`: the node cannot run unless the repair succeeds."""
+        super().__init__(code, message)
         self.path = path
         self.is_fatal = is_fatal

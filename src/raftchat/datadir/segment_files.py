@@ -15,7 +15,7 @@ from struct import Struct
 
 import xxhash
 
-from raftchat._log import CorruptLog, ForeignFile, NewerFormat
+from raftchat._log import CorruptLog, ForeignFile, LogError, NewerFormat
 from raftchat.log.check import Place
 
 INDEX_MAX = 2**63 - 1
@@ -139,6 +139,13 @@ def has_corrupt_version(path: str) -> bool:
     with open(path, "rb") as file:
         header = file.read(_COMPACTED.size + _CHECKSUM.size)
     return any(_checksum_matches(bytes([version]) + header[1:]) for version in (1, 2, 3))
+
+
+def is_damaged_header(error: LogError) -> bool:
+    """Whether a segment is called foreign or newer because its first bytes are wrong. Raises OSError."""
+    if isinstance(error, NewerFormat):
+        return has_corrupt_version(error.path)
+    return isinstance(error, ForeignFile) and error.offset == 0
 
 
 def pack_header(file: SegmentFile, edits: int) -> bytes:

@@ -17,7 +17,7 @@ import xxhash
 
 from raftchat._log import RECORD_HEADER_BYTES, Segment
 from raftchat.datadir.segment_files import SegmentFile, new_segment_id, pack_header
-from raftchat.datadir.segment_records import WINDOW_BYTES, Records
+from raftchat.datadir.segment_records import WINDOW_BYTES, Records, UncachedRecords
 from raftchat.log.check import Place, find, walk
 
 _SALT = Struct("<QQ")
@@ -69,10 +69,15 @@ class Excerpt(NamedTuple):
     """Every entry is there as it was written. Otherwise compaction has dropped or blanked what was removed."""
 
 
-def survey(file: SegmentFile, last_index: int, on_bytes: Callable[[int], None] = lambda count: None) -> Survey:
-    """Check the records up to `last_index`, which for a compacted segment must be its last. Raises OSError."""
+def survey(
+    file: SegmentFile, last_index: int, on_bytes: Callable[[int], None] = lambda count: None, *, from_disk: bool = False
+) -> Survey:
+    """Check the records up to `last_index`, which for a compacted segment must be its last. Raises OSError.
+
+    `from_disk`: past the page cache.
+    """
     stretches, gaps = [], []
-    with Records(file, on_bytes=on_bytes) as records:
+    with (UncachedRecords if from_disk else Records)(file, on_bytes=on_bytes) as records:
         while True:
             start = records.place
             fault = records.walk(last_index)

@@ -7,8 +7,11 @@ Reads with pread, not through a mapping: a bad sector is an OSError here. Does n
 from __future__ import annotations
 
 import errno
+import fcntl
+import mmap
 import os
 from collections.abc import Callable, Iterator
+from contextlib import suppress
 from dataclasses import dataclass
 
 from raftchat._log import RECORD_HEADER_BYTES
@@ -135,6 +138,22 @@ class Records:
         if offset > self._reported:
             self._on_bytes(offset - self._reported)
             self._reported = offset
+
+
+class UncachedRecords(Records):
+    """Reads from the disk, also pages that some process has mapped, which `forget_cache` cannot drop."""
+
+    def __enter__(self) -> Records:
+        with suppress(OSError):  # Some file systems have no direct I/O, such as those in memory.
+            fcntl.fcntl(self._fd, fcntl.F_SETFL, os.O_DIRECT)
+        return self
+
+    def _read(self, offset: int, size: int) -> bytes:
+        # Direct I/O needs an offset, a size and a buffer that are aligned.
+        skipped = offset % PAGE_BYTES
+        with mmap.mmap(-1, (skipped + size) // PAGE_BYTES * PAGE_BYTES + PAGE_BYTES) as buffer:
+            count = os.preadv(self._fd, [buffer], offset - skipped)
+            return buffer[skipped : max(skipped, min(count, skipped + size))]
 
 
 def check_sealed(records: Records, last_index: int) -> list[Fault]:

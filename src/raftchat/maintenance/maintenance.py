@@ -147,6 +147,8 @@ class Maintenance:
         scarce = full or self._ballast.is_filling
         if scarce and not self._was_scarce:
             log.warning("The disk is full, or nearly: obsolete files are deleted without waiting for --delete-grace")
+        if obsolete != self._obsolete:
+            log.warning("Obsolete files are deleted at once, as one is damaged: repeat any copy that is under way")
         if scarce or obsolete != self._obsolete:
             self._end_grace(view)
         self._was_scarce, self._obsolete = scarce, obsolete

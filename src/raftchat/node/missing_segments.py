@@ -9,7 +9,7 @@ from raftchat import _log
 from raftchat.chat.apply import advance
 from raftchat.chat.errors import BadEntry
 from raftchat.chat.state import ChatState
-from raftchat.console.exits import CORRUPT, NodeFailed
+from raftchat.console.exits import Damaged
 from raftchat.datadir import missing_segments, snapshot
 
 
@@ -25,7 +25,7 @@ def require_oldest(log_directory: str, opened: _log.Log, state: ChatState, snaps
     if not 0 < first_id < base_index or _was_removed_since(log_directory, opened, state, base_index):
         return
     reason = missing_segments.describe(log_directory, base_index, first_id, snapshot.load(snapshot_path).segments)
-    raise NodeFailed(CORRUPT, f"{log_directory}: {reason}; {missing_segments.REMEDY}")
+    raise Damaged(f"{log_directory}: {reason}; {missing_segments.REMEDY}", log_directory)
 
 
 def _was_removed_since(log_directory: str, opened: _log.Log, state: ChatState, base_index: int) -> bool:

@@ -45,9 +45,11 @@ def _log_explained() -> Iterator[None]:
         raise Damaged(str(error), error.path) from error
     except _log.NewerFormat as error:
         if segment_files.has_corrupt_version(error.path):
-            raise NodeFailed(CORRUPT, f"{error.path}, byte 0: {segment_files.BAD_CHECKSUM}") from error
+            raise Damaged(f"{error.path}, byte 0: {segment_files.BAD_CHECKSUM}", error.path) from error
         raise NodeFailed(CANNOT_START, str(error)) from error
     except _log.LogError as error:
+        if segment_files.is_damaged_header(error):
+            raise Damaged(str(error), error.path, code=CANNOT_START) from error
         raise NodeFailed(CANNOT_START, str(error)) from error
 
 

@@ -67,12 +67,12 @@ from raftchat.node.workers import Workers
 from raftchat.peers.cluster_info import fetch
 from raftchat.peers.codec import AnyMessage, Attempt, AttemptAnswer, Signal
 from raftchat.peers.file_transfer import FileServer
-from raftchat.peers.hang_up import hanging_up
 from raftchat.peers.security import PeerFiles
 from raftchat.peers.signal_relay import SignalRelay
 from raftchat.peers.snapshot_files import SnapshotFiles
 from raftchat.peers.transport import LocalNode, PeerEvents, Peers
 from raftchat.raft import FollowerStatus, Persisted, Raft
+from raftchat.raft.quorum import majority
 
 log = logging.getLogger("raftchat.node.raft_process")  # __name__ is "__main__"
 
@@ -153,10 +153,9 @@ class RaftProcess:
         # A node that can run with the damage tries only once, so that it is soon back.
         patience_ms = self._config.repair_patience_ms if damage["is_fatal"] else 0
         cluster = child.settings.get("cluster", ())
-        with hanging_up(child.fds["peer"]):
-            outcome = repair_at_start(
-                self._config, child.data_dir, cluster, self._security, damage["path"], patience_ms
-            )
+        outcome = repair_at_start(
+            self._config, child.data_dir, cluster, self._security, child.fds["peer"], damage["path"], patience_ms
+        )
         self._send_control({"Type": "repaired", "Outcome": outcome})
 
     def _new_core(self, node_log: NodeLog, random: Random) -> Raft:
@@ -309,6 +308,10 @@ class RaftProcess:
             if self._driver.step_down(StepDownReason.FILES):
                 self._turns.wake()
 
+        def can_be_spared() -> bool:
+            voters = self._raft.membership.voters
+            return sum(self._peers.connected(node) for node in voters if node != child.node_id) >= majority(len(voters))
+
         rate = config.scrub_rate_max_bytes_per_s
         node = RunningNode(
             committed,
@@ -318,6 +321,7 @@ class RaftProcess:
             maintenance.distrust,
             self._files.check,
             partial(call_on_loop, self._loop, step_down),
+            partial(call_on_loop, self._loop, can_be_spared),
             lambda path: self._send_control({"Type": "damaged", "Path": path}),
             lambda: IoThrottle(self._flushes, rate, rate / 8),
         )

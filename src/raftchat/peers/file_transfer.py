@@ -37,6 +37,8 @@ log = logging.getLogger(__name__)
 
 FAILURES = (OSError, HandshakeFailed, BadTransfer)
 """What a request to a peer may raise."""
+AnswerRepair = Callable[[dict[str, Any]], tuple[dict[str, Any], bytes]]
+"""From a request to the head and the bytes of its answer."""
 CONNECTIONS_MAX = 256
 """Requests that a node answers at once. Further connections are closed."""
 
@@ -93,8 +95,8 @@ class FileServer:
     def __init__(self, holder: Holder, timeout_s: float) -> None:
         self._holder = holder
         self._timeout_s = timeout_s
-        self.answer_repair: Callable[[dict[str, Any]], tuple[dict[str, Any], bytes]] | None = None
-        """Returns the head and the bytes of an answer. Set once, before the first request."""
+        self.answer_repair: AnswerRepair | None = None
+        """Set once, before the first request."""
         self._slots = threading.Semaphore(CONNECTIONS_MAX)
 
     def take(self, welcome: Welcome, transport: asyncio.Transport, tls: Tls | None) -> None:
@@ -112,17 +114,11 @@ class FileServer:
 
     def _run(self, welcome: Welcome, sock: socket.socket, tls: Tls | None) -> None:
         stream = sock if tls is None else TlsSocket(sock, tls)
-        frames = Frames(welcome.session.dialled if welcome.session is not None else None)
-        frames.feed(welcome.trailing)
         try:
             with sock, contextlib.suppress(ConnectionError, TimeoutError):  # The peer will ask again.
                 sock.settimeout(self._timeout_s)
-                stream.sendall(welcome.reply)
-                while (request := frames.next()) is None:
-                    if not (data := stream.recv(READ_SIZE_BYTES)):
-                        return
-                    frames.feed(data)
-                self._answer(welcome, stream, request)
+                if (request := read_request(stream, welcome)) is not None:
+                    self._answer(welcome, stream, request)
         except (BadTransfer, OSError) as error:
             log.warning("Cannot answer a peer's request for files: %s", error, extra={"peer": welcome.peer})
         finally:
@@ -147,17 +143,28 @@ class FileServer:
                         stream.sendall(frame({"Size": os.fstat(file.fileno()).st_size}, mac))
                         _send(stream, file)
                     else:
-                        data = _piece(file, request.get("Offset"), request.get("Size"))
-                        stream.sendall(frame(_head(data), mac) + data)
+                        send_piece(stream, welcome, {}, _piece(file, request.get("Offset"), request.get("Size")))
             case {"Want": "entries" | "snapshot" | "stored"} if self.answer_repair is not None:
-                fields, data = self.answer_repair(request)
-                stream.sendall(frame(fields | _head(data), mac) + data)
+                send_piece(stream, welcome, *self.answer_repair(request))
             case _:
                 raise BadTransfer("an unknown or malformed request")
 
 
-def _head(data: bytes) -> dict[str, Any]:
-    return {"Size": len(data), "Hash": hashlib.sha256(data).hexdigest()}
+def read_request(stream: socket.socket | TlsSocket, welcome: Welcome) -> dict[str, Any] | None:
+    """Send the handshake's reply, and read the request. None: the peer has closed the connection."""
+    frames = Frames(welcome.session.dialled if welcome.session is not None else None)
+    frames.feed(welcome.trailing)
+    stream.sendall(welcome.reply)
+    while (request := frames.next()) is None:
+        if not (data := stream.recv(READ_SIZE_BYTES)):
+            return None
+        frames.feed(data)
+    return request
+
+
+def send_piece(stream: socket.socket | TlsSocket, welcome: Welcome, fields: dict[str, Any], data: bytes) -> None:
+    mac = welcome.session.accepted if welcome.session is not None else None
+    stream.sendall(frame(fields | {"Size": len(data), "Hash": hashlib.sha256(data).hexdigest()}, mac) + data)
 
 
 def _piece(file: IO[bytes], offset: Any, size_bytes: Any) -> bytes:

@@ -290,7 +290,7 @@ class Supervisor:
         elif message["Type"] == "repaired" and self._repair is not None:
             self._repair.outcome = control.RepairOutcome(message["Outcome"])
         elif message["Type"] == "failed" and message.get("Damaged") is not None:
-            self._failure = Damaged(message["Message"], message["Damaged"])
+            self._failure = Damaged(message["Message"], message["Damaged"], code=message["Code"])
         elif message["Type"] == "failed":
             self._failure = NodeFailed(message["Code"], message["Message"])
 

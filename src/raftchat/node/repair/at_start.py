@@ -3,10 +3,10 @@
 In the order of their cost:
 
 1. Gaps in the entries that a start replays are filled in place.
-2. A damaged snapshot or table is replaced by another member's. This node keeps its own log.
+2. A damaged snapshot or table is replaced by another member's, or else by an older snapshot. The log stays.
 3. If that is not enough, log and snapshots are replaced by those of a member whose snapshot is past the log's end.
 
-Each step keeps the vote and all entries that this node may have acknowledged.
+Each step keeps the vote. If entries that this node may have acknowledged are lost, it recovers before it votes again.
 """
 
 from __future__ import annotations
@@ -14,26 +14,20 @@ from __future__ import annotations
 import logging
 import os
 import time
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from contextlib import closing, contextmanager, suppress
 from dataclasses import replace
+from functools import cache, partial
+from itertools import takewhile
 from typing import Any
 
 from raftchat import _log
 from raftchat.chat.errors import NewerState
 from raftchat.chat.state import ChatState
 from raftchat.config import Config
-from raftchat.datadir import (
-    hard_state,
-    identity,
-    incarnation,
-    incoming,
-    segment_files,
-    segment_gaps,
-    snapshot,
-    table_files,
-)
+from raftchat.datadir import hard_state, identity, incarnation, incoming, segment_gaps, snapshot, table_files
 from raftchat.datadir.errors import StorageError
+from raftchat.datadir.files import sync_directory
 from raftchat.datadir.hard_state import HardStateFile, OsFile
 from raftchat.datadir.identity import Identity
 from raftchat.datadir.incoming import Incoming
@@ -41,11 +35,14 @@ from raftchat.datadir.ownership import hard_state_path, log_directory, snapshots
 from raftchat.datadir.reconcile import last_membership
 from raftchat.datadir.segment_files import INDEX_MAX, SegmentFile, new_segment_id
 from raftchat.datadir.segment_gaps import Gap
-from raftchat.datadir.segment_records import Records, check_tail
 from raftchat.ipc.control import RepairOutcome
 from raftchat.node.files.members import ask_at
+from raftchat.node.repair import closed_log
+from raftchat.node.repair.donor import Donor, snapshot_fault, table_fault
 from raftchat.node.repair.donors import Donors, Unrepaired
+from raftchat.peers import handshake
 from raftchat.peers.file_transfer import FAILURES, Answer
+from raftchat.peers.repair_port import serving_repairs
 from raftchat.peers.security import PeerSecurity
 from raftchat.peers.snapshot_protocol import Manifest
 from raftchat.peers.snapshot_receiver import SnapshotReceiver
@@ -58,25 +55,35 @@ _UNUSABLE = (StorageError, _log.LogError, OSError, ValueError, NewerState)
 
 
 def repair_at_start(
-    config: Config, data_dir: str, cluster: Sequence[str], security: PeerSecurity, suspect: str, patience_ms: int
+    config: Config,
+    data_dir: str,
+    cluster: Sequence[str],
+    security: PeerSecurity,
+    listening_fds: Iterable[int],
+    suspect: str,
+    patience_ms: int,
 ) -> RepairOutcome:
-    """Opening the directory afterwards names what is left.
+    """Meanwhile, it answers the other members' repairs. Opening the directory afterwards names what is left.
 
-    `cluster`: the URLs of --cluster. `suspect`: the path of a file that was found damaged, or empty.
+    `cluster`: the URLs of --cluster. `suspect`: the path that was found damaged, or empty.
     `patience_ms`: how long to go on trying, for example while the other members are down.
     """
     try:
-        own = identity.load(data_dir)
-        assert own is not None, "prepared by the supervisor"
-        urls = _other_members(data_dir, own, cluster)
+        repair = _Repair(config, data_dir, cluster, security, suspect)
     except (StorageError, OSError):
         return RepairOutcome.FAILED
-    if not urls:
+    if not repair.others():
         return RepairOutcome.FAILED
     if incoming.is_complete(data_dir):
         return RepairOutcome.NOTHING_FOUND  # A received snapshot is about to replace the files.
-    repair = _Repair(config, data_dir, own, urls, security, suspect)
-    deadline_s, pause_s, logged = time.monotonic() + patience_ms / 1000, RETRY_MIN_S, ""
+    committed = partial(closed_log.committed, log_directory(data_dir), repair.commit_index)
+    donor = Donor(snapshots_directory(data_dir), committed, want_snapshots=lambda index: None)
+    with serving_repairs(listening_fds, repair.accepted, security, donor.answer, config.transfer_timeout_ms / 1000):
+        return _try_until(time.monotonic() + patience_ms / 1000, repair)
+
+
+def _try_until(deadline_s: float, repair: _Repair) -> RepairOutcome:
+    pause_s, logged = RETRY_MIN_S, ""
     while True:
         try:
             repair.attempt()
@@ -93,33 +100,40 @@ def repair_at_start(
         pause_s = min(2 * pause_s, RETRY_MAX_S)
 
 
-def _other_members(data_dir: str, own: Identity, cluster: Sequence[str]) -> dict[int, str]:
-    """By the newest membership that can be read, and by --cluster for those that it lacks."""
-    members: Mapping[int, str] = own.members
-    index = 0
+def _newest_membership(data_dir: str, own: Identity) -> Membership:
+    """Of those that can be read. A later one may lie behind the damage."""
+    membership, index = Membership(own.members), 0
     for path in snapshot.paths(snapshots_directory(data_dir)):
         with suppress(StorageError, OSError, ValueError):
             found = snapshot.load(path)
-            members, index = Membership.decode(found.membership).members, found.index
+            membership, index = Membership.decode(found.membership), found.index
             break
-    if (later := last_membership(log_directory(data_dir), index)) is not None:
-        members = Membership.decode(later).members
-    urls = {node: url for node, url in enumerate(cluster, 1) if url} | dict(members)
-    urls.pop(own.member_id, None)
-    return urls
+    later = last_membership(log_directory(data_dir), index)
+    return membership if later is None else Membership.decode(later)
 
 
 class _Repair:
     def __init__(
-        self, config: Config, data_dir: str, own: Identity, urls: dict[int, str], security: PeerSecurity, suspect: str
+        self, config: Config, data_dir: str, cluster: Sequence[str], security: PeerSecurity, suspect: str
     ) -> None:
+        """Raises StorageError, OSError."""
+        own = identity.load(data_dir)
+        assert own is not None, "prepared by the supervisor"
         self._config = config
         self._data_dir = data_dir
         self._log_directory, self._snapshots = log_directory(data_dir), snapshots_directory(data_dir)
         self._own = own
-        self._urls = urls
         self._security = security
         self._suspect = suspect
+        membership = _newest_membership(data_dir, own)
+        self._voters = len(membership.voters)
+        self._urls = {node: url for node, url in enumerate(cluster, 1) if url} | dict(membership.members)
+        self._urls.pop(own.member_id, None)
+        # The files of a copy are from different times: its commit index may lie above entries that were replaced.
+        self._is_trusted = not incarnation.resume(data_dir).recovering
+        self._stored_commit_index = max(hard_state.commit_hint(data_dir), *self._snapshot_indexes(), 0)
+        self.commit_index = self._stored_commit_index if self._is_trusted else 0
+        """The entries up to it are the committed ones, as far as they can be read."""
         self._donors = Donors(self)
         self._timed_out_s: dict[int, float] = {}
         self.has_repaired = False
@@ -137,55 +151,61 @@ class _Repair:
             self._timed_out_s[peer] = time.monotonic()
             raise
 
+    def accepted(self) -> handshake.Accepted:
+        own, keys, nonce = self._own, self._security.keys, self._security.nonce()
+        return handshake.Accepted(
+            own.cluster_id, own.member_id, lambda: self._urls, epoch=own.epoch, keys=keys, nonce=nonce
+        )
+
     def attempt(self) -> None:
         """Raises Unrepaired, and as reading and writing the files does."""
-        indexes = [snapshot.index_of(path) for path in snapshot.paths(self._snapshots)[:2]]
-        commit_index = max(hard_state.commit_hint(self._data_dir), *indexes, 0)
-        older_index = min(indexes, default=0)
+        lacks_segments = self._suspect == self._log_directory
         try:
-            if self._fill_gaps(older_index, commit_index) and self._keep_log(older_index, commit_index):
+            if self._is_trusted and not lacks_segments and self._fill_gaps() and self._keep_log():
                 return
         except _log.CorruptLog as error:
             log.error("The log cannot be repaired in place: %s", error)
-        self._replace_all(self._last_index_max(commit_index))
+        self._replace_all()
+
+    def _snapshot_indexes(self) -> list[int]:
+        """Of the two newest."""
+        return [snapshot.index_of(path) for path in snapshot.paths(self._snapshots)[:2]]
+
+    def _require_recovery_possible(self) -> None:
+        if self._voters < 3:
+            raise Unrepaired("the end of the log is lost, and with fewer than three voters no member can recover")
 
     # 1. Gaps
 
-    def _fill_gaps(self, older_index: int, commit_index: int) -> bool:
-        """False: the others have compacted some of the lost entries. Raises CorruptLog if a whole segment is lost."""
-        live, _ = segment_files.chain([*map(segment_files.read_header, segment_files.paths(self._log_directory))])
+    def _fill_gaps(self) -> bool:
+        """False: the others have compacted entries that a start replays. Raises CorruptLog for a lost segment."""
+        live, snapshot_index = closed_log.live_segments(self._log_directory), max(self._snapshot_indexes(), default=0)
         for file, following in zip(live, [*live[1:], None], strict=False):
-            if file.revision:
+            is_replayed = following is None or following.base_index > snapshot_index + 1
+            if file.revision or not (is_replayed or file.path == self._suspect):
                 continue
             if following is None:
-                gaps = self._gaps_of_active(file, commit_index)
-            elif following.base_index > older_index + 1 or file.path == self._suspect:
-                gaps = segment_gaps.survey(file, following.base_index - 1).gaps
+                gaps = closed_log.gaps_of_active(file, self.commit_index)
             else:
-                continue
-            if not all(self._fill(file, gap, commit_index, is_active=following is None) for gap in gaps):
-                return False
+                gaps = segment_gaps.survey(file, following.base_index - 1).gaps
+            if not all(self._fill(file, gap, is_active=following is None) for gap in gaps):
+                if is_replayed:
+                    return False
+                _log.suspects.add(file.path)  # The running node can rewrite this one segment.
         return True
 
-    def _gaps_of_active(self, file: SegmentFile, commit_index: int) -> list[Gap]:
-        with Records(file) as records:
-            if check_tail(records, commit_index)[0] is None:
-                return []  # At most a torn tail, which a start cuts off.
-        *gaps, end = segment_gaps.survey(file, INDEX_MAX).gaps
-        return [*gaps, replace(end, last_index=commit_index)] if end.first_index <= commit_index else gaps
-
-    def _fill(self, file: SegmentFile, gap: Gap, commit_index: int, *, is_active: bool) -> bool:
+    def _fill(self, file: SegmentFile, gap: Gap, *, is_active: bool) -> bool:
         fetched = self._donors.entries(gap.first_index, gap.last_index)
         if not fetched.is_whole:
             return False
-        if gap.last_index > commit_index:
+        if gap.last_index > self.commit_index:
             # This log may have had other entries there. Equal terms of the next entry rule that out (Log Matching).
             following = self._donors.entries(gap.last_index + 1, gap.last_index + 1)
             if not following.is_whole or segment_gaps.last_term(following.records) != gap.next_term:
                 return False
-        if is_active and gap.end is None and not self._ends_with(file, gap, fetched.records):
-            if len(self._urls) < 2:
-                raise Unrepaired("the end of the log is lost, and a member of a cluster of two cannot recover")
+        if is_active and gap.end is None and closed_log.used_bytes(file, gap) != len(fetched.records.rstrip(b"\0")):
+            # The damaged bytes do not end where the committed entries do, so they may have held further ones.
+            self._require_recovery_possible()
             incarnation.begin(self._data_dir, incarnation.LOST_END)
         if not segment_gaps.fill(file, gap, fetched.records):
             return False
@@ -196,57 +216,56 @@ class _Repair:
         self.has_repaired = True
         return True
 
-    @staticmethod
-    def _ends_with(file: SegmentFile, gap: Gap, records: bytes) -> bool:
-        """Whether the damaged bytes end where these records do. Otherwise they may have held further entries."""
-        return _used_bytes(file, gap) == len(records.rstrip(b"\0"))
-
     # 2. Snapshot and table
 
-    def _keep_log(self, older_index: int, commit_index: int) -> bool:
+    def _keep_log(self) -> bool:
         """Whether the log has a usable snapshot now. False: the others have only snapshots past its end."""
-        paths = snapshot.paths(self._snapshots)
-        with closing(self._open_log(commit_index)) as own:
-            if self._is_intact(paths[0]) if paths else own.first_index == 1:
+        paths, fault_of = snapshot.paths(self._snapshots), partial(snapshot_fault, check_table=cache(table_fault))
+        with closing(self._open_log()) as own:
+            fault = fault_of(paths[0]) if paths else "there is none" * (own.first_index > 1)
+            if not fault:
                 return True
+            log.error("The newest snapshot cannot be used: %s", fault)
             # Compaction has dropped what only a snapshot before the older one would refer to.
-            first_index = max(older_index, own.first_index - 1, 1)
+            first_index = max(min(self._snapshot_indexes(), default=0), own.first_index - 1, 1)
             reasons, newest_index = [], 0
-            for peer, name, its_newest_index in self._donors.snapshots(first_index, own.last_index):
-                newest_index = max(newest_index, its_newest_index)
-                if name is not None:
+            for offer in self._donors.snapshots(first_index, own.last_index):
+                newest_index = max(newest_index, offer.newest_index)
+                if offer.name is not None:
                     try:
-                        self._adopt(peer, name, own)
+                        self._adopt(offer.peer, offer.name, own)
                         return True
                     except (*FAILURES, *_UNUSABLE) as error:
                         Incoming(self._data_dir).discard()
-                        reasons.append(f"node {peer}: {error}")
+                        reasons.append(f"node {offer.peer}: {error}")
+            damaged = list(takewhile(fault_of, paths))
+            older_index = snapshot.index_of(paths[len(damaged)]) if len(damaged) < len(paths) else 0
+            if older_index >= own.first_index - 1:
+                log.info("Removing the damaged snapshots: the log replaces them", extra={"from_index": older_index + 1})
+                for path in damaged:
+                    os.unlink(path)
+                self.has_repaired = True
+                return True
             if newest_index > own.last_index:
                 return False
             raise Unrepaired("; ".join(reasons) or f"no member has offered a snapshot from entry {first_index} on")
 
-    def _open_log(self, commit_index: int) -> _log.Log:
-        size_bytes = self._config.segment_size_bytes
+    def _open_log(self) -> _log.Log:
         return _log.Log(
-            self._log_directory, new_segment_id=new_segment_id, segment_size_bytes=size_bytes, durable_hint=commit_index
+            self._log_directory,
+            new_segment_id=new_segment_id,
+            segment_size_bytes=self._config.segment_size_bytes,
+            durable_hint=self.commit_index,
         )
-
-    @staticmethod
-    def _is_intact(path: str) -> bool:
-        try:
-            for table in snapshot.load(path).tables:
-                table_files.verify(os.path.join(os.path.dirname(path), table.name))
-        except (StorageError, _log.LogError, OSError) as error:
-            log.error("The newest snapshot is damaged: %s", error)
-            return False
-        return True
 
     def _adopt(self, peer: int, name: str, own: _log.Log) -> None:
         """Stage a member's snapshot with its table, naming this node's segments. Opening the directory installs it."""
         staging = Incoming(self._data_dir)
         staging.discard()
         staging.begin(b"{}", {})
-        os.rmdir(staging.log_directory)  # Only what is staged is replaced.
+        # What is staged replaces the node's own, so an empty log must be gone for good.
+        os.rmdir(staging.log_directory)
+        sync_directory(staging.path)
         theirs = snapshot.decode(b"".join(self._donors.stored(peer, name)), name)
         if theirs.cluster_id != self._own.cluster_id or theirs.epoch > self._own.epoch:
             raise ValueError(f"{name} is of another cluster or epoch")
@@ -273,30 +292,23 @@ class _Repair:
 
     # 3. Everything
 
-    def _last_index_max(self, commit_index: int) -> int:
-        """No entry that this node has acknowledged is above it. Raises Unrepaired if that cannot be known."""
-        paths = segment_files.paths(self._log_directory)
-        if paths:
-            file = segment_files.read_header(paths[-1])
-            if file.revision:
-                last_index = file.last_index
-            else:
-                end = segment_gaps.survey(file, INDEX_MAX).gaps[-1]
-                last_index = end.first_index - 1 - (-_used_bytes(file, end) // _log.RECORD_HEADER_BYTES)
-            if last_index >= commit_index:
-                return last_index
-        raise Unrepaired("the end of the log is lost, so it is unknown what this node has acknowledged")
-
-    def _replace_all(self, last_index: int) -> None:
+    def _replace_all(self) -> None:
         """As a follower installs a snapshot. Its entry is committed, and so makes all of this node's obsolete."""
-        for offer in self._donors.snapshots(last_index, INDEX_MAX):
-            if offer.name is not None and (manifest := self._receive(offer.peer, last_index)) is not None:
+        last_index = closed_log.last_index_max(self._log_directory, self.commit_index) if self._is_trusted else None
+        may_forget = self._is_trusted and last_index is None
+        if may_forget:
+            self._require_recovery_possible()
+        index = max(last_index or self._stored_commit_index, 1)
+        for offer in self._donors.snapshots(index, INDEX_MAX):
+            if offer.name is not None and (manifest := self._receive(offer.peer, index)) is not None:
                 file = HardStateFile(OsFile(hard_state_path(self._data_dir)))
                 if manifest.term > file.term:
                     file.write(manifest.term, 0, file.commit)
+                if may_forget:
+                    incarnation.begin(self._data_dir, incarnation.LOST_END)
                 self.has_repaired |= Incoming(self._data_dir).complete(manifest.index)
                 return
-        raise Unrepaired(f"no member has sent a snapshot from entry {last_index} on")
+        raise Unrepaired(f"no member has sent a snapshot from entry {index} on")
 
     def _receive(self, peer: int, index: int) -> Manifest | None:
         """None: the transfer has stopped making progress."""
@@ -315,10 +327,3 @@ class _Repair:
             receiver.cancel()
             receiver.join()
         return manifests[0] if manifests else None
-
-
-def _used_bytes(file: SegmentFile, gap: Gap) -> int:
-    """From the start of the gap to the last byte of the file that is not zero."""
-    with Records(file) as records:
-        records.place = records.place._replace(offset=gap.offset)
-        return records.used_bytes()

@@ -4,6 +4,7 @@
 |---|---|
 | `{"Want":"entries","First":n,"Last":n}` | `{"Last":n,"Whole":bool,"Commit":n}` and an `Excerpt`'s records; or `{}` |
 | `{"Want":"snapshot","First":n,"Last":n}` | `{"Name":the newest in that range or null,"Newest":its highest index}` |
+| the same with `"Check":true` | only an intact one of the newest two in that range is named |
 | `{"Want":"stored","Name":…,"Offset":n}` | a piece of a snapshot or a file of its table, empty at the end; or `{}` |
 
 Only committed entries are given, so it does not matter whether this node leads, or has a leader.
@@ -18,6 +19,7 @@ from typing import Any, NamedTuple
 
 from raftchat._log import LogError, suspects
 from raftchat.datadir import segment_gaps, snapshot, table_files
+from raftchat.datadir.errors import StorageError
 from raftchat.datadir.segment_files import read_header
 from raftchat.datadir.segment_gaps import Excerpt
 from raftchat.maintenance.interfaces import Segment
@@ -56,7 +58,7 @@ class Donor:
                 commit_index = self._committed().commit_index
                 return {"Last": found.last_index, "Whole": found.is_whole, "Commit": commit_index}, found.records
             case {"Want": "snapshot", "First": int(first), "Last": int(last)}:
-                return self._snapshot(first, last), b""
+                return self._snapshot(first, last, checks=request.get("Check") is True), b""
             case {"Want": "stored", "Name": str(name), "Offset": int(offset)} if (
                 _is_stored(name) and 0 <= offset < 2**60
             ):
@@ -84,13 +86,33 @@ class Donor:
         except (LogError, FileNotFoundError):
             return None
 
-    def _snapshot(self, first_index: int, last_index: int) -> dict[str, Any]:
+    def _snapshot(self, first_index: int, last_index: int, *, checks: bool) -> dict[str, Any]:
         paths = snapshot.paths(self._directory)
-        fitting = (os.path.basename(path) for path in paths if first_index <= snapshot.index_of(path) <= last_index)
+        fitting = [path for path in paths if first_index <= snapshot.index_of(path) <= last_index][:2]
+        names = (os.path.basename(path) for path in fitting if not (checks and snapshot_fault(path)))
         newest = snapshot.index_of(paths[0]) if paths else 0
         if newest < first_index <= self._committed().commit_index:
             self._want_snapshots(first_index)
-        return {"Name": next(fitting, None), "Newest": newest}
+        return {"Name": next(names, None), "Newest": newest}
+
+
+def table_fault(path: str) -> str:
+    """Why this file of a table is unusable; empty: it is intact."""
+    try:
+        table_files.verify(path)
+    except (LogError, OSError) as error:
+        return str(error)
+    return ""
+
+
+def snapshot_fault(path: str, check_table: Callable[[str], str] = table_fault) -> str:
+    """The same for a snapshot with all of its table."""
+    try:
+        tables = snapshot.load(path).tables
+    except (StorageError, OSError) as error:
+        return str(error)
+    faults = (check_table(os.path.join(os.path.dirname(path), table.name)) for table in tables)
+    return next(filter(None, faults), "")
 
 
 def _is_stored(name: str) -> bool:

@@ -84,11 +84,15 @@ class Donors:
             raise BadTransfer("its records are not those that were asked for")
         return found, commit_index
 
-    def snapshots(self, first_index: int, last_index: int) -> Iterator[SnapshotOffer]:
-        """Asks one member after the other. One whose snapshots are all too old begins to take another."""
+    def snapshots(self, first_index: int, last_index: int, *, checked: bool = False) -> Iterator[SnapshotOffer]:
+        """Asks one member after the other. One whose snapshots are all too old begins to take another.
+
+        `checked`: it reads the whole table first, so the answer for a very large one may not come in time.
+        """
+        request = {"Want": "snapshot", "First": first_index, "Last": last_index, "Check": checked}
         for peer in self._members.others():
             try:
-                with self._members.ask(peer, {"Want": "snapshot", "First": first_index, "Last": last_index}) as answer:
+                with self._members.ask(peer, request) as answer:
                     fields = answer.fields
             except FAILURES:
                 continue

@@ -19,6 +19,7 @@ from raftchat.config import Config
 from raftchat.datadir import index_file, segment_gaps, snapshot, table_files
 from raftchat.datadir.errors import CorruptFile, StorageError
 from raftchat.datadir.file_store import FileStore
+from raftchat.datadir.files import free_bytes
 from raftchat.datadir.ownership import snapshots_directory
 from raftchat.datadir.segment_files import read_header
 from raftchat.datadir.segment_gaps import Survey
@@ -50,6 +51,8 @@ class RunningNode(NamedTuple):
     distrust_index: Callable[[int], None]
     check_upload: Callable[[str], None]
     step_down: Callable[[], object]
+    can_be_spared: Callable[[], bool]
+    """Whether a majority of the voters is connected, without this node."""
     restart: Callable[[str], None]
     """To replace the table that has this damaged file. The supervisor ignores it if that has failed recently."""
     new_throttle: Callable[[], IoThrottle]
@@ -136,7 +139,7 @@ class Repairer:
 
         for path, segment in self._live().items():
             if is_due(os.path.basename(path)) and path not in self._damaged:
-                self._check(path, on_bytes)
+                self._check(path, on_bytes, from_disk=True)
                 if segment is not None:
                     self._check_index(segment, on_bytes)
                 yield
@@ -161,10 +164,10 @@ class Repairer:
         except (StorageError, OSError):
             self._node.distrust_index(segment.sequence)
 
-    def _check(self, path: str, on_bytes: OnBytes = lambda count: None) -> bool:
+    def _check(self, path: str, on_bytes: OnBytes = lambda count: None, *, from_disk: bool = False) -> bool:
         """Whether the file is intact, or no longer needed. Otherwise it is noted for repair."""
         try:
-            fault = self._fault(path, on_bytes)
+            fault = self._fault(path, on_bytes, from_disk)
         except FileNotFoundError:
             return True  # It was replaced meanwhile. `maintenance/deleted_files.py` sees to other removals.
         except CorruptFile as error:
@@ -179,23 +182,28 @@ class Repairer:
             self._counters.damaged_files = len(self._damaged)
         return not fault
 
-    def _fault(self, path: str, on_bytes: OnBytes) -> str:
+    def _fault(self, path: str, on_bytes: OnBytes, from_disk: bool) -> str:
         if path.endswith(table_files.SUFFIX):
             table_files.verify(path, on_bytes)
         elif path.endswith(".snapshot"):
             snapshot.load(path)
             on_bytes(os.path.getsize(path))
-        elif (found := self._survey(path, on_bytes)) is not None and found.gaps:
+        elif (found := self._survey(path, on_bytes, from_disk=from_disk)) is not None and found.gaps:
             return f"{path}, byte {found.gaps[0].offset}: entry {found.gaps[0].first_index}: {found.gaps[0].reason}"
         return ""
 
-    def _survey(self, path: str, on_bytes: OnBytes = lambda count: None) -> Survey | None:
+    def _survey(self, path: str, on_bytes: OnBytes = lambda count: None, *, from_disk: bool) -> Survey | None:
         """None: the segment is not live any more."""
         committed = self._node.committed()
         segment = next((each for each in committed.segments if each.path == path), None)
         if segment is None:
             return None
-        return segment_gaps.survey(read_header(path), committed.last_index(segment), on_bytes)
+        return segment_gaps.survey(read_header(path), committed.last_index(segment), on_bytes, from_disk=from_disk)
+
+    def _gaps(self, path: str) -> Survey | None:
+        """Readers see the page cache, and the next boot sees the disk. Either may be damaged alone."""
+        found = self._survey(path, from_disk=False)
+        return found if found is None or found.gaps else self._survey(path, from_disk=True)
 
     # Repairing it
 
@@ -243,14 +251,14 @@ class Repairer:
     def _repair_segment(self, path: str) -> bool:
         """True: the gaps were filled in place. False: compaction is to replace the segment."""
         repairs = self._node.repairs
-        if path in repairs.rewrites or (found := self._survey(path)) is None:
+        if path in repairs.rewrites or (found := self._gaps(path)) is None:
             return False
         fetched = [self._donors.entries(gap.first_index, gap.last_index) for gap in found.gaps]
-        if not found.file.revision and all(each.is_whole for each in fetched):
+        if not found.gaps or (not found.file.revision and all(each.is_whole for each in fetched)):
             for gap, each in zip(found.gaps, fetched, strict=True):
                 if not segment_gaps.fill(found.file, gap, each.records):
                     raise Unrepaired(f"the others' entries from {gap.first_index} on do not fit into this log")
-            if (again := self._survey(path)) is not None and again.gaps:
+            if (again := self._gaps(path)) is not None and again.gaps:
                 raise Unrepaired("the file is still damaged after it was written")
             return True
         committed = self._node.committed()
@@ -266,12 +274,19 @@ class Repairer:
 
     def _replace_state(self, path: str) -> None:
         """The file is a snapshot, or belongs to a table."""
-        if path not in self._node.table_paths():
+        indexes = [snapshot.index_of(each) for each in snapshot.paths(self._snapshots)[:2]]
+        tables = self._node.table_paths()
+        if path not in tables:
             # The state in memory is whole, so two new snapshots make the file obsolete.
-            newest = max(map(snapshot.index_of, snapshot.paths(self._snapshots)), default=0)
-            self._node.repairs.want_snapshots(newest + 1)
+            self._node.repairs.want_snapshots(max(indexes, default=0) + 1)
             self._node.wake()
-        elif not any(self._donors.snapshots(0, 0)):
-            raise Unrepaired("no other member answers")
-        else:
-            self._node.restart(path)
+            return
+        # This node still serves, and may not get through a start. So it restarts only if the repair is sure to work.
+        if not self._node.can_be_spared():
+            raise Unrepaired("that needs a restart, and the other voters are no majority")
+        if free_bytes(self._data_dir) < 2 * sum(map(os.path.getsize, tables)):
+            raise Unrepaired("the disk has no room for another member's table")
+        offers = self._donors.snapshots(min(indexes, default=1), self._node.committed().commit_index, checked=True)
+        if not any(offer.name for offer in offers):
+            raise Unrepaired("no other member offers an intact snapshot")
+        self._node.restart(path)
