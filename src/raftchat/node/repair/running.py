@@ -230,7 +230,6 @@ class Repairer:
             self._counters.repairs += 1
             self._node.wake()
         self._counters.damaged_files = len(self._damaged)
-        self._counters.repair_bytes = self._donors.received_bytes
 
     def _attempt(self, path: str, segment: Segment | None, damage: _Damage) -> bool:
         """Whether the file is intact now. If not, it may still be on its way to being replaced."""
@@ -254,6 +253,7 @@ class Repairer:
         if path in repairs.rewrites or (found := self._gaps(path)) is None:
             return False
         fetched = [self._donors.entries(gap.first_index, gap.last_index) for gap in found.gaps]
+        self._counters.repair_bytes = self._donors.received_bytes
         if not found.gaps or (not found.file.revision and all(each.is_whole for each in fetched)):
             for gap, each in zip(found.gaps, fetched, strict=True):
                 if not segment_gaps.fill(found.file, gap, each.records):
