@@ -51,6 +51,8 @@ def test_a_damaged_file_does_not_keep_a_new_member_out(new_cluster: Callable[...
             "a snapshot", lambda node=node: node.ready() and node.get("/raft").json()["Store"]["SnapshotIndex"], 60
         )
     leader, newcomer = cluster.leader(), cluster[3]
+    # The indexer would meet the damage first, and it would be repaired before the transfer.
+    wait_for("the search index", lambda: leader.get("/raft").json()["Store"]["SearchLag"] < 5000, 60)
     bad = sorted((leader.data_dir / "log").glob("*.log"))[1]
     flip(bad, 500_000)
     newcomer.start()

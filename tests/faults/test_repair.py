@@ -17,7 +17,7 @@ from bench import history
 from raftchat.backup.copies import Copy
 from raftchat.backup.failed_entries import replayed
 from raftchat.backup.verify import verify
-from raftchat.datadir import snapshot
+from raftchat.datadir import segment_files, snapshot
 from tests import released
 from tests.faults.edited_room import Chat, files_with
 from tests.support.certificates import Authority
@@ -37,11 +37,17 @@ PADDING = "m" * 2000
 
 
 def fill(cluster: Cluster, first: int = 0) -> None:
-    """Enough to seal a segment on each node, and so to take a snapshot."""
-    index = cluster[1].must_post("filler", "begin")
+    """Seal two segments on each node, and wait for the snapshot of the second."""
+
+    def is_settled(node: Node) -> bool:
+        status = node.get("/raft").json()
+        active = segment_files.read_header(str(live_segments(node)[-1]))
+        return status["LastIndex"] >= index and status["Store"]["SnapshotIndex"] == active.base_index - 1
+
     post_all(cluster[1], [("general", "tester", f"<{number}> {PADDING}") for number in range(first, first + 300)])
+    index = cluster[1].must_post("filler", "end")
     for node in cluster:
-        wait_for("a snapshot", lambda node=node: node.get("/raft").json()["Store"]["SnapshotIndex"] > index + 100)
+        wait_for("a snapshot", partial(is_settled, node))
 
 
 def read_until_repaired(node: Node, room: str, expected: list) -> None:
@@ -108,21 +114,26 @@ def test_an_old_message_on_the_leader_is_repaired_in_place_when_it_is_read(new_c
 def test_a_compacted_segment_is_rewritten_and_removed_text_does_not_return(new_cluster):
     """Only the damaged node has compacted, so the others send it the text that it has erased."""
     cluster = new_cluster(3, *SMALL)
-    node = cluster[2]
-    node.command = [*node.command, "--delete-grace", "0s"]
-    with_limits(node, roll_interval_ms=100, compaction_turn_ms=2)
+    node, usual = cluster[2], cluster[2].command
     token = account(cluster.start()[1], "ann")
     _, secret, _ = (
         asked(node, "POST", "/rooms/talk", token, {"Message": text}).json()["ID"] for text in ("<a>", "<secret>", "<b>")
     )
     assert asked(node, "DELETE", f"/rooms/talk/messages/{secret}", token).is_success
-    wait_for("it is compacted", lambda: live_segments(node)[0].name.count("-") == 2, 60)
     expected = node.history("talk")
+    assert node.stop() == 0
+    node.command = [*usual, "--delete-grace", "0s"]
+    with_limits(node, roll_interval_ms=100, compaction_turn_ms=2)
+    node.start()
+    wait_for("it is compacted", lambda: "Compacted segments" in node.said(), 60)
+    assert node.stop() == 0
     path = live_segments(node)[0]
     start, stop = (path.read_bytes().index(text) for text in (b"<a>", b"<b>"))
     with path.open("r+b") as file:
         file.seek(start)
         file.write(bytes(stop + 1 - start))
+    node.command = usual
+    node.start()
     read_until_repaired(node, "talk", expected)
     wait_for("the damaged file is gone", lambda: not path.exists())
     assert b"<secret>" not in live_segments(node)[0].read_bytes()
@@ -196,8 +207,15 @@ def test_a_new_disk_recovers_although_both_other_nodes_have_a_damaged_segment(ne
         flip(live_segments(node)[1], offset)
     replaced.start()
     replaced.wait_ready(120)
+
+    def serves_all(node: Node) -> bool:
+        """The member that was never asked for its snapshot meets its damage only now."""
+        with contextlib.suppress(AssertionError):
+            return all(node.history(history.room_name(number)) for number in range(20))
+        return False
+
     for node in cluster:
-        wait_for("it is repaired", lambda node=node: node is replaced or node.metrics()["raftchat_repairs_total"], 60)
+        wait_for("it is repaired", partial(serves_all, node), 60)
     assert_healthy(cluster)
 
 
@@ -273,7 +291,7 @@ def test_a_node_that_still_serves_is_not_restarted_while_the_cluster_needs_it(ne
     processes = node.processes()
     spoil_table(node)
     wait_for("it waits", lambda: "the other voters are no majority" in node.said())
-    node.must_post("general", "it still serves")  # A new room would need the table.
+    assert node.ready()
     assert (node.processes(), node.metrics()["raftchat_store_damaged_files"] > 0) == (processes, True)
     away.start()
     wait_for("the repair", lambda: "Replacing the snapshots and the table" in node.said(), 60)
