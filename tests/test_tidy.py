@@ -53,7 +53,7 @@ MAY_IMPORT = {
         *("raft", "chat", "datadir", "ipc", "maintenance", "certificates", "_log", "console"),
         "text_files",
     },
-    "node": {"search", "raft", "chat", "datadir", "peers", "maintenance", "ipc", "_log", "console"},
+    "node": {"certificates", "search", "raft", "chat", "datadir", "peers", "maintenance", "ipc", "_log", "console"},
     "supervisor": {"datadir", "peers", "ipc", "certificates", "console"},
     "backup": {"table", "search", "raft", "chat", "datadir", "maintenance", "_log", "log"},
     "import_export": {"backup", "chat", "slack_text", "datadir", "_log", "console", "text_files"},
@@ -68,6 +68,7 @@ MAY_IMPORT = {
     "server.views": {"chat", "ipc", "search", "server.http", "server.services"},
     "server.routes": {
         "server.mcp",
+        "server.health",
         *("server.actions", "server.views", "server.hooks", "server.outgoing", "server.oidc", "server.push"),
         "server.feeds",
         "server.files",
@@ -99,12 +100,13 @@ MAY_IMPORT = {
     "server.slack": BELOW_DRIVERS | {"server.files", "server.websocket"},
     "server.websocket": BELOW_DRIVERS,
     "server.mcp": BELOW_DRIVERS,
+    "server.health": BELOW_DRIVERS | {"server.hooks", "_log"},
     "server.fast_path": BELOW_DRIVERS | {"log"},
     "server": {
         *("chat", "datadir", "ipc", "certificates", "_log", "console", "server.http", "server.services"),
         *("server.access", "server.routes", "server.websocket", "server.fast_path", "server.hooks"),
         *("server.slack", "server.monitoring", "server.outgoing", "server.push", "server.oidc", "search"),
-        "server.files",
+        *("server.files", "server.health"),
     },
     "cli": {
         *("node", "supervisor", "backup", "datadir", "peers", "ipc", "chat", "certificates", "_log", "console"),

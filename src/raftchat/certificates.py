@@ -6,7 +6,7 @@ import contextlib
 import os
 import ssl
 import stat
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from datetime import UTC, datetime
 from typing import Any
 
@@ -159,6 +159,13 @@ def latest_expiry(path: str) -> datetime:
     _, text = _read("certificate", path)
     begins = [_BEGIN + part for part in text.split(_BEGIN)[1:]] or [text]
     return max(_validity(path, part)[1] for part in begins)
+
+
+def expiries(paths: Mapping[str, str]) -> Iterator[tuple[str, datetime]]:
+    """Each option with the expiry of its file, such as `peer-ca`. Files that cannot be read are left out."""
+    for option, path in paths.items():
+        with contextlib.suppress(BadCertificate):
+            yield option, (latest_expiry if option == "peer-ca" else expiry)(path)
 
 
 def _validity(path: str, text: str) -> tuple[datetime, datetime]:

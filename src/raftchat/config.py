@@ -198,6 +198,35 @@ class Config:
     repair_patience_ms: int = 600_000
     """A node that cannot run with a damaged file tries for this long to repair it from the others. Then it ends."""
 
+    # Health (server/health/)
+    health_interval_ms: int = 15_000
+    """The leader checks the cluster's health this often."""
+    health_delay_ms: int = 300_000
+    """Administrators are told of a problem that has lasted this long. For two voters, and for versions that differ, it
+    is six times as long, because these are steps of planned work."""
+    health_reminder_ms: int = 24 * 3_600_000
+    """They are told again after this time."""
+    member_lag_max_ms: int = 30_000
+    """A member is behind if it lacks an entry of this age."""
+    clock_skew_max_ms: int = 10_000
+    """A member's clock may differ from the others' by this much."""
+    disk_free_min_percent: int = 10
+    """A disk with less free space is nearly full."""
+    disk_sample_interval_ms: int = 3_600_000
+    """A node notes its free disk space this often. After 24 samples, it can predict a full disk."""
+    warning_period_ms: int = 14 * 86_400_000
+    """A disk that will be full, or a certificate that will expire, within this time is a problem."""
+
+    # Backups
+    backup_dir: str = ""
+    """The folder of the node's daily backups. Empty: it makes none."""
+    backup_keep: int = 7
+    """Backups that stay in that folder."""
+    backup_interval_ms: int = 24 * 3_600_000
+    """Time between two of them."""
+    backup_overdue_ms: int = 50 * 3_600_000
+    """A cluster whose newest backup is older has a problem; 0: no limit."""
+
     # Files
     upload_max_bytes: int = 100 * MIB
     """One upload, or all files of one form."""

@@ -9,7 +9,7 @@ from collections import defaultdict
 
 import orjson
 
-from raftchat.chat import commands, values
+from raftchat.chat import commands, health, values
 from raftchat.chat.accounts import account_commands as accounts
 from raftchat.chat.accounts import names, profiles, purges, renewals, reset_links, sign_on
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, LOOPBACK, By, Role, SessionKind
@@ -80,6 +80,8 @@ class FullStory(Story):
         if level >= 3:
             groups += [self._people, self._attention, self._bots, self._push, self._reset_links]
             groups += [self._sign_on, self._bot_sockets] * 2
+        if level >= 4:
+            groups.append(self._health)
         found = [each for each in random.choice(groups)() if _level_for(each) <= level]
         if not found:
             return []
@@ -111,7 +113,8 @@ class FullStory(Story):
         """The accounts that have something rare, which their deletion has to clean up."""
         state = self.state
         linked = [link.account for link in state.reset_links.links.values()]
-        return [*linked, *state.renewals.grants, *state.bot_places.by_bot, *state.push.of]
+        sender = [state.health.sender.id] if state.health.sender else []
+        return [*linked, *state.renewals.grants, *state.bot_places.by_bot, *state.push.of, *sender]
 
     def _message(self):
         """The ID of a recent post to the room, which may be gone. 0: there was none."""
@@ -266,6 +269,17 @@ class FullStory(Story):
             push.RemoveDevice(owner, device).command(),
             push.NoteProgress(pick((0, cursor)), [outcome]).command(),
             push.WarnDevices([(device, pick((1, 2)) * DAY_MS)]).command(),
+        ]
+
+    def _health(self):
+        pick, state, name = self.random.choice, self.state, self.random.choice(("raft-chat", "u1"))
+        notice, now_ms = pick((state.health.notice.id, self.log.last_index)), state.applied_time_ms
+        problems = [health.OpenProblem(pick("ab"), pick((0, 1)), now_ms, TEXT) for _ in range(pick((0, 1, 3)))]
+        return [
+            health.CreateSender(name, names.guards(name)).command(),
+            health.Announce(notice, TEXT, problems, pick((True, False))).command(),
+            health.Delivered(notice or 1).command(),
+            health.NoteBackup(pick((1, 2)), health.MemberBackup(now_ms, self.log.last_index)).command(),
         ]
 
     def _bot_sockets(self):

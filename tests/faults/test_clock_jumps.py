@@ -6,7 +6,6 @@ libfaketime, which fakes only the wall clock and leaves monotonic clocks alone.
 
 from __future__ import annotations
 
-import glob
 import time
 from collections.abc import Callable, Iterator
 
@@ -15,28 +14,14 @@ import pytest
 
 from bench import history
 from tests.faults.retention_kit import Rooms, details, held_by_all, left_by_age, posted_s, put
+from tests.support.nodes.clocks import needs_faketime, set_clock, with_settable_clock
 from tests.support.nodes.cluster import Cluster, Node
 from tests.support.waiting import wait_for
 
-LIBRARY = next(iter(glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")), "")
-
-pytestmark = [
-    pytest.mark.process,
-    pytest.mark.skipif(not LIBRARY, reason="libfaketime is not installed: scripts/prerequisites test"),
-]
+pytestmark = [pytest.mark.process, needs_faketime]
 DAY_S = 24 * 3600
 MESSAGES = 1000
 """In the year before."""
-
-
-def clock_of(node: Node) -> str:
-    return str(node.directory / f"clock-{node.id}")
-
-
-def set_clock(node: Node, offset: str) -> None:
-    """`+366d`: so far from the true time."""
-    with open(clock_of(node), "w") as file:
-        file.write(offset)
 
 
 def age_days(days: float) -> dict[str, int]:
@@ -57,15 +42,7 @@ def aged(new_cluster: Callable[..., Cluster], request: pytest.FixtureRequest) ->
             node.data_dir, messages=MESSAGES, rooms=3, size_bytes=200, urls=cluster.peers,
             node_id=node.id, ends_ms=ends_ms, segment_size_bytes=2**20,
         )  # fmt: skip
-        set_clock(node, "+0")
-        node.environment |= {
-            "LD_PRELOAD": LIBRARY,
-            "FAKETIME_TIMESTAMP_FILE": clock_of(node),
-            "FAKETIME_NO_CACHE": "1",
-            "FAKETIME_DONT_FAKE_MONOTONIC": "1",
-            # With that fix, threads that wait for the interpreter's lock spin, and a busy machine loses its leader.
-            "FAKETIME_FORCE_MONOTONIC_FIX": "0",
-        }
+        with_settable_clock(node)
     return cluster.start()
 
 

@@ -12,7 +12,7 @@ import os
 import re
 import shutil
 from collections.abc import Iterable, Iterator
-from datetime import datetime, timedelta
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 from raftchat.backup.backup import backup as make_backup
@@ -27,6 +27,7 @@ LATEST = "latest"
 """The newest backup again, sharing its files. Of a symbolic link, restic, tar and rsync would save only the link."""
 _NEXT_LATEST = ".latest"
 INCOMPLETE = ".incomplete"
+_TIME_FORMAT = "%Y-%m-%dT%H%M%SZ"
 _DATED = re.compile(r"\d{4}-\d\d-\d\dT\d{6}Z")
 _STALE = re.compile(rf"{_DATED.pattern}-stale")
 
@@ -86,16 +87,29 @@ def set_aside(new: Path, now_utc: datetime) -> tuple[Path, list[Path]]:
     return made, removed
 
 
+def newest_time(source: str, folder: Path) -> datetime | None:
+    """When the newest good backup of that node's cluster was made. None: there is none, or it cannot be read."""
+    try:
+        names = [path.name for path in _of_cluster(folder, _DATED, _origin(Path(source)))]
+        return datetime.strptime(names[0], _TIME_FORMAT).replace(tzinfo=UTC) if names else None
+    except (OSError, ValueError):
+        return None
+
+
 def _others(new: Path, name: re.Pattern[str]) -> list[Path]:
     """The backups that the new one may replace, newest first."""
     # The new one is not among them, so it stays even if the clock was set back. Backups of another cluster stay, too:
     # a single node that lost its directory begins an empty one, and must not rotate the real history away.
-    dated = [path for path in new.parent.iterdir() if name.fullmatch(path.name) and not path.is_symlink()]
-    return sorted((path for path in dated if _origin(path) == _origin(new)), reverse=True)
+    return _of_cluster(new.parent, name, _origin(new))
+
+
+def _of_cluster(folder: Path, name: re.Pattern[str], origin: tuple[str, int] | None) -> list[Path]:
+    dated = [path for path in folder.iterdir() if name.fullmatch(path.name) and not path.is_symlink()]
+    return sorted((path for path in dated if _origin(path) == origin), reverse=True)
 
 
 def _name(new: Path, now_utc: datetime, suffix: str = "") -> Path:
-    while os.path.lexists(made := new.with_name(f"{now_utc:%Y-%m-%dT%H%M%SZ}{suffix}")):
+    while os.path.lexists(made := new.with_name(f"{now_utc:{_TIME_FORMAT}}{suffix}")):
         now_utc += timedelta(seconds=1)
     new.rename(made)
     sync_directory(str(new.parent))

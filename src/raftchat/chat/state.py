@@ -33,6 +33,7 @@ from raftchat.chat.errors import NewerState
 from raftchat.chat.feature_level import FeatureLevel
 from raftchat.chat.files.state import Files
 from raftchat.chat.files.tickets import Tickets
+from raftchat.chat.health import Health
 from raftchat.chat.hooks.registry import Hooks
 from raftchat.chat.journal import Journal
 from raftchat.chat.long_json import LongObject, dumps
@@ -95,6 +96,7 @@ class ChatState:
     tickets: Tickets
     renewals: Renewals
     makers: Makers
+    health: Health
 
     def __init__(self) -> None:
         self.applied_index = 0

@@ -4,13 +4,16 @@ from __future__ import annotations
 
 import logging
 import os
+from collections.abc import Callable
+from contextlib import AbstractContextManager
+from dataclasses import dataclass
 from datetime import UTC, datetime
 from pathlib import Path
 
 import click
 
 from raftchat.backup import rotation, uploaded_files
-from raftchat.backup.backup import Backup
+from raftchat.backup.backup import Backup, OnProgress
 from raftchat.backup.backup import backup as make_backup
 from raftchat.backup.verify import Finding, verify
 from raftchat.cli import output
@@ -19,7 +22,7 @@ from raftchat.cli.param_types import GivenPath, Number
 from raftchat.cli.settings import option
 from raftchat.cli.verify import oldest_message
 from raftchat.console.exits import CANNOT_START, CORRUPT, RUNTIME, NodeFailed
-from raftchat.datadir import freshness
+from raftchat.datadir import freshness, last_backup
 from raftchat.datadir.file_store import FileStore
 from raftchat.units import format_size
 
@@ -60,13 +63,34 @@ def backup(destination: str, node_id: int, data_dir: str | None, keep: int | Non
     output.setup_logging("backup")
     source = existing_data_dir(data_dir, node_id)
     with output.exit_on_error():
-        is_fresh = freshness.is_fresh(source)
+        BackupRun(source, output.echo, output.progress).make(destination, keep)
+
+
+@dataclass(frozen=True, slots=True)
+class BackupRun:
+    """One backup, by this command or for `--backup-dir`."""
+
+    source: str
+    say: Callable[[str], None]
+    progress: Callable[[str], AbstractContextManager[OnProgress]]
+
+    def make(self, destination: str, keep: int | None) -> None:
+        """Also tells the node how it went. Raises NodeFailed."""
+        try:
+            with output.as_failure():
+                self._make(destination, keep)
+        except NodeFailed as failure:
+            last_backup.note_failure(self.source, str(failure), stale=failure.code == RUNTIME)
+            raise
+
+    def _make(self, destination: str, keep: int | None) -> None:
+        is_fresh = freshness.is_fresh(self.source)
         if keep is None:
-            _report(destination, _copy(source, destination))
+            self._report(destination, self._copy(destination), is_stale=is_fresh is False)
             if missing := uploaded_files.copied_files(destination).missing:
                 output.echo(f"files missing: {len(missing)} ({uploaded_files.COPY_AGAIN})", is_bad=True)
         else:
-            _add_to_folder(source, Path(destination), keep, is_stale=is_fresh is False)
+            self._add_to_folder(Path(destination), keep, is_stale=is_fresh is False)
         if is_fresh is None:
             log.warning(
                 "It was not checked whether other members have newer messages: this node is stopped, runs in another "
@@ -79,44 +103,43 @@ def backup(destination: str, node_id: int, data_dir: str | None, keep: int | Non
                 "Run `raft-chat status`, and back up a member that is up to date",
             )
 
+    def _add_to_folder(self, folder: Path, keep: int, *, is_stale: bool) -> None:
+        with rotation.staged(self.source, folder) as new:
+            made = self._copy(str(new))
+            lacking = [os.path.basename(fault.path) for fault in self._verify(str(new))]
+            now = datetime.now(UTC)
+            path, removed = rotation.set_aside(new, now) if is_stale else rotation.rotate(new, keep, now, lacking)
+        self._report(str(path), made, is_stale=is_stale)
+        for path in removed:
+            self.say(f"{path}: removed")
+        if lacking:
+            raise NodeFailed(
+                CORRUPT,
+                f"The new backup is kept, but uploaded files are missing or damaged in it: {len(lacking)}. "
+                f"Run `raft-chat verify {self.source}`",
+            )
 
-def _add_to_folder(source: str, folder: Path, keep: int, *, is_stale: bool) -> None:
-    with rotation.staged(source, folder) as new:
-        made = _copy(source, str(new))
-        lacking = [os.path.basename(fault.path) for fault in _verify_new_backup(source, str(new))]
-        now = datetime.now(UTC)
-        path, removed = rotation.set_aside(new, now) if is_stale else rotation.rotate(new, keep, now, lacking)
-    _report(str(path), made)
-    for path in removed:
-        output.echo(f"{path}: removed")
-    if lacking:
-        raise NodeFailed(
-            CORRUPT,
-            f"The new backup is kept, but uploaded files are missing or damaged in it: {len(lacking)}. "
-            f"Run `raft-chat verify {source}`",
+    def _copy(self, destination: str) -> Backup:
+        with self.progress(f"Backup of {self.source}") as on_progress:
+            return make_backup(self.source, destination, on_progress)
+
+    def _verify(self, copy: str) -> list[Finding]:
+        """Returns the faults of uploaded files. A file that is lost for good must not stop all further backups."""
+        with self.progress("Verifying the backup") as on_progress:
+            report = verify(copy, on_progress, oldest_message)
+        found, uploads = [*report.corrupt, *report.unreadable, *report.warnings], Path(FileStore(copy).directory)
+        if faults := [fault for fault in found if Path(fault.path).parent != uploads]:
+            raise NodeFailed(
+                CORRUPT if report.corrupt else CANNOT_START,
+                f"The new backup is discarded, and the older ones stay: {faults[0]}. "
+                f"Run `raft-chat verify {self.source}`",
+            )
+        return found
+
+    def _report(self, destination: str, made: Backup, *, is_stale: bool) -> None:
+        if not is_stale:
+            last_backup.note_success(self.source, made.last_index)
+        self.say(
+            f"{destination}: up to entry {made.last_index}; {made.linked} files linked, {made.copied} copied "
+            f"({format_size(made.copied_bytes)})"
         )
-
-
-def _copy(source: str, destination: str) -> Backup:
-    with output.progress(f"Backup of {source}") as on_progress:
-        return make_backup(source, destination, on_progress)
-
-
-def _verify_new_backup(source: str, copy: str) -> list[Finding]:
-    """Returns the faults of uploaded files. A file that is lost for good must not stop all further backups."""
-    with output.progress("Verifying the backup") as on_progress:
-        report = verify(copy, on_progress, oldest_message)
-    found, uploads = [*report.corrupt, *report.unreadable, *report.warnings], Path(FileStore(copy).directory)
-    if faults := [fault for fault in found if Path(fault.path).parent != uploads]:
-        raise NodeFailed(
-            CORRUPT if report.corrupt else CANNOT_START,
-            f"The new backup is discarded, and the older ones stay: {faults[0]}. Run `raft-chat verify {source}`",
-        )
-    return found
-
-
-def _report(destination: str, made: Backup) -> None:
-    output.echo(
-        f"{destination}: up to entry {made.last_index}; {made.linked} files linked, {made.copied} copied "
-        f"({format_size(made.copied_bytes)})"
-    )

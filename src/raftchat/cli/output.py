@@ -37,17 +37,25 @@ def setup_logging(command: str) -> None:
 def exit_on_error() -> Iterator[None]:
     """Turn errors into one line on stderr and an exit code."""
     try:
-        yield
+        with as_failure():
+            yield
     except NodeFailed as failure:
         _exit(failure.code, str(failure))
-    except (CorruptFile, CorruptLog) as error:
-        _exit(CORRUPT, str(error))
-    except (StorageError, LogError, BadEntry) as error:
-        _exit(CANNOT_START, str(error))
-    except OSError as error:
-        _exit(CANNOT_START, explain_os_error(error))
     except KeyboardInterrupt:
         _exit(RUNTIME, "Interrupted")
+
+
+@contextlib.contextmanager
+def as_failure() -> Iterator[None]:
+    """Turn the errors of files into NodeFailed."""
+    try:
+        yield
+    except (CorruptFile, CorruptLog) as error:
+        raise NodeFailed(CORRUPT, str(error)) from error
+    except (StorageError, LogError, BadEntry) as error:
+        raise NodeFailed(CANNOT_START, str(error)) from error
+    except OSError as error:
+        raise NodeFailed(CANNOT_START, explain_os_error(error)) from error
 
 
 def _exit(code: int, message: str) -> None:

@@ -29,6 +29,8 @@ from raftchat.cli.param_types import Duration, GivenPath, Hosts, Networks, Numbe
 from raftchat.cli.serve_options import (
     PEER_EPILOG,
     STORE_EPILOG,
+    backup_dir_of,
+    backup_options,
     limit_options,
     peer_files_of,
     peer_options,
@@ -184,6 +186,7 @@ taken, another node's directory, a newer format, a permission), 4 corrupt data, 
     "timeouts if that is longer]",
 )
 @store_options
+@backup_options
 @peer_options
 @option(
     "--log-format",
@@ -208,6 +211,7 @@ def serve(
     tls_cert: str | None,
     tls_key: str | None,
     data_dir: str | None,
+    backup_dir: str | None,
     workers: int,
     cluster_key_file: str | None,
     peer_cert: str | None,
@@ -219,13 +223,13 @@ def serve(
 ) -> None:
     """Run a node. This is the default command."""
     check_id(node_id, cluster)
-    config = _config(**settings_of(limits))
+    data_dir = os.path.abspath(data_dir_of(data_dir, node_id))
+    config = _config(backup_dir=backup_dir_of(backup_dir, data_dir), **settings_of(limits))
     log_format = logs.choose_format(log_format, sys.stderr)
     shows_bar = log_format == "text" and logs.is_coloured(sys.stderr)
     logs.set_node_id(node_id)
     logs.setup("node", log_format=log_format, level=log_level)
     warn_of_unknown(serve, os.environ)
-    data_dir = os.path.abspath(data_dir_of(data_dir, node_id))
     tls = _tls_files(tls_cert, tls_key)
     peer_files = peer_files_of(cluster, cluster_key_file, peer_cert, peer_key, peer_ca)
     with _failures_logged(node_id):

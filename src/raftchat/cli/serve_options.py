@@ -1,8 +1,9 @@
-"""Groups of options of `raft-chat serve`: limits, storage and retention, and peer authentication."""
+"""Groups of options of `raft-chat serve`: limits, storage and retention, backups, and peer authentication."""
 
 from __future__ import annotations
 
 import os
+from pathlib import Path
 
 import click
 
@@ -99,6 +100,39 @@ def store_options(function: F) -> F:
     ):
         function = add(function)
     return function
+
+
+def backup_options(function: F) -> F:
+    """Add the options for backups. The command receives them under the field names of `Config`."""
+    limits = Config()
+    for add in reversed(
+        [
+            option(
+                "--backup-dir",
+                type=GivenPath(file_okay=False),
+                help="Make and verify a backup in this folder once a day, as `raft-chat backup --keep` does. Give each "
+                "node a folder of its own. The installed service has a timer for that, and does not need this option.",
+            ),
+            option("--backup-keep", type=Number(1), default=limits.backup_keep, help="Backups kept in --backup-dir."),
+            option(
+                "--backup-overdue",
+                "backup_overdue_ms",
+                type=Age(),
+                default=format_duration(limits.backup_overdue_ms),
+                help="Tell the administrators when the cluster's newest backup is older than this. 0: never. Use the "
+                "same value on all nodes.",
+            ),
+        ]
+    ):
+        function = add(function)
+    return function
+
+
+def backup_dir_of(given: str | None, data_dir: str) -> str:
+    """The absolute path, or an empty string. Raises UsageError."""
+    if given and Path(given).resolve().is_relative_to(Path(data_dir).resolve()):
+        raise click.UsageError(f"--backup-dir {given} is inside the data directory: choose a folder outside it")
+    return os.path.abspath(given) if given else ""
 
 
 PEER_EPILOG = """

@@ -12,7 +12,7 @@ from typing import Any
 
 import click
 
-from raftchat.cli import api, output
+from raftchat.cli import api, health, output
 from raftchat.cli.complete_members import CompleteMembers, files_to_fetch
 from raftchat.config import AUTH_MODES
 from raftchat.console import terminal
@@ -27,6 +27,7 @@ EPILOG = """
 \b
 Examples:
   raft-chat status
+  raft-chat status --check || echo "the cluster has a problem"
   raft-chat status --watch
   raft-chat status --wait && echo "the next disk may be replaced"
   raft-chat status --url http://127.0.0.1:12380
@@ -35,26 +36,26 @@ Examples:
 MATCH, LAG and LAST CONTACT come from the leader, whichever node you ask. In the leader's row, LAST CONTACT is the time
 since the asked node heard from it.
 
-Exit codes: 0 done, 1 no node answered, there is no leader, or --wait was interrupted, 2 wrong usage.
+Exit codes: 0 done, 1 no node answered, there is no leader, --check found a problem, or --wait was interrupted, 2 wrong
+usage.
 """
 
 
-@click.command(epilog=EPILOG, short_help="Show the leader and the progress of every member.")
+@click.command(epilog=EPILOG, short_help="Show the cluster's health, and the progress of every member.")
 @api.url_option
 @click.option("--json", "as_json", is_flag=True, help="Print the node's answer as JSON.")
 @click.option("--watch", is_flag=True, help="Refresh every second, until Ctrl-C.")
 @click.option("--wait", is_flag=True, help="First wait until every member is up, and has all messages and files.")
-def status(url: str, as_json: bool, watch: bool, wait: bool) -> None:
-    """Show the leader, and the role, lag and last contact of every member."""
+@click.option("--check", is_flag=True, help="Exit with 1 unless the cluster is healthy.")
+def status(url: str, as_json: bool, watch: bool, wait: bool, check: bool) -> None:
+    """Show the leader, the role, lag and last contact of every member, and the cluster's problems."""
     if wait:
         with output.exit_on_error(), api.exit_on_error():
             _wait_until_complete(url)
     with contextlib.suppress(KeyboardInterrupt):  # Ctrl-C ends --watch.
         while True:
             try:
-                info = api.require_object(url, api.ask(url, "/raft"), *STATUS_FIELDS)
-                text = terminal.as_json(info) if as_json else table(info)
-                code = 0 if info["Leader"] else RUNTIME
+                text, code = _report(url, as_json=as_json, check=check)
             except api.RequestFailed as error:
                 text, code = "", RUNTIME
                 output.echo(f"Error: {error}", err=True, is_bad=True)
@@ -67,6 +68,17 @@ def status(url: str, as_json: bool, watch: bool, wait: bool) -> None:
             if not watch:
                 raise SystemExit(code)
             time.sleep(WATCH_INTERVAL_S)
+
+
+def _report(url: str, *, as_json: bool, check: bool) -> tuple[str, int]:
+    """The text and the exit code. Raises RequestFailed."""
+    info = api.require_object(url, api.ask(url, "/raft"), *STATUS_FIELDS)
+    if (found := health.fetch(url)) is None:
+        if check:
+            raise api.RequestFailed(f"--check needs a node of version 0.4.0 or later, and {url} is older")
+        return terminal.as_json(info) if as_json else table(info), 0 if info["Leader"] else RUNTIME
+    text = terminal.as_json(info | {"Health": found}) if as_json else f"{table(info)}\n\n{health.summary(found)}"
+    return text, 0 if info["Leader"] and (found["Verdict"] == "ok" or not check) else RUNTIME
 
 
 def _wait_until_complete(url: str) -> None:

@@ -19,6 +19,10 @@ class ClusterCalls(Connection):
         """What one node knows of the cluster: members, leader, term."""
         return dict(await self._get("/raft"))
 
+    async def health(self) -> Mapping[str, Any]:
+        """The cluster's verdict, and its problems with their remedies."""
+        return dict(await self._get("/team/health"))
+
     async def node(self, node_id: int) -> Mapping[str, Any]:
         """One of the members in `status`."""
         return dict(await self._get(f"/raft/{int(node_id)}"))

@@ -319,6 +319,7 @@ class SyncClient:
     set_hook_policy = _call(Client.set_hook_policy)
 
     status = _call(Client.status)
+    health = _call(Client.health)
     node = _call(Client.node)
     add_node = _call(Client.add_node)
     remove_node = _call(Client.remove_node)

@@ -12,6 +12,8 @@
 | `incoming/` | a snapshot that is being received: incoming.py | received again |
 | `removed` | this node was removed from its cluster: removed.py | the node finds out again |
 | `restoring` | a restore is unfinished, and no node starts here: identity.py | give the restore command again |
+| `last-backup` | how the last backup went: last_backup.py | the next backup writes it |
+| `scrub`, `damaged`, `disk-trend` | notes on the scrub, on files to repair, and on free space | begun again |
 | `LOCK` | locked by the supervisor while the node runs: lock.py | made again |
 
 Does not know Raft's rules, processes or peers. `segment_files.py`, `segment_records.py` and `index_file.py` read a log

@@ -37,9 +37,9 @@ class ChildConfig:
     """The configuration of a child process. Descriptors in `fds` are inherited and open."""
 
     role: str
-    """`raft` or `worker`."""
+    """`raft`, `worker` or `backup`."""
     number: int
-    """The worker's number, from 1, unchanged by a restart. 0: the Raft process."""
+    """The worker's number, from 1, unchanged by a restart. 0: it is no worker."""
     node_id: int
     data_dir: str
     parent_pid: int

@@ -102,6 +102,8 @@ class Counters:
     """Steps that failed and were postponed."""
     damaged_files: int = 0
     """Gauge: segments, snapshots and files of the table that are known to be damaged."""
+    unrepaired: str = ""
+    """Why the repair of one of them has failed."""
     repairs: int = 0
     """Such files that were repaired or replaced while the node ran."""
     repair_bytes: int = 0

@@ -24,7 +24,9 @@ PROGRESS = frozenset(
     )
 )
 """The fields of a member that the leader knows."""
-OWN = frozenset(("Files", "Options", "Recovering", "Waiting"))
+OWN = frozenset(
+    ("Files", "Options", "Recovering", "Waiting", "Version", "TimeMs", "Disk", "Damage", "Certificates", "Backup")
+)
 """The fields that a member reports about itself."""
 OWN_LEVEL = 3
 """Older members report nothing about themselves."""

@@ -63,6 +63,7 @@ from raftchat.node.repair.running import Repairer, RunningNode
 from raftchat.node.status import status_of
 from raftchat.node.step_down import ShutdownTransfer, StepDownReason
 from raftchat.node.turn_scheduler import TurnScheduler
+from raftchat.node.vitals import Vitals
 from raftchat.node.workers import Workers
 from raftchat.peers.cluster_info import fetch
 from raftchat.peers.codec import AnyMessage, Attempt, AttemptAnswer, Signal
@@ -140,6 +141,8 @@ class RaftProcess:
         self._wire_driver(node_log, keys, random)
         self._wire_maintenance(snapshot_files, keys)
         self._wire_files()
+        cluster, certificates = child.settings.get("cluster", ()), child.settings.get("certificates", {})
+        self._vitals = Vitals(self._config, child.data_dir, cluster, certificates, self._maintenance.counters)
         self._shutdown_transfer = ShutdownTransfer(
             self._config, self._raft, self._loop.call_later, lambda: self._send_control({"Type": "handed-over"})
         )
@@ -347,6 +350,7 @@ class RaftProcess:
         self._turns.wake()
         self._maintenance.start()
         self._repair_thread.start()
+        threading.Thread(target=self._vitals.run, args=[self._log_owner.stopping], name="vitals", daemon=True).start()
         existing = ExistingCluster(self._opened.identity, lambda url: fetch(url, self._child.node_id, self._security))
         self._spawn(existing.find(lambda: self._raft.is_new and self._recovery.may_be_new, self._restart))
         self._spawn(answer_backups(self._child.data_dir, self._raft, self._driver, self._turns.wake))
@@ -426,7 +430,7 @@ class RaftProcess:
             self._catch_up.status,
             self._recovery,
             self._files.status(),
-            {"Auth": self._config.auth, "Cluster": ",".join(self._child.settings.get("cluster", ()))},
+            self._vitals.fields(),
             now_ms(),
             self._config.election_timeout_ms,
         )

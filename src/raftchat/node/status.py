@@ -42,15 +42,15 @@ def status_of(
     catch_up: dict[str, Any] | None,
     recovery: Recovery,
     files: dict[str, Any],
-    options: dict[str, str],
+    vitals: dict[str, Any],
     now_ms: float,
     timeout_ms: float,
 ) -> dict[str, Any]:
-    """The status as a JSON object. `timeout_ms`: the election timeout, by which learners are judged."""
+    """The status as a JSON object. `vitals`: see `vitals.py`. Learners are judged by the election `timeout_ms`."""
     status = raft.status()
     disk_full = driver.disk_state[0]
     itself = {"DiskFull": disk_full, **_held_back(status, store), **recovery.as_member()}
-    itself |= {"Files": files, "Options": options}
+    itself |= {"Files": files, **vitals}
     return {
         "ID": status.node_id,
         "Leader": status.leader,

@@ -28,6 +28,7 @@ from raftchat.ipc.frames import Hello
 from raftchat.server.app import App
 from raftchat.server.fast_path.http_protocol import HttpProtocol
 from raftchat.server.files.worker_files import WorkerFiles
+from raftchat.server.health.watch import HealthWatch
 from raftchat.server.hooks.outgoing import OutgoingHooks
 from raftchat.server.http.passwords import Passwords
 from raftchat.server.http.query import segment_decoder
@@ -146,9 +147,8 @@ class WorkerServer:
         await serve_socket(lambda: self._link, ipc)
         tasks = [self._loop.create_task(each) for each in (self._sweep(), self._send_heartbeats())]
         if self._is_primary:
-            tasks.append(self._loop.create_task(self._sender.run()))
-            tasks.append(self._loop.create_task(Purging(self._services).run()))
-            tasks.append(self._loop.create_task(Refreshing(self._services).run()))
+            jobs = (self._sender, Purging(self._services), Refreshing(self._services), HealthWatch(self._services))
+            tasks += [self._loop.create_task(job.run()) for job in jobs]
         if url:
             tasks.append(self._loop.create_task(announce_setup(self._services, url)))
         for task in tasks:

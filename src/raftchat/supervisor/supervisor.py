@@ -34,6 +34,7 @@ from raftchat.ipc.transfer_progress import OnProgress
 from raftchat.peers.security import PeerFiles
 from raftchat.supervisor.certificate_watch import CertificateWatch, WatchedCertificate
 from raftchat.supervisor.credential_copies import CredentialCopies
+from raftchat.supervisor.daily_backups import BACKUP_MODULE, run_daily_backups
 from raftchat.supervisor.repair_attempt import RepairAttempt
 from raftchat.supervisor.worker_runner import RaftGone, WorkerRunner
 
@@ -173,30 +174,32 @@ class Supervisor:
 
     async def _start(self, module: str, *, role: str, number: int, fds: dict[str, Any]) -> asyncio.subprocess.Process:
         settings = self._settings
-        return await start_child(
-            module,
-            ChildConfig(
-                role=role,
-                number=number,
-                node_id=settings.node_id,
-                data_dir=settings.data_dir,
-                parent_pid=os.getpid(),
-                fds={**fds, "lock": settings.lock_fd, "files": self._copies.fds},
-                log_format=settings.log_format,
-                log_level=settings.log_level,
-                config=settings.config,
-                settings={
-                    "url": settings.url,
-                    "workers": settings.workers,
-                    "certificates": self._certificates_in_use(),
-                    **(
-                        self._raft_settings()
-                        if role == "raft"
-                        else {"tls": settings.tls and [*map(self._copies.path_of, settings.tls)]}
-                    ),
-                },
-            ),
+        tls = {"tls": settings.tls and [*map(self._copies.path_of, settings.tls)]}
+        given = {"url": settings.url, "workers": settings.workers, "certificates": self._certificates_in_use()}
+        given |= self._raft_settings() if role == "raft" else tls
+        fds = {**fds, "lock": settings.lock_fd, "files": self._copies.fds}
+        return await start_child(module, self._child(role, number, fds, given))
+
+    def _child(self, role: str, number: int, fds: dict[str, Any], given: dict[str, Any]) -> ChildConfig:
+        settings = self._settings
+        return ChildConfig(
+            role=role,
+            number=number,
+            node_id=settings.node_id,
+            data_dir=settings.data_dir,
+            parent_pid=os.getpid(),
+            fds=fds,
+            log_format=settings.log_format,
+            log_level=settings.log_level,
+            config=settings.config,
+            settings=given,
         )
+
+    def _begin_backups(self) -> None:
+        # Without the directory's lock, so that a backup on a disk that hangs cannot prevent the node's next start.
+        start = partial(start_child, BACKUP_MODULE, self._child("backup", 0, {}, {}))
+        backups = run_daily_backups(self._settings.config, self._settings.data_dir, start)
+        self._watches.append(asyncio.create_task(backups))
 
     def _certificates_in_use(self) -> dict[str, str]:
         peers, tls = self._settings.peer_files, self._settings.tls
@@ -272,6 +275,7 @@ class Supervisor:
             sys.stdout.write(f"raft-chat: node {self._settings.node_id} is ready on {self._settings.url}\n")
             sys.stdout.flush()
             notify(f"READY=1\nSTATUS=Serving on {self._settings.url}\nMAINPID={os.getpid()}", self._settings.environ)
+            self._begin_backups()
 
     def _read_exit_messages(self) -> None:
         """Read the messages that the Raft process left in the socket before it ended."""

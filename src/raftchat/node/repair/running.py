@@ -5,6 +5,7 @@ A suspect is a file for which some reader of this node met a checksum that does 
 
 from __future__ import annotations
 
+import contextlib
 import logging
 import os
 import threading
@@ -16,7 +17,7 @@ from typing import NamedTuple
 
 from raftchat._log import LogError, suspects
 from raftchat.config import Config
-from raftchat.datadir import index_file, segment_gaps, snapshot, table_files
+from raftchat.datadir import index_file, notes, segment_gaps, snapshot, table_files
 from raftchat.datadir.errors import CorruptFile, StorageError
 from raftchat.datadir.file_store import FileStore
 from raftchat.datadir.files import free_bytes
@@ -32,6 +33,8 @@ from raftchat.node.repair.scrub import ScrubSchedule
 
 log = logging.getLogger(__name__)
 
+NOTE_NAME = "damaged"
+"""Lists the damaged files. Without it, a restart would hide them until the next scrub."""
 POLL_S = 1.0
 RETRY_MIN_S, RETRY_MAX_S = 1.0, 600.0
 """A repair that fails is repeated after pauses that double."""
@@ -88,6 +91,8 @@ class Repairer:
         self._damaged: dict[str, _Damage] = {}
         self._intact_s: dict[str, float] = {}
         """When a suspect was last found intact. A reader that keeps failing must not have it read all the time."""
+        self._noted = notes.read(data_dir, NOTE_NAME, list[str]) or []
+        suspects.update(os.path.join(data_dir, name) for name in self._noted)
 
     def run(self) -> None:
         """Until `stopping` is set."""
@@ -179,8 +184,16 @@ class Repairer:
         if fault:
             log.error("A file is damaged: %s", fault)
             self._damaged[path] = _Damage()
-            self._counters.damaged_files = len(self._damaged)
+            self._report()
         return not fault
+
+    def _report(self) -> None:
+        self._counters.damaged_files = len(self._damaged)
+        self._counters.unrepaired = next((each.logged for each in self._damaged.values() if each.logged), "")
+        if (names := sorted(os.path.relpath(path, self._data_dir) for path in self._damaged)) != self._noted:
+            self._noted = names
+            with contextlib.suppress(OSError):
+                notes.write(self._data_dir, NOTE_NAME, names)
 
     def _fault(self, path: str, on_bytes: OnBytes, from_disk: bool) -> str:
         if path.endswith(table_files.SUFFIX):
@@ -229,7 +242,7 @@ class Repairer:
             del self._damaged[path]
             self._counters.repairs += 1
             self._node.wake()
-        self._counters.damaged_files = len(self._damaged)
+        self._report()
 
     def _attempt(self, path: str, segment: Segment | None, damage: _Damage) -> bool:
         """Whether the file is intact now. If not, it may still be on its way to being replaced."""

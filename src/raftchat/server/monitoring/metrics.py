@@ -16,6 +16,7 @@ from prometheus_client.registry import Collector
 from raftchat.chat.state import ChatState
 from raftchat.server.monitoring.counters import COUNTERS, GAUGES, SECONDS_BOUNDS
 from raftchat.server.monitoring.processes import NodeProcesses
+from raftchat.server.monitoring.resource_gauges import HealthGauges
 
 CONTENT_TYPE = "text/plain; version=0.0.4; charset=utf-8"
 
@@ -81,13 +82,19 @@ _RAFT_COUNTERS = {
 
 
 def render(
-    status: Mapping[str, Any] | None, counters: Mapping[str, float], state: ChatState, vitals: Mapping[str, Any]
+    status: Mapping[str, Any] | None,
+    counters: Mapping[str, float],
+    state: ChatState,
+    vitals: Mapping[str, Any],
+    health: HealthGauges | None,
 ) -> bytes:
     """`status`: the Raft process's report (`GET /raft`), None if it does not answer. `counters`: its counters, and the
     sums over all workers. `vitals`: see `resource_gauges.py`. Adds the `process_*` metrics."""
     registry = CollectorRegistry()
     registry.register(_NodeCollector(status, counters, state))
     registry.register(_VitalsCollector(vitals))
+    if health is not None:
+        registry.register(_HealthCollector(health))
     registry.register(NodeProcesses(os.getppid()))
     return generate_latest(registry)
 
@@ -102,6 +109,23 @@ def every() -> Iterable[Metric]:
     }
     yield from _NodeCollector(status, dict.fromkeys(_RAFT_COUNTERS, 0), ChatState()).collect()
     yield from _VitalsCollector({**dict.fromkeys(_DISK_GAUGES, 0), "Expiry": {"tls-cert": 0}}).collect()
+    yield from _HealthCollector(HealthGauges("ok", 0, {"member_down": 0}, {1: 0})).collect()
+
+
+class _HealthCollector(Collector):
+    def __init__(self, health: HealthGauges) -> None:
+        self._health = health
+
+    def collect(self) -> Iterable[Metric]:
+        verdict, survives, problems, backups_ms = self._health
+        level = ("ok", "warning", "critical").index(verdict)
+        yield _gauge("health", "The verdict of GET /team/health. 0: ok, 1: warning, 2: critical.", level)
+        yield _gauge("health_survives", "How many more voters may fail.", survives)
+        yield from _labelled("health_problems", "The cluster's problems with that code.", "code", problems)
+        times_s = {node: time_ms / 1000 for node, time_ms in backups_ms.items()}
+        yield from _labelled(
+            "backup_timestamp_seconds", "When that member's last good backup ended.", "member", times_s
+        )
 
 
 class _VitalsCollector(Collector):
@@ -112,15 +136,8 @@ class _VitalsCollector(Collector):
         for key, (name, text) in _DISK_GAUGES.items():
             if key in self._vitals:
                 yield _gauge(name, text, self._vitals[key])
-        family = GaugeMetricFamily(
-            "raftchat_certificate_expiry_timestamp_seconds",
-            "When the certificate in use expires: that of tls-cert, peer-cert or peer-ca.",
-            labels=["option"],
-        )
-        for option, expiry_s in self._vitals.get("Expiry", {}).items():
-            family.add_metric([option], expiry_s)
-        if family.samples:
-            yield family
+        text = "When the certificate in use expires: that of tls-cert, peer-cert or peer-ca."
+        yield from _labelled("certificate_expiry_timestamp_seconds", text, "option", self._vitals.get("Expiry", {}))
 
 
 class _NodeCollector(Collector):
@@ -145,12 +162,8 @@ class _NodeCollector(Collector):
                 yield _gauge(name, text, status[key])
         yield _gauge("raft_is_leader", "1 on the leader.", int(status.get("Role") == "leader"))
         for key, (name, text) in _MEMBER_GAUGES.items():
-            family = GaugeMetricFamily(f"raftchat_{name}", text, labels=["member"])
-            for member in status.get("Members", ()):
-                if isinstance(member.get(key), int | float):
-                    family.add_metric([str(member["ID"])], member[key])
-            if family.samples:
-                yield family
+            known = [member for member in status.get("Members", ()) if isinstance(member.get(key), int | float)]
+            yield from _labelled(name, text, "member", {member["ID"]: member[key] for member in known})
         for key, (name, text) in _LOG_GAUGES.items():
             yield _gauge(name, text, status.get("Log", {}).get(key, 0))
         for key, (name, text) in _STORE_GAUGES.items():
@@ -180,6 +193,15 @@ class _NodeCollector(Collector):
             buckets=buckets,
             sum_value=counters.get("post_seconds_sum", 0),
         )
+
+
+def _labelled(name: str, text: str, label: str, values: Mapping[Any, float]) -> Iterator[Metric]:
+    """Nothing if there are no values."""
+    if values:
+        family = GaugeMetricFamily(f"raftchat_{name}", text, labels=[label])
+        for key, value in values.items():
+            family.add_metric([str(key)], value)
+        yield family
 
 
 def _gauge(name: str, text: str, value: float) -> Metric:

@@ -1,13 +1,24 @@
-"""Reads what runs out in time, for `/metrics`: the space on the node's disk, and the validity of its certificates."""
+"""Gauges for `/metrics` that the Raft process does not report: disk space, certificates, and the cluster's health."""
 
 from __future__ import annotations
 
 import contextlib
 import shutil
 from collections.abc import Mapping
-from typing import Any
+from typing import Any, NamedTuple
 
-from raftchat.certificates import BadCertificate, expiry, latest_expiry
+from raftchat.certificates import expiries
+
+
+class HealthGauges(NamedTuple):
+    """The figures of `GET /team/health`."""
+
+    verdict: str
+    survives: int
+    problems: Mapping[str, int]
+    """How many there are of each code."""
+    backups_ms: Mapping[int, int]
+    """By member: the time of its last good backup."""
 
 
 def read_vitals(data_dir: str, certificates: Mapping[str, str]) -> dict[str, Any]:
@@ -15,11 +26,8 @@ def read_vitals(data_dir: str, certificates: Mapping[str, str]) -> dict[str, Any
 
     `certificates`: option → the supervisor's copy of its file. So a renewed certificate counts only once it is in use.
     """
-    vitals: dict[str, Any] = {"Expiry": {}}
+    vitals: dict[str, Any] = {"Expiry": {option: end.timestamp() for option, end in expiries(certificates)}}
     with contextlib.suppress(OSError):
         disk = shutil.disk_usage(data_dir)
         vitals |= {"DiskFree": disk.free, "DiskSize": disk.used + disk.free}
-    for option, path in certificates.items():
-        with contextlib.suppress(BadCertificate):
-            vitals["Expiry"][option] = (latest_expiry if option == "peer-ca" else expiry)(path).timestamp()
     return vitals

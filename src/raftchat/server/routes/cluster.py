@@ -20,6 +20,7 @@ from raftchat.server.access.administration import administrator, cluster_manager
 from raftchat.server.access.identity import caller_of
 from raftchat.server.access.respond import json_response, no_content
 from raftchat.server.files.storing import require_complete, require_copied
+from raftchat.server.health.members import MemberBackup, MemberDamage, MemberDisk
 from raftchat.server.http import api
 from raftchat.server.http.api import Json
 from raftchat.server.http.body import read_body
@@ -79,7 +80,8 @@ def _view_description(config: Config) -> str:
     )
 
 
-async def _report(services: Services, request: Request) -> dict[str, Any]:
+async def cluster_status(services: Services, request: Request) -> dict[str, Any]:
+    """With the other members' views, for a caller who may see them. Raises Problem."""
     require_administrator_if_any(services, caller_of(request.scope))
     # The Raft process answers at once or hangs, so a longer timeout would not help.
     return await raft_status(services, services.config.status_timeout_ms, "raft_process_silent", view=True)
@@ -100,7 +102,7 @@ class Transfer(Shape):
     description=_view_description,
 )
 async def _status(services: Services, request: Request) -> Response:
-    status = await _report(services, request)
+    status = await cluster_status(services, request)
     status.pop("Counters", None)
     return json_response(services, status | {"Closed": services.replica.state.team.closed})
 
@@ -116,7 +118,7 @@ async def _status(services: Services, request: Request) -> Response:
 )
 async def _member(services: Services, request: Request) -> Response:
     node = _node(request)
-    for member in (await _report(services, request))["Members"]:
+    for member in (await cluster_status(services, request))["Members"]:
         if member["ID"] == node:
             return json_response(services, member)
     raise Problem("member_not_found", f"There is no member {node}.")
@@ -284,6 +286,7 @@ def _schemas(config: Config) -> Json:
 
 def _member_shape() -> Json:
     number, yes_no = {"type": "integer"}, {"type": "boolean"}
+    digest = {"type": "string", "description": "A hash of its options for single sign-on; empty: it has none."}
     sent = {"SentBytes": number, "TotalBytes": number}
     return {
         "type": "object",
@@ -308,7 +311,17 @@ def _member_shape() -> Json:
             "Options": {
                 "type": "object",
                 "description": "Its `--auth` and `--cluster`. Missing: it did not answer, or is older than 0.4.",
-                "properties": {"Auth": {"type": "string"}, "Cluster": {"type": "string"}},
+                "properties": {"Auth": {"type": "string"}, "Cluster": {"type": "string"}, "SignOn": digest},
+            },
+            "Version": {"type": "string", "description": "This and the next five are missing if `Options` is."},
+            "TimeMs": number | {"description": "Its clock, in milliseconds since 1970."},
+            "Disk": api.ref(MemberDisk),
+            "Damage": api.ref(MemberDamage),
+            "Backup": api.ref(MemberBackup),
+            "Certificates": {
+                "type": "object",
+                "description": "When `tls-cert`, `peer-cert` and `peer-ca` expire, in milliseconds since 1970.",
+                "additionalProperties": number,
             },
             "DiskFull": yes_no | {"description": "It has no space for posts; known to the leader."},
             "Waiting": {"type": "string", "description": "Why it cannot vote yet, or what it still has to fetch."},

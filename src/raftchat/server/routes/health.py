@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+from collections import Counter
 from collections.abc import Callable
 from importlib import import_module
 from typing import Any
@@ -11,10 +12,13 @@ from starlette.requests import Request
 from starlette.responses import JSONResponse, Response
 
 from raftchat.config import Config
+from raftchat.server.health.checks import CODES
+from raftchat.server.health.report import Assessment, assess
 from raftchat.server.http import api
 from raftchat.server.http.api import Json
 from raftchat.server.http.problems import Problem
 from raftchat.server.monitoring.counters import Sums
+from raftchat.server.monitoring.resource_gauges import HealthGauges
 from raftchat.server.routes.cluster import raft_status
 from raftchat.server.services.services import BEHIND, Services
 
@@ -106,8 +110,10 @@ class Health:
         status: dict[str, Any] | None
         try:
             status = await raft_status(services, services.config.election_timeout_ms, "not_ready")
+            view = await raft_status(services, services.config.status_timeout_ms, "not_ready", view=True)
+            health = _health_gauges(assess(services, view))
         except Problem:
-            status = None
+            status, health = None, None
         # This is an eighth of a worker's imports. Loaded late and in a thread, it delays neither start nor requests.
         await asyncio.to_thread(import_module, "raftchat.server.monitoring.metrics")
         from raftchat.server.monitoring import metrics
@@ -115,7 +121,7 @@ class Health:
         vitals = await self._vitals()
         self._sums.update(services.counted())
         counters = {**(status["Counters"] if status is not None else {}), **self._sums.read()}
-        body = metrics.render(status, counters, services.replica.state, vitals)
+        body = metrics.render(status, counters, services.replica.state, vitals, health)
         return Response(body, headers={"Cache-Control": "no-store", "Content-Type": metrics.CONTENT_TYPE})
 
     async def _vitals(self) -> dict[str, Any]:
@@ -124,6 +130,12 @@ class Health:
             self._reading = asyncio.create_task(asyncio.to_thread(self._read_vitals))
         done, _ = await asyncio.wait([self._reading], timeout=self._services.config.status_timeout_ms / 1000)
         return done.pop().result() if done else {}
+
+
+def _health_gauges(assessment: Assessment) -> HealthGauges:
+    facts, found = assessment.facts, Counter(finding.code for finding in assessment.findings)
+    backups_ms = {node: backup.time_ms for node, backup in facts.backups.items()}
+    return HealthGauges(assessment.verdict, facts.survives, {code: found[code] for code in CODES}, backups_ms)
 
 
 @api.schemas

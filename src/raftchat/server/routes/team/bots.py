@@ -166,7 +166,7 @@ async def _admin_and_bot(services: Services, request: Request) -> tuple[By, Bot]
     by = await settled_administrator(services, caller_of(request.scope), query_of(services, request))
     state = services.replica.state
     account = state.accounts.named(user_of_segment(request.path_params["user"]))
-    if account is None or not account.is_bot:
+    if account is None or account.id not in state.bots.by_id:
         raise Problem("bot_not_found")
     return by, state.bots.by_id[account.id]
 

@@ -1,0 +1,160 @@
+"""What administrators were told of the cluster's problems, and each member's last backup (kind 57).
+
+With this in the log, a new leader repeats no notice, and finishes one that was delivered only in part. Does not know
+what counts as a problem (`server/health/`).
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, Annotated, Any, NamedTuple
+
+import msgspec
+
+from raftchat.chat.accounts.account_commands import Register, Role, requester
+from raftchat.chat.accounts.accounts import Account
+from raftchat.chat.entries import Entry
+from raftchat.chat.events import (
+    AccountDeleted,
+    AccountExported,
+    MessageDeleted,
+    MessagesRemoved,
+    ReadersChanged,
+    Restored,
+    RoomRemoved,
+)
+from raftchat.chat.journal import Journal
+from raftchat.chat.part import Part, command, on
+from raftchat.chat.values import Filled, Natural, Positive, Value
+
+if TYPE_CHECKING:
+    from raftchat.chat.state import ChatState
+
+KIND_HEALTH = 57
+LEVEL = 4
+
+ProblemID = tuple[str, int]
+"""A problem's code, and its member or 0."""
+
+
+class OpenProblem(NamedTuple):
+    code: Filled
+    node: Natural
+    since_ms: Natural
+    """Log time."""
+    detail: str
+
+
+class Notice(NamedTuple):
+    id: int
+    """Index of the entry that ordered it."""
+    text: str
+
+
+class MemberBackup(NamedTuple):
+    time_ms: Natural
+    last_index: Natural
+
+
+class HealthAct(Value, tag_field="Act"):
+    kind = KIND_HEALTH
+
+
+class CreateSender(HealthAct, tag="sender"):
+    """Has no effect if there is a sender."""
+
+    user: Filled
+    guards: Annotated[tuple[str, ...], msgspec.Meta(min_length=1)]
+
+
+class Announce(HealthAct, tag="announce"):
+    """Orders a notice. Has no effect unless `after` is the ID of the latest one, so a former leader's is dropped."""
+
+    after: Natural
+    text: Filled
+    open: list[OpenProblem]
+    """All problems that administrators know of from now on."""
+    reminds: bool
+    """The text names all of them."""
+
+
+class Delivered(HealthAct, tag="delivered"):
+    id: Positive
+
+
+class NoteBackup(HealthAct, tag="backup"):
+    node: Positive
+    backup: MemberBackup
+
+
+_STORED = tuple[Natural, Natural, str, Natural, list[OpenProblem], list[tuple[Positive, MemberBackup]]]
+
+
+class Health(Part):
+    member = "Health"
+    unaffected_by = (ReadersChanged, MessageDeleted, MessagesRemoved, RoomRemoved)
+
+    def __init__(self, journal: Journal) -> None:
+        super().__init__(journal)
+        self.sender: Account | None = None
+        """It counts as a bot, so it can have no password or session. `bots.py` does not list it, so it has no token."""
+        self.notice = Notice(0, "")
+        """The latest one. Its text is dropped once every administrator has it."""
+        self.reminded_ms = 0
+        """Log time of the latest notice that named all open problems."""
+        self.open: dict[ProblemID, OpenProblem] = {}
+        self.backups: dict[int, MemberBackup] = {}
+        """By member, former ones included."""
+
+    def __bool__(self) -> bool:
+        return bool(self.sender or self.notice.id or self.backups)
+
+    @command(KIND_HEALTH, since_level=LEVEL)
+    def _apply(self, state: ChatState, entry: Entry) -> str | None:
+        match given := HealthAct.parse(entry):
+            case CreateSender() if self.sender is None:
+                registration = Register(given.user, given.guards, "", Role.MEMBER, **requester(None))
+                if (refusal := state.accounts.apply(entry, registration)) is not None:
+                    return refusal
+                self._set_sender(state.accounts.by_id[entry.index])
+            case Announce() if given.after == self.notice.id:
+                self.notice = Notice(entry.index, given.text)
+                self.open = _by_id(given.open)
+                if given.reminds:
+                    self.reminded_ms = entry.time_ms
+            case Delivered() if given.id == self.notice.id:
+                self.notice = Notice(given.id, "")
+            case NoteBackup():
+                self.backups[given.node] = given.backup
+        return None
+
+    def _set_sender(self, account: Account) -> None:
+        self.sender, account.is_bot = account, True
+
+    @on(AccountDeleted)
+    def _forget_sender(self, state: ChatState, deleted: AccountDeleted) -> None:
+        if self.sender is not None and self.sender.id == deleted.account:
+            self.sender = None
+
+    @on(Restored)
+    def _forget_members(self, state: ChatState, restored: Restored) -> None:
+        self.notice, self.reminded_ms, self.open, self.backups = Notice(0, ""), 0, {}, {}
+
+    @on(AccountExported)
+    def _export(self, state: ChatState, exported: AccountExported) -> None:
+        if self.sender is not None and self.sender.id == exported.account:
+            exported.line["Bot"] = {"Commands": []}
+
+    def to_json(self) -> Any:
+        sender = 0 if self.sender is None else self.sender.id
+        stored = sender, *self.notice, self.reminded_ms, [*self.open.values()], sorted(self.backups.items())
+        return msgspec.to_builtins(stored)
+
+    def load(self, value: Any, state: ChatState) -> None:
+        sender, notice, text, self.reminded_ms, problems, backups = msgspec.convert(value, _STORED)
+        self.notice, self.open, self.backups = Notice(notice, text), _by_id(problems), dict(backups)
+        if sender:
+            self._set_sender(state.accounts.by_id[sender])
+
+
+def _by_id(problems: list[OpenProblem]) -> dict[ProblemID, OpenProblem]:
+    return {(problem.code, problem.node): problem for problem in problems}

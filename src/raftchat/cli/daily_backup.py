@@ -1,0 +1,49 @@
+"""The process that the supervisor starts for `--backup-dir`. It exits with 0 unless it could not report its outcome."""
+
+from __future__ import annotations
+
+import contextlib
+import logging
+import os
+from collections.abc import Iterator
+from datetime import UTC, datetime, timedelta
+from pathlib import Path
+
+from raftchat.backup import rotation
+from raftchat.backup.backup import OnProgress
+from raftchat.cli.backup import BackupRun
+from raftchat.console import logs
+from raftchat.console.exits import NodeFailed
+from raftchat.ipc.child import read_child_config
+from raftchat.supervisor.daily_backups import CHECKS_PER_INTERVAL
+
+log = logging.getLogger("raftchat.cli.daily_backup")  # __name__ is "__main__"
+
+_NICENESS = 10
+
+
+@contextlib.contextmanager
+def _without_bar(what: str) -> Iterator[OnProgress]:
+    yield lambda done, total: None
+
+
+def main() -> None:
+    child = read_child_config()
+    config = child.config
+    logs.setup("backup", log_format=child.log_format, level=child.log_level)
+    os.nice(_NICENESS)
+    # Half a check early, or each backup would be an hour later than the one before.
+    interval = timedelta(milliseconds=config.backup_interval_ms * (1 - 0.5 / CHECKS_PER_INTERVAL))
+    newest = rotation.newest_time(child.data_dir, Path(config.backup_dir))
+    if newest is not None and timedelta(0) <= datetime.now(UTC) - newest < interval:
+        return
+    try:
+        BackupRun(child.data_dir, lambda line: log.info("Backup: %s", line), _without_bar).make(
+            config.backup_dir, config.backup_keep
+        )
+    except NodeFailed as failure:
+        log.error("The daily backup has failed: %s", failure)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,43 @@
+"""Fetches the answer of `GET /team/health`, and formats it for `raft-chat status`."""
+
+from __future__ import annotations
+
+import textwrap
+from typing import Any
+
+from raftchat.cli import api, output
+from raftchat.console import terminal
+
+WIDTH = 80
+
+
+def fetch(url: str) -> dict[str, Any] | None:
+    """None: the node is older than 0.4.0. Raises RequestFailed."""
+    try:
+        return api.require_object(url, api.ask(url, "/team/health"), "Verdict", "Survives", "Problems")
+    except api.RequestFailed as error:
+        if error.code == "not_found":
+            return None
+        raise
+
+
+def summary(health: dict[str, Any]) -> str:
+    health = terminal.all_as_text(health)
+    survives, more = health["Survives"], " more" if health["Problems"] else ""
+    margin = f"{survives or 'no'}{more} voter{'s' * (survives > 1)} may fail"
+    lines = [f"healthy: {margin}" if health["Verdict"] == "ok" else output.red(f"{health['Verdict']}: {margin}")]
+    for problem in health["Problems"]:
+        lines += _wrapped(problem["Detail"], "- ") + _wrapped(problem["Remedy"], "  ")
+    for hint in health.get("Hints", ()):
+        lines += _wrapped(f"{hint['Detail']} {hint['Remedy']}", "hint: ")
+    if backups := health.get("Backups"):
+        newest = max(backups, key=lambda backup: backup["Time"])
+        time = newest["Time"][:16].replace("T", " ")
+        lines.append(f"newest backup: {time} UTC, of node {newest['Node']}, up to entry {newest['Index']}")
+    return "\n".join(lines)
+
+
+def _wrapped(text: str, prefix: str) -> list[str]:
+    return textwrap.wrap(
+        text, WIDTH, initial_indent=prefix, subsequent_indent="  ", break_long_words=False, break_on_hyphens=False
+    )

@@ -1,0 +1,50 @@
+"""The file `last-backup`, by which a backup tells the node how it went. That also works from another container."""
+
+from __future__ import annotations
+
+import logging
+import os
+import time
+
+from msgspec import Struct, structs
+
+from raftchat.datadir import identity, lock, notes
+
+log = logging.getLogger(__name__)
+
+FILE_NAME = "last-backup"
+_ERROR_MAX_CHARACTERS = 500
+
+
+class LastBackup(Struct, rename="pascal"):
+    time_ms: int = 0
+    """When the last good backup ended. 0: there was none."""
+    index: int = 0
+    """Its last entry."""
+    failed_ms: int = 0
+    """When a later attempt failed. 0: none did."""
+    error: str = ""
+    stale: bool = False
+    """That attempt made a backup, but the node could not confirm that it was up to date."""
+
+
+def read(data_dir: str) -> LastBackup:
+    return notes.read(data_dir, FILE_NAME, LastBackup) or LastBackup()
+
+
+def note_success(data_dir: str, index: int) -> None:
+    _write(data_dir, LastBackup(time.time_ns() // 1_000_000, index))
+
+
+def note_failure(data_dir: str, error: str, *, stale: bool = False) -> None:
+    error = error[:_ERROR_MAX_CHARACTERS].encode(errors="replace").decode()  # A path need not be UTF-8.
+    _write(data_dir, structs.replace(read(data_dir), failed_ms=time.time_ns() // 1_000_000, error=error, stale=stale))
+
+
+def _write(data_dir: str, outcome: LastBackup) -> None:
+    """Only a node's directory gets the file. A backup that is copied again stays as it is."""
+    try:
+        if os.path.exists(os.path.join(data_dir, identity.FILE_NAME)) and not lock.is_complete_backup(data_dir):
+            notes.write(data_dir, FILE_NAME, outcome)
+    except OSError as error:
+        log.warning("The cluster does not learn of this backup: cannot write to %s: %s", data_dir, error.strerror)

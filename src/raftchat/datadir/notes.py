@@ -1,0 +1,37 @@
+"""Small JSON files in a data directory that a node can do without. One that is lost or damaged counts as missing."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import tempfile
+from typing import TypeVar
+
+import msgspec
+
+T = TypeVar("T")
+
+_SIZE_MAX_BYTES = 1 << 20
+
+
+def read(data_dir: str, name: str, shape: type[T]) -> T | None:
+    try:
+        with open(os.path.join(data_dir, name), "rb") as file:
+            return msgspec.json.decode(file.read(_SIZE_MAX_BYTES), type=shape)
+    except (OSError, ValueError):
+        return None
+
+
+def write(data_dir: str, name: str, value: object) -> None:
+    """Replace the file, without a flush. Raises OSError."""
+    fd, temporary = tempfile.mkstemp(".tmp", f"{name}.", data_dir)
+    try:
+        with open(fd, "wb") as file:
+            if os.geteuid() == 0:  # A command that root runs must leave a file that the node can read.
+                owner = os.stat(data_dir)
+                os.fchown(fd, owner.st_uid, owner.st_gid)
+            file.write(msgspec.json.encode(value))
+        os.replace(temporary, os.path.join(data_dir, name))
+    finally:
+        with contextlib.suppress(FileNotFoundError):
+            os.unlink(temporary)

@@ -1,0 +1,87 @@
+"""What a member reports about itself for the cluster's health (`server/health/`).
+
+A thread reads the files, so that a disk that hangs delays no turn of the Raft process.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import dataclasses
+import shutil
+import threading
+import time
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+import msgspec
+import xxhash
+
+from raftchat import __version__
+from raftchat.certificates import expiries
+from raftchat.config import Config
+from raftchat.datadir import last_backup
+from raftchat.maintenance.interfaces import Counters
+from raftchat.node.disk_trend import DiskTrend
+
+INTERVAL_S = 1.0
+_LOCAL_SIGN_ON_OPTIONS = ("oidc_client_secret_file", "oidc_timeout_ms", "oidc_label")
+"""These may differ between members."""
+
+
+class Vitals:
+    def __init__(
+        self, config: Config, data_dir: str, cluster: Sequence[str], certificates: Mapping[str, str], store: Counters
+    ) -> None:
+        """`certificates`: option → path of the copy in use."""
+        self._config = config
+        self._data_dir = data_dir
+        self._certificates = certificates
+        self._store = store
+        self._options = {"Auth": config.auth, "Cluster": ",".join(cluster), "SignOn": _sign_on_digest(config)}
+        self._trend = DiskTrend(data_dir, config.disk_sample_interval_ms)
+        self._from_files = self._read()
+
+    def run(self, stopping: threading.Event) -> None:
+        while not stopping.wait(INTERVAL_S):
+            self._from_files = self._read()
+
+    def fields(self) -> dict[str, Any]:
+        """Of this node's member in `GET /raft`."""
+        return {
+            "Version": __version__,
+            "TimeMs": _wall_ms(),
+            "Options": self._options,
+            "Damage": {"Files": self._store.damaged_files, "Reason": self._store.unrepaired},
+            **self._from_files,
+        }
+
+    def _read(self) -> dict[str, Any]:
+        fields: dict[str, Any] = {
+            "Backup": msgspec.to_builtins(last_backup.read(self._data_dir)),
+            "Certificates": {option: int(end.timestamp() * 1000) for option, end in expiries(self._certificates)},
+        }
+        with contextlib.suppress(OSError):
+            disk = shutil.disk_usage(self._data_dir)
+            self._trend.add(_wall_ms(), disk.free)
+            fields["Disk"] = {
+                "FreeBytes": disk.free,
+                "SizeBytes": disk.used + disk.free,
+                "BytesPerDay": self._trend.bytes_per_day,
+            }
+        return fields
+
+
+def _sign_on_digest(config: Config) -> str:
+    """Equal on members that admit the same people. Empty: there is no single sign-on."""
+    if not config.oidc_issuer:
+        return ""
+    options = {
+        name: sorted(value) if isinstance(value, list | tuple) else value
+        for name, value in dataclasses.asdict(config).items()
+        if name.startswith("oidc_") and name not in _LOCAL_SIGN_ON_OPTIONS
+    }
+    return xxhash.xxh32_hexdigest(msgspec.json.encode(options))
+
+
+def _wall_ms() -> int:
+    return time.time_ns() // 1_000_000

@@ -1,0 +1,354 @@
+"""Finds the cluster's problems. Each check is a function of what one node knows now.
+
+A detail is plain text, and may quote other programs. A remedy is only our own text, with commands between backticks.
+"""
+
+from __future__ import annotations
+
+from collections import Counter, defaultdict
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from datetime import UTC, datetime
+from heapq import nlargest
+from statistics import median_low
+from typing import NamedTuple
+
+from raftchat.chat.addresses import target_of
+from raftchat.chat.attention.push import Device
+from raftchat.chat.health import MemberBackup, ProblemID
+from raftchat.chat.hooks.registry import Hook
+from raftchat.chat.state import ChatState
+from raftchat.config import AUTH_MODES, FEATURE_LEVEL, Config
+from raftchat.server.health.members import ClusterStatus, Member
+from raftchat.units import format_size
+
+CODES = {
+    "no_leader": "This node knows no leader.",
+    "member_down": "A member cannot be reached.",
+    "member_recovering": "A member has lost its data, and fetches it from the others.",
+    "member_behind": "A member lacks entries that are no longer new.",
+    "two_voters": "The cluster has two voters, so neither may fail.",
+    "damage": "A member has damaged files, or data that contradicts the others'.",
+    "files_gone": "No member has an intact copy of some uploaded files.",
+    "disk_low": "A disk is nearly full, or will be full soon.",
+    "disk_full": "A member has no space for posts.",
+    "certificate_ending": "A certificate or the peers' authority expires soon, or has expired.",
+    "backup_failed": "A member's last backup failed.",
+    "backup_stale": "A member's last backup may lack messages.",
+    "backup_overdue": "The cluster's newest backup is older than `--backup-overdue`.",
+    "pushes_failing": "Most pushes to a push service fail.",
+    "hooks_failing": "Outgoing hooks cannot deliver.",
+    "clocks_apart": "A member's clock differs from the others'.",
+    "versions_differ": "The members run different versions.",
+    "auth_differs": "A member's `--auth` is weaker than another's.",
+    "sign_on_differs": "The members' options for single sign-on differ.",
+}
+"""With their meanings, for the reference."""
+
+_DAY_MS = 86_400_000
+_SILENT_ELECTIONS = 3
+"""A member that is connected, but has not answered for this many election timeouts, hangs."""
+_HYSTERESIS = 1.2
+"""A disk that administrators know of must recover by this factor, so that it does not keep crossing the limit."""
+_RECENT_DEVICES = 10
+_LISTED_MAX = 3
+_READ_LOG = "read its log (`journalctl -u raft-chat`)"
+
+
+class Finding(NamedTuple):
+    code: str
+    node: int
+    """0: it concerns the whole cluster."""
+    detail: str
+    remedy: str
+    is_critical: bool = False
+    """People cannot post, or soon cannot."""
+
+    @property
+    def id(self) -> ProblemID:
+        return self.code, self.node
+
+
+@dataclass(frozen=True, slots=True)
+class Facts:
+    config: Config
+    status: ClusterStatus
+    state: ChatState
+    now_ms: int
+    lag_ms: Mapping[int, int]
+    """By member: the age of the oldest committed entry that it lacks."""
+    hooks: Sequence[Hook]
+    """The outgoing hooks that nobody has turned off."""
+
+    def is_down(self, member: Member) -> bool:
+        silent_ms = member.last_contact_ms
+        is_silent = silent_ms is None or silent_ms > _SILENT_ELECTIONS * self.config.election_timeout_ms
+        return not member.connected or (is_silent and not member.version)
+
+    def is_behind(self, member: Member) -> bool:
+        return self.lag_ms.get(member.id, 0) > self.config.member_lag_max_ms
+
+    @property
+    def majority(self) -> int:
+        return len(self.status.voters) // 2 + 1
+
+    @property
+    def survives(self) -> int:
+        """How many more voters may fail."""
+        able = [
+            member
+            for member in self.status.voters
+            if not (self.is_down(member) or member.recovering or member.disk_full or self.is_behind(member))
+        ]
+        return max(0, len(able) - self.majority) if self.status.leader else 0
+
+    @property
+    def backups(self) -> dict[int, MemberBackup]:
+        """By member. The log remembers those of members that are down, or have lost their directory."""
+        reported = {member.id: member.backup for member in self.status.members if member.backup.time_ms}
+        return self.state.health.backups | {node: MemberBackup(b.time_ms, b.index) for node, b in reported.items()}
+
+
+def findings(facts: Facts) -> list[Finding]:
+    """The critical ones come first."""
+    found = [finding for check in _OF_CLUSTER for finding in check(facts)]
+    found += [finding for check in _OF_MEMBER for member in facts.status.members for finding in check(facts, member)]
+    return sorted(found, key=lambda finding: (not finding.is_critical, list(CODES).index(finding.code), finding.node))
+
+
+def format_time(time_ms: int) -> str:
+    return f"{datetime.fromtimestamp(time_ms / 1000, UTC):%Y-%m-%d %H:%M} UTC"
+
+
+def _count(number: int, noun: str) -> str:
+    return f"{number} {noun}{'s' * (number != 1)}"
+
+
+# One member
+
+
+def _availability(facts: Facts, member: Member) -> Iterator[Finding]:
+    name, why = f"Node {member.id}", f" ({member.waiting})" if member.waiting else ""
+    if facts.is_down(member):
+        yield Finding(
+            "member_down",
+            member.id,
+            f"{name} is down: it does not answer at {member.url}.",
+            f"Start it with `systemctl restart raft-chat`, or start its container. If it stays down, {_READ_LOG} and "
+            "check the network. If the server is lost, see “Replace a dead server” in docs/cluster.md.",
+        )
+    elif member.recovering:
+        yield Finding(
+            "member_recovering",
+            member.id,
+            f"{name} is still fetching its data from the others{why}.",
+            "Keep the other nodes running, and replace no other disk until `raft-chat status --wait` returns.",
+        )
+    elif facts.is_behind(member):
+        yield Finding(
+            "member_behind",
+            member.id,
+            f"{name} is {facts.lag_ms[member.id] // 1000} s behind the leader{why}.",
+            f"If its lag in `raft-chat status` does not shrink, {_READ_LOG}, and check its disk and network.",
+        )
+
+
+def _damage(facts: Facts, member: Member) -> Iterator[Finding]:
+    replace = "replace its directory: see “A lost or damaged directory” in docs/troubleshooting.md."
+    if member.contradicts:
+        detail = f"Node {member.id} contradicts node {facts.status.id}: {member.contradicts}."
+        yield Finding("damage", member.id, detail, f"Find the node that lags in `raft-chat status`, and {replace}")
+    elif member.damage.files:
+        why = f"The repair fails: {member.damage.reason}." if member.damage.reason else "The repair is under way."
+        remedy = f"Start all other nodes, which have the data for the repair. If the damage stays, {replace}"
+        if len(facts.status.members) == 1:
+            remedy = "A single node cannot repair itself. Restore it: see “Damaged files” in docs/troubleshooting.md."
+        detail = f"Node {member.id} has {_count(member.damage.files, 'damaged file')}. {why}"
+        yield Finding("damage", member.id, detail, remedy)
+
+
+def _disk(facts: Facts, member: Member) -> Iterator[Finding]:
+    config, disk = facts.config, member.disk
+    remedy = "Enlarge the disk, delete old backups on it, or keep less history (Cluster settings, “Message history”)."
+    if member.disk_full:
+        yield Finding("disk_full", member.id, f"The disk of node {member.id} has no space for posts.", remedy, True)
+    if disk is None or not disk.size_bytes:
+        return
+    factor = _HYSTERESIS if ("disk_low", member.id) in facts.state.health.open else 1
+    is_low = 100 * disk.free_bytes < factor * config.disk_free_min_percent * disk.size_bytes
+    is_filling = disk.free_bytes * _DAY_MS < factor * config.warning_period_ms * disk.bytes_per_day
+    if is_low or is_filling:
+        used_percent = 100 - round(100 * disk.free_bytes / disk.size_bytes)
+        detail = f"The disk of node {member.id} is {used_percent} % full, with {format_size(disk.free_bytes)} free."
+        if is_filling:
+            detail += f" At this rate it is full within {_count(disk.free_bytes // disk.bytes_per_day + 1, 'day')}."
+        yield Finding("disk_low", member.id, detail, remedy)
+
+
+def _certificates(facts: Facts, member: Member) -> Iterator[Finding]:
+    limit_ms = facts.now_ms + facts.config.warning_period_ms
+    if ending := {option: end_ms for option, end_ms in member.certificates.items() if end_ms < limit_ms}:
+        ends = (
+            f"--{option} {'expired' if end_ms <= facts.now_ms else 'expires'} on {format_time(end_ms)}"
+            for option, end_ms in ending.items()
+        )
+        yield Finding(
+            "certificate_ending",
+            member.id,
+            f"Node {member.id} needs a new certificate: {', and '.join(ends)}.",
+            "Replace the file, and run `systemctl reload raft-chat` or send the node SIGHUP.",
+            min(ending.values()) <= facts.now_ms,
+        )
+
+
+def _last_backup(facts: Facts, member: Member) -> Iterator[Finding]:
+    backup = member.backup
+    # Nobody tries again after a mistyped command. So a failure ends once the cluster has a much newer backup.
+    newest_ms = max((each.time_ms for each in facts.backups.values()), default=0)
+    if not backup.failed_ms or newest_ms > backup.failed_ms + 2 * facts.config.backup_interval_ms:
+        return
+    again = "run `systemctl start raft-chat-backup` on its server. With `--backup-dir`, it tries again within an hour."
+    name = f"The backup of node {member.id} on {format_time(backup.failed_ms)}"
+    if backup.stale:
+        detail = f"{name} may lack messages, because the node was not up to date."
+        yield Finding("backup_stale", member.id, detail, f"Wait for `raft-chat status --wait`, then {again}")
+    else:
+        yield Finding("backup_failed", member.id, f"{name} failed: {backup.error}.", f"Remove the cause, then {again}")
+
+
+# The cluster
+
+
+def _quorum(facts: Facts) -> Iterator[Finding]:
+    voters = facts.status.voters
+    if not facts.status.leader:
+        up = sum(not facts.is_down(member) for member in voters)
+        yield Finding(
+            "no_leader",
+            0,
+            f"Node {facts.status.id} has no leader, so nobody can post there. It reaches {up} of "
+            f"{_count(len(voters), 'voter')}, and needs {facts.majority}.",
+            "Start the missing nodes, and check the network. If they are lost, see “The majority is lost” in "
+            "docs/troubleshooting.md.",
+            True,
+        )
+    if len(voters) == 2:
+        yield Finding(
+            "two_voters",
+            0,
+            "The cluster has two voters, so the chat stops if either of them fails.",
+            "Add a third node: see “Add or remove a node” in docs/cluster.md.",
+        )
+
+
+def _files(facts: Facts) -> Iterator[Finding]:
+    if gone := max(member.files.gone for member in facts.status.members):
+        yield Finding(
+            "files_gone",
+            0,
+            f"No node has an intact copy of {_count(gone, 'uploaded file')}.",
+            "Copy them from a backup, or delete their messages: see “A file is gone” in docs/troubleshooting.md.",
+        )
+
+
+def _backup_age(facts: Facts) -> Iterator[Finding]:
+    newest_ms = max((backup.time_ms for backup in facts.backups.values()), default=0)
+    if newest_ms and 0 < facts.config.backup_overdue_ms < facts.now_ms - newest_ms:
+        yield Finding(
+            "backup_overdue",
+            0,
+            f"A backup is overdue: the newest is from {format_time(newest_ms)}.",
+            "Run `systemctl enable --now raft-chat-backup.timer`, or start a node with `--backup-dir`. If you make "
+            "backups less often or by other means, set `--backup-overdue` on all nodes.",
+        )
+
+
+def _pushes(facts: Facts) -> Iterator[Finding]:
+    """A few phones always fail, so only the majority of a service's latest attempts counts."""
+    push = facts.state.push
+    by_origin: dict[str, list[Device]] = defaultdict(list)
+    for device in push.devices.values() if push.is_on else ():
+        if device.tried_ms and push.is_live(facts.state, device, facts.now_ms):
+            by_origin[target_of(device.url).origin].append(device)
+    failing = []
+    for origin, devices in sorted(by_origin.items()):
+        recent = nlargest(_RECENT_DEVICES, devices, key=lambda device: device.tried_ms)
+        if recent[0].error and 2 * sum(bool(device.error) for device in recent) > len(recent):
+            failing.append(f"{origin}: {recent[0].error}")
+    if failing:
+        yield Finding(
+            "pushes_failing",
+            0,
+            f"Pushes fail: {_listed(failing)}",
+            "Check that all nodes can reach that address, through `--outgoing-proxy` if need be. The Pushes settings "
+            "show each service. This ends with the next push that arrives.",
+        )
+
+
+def _hooks(facts: Facts) -> Iterator[Finding]:
+    failing = [
+        f"hook {hook.id} of room {hook.room}: {hook.deliveries[-1].error}"
+        for hook in facts.hooks
+        if hook.deliveries and hook.deliveries[-1].error
+    ]
+    if failing:
+        yield Finding(
+            "hooks_failing",
+            0,
+            f"Outgoing hooks fail: {_listed(failing)}",
+            "Repair the receiver, then run `raft-chat hook retry ROOM ID`. Or run `raft-chat hook remove ROOM ID`.",
+        )
+
+
+def _listed(items: Sequence[str]) -> str:
+    more = f"; and {len(items) - _LISTED_MAX} more" if len(items) > _LISTED_MAX else ""
+    return f"{'; '.join(item.rstrip('.') for item in items[:_LISTED_MAX])}{more}."
+
+
+def _clocks(facts: Facts) -> Iterator[Finding]:
+    """The clock in the middle counts as right. Of two, that is the earlier one."""
+    members = facts.status.reporting
+    right_ms = median_low([member.time_ms for member in members] or [0])
+    for member in members:
+        if abs(skew_ms := member.time_ms - right_ms) > facts.config.clock_skew_max_ms:
+            other = next(each.id for each in members if each.time_ms == right_ms)
+            yield Finding(
+                "clocks_apart",
+                member.id,
+                f"The clock of node {member.id} is {round(abs(skew_ms) / 1000)} s "
+                f"{'ahead of' if skew_ms > 0 else 'behind'} that of node {other}.",
+                "Run `timedatectl set-ntp true` on both servers.",
+            )
+
+
+def _versions(facts: Facts) -> Iterator[Finding]:
+    members = facts.status.members
+    versions = {each.id: "an older version" for each in members if 0 < (each.feature_level or 0) < FEATURE_LEVEL}
+    versions |= {member.id: member.version for member in facts.status.reporting}
+    if len(set(versions.values())) > 1:
+        runs = ", ".join(f"node {node} runs {version}" for node, version in sorted(versions.items()))
+        remedy = "Finish the upgrade: see docs/upgrades.md. New features wait for the last node."
+        yield Finding("versions_differ", 0, f"The nodes' versions differ: {runs}.", remedy)
+
+
+def _options(facts: Facts) -> Iterator[Finding]:
+    options = {member.id: member.options for member in facts.status.members if member.options is not None}
+    modes = {node: each.auth for node, each in options.items() if each.auth in AUTH_MODES}
+    strictest = max(modes.values(), key=AUTH_MODES.index, default="")
+    for node, mode in modes.items():
+        if mode != strictest and not facts.state.team.closed:  # A closed team overrides the option.
+            detail = f"Node {node} has --auth {mode}, and another has {strictest}, so strangers can do more there."
+            yield Finding("auth_differs", node, detail, f"Restart node {node} with `--auth {strictest}`.")
+    counts = Counter(each.sign_on for each in options.values())
+    usual = max(counts, key=lambda digest: (counts[digest], digest), default="")
+    for node, each in options.items():
+        if each.sign_on != usual:
+            other = next(other for other in options if options[other].sign_on == usual)
+            detail = (
+                f"Nodes {node} and {other} have different options for single sign-on, so logins depend on the node."
+            )
+            yield Finding("sign_on_differs", node, detail, "Give all nodes the same `--oidc-…` options, and restart.")
+
+
+_OF_MEMBER = (_availability, _damage, _disk, _certificates, _last_backup)
+_OF_CLUSTER = (_quorum, _files, _backup_age, _pushes, _hooks, _clocks, _versions, _options)

@@ -1,0 +1,79 @@
+"""The parts of the Raft process's status that the checks read. `node/status.py` and `node/vitals.py` write them."""
+
+from __future__ import annotations
+
+from typing import Annotated
+
+from msgspec import field
+
+from raftchat.server.http.shape import Rule, Shape
+
+
+class MemberDisk(Shape):
+    free_bytes: int
+    size_bytes: Annotated[int, Rule("Without what is reserved for root.")]
+    bytes_per_day: Annotated[int, Rule("How fast the free space shrinks; 0: not at all, or it is too early to tell.")]
+
+
+class MemberDamage(Shape):
+    files: Annotated[int, Rule("Files of the log, snapshots and table that are not repaired yet.")] = 0
+    reason: Annotated[str, Rule("Why the repair of one of them has failed.")] = ""
+
+
+class MemberBackup(Shape):
+    time_ms: Annotated[int, Rule("When its last good backup ended; 0: there was none.")] = 0
+    index: Annotated[int, Rule("The last entry of that backup.")] = 0
+    failed_ms: Annotated[int, Rule("When a later attempt failed; 0: none did.")] = 0
+    error: str = ""
+    stale: Annotated[bool, Rule("That attempt made a backup that may lack messages.")] = False
+
+
+class Options(Shape):
+    auth: str
+    sign_on: str = ""
+
+
+class Files(Shape):
+    gone: int = 0
+
+
+class Member(Shape):
+    id: int
+    role: str
+    url: str = ""
+    connected: bool = True
+    feature_level: int | None = None
+    contradicts: str = ""
+
+    # Known to the leader.
+    match_index: int | None = None
+    last_contact_ms: int | None = 0
+    """None: never."""
+    snapshot: dict[str, int] | None = None
+    disk_full: bool = False
+    recovering: bool = False
+    waiting: str = ""
+
+    # Reported by the member itself. `version` is empty if it did not answer, or is older than 0.4.0.
+    version: str = ""
+    time_ms: int = 0
+    options: Options | None = None
+    disk: MemberDisk | None = None
+    damage: MemberDamage = field(default_factory=MemberDamage)
+    files: Files = field(default_factory=Files)
+    backup: MemberBackup = field(default_factory=MemberBackup)
+    certificates: dict[str, int] = field(default_factory=dict)
+
+
+class ClusterStatus(Shape):
+    id: int
+    leader: int
+    members: list[Member]
+
+    @property
+    def voters(self) -> list[Member]:
+        return [member for member in self.members if member.role == "voter"]
+
+    @property
+    def reporting(self) -> list[Member]:
+        return [member for member in self.members if member.version]

@@ -1,0 +1,111 @@
+"""Assesses the cluster's health. The route, the metrics and the notices all ask `assess`."""
+
+from __future__ import annotations
+
+from typing import Annotated, Any, Literal, NamedTuple
+
+import msgspec
+
+from raftchat._log import LogError
+from raftchat.chat.health import ProblemID
+from raftchat.server.health.checks import CODES, Facts, Finding, findings
+from raftchat.server.health.members import ClusterStatus, Member
+from raftchat.server.health.onsets import Onsets
+from raftchat.server.hooks.status import hook_status
+from raftchat.server.http.shape import Rule, Shape
+from raftchat.server.services.services import Services
+from raftchat.units import rfc3339
+
+Verdict = Literal["ok", "warning", "critical"]
+_CODES = " ".join(f"`{code}`: {meaning}" for code, meaning in CODES.items())
+
+
+class HealthProblem(Shape):
+    code: Annotated[str, Rule(f"Later versions may add more. {_CODES}")]
+    node: Annotated[int | None, Rule("The member that it concerns; null: the whole cluster.")]
+    since: Annotated[str, Rule("When it was first seen.")]
+    detail: Annotated[str, Rule("Plain text.")]
+    remedy: Annotated[str, Rule("Text, with commands between backticks.")]
+
+
+class HealthHint(Shape):
+    code: Annotated[str, Rule("`no_backup`, or `no_notices`: nobody can be told of problems.")]
+    detail: str
+    remedy: str
+
+
+class LastBackup(Shape):
+    node: int
+    time: str
+    index: Annotated[int, Rule("Its last entry.")]
+
+
+class ClusterHealth(Shape):
+    verdict: Annotated[Verdict, Rule("`critical`: people cannot post, or soon cannot. `warning`: any other problem.")]
+    survives: Annotated[int, Rule("How many more voters may fail.")]
+    problems: Annotated[list[HealthProblem], Rule("The critical ones come first.")]
+    hints: Annotated[list[HealthHint], Rule("Advice that does not change the verdict.")]
+    backups: Annotated[list[LastBackup], Rule("The last good one of each present or former member.")]
+
+
+class Assessment(NamedTuple):
+    facts: Facts
+    findings: list[Finding]
+    onsets: dict[ProblemID, int]
+    """The log time at which each problem began."""
+
+    @property
+    def verdict(self) -> Verdict:
+        if any(finding.is_critical for finding in self.findings):
+            return "critical"
+        return "warning" if self.findings else "ok"
+
+
+def assess(services: Services, report: dict[str, Any]) -> Assessment:
+    """`report`: the Raft process's status, with the other members' views."""
+    status, state = msgspec.convert(report, ClusterStatus), services.replica.state
+    hooks = [hook for hook in state.hooks.outgoing.values() if hook_status(services, hook) in ("active", "stopped")]
+    lag_ms = {each.id: _lag_ms(services, each) for each in status.members}
+    facts = Facts(services.config, status, state, services.time_ms(), lag_ms, hooks)
+    found = findings(facts)
+    return Assessment(facts, found, Onsets.of(services).note(finding.id for finding in found))
+
+
+def _lag_ms(services: Services, member: Member) -> int:
+    replica, match_index = services.replica, member.match_index
+    # A new leader has 0 for every voter, until that has answered.
+    is_unknown = match_index == 0 and member.role == "voter" and member.snapshot is None
+    if match_index is None or is_unknown or match_index >= replica.applied_index:
+        return 0
+    try:
+        entries = replica.entries(match_index + 1, replica.applied_index, 0)
+    except (LogError, OSError):
+        return 0  # The damage is a problem of its own.
+    return int(replica.log_time_ms) - entries[0].time_ms if entries else 0
+
+
+def health_of(services: Services, assessment: Assessment) -> ClusterHealth:
+    facts, found, onsets = assessment
+    problems = [
+        HealthProblem(each.code, each.node or None, rfc3339(onsets[each.id]).decode(), each.detail, each.remedy)
+        for each in found
+    ]
+    backups = [
+        LastBackup(node, rfc3339(backup.time_ms).decode(), backup.last_index)
+        for node, backup in sorted(facts.backups.items())
+    ]
+    return ClusterHealth(assessment.verdict, facts.survives, problems, _hints(services, facts), backups)
+
+
+def _hints(services: Services, facts: Facts) -> list[HealthHint]:
+    hints = []
+    if not facts.backups and facts.config.backup_overdue_ms:
+        remedy = "The installed service makes one each night. Otherwise start a node with `--backup-dir FOLDER`."
+        hints.append(HealthHint("no_backup", "This cluster has no backup yet.", remedy))
+    if not facts.state.accounts.admins:
+        detail = "There is no administrator who could be told of problems."
+        hints.append(HealthHint("no_notices", detail, "Open the setup link in the node's log."))
+    elif services.auth == "open":
+        detail = "With --auth open there are no direct messages, so administrators are not told of problems."
+        hints.append(HealthHint("no_notices", detail, "Restart the nodes with `--auth optional` or `--auth required`."))
+    return hints

@@ -1,0 +1,119 @@
+"""On the leader, checks the cluster's health, and decides when administrators are told.
+
+They are told once when a problem has lasted some minutes, daily while it lasts, and once when it has ended.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+from collections import Counter
+
+from raftchat.chat.health import LEVEL, Announce, Delivered, NoteBackup, OpenProblem, ProblemID
+from raftchat.chat.rooms.direct import NOTES_LEVEL
+from raftchat.server.access.commits import commit_change
+from raftchat.server.health import notices
+from raftchat.server.health.checks import Finding
+from raftchat.server.health.onsets import MISSED_CHECKS_MAX, Onsets
+from raftchat.server.health.report import Assessment, assess
+from raftchat.server.http.problems import Problem
+from raftchat.server.services.services import Services
+
+log = logging.getLogger(__name__)
+
+_PLANNED_WORK = ("two_voters", "versions_differ")
+_PLANNED_WORK_FACTOR = 6
+_COMPARISONS = ("clocks_apart", "versions_differ", "auth_differs", "sign_on_differs")
+"""These depend on the reports of all members."""
+
+
+class HealthWatch:
+    def __init__(self, services: Services) -> None:
+        self._services = services
+        self._missed: Counter[ProblemID] = Counter()
+        """For each announced problem, the checks in a row that did not find it."""
+
+    async def run(self) -> None:
+        """For one worker of each node."""
+        failure = ""
+        while True:
+            await asyncio.sleep(self._services.config.health_interval_ms / 1000)
+            try:
+                await self.check()
+                failure = ""
+            except (TimeoutError, ConnectionError):
+                continue  # The Raft process hangs or has ended, so another node will lead.
+            except Problem as problem:
+                if problem.code != failure:
+                    log.warning("Administrators cannot be told of the cluster's health yet: %s", problem.code)
+                failure = problem.code
+
+    async def check(self) -> None:
+        """Raises Problem, TimeoutError, ConnectionError."""
+        services, state = self._services, self._services.replica.state
+        # During an upgrade the leader may be too old for this, so every node looks.
+        is_responsible = services.link.leads if state.level >= LEVEL else state.level >= NOTES_LEVEL
+        if not (is_responsible and state.accounts.admins and services.replica.replayed and await services.keeps_up()):
+            self._missed.clear()
+            return
+        assessment = assess(services, await services.link.status(services.config.status_timeout_ms, view=True))
+        if state.level < LEVEL:
+            await self._tell_during_upgrade(assessment)
+            return
+        Onsets.of(services).share(assessment.onsets)
+        await self._deliver()  # What a former leader has left, or what failed last time.
+        await self._announce(assessment)
+        await self._deliver()
+        for node, backup in assessment.facts.backups.items():
+            if backup != state.health.backups.get(node):
+                await commit_change(services, NoteBackup(node, backup).command())
+
+    def _lasting(self, assessment: Assessment) -> list[Finding]:
+        def has_lasted(finding: Finding) -> bool:
+            lasted_ms = self._services.replica.log_time_ms - assessment.onsets[finding.id]
+            factor = _PLANNED_WORK_FACTOR if finding.code in _PLANNED_WORK else 1
+            return lasted_ms >= factor * self._services.config.health_delay_ms
+
+        return list(filter(has_lasted, assessment.findings))
+
+    def _ended(self, assessment: Assessment) -> list[OpenProblem]:
+        """A problem does not end because the member that would report it is silent."""
+        status, announced = assessment.facts.status, assessment.facts.state.health.open
+        silent = {member.id for member in status.members if not member.version}
+        self._missed = Counter(
+            {
+                (code, node): self._missed[code, node] + 1
+                for code, node in announced.keys() - assessment.onsets.keys()
+                if node not in silent and not (silent and code in _COMPARISONS)
+            }
+        )
+        return [problem for id, problem in announced.items() if self._missed[id] > MISSED_CHECKS_MAX]
+
+    async def _announce(self, assessment: Assessment) -> None:
+        services, health = self._services, self._services.replica.state.health
+        new = [finding for finding in self._lasting(assessment) if finding.id not in health.open]
+        is_reminder_due = services.replica.log_time_ms >= health.reminded_ms + services.config.health_reminder_ms
+        reminded = [finding for finding in assessment.findings if is_reminder_due and finding.id in health.open]
+        ended = self._ended(assessment)
+        if not (new or reminded or ended):
+            return
+        older = [problem for problem in health.open.values() if problem not in ended]
+        still_open = older + [OpenProblem(*each.id, assessment.onsets[each.id], each.detail) for each in new]
+        text = notices.notice_text(assessment, new, reminded, ended)
+        announcement = Announce(health.notice.id, text, still_open, reminds=bool(reminded) or not older)
+        await commit_change(services, announcement.command())
+        for finding in new:
+            log.warning("Telling the administrators: %s", finding.detail, extra={"problem": finding.code})
+
+    async def _deliver(self) -> None:
+        notice = self._services.replica.state.health.notice
+        if notice.text:
+            await notices.deliver(self._services, notice.text, str(notice.id))
+            await commit_change(self._services, Delivered(notice.id).command())
+
+    async def _tell_during_upgrade(self, assessment: Assessment) -> None:
+        """The log cannot hold what was told. Idempotency keys last a day, so they limit each problem to one notice a
+        day, whichever nodes send it. No notice tells of its end."""
+        for finding in self._lasting(assessment):
+            text = notices.notice_text(assessment, [finding], [], [])
+            await notices.deliver_without_sender(self._services, text, f"{finding.code}/{finding.node}")

@@ -1,0 +1,267 @@
+"""The checks of the cluster's health, and when administrators are told. The test writes the members' reports."""
+
+import asyncio
+import time
+from dataclasses import replace
+
+import pytest
+
+from raftchat import __version__
+from raftchat.chat.events import Restored
+from raftchat.chat.feature_level import raise_level
+from raftchat.chat.health import Announce
+from raftchat.chat.state import ChatState
+from raftchat.ipc.frames import Refusal
+from raftchat.server.health import notices
+from raftchat.server.health.checks import CODES
+from raftchat.server.health.watch import HealthWatch
+from raftchat.server.http.problems import Problem
+from tests.support.server.clock import time_passes
+from tests.support.server.people import FAST, PASSWORD, member
+from tests.support.server.team import Office
+from tests.support.server.worker import running
+
+DAY_MS = 86_400_000
+MINUTE_S = 60
+
+
+def now_ms():
+    return int(time.time() * 1000)
+
+
+def disk(free_percent, percent_per_day=0):
+    return {"Disk": {"FreeBytes": free_percent << 30, "SizeBytes": 100 << 30, "BytesPerDay": percent_per_day << 30}}
+
+
+class Watched(Office):
+    """ada administers three healthy members. `reports` changes what they say; None: that member is down."""
+
+    def __init__(self, worker):
+        self.ada = member(worker, "ada", Role="admin")
+        super().__init__(worker)
+        self.commit(raise_level(4))
+        self.reports = {1: {}, 2: {}, 3: {}}
+        self.leader = 1
+        usual = worker.raft.status
+        worker.raft.status = lambda: usual() | {"Leader": self.leader, "Members": [*map(self._member, self.reports)]}
+        self.elect()
+
+    def _member(self, node):
+        known = {"ID": node, "Role": "voter", "URL": f"http://node{node}:12379"}
+        if self.reports[node] is None:
+            return known | {"Connected": False}
+        return (
+            known | {"Version": __version__, "TimeMs": now_ms(), "Options": {"Auth": "optional"}} | self.reports[node]
+        )
+
+    def elect(self):
+        self.watch = HealthWatch(self.worker.server._services)
+
+    def check(self, after_s=0, times=1):
+        """Returns the notices that ada gets meanwhile."""
+        before = len(self.notices())
+        time_passes(self.worker, after_s)
+        self.worker.raft.time_ms = int(self.worker.server._replica.log_time_ms)
+        for _ in range(times):
+            asyncio.run_coroutine_threadsafe(self.watch.check(), self.worker._loop).result(30)
+        return self.notices()[before:]
+
+    def announce(self):
+        assert self.check() == []
+        (notice,) = self.check(5 * MINUTE_S)
+        return notice
+
+    def notices(self, token=""):
+        return [item["Post"]["Message"] for item in reversed(self.ask("GET", "/me/inbox", token or self.ada).json())]
+
+    def health(self):
+        return self.ask("GET", "/team/health", self.ada).json()
+
+    def problems(self):
+        return [(problem["Code"], problem["Node"]) for problem in self.health()["Problems"]]
+
+
+@pytest.fixture
+def team(tmp_path):
+    with running(tmp_path, config=replace(FAST, health_interval_ms=DAY_MS)) as worker:
+        yield (team := Watched(worker))
+        assert ChatState.decode(encoded := worker.call(team.state.encode)).encode() == encoded
+
+
+def test_the_verdict_follows_the_reports(team):
+    soon_ms, failed = now_ms() + DAY_MS, {"FailedMs": now_ms(), "Error": "no space"}
+    for report, code, verdict, survives in (
+        ({}, None, "ok", 1),
+        (None, "member_down", "warning", 0),
+        ({"Version": "", "Options": None, "LastContactMs": 5000}, "member_down", "warning", 0),
+        ({"Recovering": True}, "member_recovering", "warning", 0),
+        ({"Role": "learner"}, "two_voters", "warning", 0),
+        ({"Damage": {"Files": 2, "Reason": "nobody has it"}}, "damage", "warning", 1),
+        ({"Contradicts": "entry 5"}, "damage", "warning", 1),
+        ({"Files": {"Gone": 1}}, "files_gone", "warning", 1),
+        (disk(4), "disk_low", "warning", 1),
+        (disk(50, percent_per_day=4), "disk_low", "warning", 1),
+        (disk(50, percent_per_day=3), None, "ok", 1),
+        ({"DiskFull": True}, "disk_full", "critical", 0),
+        ({"Certificates": {"peer-ca": soon_ms}}, "certificate_ending", "warning", 1),
+        ({"Certificates": {"tls-cert": 1}}, "certificate_ending", "critical", 1),
+        ({"Certificates": {"tls-cert": soon_ms + 14 * DAY_MS}}, None, "ok", 1),
+        ({"Backup": failed}, "backup_failed", "warning", 1),
+        ({"Backup": failed | {"Stale": True}}, "backup_stale", "warning", 1),
+        ({"Backup": {"TimeMs": now_ms() - 3 * DAY_MS}}, "backup_overdue", "warning", 1),
+        ({"Backup": {"TimeMs": now_ms() - 2 * DAY_MS}}, None, "ok", 1),
+        ({"TimeMs": now_ms() - 600_000}, "clocks_apart", "warning", 1),
+        ({"Version": "9.0.0"}, "versions_differ", "warning", 1),
+        ({"Version": "", "FeatureLevel": 3}, "versions_differ", "warning", 1),
+        ({"Options": {"Auth": "open"}}, "auth_differs", "warning", 1),
+        ({"Options": {"Auth": "optional", "SignOn": "a"}}, "sign_on_differs", "warning", 1),
+    ):
+        team.reports[3] = report
+        health = team.health()
+        assert [problem["Code"] for problem in health["Problems"]] == [code] * bool(code), report
+        assert (health["Verdict"], health["Survives"]) == (verdict, survives), report
+        assert all(problem["Node"] in (3, None) and problem["Code"] in CODES for problem in health["Problems"])
+
+
+def test_a_member_is_behind_by_the_age_of_what_it_lacks(team):
+    team.reports[3] = {"MatchIndex": team.write(team.zoe, "new") - 1}
+    assert team.problems() == []
+    time_passes(team.worker, MINUTE_S)
+    assert team.problems() == [("member_behind", 3)]
+    team.reports[3] = {"MatchIndex": 0}
+    assert team.problems() == [], "a new leader does not know yet"
+
+
+def test_only_administrators_may_ask_and_they_need_no_leader(team):
+    assert [team.ask("GET", "/team/health", token).status_code for token in ("", team.zoe)] == [401, 403]
+    team.leader, team.worker.raft.leaderless_reads, team.reports = 0, True, {1: {}, 2: None, 3: None}
+    assert team.problems() == [("no_leader", None), ("member_down", 2), ("member_down", 3)]
+
+
+def test_a_problem_is_told_once_then_daily_then_at_its_end(team):
+    team.reports[3] = None
+    assert team.check() == team.check(4 * MINUTE_S) == []
+    since = team.health()["Problems"][0]["Since"]
+    (first,) = team.check(MINUTE_S)
+    assert first.startswith("**Warning:** Node 3 is down")
+    assert first.endswith("If one more node fails, the chat stops.")
+    for _ in range(2):
+        team.elect()
+        assert team.check(23 * 60 * MINUTE_S) == []
+        (reminder,) = team.check(60 * MINUTE_S, times=2)
+        assert reminder.startswith("**Unresolved since")
+    assert team.health()["Problems"][0]["Since"] == since
+    team.reports[3] = {}
+    assert team.check(times=3) == []
+    (last,) = team.check(times=3)
+    assert last.startswith("**Resolved.**")
+    assert last.endswith("The cluster is healthy again.")
+    assert team.check(2 * DAY_MS / 1000) == team.notices(team.zoe) == []
+
+
+def test_a_short_problem_writes_nothing_and_does_not_count_towards_a_later_one(team):
+    index, services = team.state.applied_index, team.worker.server._services
+    team.reports[3] = None
+    team.check()
+    team.reports[3] = {}
+    object.__setattr__(services, "clock_s", lambda: time.monotonic() + 4 * DAY_MS / 1000)
+    team.check(10 * MINUTE_S)
+    team.reports[3] = None
+    assert (team.check(), team.state.applied_index) == ([], index)
+
+
+def test_planned_work_gets_half_an_hour(team):
+    team.reports[3] = {"Version": "9.0.0"}
+    assert team.check() == team.check(29 * MINUTE_S) == []
+    assert "node 3 runs 9.0.0" in team.check(MINUTE_S)[0]
+
+
+def test_a_problem_does_not_end_while_its_member_is_silent_or_just_over_the_limit(team):
+    team.reports[3] = disk(9) | {"Version": "9.0.0"}
+    team.check()
+    assert len(team.check(30 * MINUTE_S)) == 1
+    for report in (None, disk(11) | {"Version": "9.0.0"}):
+        team.reports[3] = report
+        assert team.check(times=6) == []
+    del team.reports[3]
+    assert team.check(times=6)[0].count("**Resolved.**") == 2
+
+
+def test_a_new_leader_finishes_a_notice_without_repeating_it(team, monkeypatch):
+    assert team.ask("PUT", "/users/zoe/role", team.ada, {"Role": "admin"}).is_success
+    post = notices._post
+
+    async def post_and_fail(*arguments):
+        await post(*arguments)
+        team.worker.raft.refuse = Refusal.NO_LEADER
+
+    team.reports[3] = None
+    team.check()
+    with monkeypatch.context() as patch, pytest.raises(Problem):  # noqa: PT012
+        patch.setattr(notices, "_post", post_and_fail)
+        team.check(5 * MINUTE_S)
+    team.worker.raft.refuse = None
+    assert (len(team.notices()), team.notices(team.zoe)) == (1, [])
+    team.elect()
+    team.commit(Announce(0, "from a former leader", [], True).command())
+    assert team.check(times=2) == []
+    assert team.notices(team.zoe) == team.notices()
+
+
+def test_nobody_else_can_write_as_the_sender(team):
+    team.reports[3] = None
+    team.announce()
+    (item,) = team.ask("GET", "/me/inbox", team.ada).json()
+    assert item["Post"]["User"] == "raft-chat"
+    for method, path, token, body, code in (
+        ("POST", "/rooms/a", "", {"User": "Raft-Chat", "Message": "m"}, "name_registered"),
+        ("POST", "/users", "", {"User": "raft-chat", "Password": PASSWORD}, "name_taken"),
+        ("POST", "/login", "", {"User": "raft-chat", "Password": PASSWORD}, "wrong_password"),
+        ("PUT", "/users/raft-chat/password", team.ada, {"Password": PASSWORD}, "not_for_bots"),
+        ("POST", "/users/raft-chat/tokens", team.ada, {}, "not_for_bots"),
+        ("POST", "/users/raft-chat/reset", team.ada, {}, "not_for_bots"),
+        ("POST", "/team/bots/raft-chat/tokens", team.ada, {}, "bot_not_found"),
+    ):
+        assert team.ask(method, path, token, body).json()["code"] == code, path
+    hook = team.ask("POST", "/rooms/a/hooks", team.zoe, {}).json()["URL"]
+    assert team.ask("POST", hook, body={"text": "m", "username": "raft-chat"}).is_success
+    assert team.ask("GET", "/rooms/a").json()[0]["User"] == "raft-chat (hook)"
+
+
+def test_notices_go_on_when_the_name_is_taken_or_the_sender_or_its_room_is_deleted(team):
+    member(team.worker, "raft-chat")
+    team.reports[3] = None
+    team.announce()
+    (item,) = team.ask("GET", "/me/inbox", team.ada).json()
+    assert item["Post"]["User"] == "raft-chat 2"
+    for path in (f"/rooms/{item['RoomName']}", "/users/raft-chat 2"):
+        assert team.ask("DELETE", path, team.ada).is_success
+        assert len(team.check(DAY_MS / 1000)) == 1
+
+
+def test_what_other_programs_said_stays_text(team):
+    team.reports[3] = {"Backup": {"FailedMs": now_ms(), "Error": "@all **now** [a](https://example.org)\n# b"}}
+    notice = team.announce()
+    assert not [mark for mark in ("@all", "**now**", "[a](", "\n# ") if mark in notice]
+
+
+def test_a_notice_of_very_many_problems_is_cut(team):
+    team.reports |= dict.fromkeys(range(4, 100))
+    notice = team.announce()
+    assert len(notice.encode()) < 17_000
+    assert notice.endswith("show the rest.")
+
+
+def test_the_log_remembers_backups_until_a_restore(team):
+    assert [hint["Code"] for hint in team.health()["Hints"]] == ["no_backup"]
+    team.reports[2] = {"Backup": {"FailedMs": now_ms() - 3 * DAY_MS, "Error": "mistyped"}}
+    team.reports[3] = {"Backup": {"TimeMs": now_ms(), "Index": 7}}
+    team.check()
+    index, team.reports[3] = team.state.applied_index, {}
+    team.check()
+    health = team.health()
+    assert [(each["Node"], each["Index"]) for each in health["Backups"]] == [(3, 7)]
+    assert (health["Verdict"], health["Hints"], team.state.applied_index) == ("ok", [], index)
+    restored = team.worker.call(team.state.copy)
+    restored.tell(Restored(keeps_retention=True))
+    assert not restored.health
