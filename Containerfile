@@ -20,7 +20,8 @@ COPY --from=build /wheels /wheels
 RUN /opt/raft-chat/bin/pip install --no-index --no-cache-dir /wheels/*.whl
 # New volumes take their owner from these directories. The fixed id keeps them usable with later images.
 RUN useradd --uid 12380 --user-group --home-dir /var/lib/raft-chat --shell /usr/sbin/nologin raft-chat \
-    && install --directory --owner raft-chat --group raft-chat --mode 700 /var/lib/raft-chat /etc/raft-chat
+    && install --directory --owner raft-chat --group raft-chat --mode 700 \
+        /var/lib/raft-chat /var/backups/raft-chat /etc/raft-chat
 ENV PATH=/opt/raft-chat/bin:/usr/bin:/bin \
     RAFTCHAT_DATA_DIR=/var/lib/raft-chat \
     RAFTCHAT_HOST=0.0.0.0 \

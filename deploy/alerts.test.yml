@@ -189,3 +189,17 @@ tests:
       - eval_time: 65m
         expr: count by (instance, member) (ALERTS{alertname="RaftChatPushesFailing", alertstate="firing"})
         exp_samples: [{labels: '{}', value: 1}]
+
+  - name: a failed backup alerts, a short upgrade and a problem with its own rule do not
+    interval: 1m
+    input_series:
+      - series: raftchat_health_problems{job="raft-chat", instance="a", code="backup_failed"}
+        values: 1x45
+      - series: raftchat_health_problems{job="raft-chat", instance="a", code="versions_differ"}
+        values: 1x20 0x25
+      - series: raftchat_health_problems{job="raft-chat", instance="a", code="member_down"}
+        values: 1x45
+    promql_expr_test:
+      - eval_time: 40m
+        expr: count by (code) (ALERTS{alertname="RaftChatProblem", alertstate="firing"})
+        exp_samples: [{labels: '{code="backup_failed"}', value: 1}]

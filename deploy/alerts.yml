@@ -18,6 +18,16 @@ groups:
         annotations:
           summary: "{{ $labels.job }} has no leader, and nobody can post. Start the missing nodes."
 
+      # The other problems of `raft-chat status` have rules of their own here.
+      - alert: RaftChatProblem
+        expr: |
+          max by (job, code) (raftchat_health_problems{code=~"backup_.*|.*_differs?|clocks_apart|two_voters|hooks_.*"})
+          > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.job }} has the problem {{ $labels.code }}. `raft-chat status` has the remedy."
+
       - alert: RaftChatDiskFilling
         expr: |
           raftchat_disk_free_bytes / raftchat_disk_size_bytes < 0.1

@@ -10,12 +10,13 @@ services:
       dockerfile: Containerfile
     environment:
       RAFTCHAT_AUTH: required
+      RAFTCHAT_BACKUP_DIR: /var/backups/raft-chat
       # The address that people use, for setup and invite links:
       # RAFTCHAT_PUBLIC_URLS: https://chat.example.org
       # Behind a proxy, the address from which it reaches the container:
       # RAFTCHAT_TRUSTED_PROXIES: 172.18.0.1
     ports: ["12380:12380"]
-    volumes: ["data:/var/lib/raft-chat"]
+    volumes: ["data:/var/lib/raft-chat", "backups:/var/backups/raft-chat"]
     read_only: true
     cap_drop: [ALL]
     restart: unless-stopped
@@ -23,3 +24,4 @@ services:
 
 volumes:
   data:
+  backups:

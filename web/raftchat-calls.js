@@ -165,6 +165,21 @@ export class Calls {
     return this.#call("DELETE", roomPath(room), undefined, { dry_run: dryRun });
   }
 
+  /** Deletes a room so that an administrator can restore it for seven days. @param {string} room */
+  trashRoom(room) {
+    return this.#call("POST", `${roomPath(room)}/trash`);
+  }
+
+  /** @param {string} room */
+  restoreRoom(room) {
+    return this.#call("POST", `${roomPath(room)}/restore`);
+  }
+
+  /** The deleted rooms that can be restored, the latest first. */
+  trash() {
+    return this.#call("GET", "team/trash");
+  }
+
   /** Whoever makes a room private owns it. Only an empty room becomes public again. @param {string} room */
   setPrivate(room, isPrivate = true) {
     return this.#call("PUT", roomPath(room), { Private: isPrivate });
@@ -453,6 +468,11 @@ export class Calls {
   /** Members, leader and term. */
   status() {
     return this.#call("GET", "raft");
+  }
+
+  /** The cluster's verdict, and its problems with their remedies. */
+  health() {
+    return this.#call("GET", "team/health");
   }
 
   /** @param {{ id: number, url: string, learner?: boolean }} node `url` is its peer URL. */

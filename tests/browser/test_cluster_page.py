@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 import httpx2
 import pytest
 from playwright.sync_api import Page, expect
@@ -9,7 +11,7 @@ from playwright.sync_api import Page, expect
 from tests.browser.dialogs import act, add_learner, answer
 from tests.support.browser.fixtures import NewContext
 from tests.support.browser.page import open_page, visit
-from tests.support.nodes.cluster import Cluster, Node
+from tests.support.nodes.cluster import Cluster, Node, command, with_limits
 from tests.support.waiting import wait_for
 
 pytestmark = [pytest.mark.browser, pytest.mark.process]
@@ -20,7 +22,7 @@ def test_members_are_shown_live_and_changed_after_a_question(new_context: NewCon
     other = three_nodes.followers()[0]
     page = visit(new_context().pages[0], three_nodes[1])
     open_page(page, "cluster")
-    rows = page.locator("#members tr")
+    rows = page.locator("#members li")
     expect(rows).to_have_count(3)
     expect(rows.nth(leader.id - 1)).to_contain_text("Leader")
     expect(page.locator("#facts")).to_contain_text(f"Node {leader.id}")
@@ -88,3 +90,45 @@ def test_retention_is_tried_before_it_is_set(page: Page, node: Node) -> None:
     answer(page, "Save")
     expect(page.locator("#retention-status")).to_have_text("Saved.")
     assert node.get("/retention").json().items() >= (odd | {"MaxRooms": 8}).items()
+
+
+def test_the_page_opens_with_the_verdict_and_shows_disks_and_backups(new_context, new_cluster, tmp_path):
+    cluster = new_cluster(3)
+    for node in cluster:
+        with_limits(node, disk_free_min_percent=0)
+    page = visit(new_context().pages[0], cluster.start()[1], "/#//cluster")
+    health, cards = page.locator("#health"), page.locator("#members li")
+    expect(health).to_contain_text("Healthy: one server may fail")
+    expect(health).to_contain_text("This cluster has no backup yet.")
+    expect(cards.nth(1)).to_contain_text(re.compile(r"iB free\s*No backup"))
+    command("backup", tmp_path / "backup", "--data-dir", cluster[2].data_dir)
+    expect(cards.nth(1)).to_contain_text("Last backup", timeout=15_000)
+    page.get_by_text("Add a server from the command line").click()
+    expect(page.locator("#adding")).to_contain_text(f"--cluster {','.join(cluster.peers)},http://NEW-SERVER:12379")
+    cluster[3].kill()
+    expect(health).to_contain_text("Needs attention: no server may fail", timeout=15_000)
+    expect(health.locator("code").first).to_have_text("systemctl restart raft-chat")
+    cluster[2].kill()
+    expect(health).to_contain_text("Critical", timeout=15_000)
+
+
+def test_a_deleted_room_leaves_open_tabs_and_is_restored(new_context, page, node):
+    for room in ("ops", "old"):
+        node.must_post(room, f"in {room}")
+    other = visit(new_context().pages[0], node, "/#/ops")
+    expect(other.locator("#log .text")).to_have_text(["in ops"])
+    visit(page, node, "/#/ops")
+    page.click("#to-settings")
+    page.get_by_role("button", name="Delete room").click()
+    expect(page.locator("#confirm-explain")).to_contain_text("An administrator can restore it for seven days.")
+    page.click("#confirm-yes")
+    expect(other.locator("#log .text")).to_have_count(0)
+    assert httpx2.post(f"{node.url}/rooms/old/trash").status_code == 204
+    open_page(page, "cluster")
+    page.get_by_role("button", name="Restore ops").click()
+    expect(page.locator("#trash-status")).to_have_text("ops is back.")
+    expect(other.locator("#log .text")).to_have_text(["in ops"])
+    page.get_by_role("button", name="Delete now: old").click()
+    answer(page, "Delete now")
+    expect(page.locator("#trash li")).to_have_count(0)
+    assert node.get("/rooms").json() == ["ops"]

@@ -98,7 +98,7 @@ def test_it_works_behind_a_proxy_that_speaks_https_and_puts_a_prefix_before_it(
         expect(page.locator("#users th")).to_contain_text(["root"])
         open_main_menu(page)
         page.click("#to-cluster")
-        expect(page.locator("#members tr")).to_have_count(1)
+        expect(page.locator("#members li")).to_have_count(1)
         page.click("#retention-remove")
         page.click("#confirm-yes")
         expect(page.locator("#retention-status")).to_have_text("The default now applies.")

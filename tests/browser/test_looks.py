@@ -141,7 +141,7 @@ def test_every_screen(new_context: NewContext, node: Node) -> None:
     expect(page.locator("#empty")).to_be_visible()
     look("empty", "phone")
     visit(page, node, "/#//cluster")
-    expect(page.locator("#members tr")).to_have_count(1)
+    expect(page.locator("#members li")).to_have_count(1)
     page.get_by_role("button", name="Actions for node 1").click()
     look("node-menu", "phone")
     page.get_by_role("menuitem", name="Remove node").click()

@@ -216,7 +216,7 @@ def test_a_rooms_own_policy_is_tried_set_and_taken_away_and_the_room_removed(pag
     press(page.locator("#confirm-no"))
     expect(page.locator("#confirm")).to_be_hidden()
     # After a failure, the focus is still on the button.
-    page.route(f"**{path}", lambda route: route.abort(), times=1)
+    page.route(f"**{path}/trash", lambda route: route.abort(), times=1)
     press(dialog.locator("#settings-remove"))
     agree(page)
     expect(dialog.locator("#settings-status")).to_have_class("status-line bad")

@@ -47,7 +47,7 @@ def test_the_first_administrator_is_made_here_and_then_it_is_for_administrators(
     page.keyboard.press("Enter")
     expect(page.locator("#to-account")).to_have_text("root")
     open_page(page, "cluster")
-    expect(page.locator("#members tr")).to_have_count(1)
+    expect(page.locator("#members li")).to_have_count(1)
 
     # What an administrator changes there comes with the cookie, and is taken.
     page.fill("#retention [name=MaxMessages]", "5")
@@ -57,10 +57,10 @@ def test_the_first_administrator_is_made_here_and_then_it_is_for_administrators(
     answer(page, "Save")
     expect(page.locator("#retention-status")).to_have_text("Saved.")
     add_learner(page, 2)
-    expect(page.locator("#members tr")).to_have_count(2, timeout=15_000)
+    expect(page.locator("#members li")).to_have_count(2, timeout=15_000)
     act(page, "node 2", "Remove")
     answer(page, "Remove node")
-    expect(page.locator("#members tr")).to_have_count(1, timeout=15_000)
+    expect(page.locator("#members li")).to_have_count(1, timeout=15_000)
 
     # Somebody who is no administrator is told so.
     register(node, "Ada")

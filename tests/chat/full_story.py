@@ -26,7 +26,7 @@ from raftchat.chat.messages import leftovers, saved
 from raftchat.chat.messages.message import GUEST_LEVEL, MEMBERS_LEVEL, encode_post
 from raftchat.chat.retention.policy import Policy
 from raftchat.chat.rooms import access_commands as access
-from raftchat.chat.rooms import direct
+from raftchat.chat.rooms import direct, trash
 from raftchat.chat.rooms.my_rooms import Mark, set_marks
 from raftchat.chat.rooms.record_rows import NOTIFY
 from raftchat.chat.rooms.settings import ChangeSettings
@@ -81,7 +81,7 @@ class FullStory(Story):
             groups += [self._people, self._attention, self._bots, self._push, self._reset_links]
             groups += [self._sign_on, self._bot_sockets] * 2
         if level >= 4:
-            groups.append(self._health)
+            groups += [self._health, self._trash]
         found = [each for each in random.choice(groups)() if _level_for(each) <= level]
         if not found:
             return []
@@ -269,6 +269,15 @@ class FullStory(Story):
             push.RemoveDevice(owner, device).command(),
             push.NoteProgress(pick((0, cursor)), [outcome]).command(),
             push.WarnDevices([(device, pick((1, 2)) * DAY_MS)]).command(),
+        ]
+
+    def _trash(self):
+        pick, state = self.random.choice, self.state
+        key, trashed = pick([self.key, *state.access.rooms]), pick([*state.trash.rooms] or [self.key])
+        return [
+            trash.TrashRoom(self.by.account).command(key),
+            *[trash.RestoreRoom().command(trashed)] * 2,
+            trash.ExpireRoom().command(trashed),
         ]
 
     def _health(self):

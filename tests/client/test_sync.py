@@ -126,6 +126,10 @@ def test_a_dry_run_removes_nothing(chat: SyncClient) -> None:
     assert chat.delete_retention(dry_run=True) is not None
     assert (len(list(chat.history("general"))), chat.retention()["MaxAge"]) == (2, 86_400)
     chat.delete_retention()
+    chat.trash_room("general")
+    assert [room["Name"] for room in chat.trash()] == ["general"]
+    chat.restore_room("general")
+    assert (len(list(chat.history("general"))), chat.health()["Survives"]) == (2, 0)
     chat.delete_room("general")
     assert (list(chat.all_rooms()), chat.retention()["MaxAge"]) == ([], None)
 

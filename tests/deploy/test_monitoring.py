@@ -17,7 +17,7 @@ import pytest
 
 from raftchat.client import SyncClient
 from tests.support.certificates import Authority
-from tests.support.nodes.cluster import HOST, Cluster, Node, free_port
+from tests.support.nodes.cluster import HOST, Cluster, Node, free_port, raft_chat
 from tests.support.nodes.files import Person
 from tests.support.nodes.people import account
 from tests.support.nodes.rot import flip
@@ -121,6 +121,10 @@ def test_each_alert_fires_and_each_panel_has_data(
                 for number in range(15):
                     xia.post("general", f"@yan {number}")
             prometheus.wait_firing("PushesFailing")
+
+        backup = [*raft_chat(), "backup", str(tmp_path), "--data-dir", str(disks[0] / "node")]
+        assert subprocess.run(backup, capture_output=True).returncode == 3
+        prometheus.wait_firing("Problem", code="backup_failed")
 
         authority.issue(str(other.id), ends=datetime.now(UTC) + timedelta(days=3))
         other.processes().supervisor.send_signal(signal.SIGHUP)

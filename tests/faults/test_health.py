@@ -18,7 +18,7 @@ from tests.support.nodes import aged
 from tests.support.nodes.clocks import needs_faketime, set_clock, with_settable_clock
 from tests.support.nodes.cluster import command, raft_chat, with_limits
 from tests.support.nodes.people import asked, register, token_of
-from tests.support.nodes.rot import spoil_text
+from tests.support.nodes.rot import flip, spoil_text
 from tests.support.nodes.small_disk import mounted
 from tests.support.rest import bearer
 from tests.support.stand_ins.hook_receiver import Receiver
@@ -53,6 +53,12 @@ class Admin:
         return subprocess.run(
             arguments, env=os.environ | {"RAFTCHAT_TOKEN": self.token}, capture_output=True, text=True
         )
+
+    def post_file(self):
+        upload = httpx2.post(f"{self.node.url}/files?name=a.txt", content=b"<upload>", headers=bearer(self.token))
+        file = upload.json()["File"]
+        self.ask("POST", "/rooms/general", {"Message": "", "Files": [file]})
+        return file["Hash"]
 
     def health(self):
         return self.ask("GET", "/team/health")
@@ -134,6 +140,20 @@ def test_daily_backups_are_rotated_and_a_failure_is_told(new_cluster, tmp_path):
     admin.is_told_of_the_end("The backup of node 1")
 
 
+def test_backups_on_another_file_system_share_their_intact_files(new_cluster, tmp_path):
+    node = new_cluster(1, "--segment-size", "260KiB").start()[1]
+    for _ in range(20):
+        node.must_post("general", "m" * 30_000)
+    with mounted(tmp_path / "disk") as folder:
+        backup = partial(command, "backup", folder, "--keep", 7, "--data-dir", node.data_dir)
+        backup()
+        damaged, intact, *_ = sorted(folder.glob("2*/log/*.log"))
+        flip(damaged, 5000)
+        backup()
+        latest = folder / rotation.LATEST / "log"
+        assert ((latest / damaged.name).samefile(damaged), (latest / intact.name).samefile(intact)) == (False, True)
+
+
 def test_a_restart_makes_no_second_backup_on_one_day(new_cluster, tmp_path):
     node = new_cluster(1, "--backup-dir", str(tmp_path)).start()[1]
     wait_for("a backup", lambda: (tmp_path / rotation.LATEST).exists() and "up to entry" in node.said())
@@ -158,9 +178,8 @@ def test_damage_that_a_single_node_cannot_repair_stays_a_problem_after_a_restart
 @pytest.mark.deep
 def test_a_lost_file(new_cluster):
     admin = Admin(cluster := new_cluster(1), file_scan_interval_ms=200)
-    upload = httpx2.post(f"{admin.node.url}/files?name=a.txt", content=b"<upload>", headers=bearer(admin.token)).json()
-    admin.ask("POST", "/rooms/general", {"Message": "", "Files": [upload]})
-    stored = cluster[1].data_dir / "files" / upload["Hash"]
+    digest = admin.post_file()
+    stored = cluster[1].data_dir / "files" / digest
     kept = stored.rename(cluster.directory / "kept")
     admin.is_told("files_gone", "1 uploaded file")
     kept.rename(stored)
@@ -197,7 +216,7 @@ def test_a_disk_that_fills_and_is_full(new_cluster, tmp_path):
         admin = Admin(cluster, disk_free_min_percent=10, disk_sample_interval_ms=1)
         with (disk / "other").open("wb", buffering=0) as other:
             wait_for("the trend", lambda: other.write(bytes(10_000)) and admin.told("node 3 is"), 90, interval_s=0.2)
-            assert "it is full within 1 day" in admin.problem("disk_low")["Detail"]
+            assert "it is full within 1 day" in admin.health()["Problems"][-1]["Detail"]
             other.write(bytes(shutil.disk_usage(disk).free))
         wait_for("it is full", lambda: admin.node.must_post("general", "m" * 30_000) and admin.told("no space"), 60)
         assert admin.health()["Verdict"] == "critical"
@@ -283,8 +302,7 @@ def test_two_voters_and_a_member_that_recovers(new_cluster):
     assert admin.run("member", "add", 3, cluster.peers[2]).returncode == 0
     third.start()
     admin.is_told_of_the_end("has two voters")
-    upload = httpx2.post(f"{admin.node.url}/files?name=a.txt", content=b"<upload>", headers=bearer(admin.token)).json()
-    admin.ask("POST", "/rooms/general", {"Message": "", "Files": [upload]})
+    admin.post_file()
     assert admin.run("status", "--wait").returncode == 0
     assert third.stop() == 0
     shutil.rmtree(third.data_dir)
@@ -313,6 +331,12 @@ def test_a_member_whose_disk_hangs_is_behind(new_cluster):
     admin.is_told_of_the_end("behind")
 
 
+def as_released(cluster):
+    for node in cluster:
+        node.command = [*released.LATEST.command(), *node.command[1:]]
+    return cluster.start()
+
+
 def upgrade(node, **limits):
     assert node.stop() == 0
     node.command = [*raft_chat(), *node.command[node.command.index("--id") :]]
@@ -323,7 +347,7 @@ def upgrade(node, **limits):
 
 @pytest.mark.deep
 def test_a_rolling_upgrade_and_restarts_tell_nobody(new_cluster):
-    cluster = new_cluster(3, command=released.LATEST.command()).start()
+    cluster = as_released(new_cluster(3))
     admin = Admin(cluster)
     assert (admin.run("status").returncode, admin.run("status", "--check").returncode) == (0, 1)
     for step in (partial(upgrade, health_delay_ms=30_000), restart):
@@ -335,7 +359,7 @@ def test_a_rolling_upgrade_and_restarts_tell_nobody(new_cluster):
 
 @pytest.mark.deep
 def test_an_upgrade_that_is_left_unfinished_is_told_although_the_leader_is_old(new_cluster):
-    cluster = new_cluster(3, command=released.LATEST.command()).start()
+    cluster = as_released(new_cluster(3))
     admin = Admin(cluster)
     for node in cluster.nodes[:2]:
         upgrade(node, health_delay_ms=2000)

@@ -189,6 +189,7 @@ def test_a_problem_does_not_end_while_its_member_is_silent_or_just_over_the_limi
 
 def test_a_new_leader_finishes_a_notice_without_repeating_it(team, monkeypatch):
     assert team.ask("PUT", "/users/zoe/role", team.ada, {"Role": "admin"}).is_success
+    team.worker.call(team.worker.raft.know_keys)
     post = notices._post
 
     async def post_and_fail(*arguments):
@@ -216,10 +217,10 @@ def test_nobody_else_can_write_as_the_sender(team):
     for method, path, token, body, code in (
         ("POST", "/rooms/a", "", {"User": "Raft-Chat", "Message": "m"}, "name_registered"),
         ("POST", "/users", "", {"User": "raft-chat", "Password": PASSWORD}, "name_taken"),
-        ("POST", "/login", "", {"User": "raft-chat", "Password": PASSWORD}, "wrong_password"),
+        ("POST", "/login", "", {"User": "raft-chat", "Password": PASSWORD}, "login_failed"),
         ("PUT", "/users/raft-chat/password", team.ada, {"Password": PASSWORD}, "not_for_bots"),
         ("POST", "/users/raft-chat/tokens", team.ada, {}, "not_for_bots"),
-        ("POST", "/users/raft-chat/reset", team.ada, {}, "not_for_bots"),
+        ("POST", "/users/raft-chat/reset-link", team.ada, {}, "not_for_bots"),
         ("POST", "/team/bots/raft-chat/tokens", team.ada, {}, "bot_not_found"),
     ):
         assert team.ask(method, path, token, body).json()["code"] == code, path
@@ -242,7 +243,7 @@ def test_notices_go_on_when_the_name_is_taken_or_the_sender_or_its_room_is_delet
 def test_what_other_programs_said_stays_text(team):
     team.reports[3] = {"Backup": {"FailedMs": now_ms(), "Error": "@all **now** [a](https://example.org)\n# b"}}
     notice = team.announce()
-    assert not [mark for mark in ("@all", "**now**", "[a](", "\n# ") if mark in notice]
+    assert r"\@all \*\*now\*\* [a] (https://example.org) # b" in notice
 
 
 def test_a_notice_of_very_many_problems_is_cut(team):

@@ -31,7 +31,7 @@ async function opened({ facts = async (room) => ({ ...VAULT, Name: room }), tryP
     retention: async () => POLICY,
     setRetention: tryPolicy,
     rooms: async ({ prefix, all }) => ({ rooms: [await facts(prefix, { all })] }),
-    deleteRoom: remove.call,
+    trashRoom: remove.call,
     setPrivate: (room, isPrivate = true) => access[isPrivate ? "make" : "open"].call(room),
   };
   const settings = new RoomSettings({ store, session, chat, ask: ask.call }, FakeDialog);

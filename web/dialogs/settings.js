@@ -138,12 +138,10 @@ export class RoomSettings {
   delete() {
     const { room, known: { facts } } = this;
     const loss = facts?.Messages ? lossText(facts) : "any messages in it";
-    const name = facts?.Private
-      ? "Its name stays reserved until someone creates the private room again, or an administrator makes it public."
-      : "Its name can be used again.";
-    const explain = `This permanently deletes the room, its settings and ${loss} for everyone. ${name}`;
+    const undo = "An administrator can restore it for seven days. Until then, its name cannot be used again.";
+    const explain = `This deletes the room, its settings and ${loss} for everyone. ${undo}`;
     return this.#change({ question: `Delete ${this.#label}?`, explain, yes: "Delete room", danger: true }, async () => {
-      await this.#app.chat.deleteRoom(room);
+      await this.#app.chat.trashRoom(room);
       if (room === this.room) this.dialog.close();
       this.#app.session.roomRemoved(room);
     });
@@ -211,7 +209,7 @@ export class RoomSettings {
       ${listed && (manages || archived) && section("Archive", "archive",
         archived ? "This room is archived. Nobody can write in it." : "Close the room, and keep its messages.",
         manages && button("archive", archived ? "Unarchive room" : "Archive room", "", toggleArchive))}
-      ${explains && section("Delete this room", "remove", may.keep || "Its messages cannot be restored.",
+      ${explains && section("Delete this room", "remove", may.keep || "An administrator can restore it for seven days.",
         manages && button("remove", "Delete room", "", () => this.delete(), "settings-remove-why"))}
       ${!explains && html`<section><p class="help" id="settings-more">
         ${may.isPrivate ? "Owners and administrators" : "Administrators"} can change more.</p></section>`}

@@ -1,5 +1,8 @@
 // The cluster, for administrators: its health, its nodes, and the retention limits for all rooms.
 
+import { healthView } from "../cluster/health.js";
+import { addingView, serverCard } from "../cluster/servers.js";
+import { TrashSection } from "../cluster/trash.js";
 import { FormDialog } from "../dialogs/form-dialog.js";
 import { retentionCalls } from "../state/lookups.js";
 import { isRefusal } from "../state/rights.js";
@@ -97,17 +100,19 @@ function factsView(status) {
 export class ClusterPage {
   #app;
   #draw;
-  #found = {}; // { status }, and `problem` if the last refresh failed
+  #found = {}; // { status, health }, and `problem` if the last refresh failed
   #turn = 0;
   #timer = 0;
   #form;
   #adding;
   #policy;
+  #trash;
 
   constructor(app, draw) {
     this.#app = app;
     this.#draw = draw;
     this.#form = new Form("cluster", draw);
+    this.#trash = new TrashSection(app, draw);
     this.#policy = new PolicyForm({
       id: "retention",
       limits: CLUSTER_LIMITS,
@@ -144,6 +149,7 @@ export class ClusterPage {
     this.#found = {};
     this.#adding.discard();
     this.#policy.show(null);
+    this.#trash.reset();
     this.#form.reset();
   }
 
@@ -151,8 +157,10 @@ export class ClusterPage {
     clearTimeout(this.#timer);
     const turn = ++this.#turn;
     if (!document.hidden) {
-      const found = await this.#app.chat.status().then(
-        (status) => ({ status }),
+      const { chat } = this.#app;
+      const unlessOld = (problem) => (problem.status === 404 ? null : Promise.reject(problem));
+      const found = await Promise.all([chat.status(), chat.health().catch(unlessOld)]).then(
+        ([status, health]) => ({ status, health }),
         (problem) => ({ ...this.#found, problem }),
       );
       if (turn !== this.#turn) return;
@@ -160,6 +168,7 @@ export class ClusterPage {
       this.#draw();
       if (found.problem && isRefusal(found.problem)) return;
       if (!found.problem && !this.#policy.loaded) this.#policy.load();
+      if (!found.problem && found.health && found.status.Leader) this.#trash.load();
     }
     this.#timer = setTimeout(() => this.#refresh(), REFRESH_MS);
   }
@@ -177,16 +186,15 @@ export class ClusterPage {
   }
 
   #row(node, status) {
-    return html`<tr>
-      <th scope="row">Node ${node.ID}<small>${node.URL}</small></th>
-      <td>${roleText(node)}</td>
-      <td>
+    return serverCard(node, this.#found.health, {
+      role: roleText(node),
+      state: html`
         <span class="tag ${!isConnected(node, status) && "bad"}">${contactText(node, status)}</span>
         ${node.Lag > 0 && html`<small>${countText(node.Lag, "change")} behind</small>`}
         ${node.Waiting && html`<small>Waiting: ${node.Waiting}</small>`}
-      </td>
-      <td>${rowMenu(`node ${node.ID}`, this.#form.busy, () => this.#menu(node))}</td>
-    </tr>`;
+      `,
+      menu: rowMenu(`node ${node.ID}`, this.#form.busy, () => this.#menu(node)),
+    });
   }
 
   view() {
@@ -202,6 +210,7 @@ export class ClusterPage {
 
   #statusView(status) {
     return html`<div id="cluster-open">
+      ${this.#found.health && healthView(this.#found.health)}
       ${factsView(status)}
       <section>
         <div class="section-head">
@@ -213,23 +222,17 @@ export class ClusterPage {
             @click=${() => this.#adding.show()}>${icon("plus")}Add node</button>
         </div>
         ${this.#form.status()}
-        <table class="listing" aria-label="Nodes">
-          <thead>
-            <tr>
-              <th scope="col">Node</th>
-              <th scope="col">Role</th>
-              <th scope="col">Status</th>
-              <th scope="col"><span class="hidden">Actions</span></th>
-            </tr>
-          </thead>
-          <tbody id="members">${keyed(status.Members, ({ ID }) => ID, (node) => this.#row(node, status))}</tbody>
-        </table>
+        <ul class="servers" id="members" aria-label="Nodes">
+          ${keyed(status.Members, ({ ID }) => ID, (node) => this.#row(node, status))}
+        </ul>
+        ${addingView(status.Members)}
       </section>
       <section>
         <h2>Message history</h2>
         <p class="help">The limits count all rooms together. Beyond them, the oldest messages or rooms are deleted.</p>
         ${this.#policy.view()}
       </section>
+      ${this.#found.health && this.#trash.view()}
     </div>`;
   }
 }

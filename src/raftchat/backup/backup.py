@@ -11,6 +11,7 @@ from __future__ import annotations
 
 import contextlib
 import errno
+import filecmp
 import os
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
@@ -56,17 +57,20 @@ class Backup:
     """The result of a backup."""
 
     linked: int = 0
-    """Files that share their blocks with the original."""
+    """Files that share their blocks with the original, or with the previous backup."""
     copied: int = 0
     copied_bytes: int = 0
     last_index: int = 0
     """The backup has all entries up to here that retention has not removed."""
 
 
-def backup(source: str, destination: str, on_progress: OnProgress = lambda done, total: None) -> Backup:
+def backup(
+    source: str, destination: str, on_progress: OnProgress = lambda done, total: None, previous: str = ""
+) -> Backup:
     """Durable on return. Raises StorageError, CorruptFile, LogError, OSError; then `destination` holds no identity.
 
-    `on_progress(bytes done, bytes in all)`.
+    `on_progress(bytes done, bytes in all)`. `previous`: an earlier backup, whose equal files are linked if those of
+    `source` cannot be.
     """
     stored = identity.load(source)
     if stored is None:
@@ -78,7 +82,7 @@ def backup(source: str, destination: str, on_progress: OnProgress = lambda done,
     if destination:
         require_apart(source, destination)
     require_empty(destination)
-    copy, stalled = _Copy(source, destination, on_progress), 0
+    copy, stalled = _Copy(source, destination, on_progress, previous), 0
     while True:
         before = copy.files_done
         try:
@@ -104,8 +108,9 @@ def _id(status: os.stat_result) -> tuple[int, int]:
 
 
 class _Copy:
-    def __init__(self, source: str, destination: str, on_progress: OnProgress) -> None:
+    def __init__(self, source: str, destination: str, on_progress: OnProgress, previous: str) -> None:
         self._source = source
+        self._previous = previous
         self._destination = destination
         self._on_progress = on_progress
         self._done = self._total = 0
@@ -255,12 +260,22 @@ class _Copy:
         except OSError as error:
             if error.errno not in LINK_REFUSED:
                 raise
-            self._copy(source, destination)
-        else:
-            self._linked.add(name)
-            status = os.lstat(destination)
-            self._made[destination] = _id(status)
-            self._report_progress(status.st_size)
+            if not self._link_previous(name, source, destination):
+                self._copy(source, destination)
+                return
+        self._linked.add(name)
+        status = os.lstat(destination)
+        self._made[destination] = _id(status)
+        self._report_progress(status.st_size)
+
+    def _link_previous(self, name: str, source: str, destination: str) -> bool:
+        """The bytes are compared, so that damage in the earlier backup is not handed on."""
+        earlier = os.path.join(self._previous, name)
+        with contextlib.suppress(OSError):
+            if self._previous and filecmp.cmp(source, earlier, shallow=False):
+                os.link(earlier, destination)
+                return True
+        return False
 
     def _copy(self, source: str, destination: str) -> None:
         with open(source, "rb", buffering=0) as original, self._new(destination) as copy:

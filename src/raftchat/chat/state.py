@@ -51,6 +51,7 @@ from raftchat.chat.rooms.room import Room
 from raftchat.chat.rooms.rooms import Rooms
 from raftchat.chat.rooms.settings import RoomSettings
 from raftchat.chat.rooms.topics import Topics
+from raftchat.chat.rooms.trash import Trash
 from raftchat.chat.team.team import Team
 from raftchat.table.layers import Run
 from raftchat.table.table import Table
@@ -97,6 +98,7 @@ class ChatState:
     renewals: Renewals
     makers: Makers
     health: Health
+    trash: Trash
 
     def __init__(self) -> None:
         self.applied_index = 0

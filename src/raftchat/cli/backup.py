@@ -105,7 +105,7 @@ class BackupRun:
 
     def _add_to_folder(self, folder: Path, keep: int, *, is_stale: bool) -> None:
         with rotation.staged(self.source, folder) as new:
-            made = self._copy(str(new))
+            made = self._copy(str(new), str(folder / rotation.LATEST))
             lacking = [os.path.basename(fault.path) for fault in self._verify(str(new))]
             now = datetime.now(UTC)
             path, removed = rotation.set_aside(new, now) if is_stale else rotation.rotate(new, keep, now, lacking)
@@ -119,9 +119,9 @@ class BackupRun:
                 f"Run `raft-chat verify {self.source}`",
             )
 
-    def _copy(self, destination: str) -> Backup:
+    def _copy(self, destination: str, previous: str = "") -> Backup:
         with self.progress(f"Backup of {self.source}") as on_progress:
-            return make_backup(self.source, destination, on_progress)
+            return make_backup(self.source, destination, on_progress, previous)
 
     def _verify(self, copy: str) -> list[Finding]:
         """Returns the faults of uploaded files. A file that is lost for good must not stop all further backups."""

@@ -59,6 +59,18 @@ class RoomCalls(Connection):
         response = await self._request("DELETE", room_path(room), params={"dry_run": dry_run})
         return dict(response.json()) if dry_run else None
 
+    async def trash_room(self, room: str) -> None:
+        """Delete a room so that an administrator can restore it for seven days."""
+        await self._request("POST", f"{room_path(room)}/trash")
+
+    async def restore_room(self, room: str) -> None:
+        """Bring a room back from the trash."""
+        await self._request("POST", f"{room_path(room)}/restore")
+
+    async def trash(self) -> tuple[Mapping[str, Any], ...]:
+        """The deleted rooms that can be restored, the latest first."""
+        return tuple(await self._get("/team/trash"))
+
     async def direct(self, *users: str) -> str:
         """The name of the room of exactly you and these people. Post to it and read it like any other.
 

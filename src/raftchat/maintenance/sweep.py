@@ -22,11 +22,13 @@ from raftchat.chat.bots.bot_places import KIND_BOT_PLACE
 from raftchat.chat.commands import KIND_DELETE, KIND_MEMBERSHIP, KIND_POST, KIND_RETENTION, KIND_TRIM
 from raftchat.chat.conversation.commands import KIND_PIN
 from raftchat.chat.feature_level import KIND_LEVEL
+from raftchat.chat.health import KIND_HEALTH
 from raftchat.chat.hooks.commands import KIND_DELIVERIES
 from raftchat.chat.messages.leftovers import KIND_FORGET
 from raftchat.chat.rooms.access_commands import KIND_ACCESS
 from raftchat.chat.rooms.direct import KIND_DIRECT
 from raftchat.chat.rooms.my_rooms import KIND_CREATE_ROOM, KIND_MARKS
+from raftchat.chat.rooms.trash import KIND_TRASH
 from raftchat.config import Config
 from raftchat.maintenance.interfaces import Clock, InitialState, Reader, Segment
 
@@ -57,9 +59,10 @@ _NEITHER_HOLD_NOR_REMOVE = frozenset(
         KIND_BOT_PLACE,
         KIND_BOT_PASS,
         KIND_PUSH_WARNING,
+        KIND_HEALTH,
     )
 )
-_WITHOUT_TEXT = _NEITHER_HOLD_NOR_REMOVE | {_log.KIND_REMOVE_ROOM, KIND_DELETE, KIND_ACCESS, KIND_FORGET}
+_WITHOUT_TEXT = _NEITHER_HOLD_NOR_REMOVE | {_log.KIND_REMOVE_ROOM, KIND_DELETE, KIND_ACCESS, KIND_FORGET, KIND_TRASH}
 """These hold nothing that people wrote, except the names of rooms. Any other command is swept, even if it is still in
 effect: the snapshots have its result."""
 

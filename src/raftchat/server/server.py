@@ -52,6 +52,7 @@ from raftchat.server.services.read_queue import ReadQueue
 from raftchat.server.services.services import Services
 from raftchat.server.services.signals import Signals
 from raftchat.server.services.visibility import RoomVisibility
+from raftchat.server.trash_expiry import TrashExpiry
 from raftchat.server.websocket.frames import HeartbeatFrame
 
 log = logging.getLogger(__name__)
@@ -147,7 +148,7 @@ class WorkerServer:
         await serve_socket(lambda: self._link, ipc)
         tasks = [self._loop.create_task(each) for each in (self._sweep(), self._send_heartbeats())]
         if self._is_primary:
-            jobs = (self._sender, Purging(self._services), Refreshing(self._services), HealthWatch(self._services))
+            jobs = (self._sender, *(job(self._services) for job in (Purging, Refreshing, HealthWatch, TrashExpiry)))
             tasks += [self._loop.create_task(job.run()) for job in jobs]
         if url:
             tasks.append(self._loop.create_task(announce_setup(self._services, url)))

@@ -72,7 +72,7 @@ class PrivateRoom:
 
     def __init__(self, maker: int, made_ms: int) -> None:
         self.maker = maker
-        """ID of the account that created it, which need not be a member. 0: a direct room."""
+        """ID of the account that created it, which need not be a member. 0: a direct room, or a public one in the trash."""
         self.made_ms = made_ms
         """Log time."""
         self.members: dict[int, Member] = {}
@@ -127,6 +127,8 @@ class Access(Part):
     @command(KIND_ACCESS, posts_matter=True)
     def _apply(self, state: ChatState, entry: Entry) -> str | None:
         key = entry.key
+        if key in state.trash.rooms:
+            return "room_in_trash"
         was_private, was_vacant = key in self.rooms, self.is_vacant(key)
         members_before = len(self.rooms[key].members) if was_private else 0
         refusal = self._change(entry, state.listed_room(key), state.accounts)
@@ -274,12 +276,28 @@ class Access(Part):
     @on(RoomRemoved)
     def _vacate(self, state: ChatState, removed: RoomRemoved) -> None:
         """Drop all members. The name stays closed."""
-        key, private = removed.key, self.rooms.get(removed.key)
-        if private is None or not private.members:
-            return
+        if removed.key in self.rooms and not self.is_vacant(removed.key):
+            self.close(removed.key, state.applied_time_ms)
+
+    def close(self, key: bytes, time_ms: int) -> dict[int, Member] | None:
+        """Make a room private and vacant. Returns its former members; None if it was public."""
+        private = self.rooms.get(key)
+        if private is None:
+            self._add(key, PrivateRoom(0, time_ms), {})
+            self._journal.note(AccessChanged(key, (), was_public=True))
+            return None
         members = self._forget(key)
         self._add(key, PrivateRoom(private.maker, private.made_ms), {})
         self._journal.note(AccessChanged(key, members))
+        return private.members
+
+    def reopen(self, key: bytes, members: Mapping[int, Member] | None) -> None:
+        """The inverse of `close`."""
+        vacant = self.rooms[key]
+        self._forget(key)
+        if members is not None:
+            self._add(key, vacant, members)
+        self._journal.note(AccessChanged(key, tuple(sorted(members or ()))))
 
     @on(AccountDeleted)
     def _leave_all(self, state: ChatState, deleted: AccountDeleted) -> None:

@@ -18,7 +18,7 @@ from raftchat.server.http.query import Query
 from raftchat.server.services.services import Services
 
 _ACCOUNTS = b"/users/"
-_ADMINISTRATIVE = frozenset((b"/audit", b"/raft", b"/retention", b"/team/health"))
+_ADMINISTRATIVE = frozenset((b"/audit", b"/raft", b"/retention", b"/team/health", b"/team/trash"))
 """Paths whose handlers call `administrator` themselves. So do all under `_ACCOUNTS` and /raft/."""
 
 

@@ -73,8 +73,10 @@ def require_all_rooms(session: Session | None) -> None:
 
 
 def require_visible(services: Services, session: Session | None, key: bytes) -> None:
-    """Raises Problem `room_private` if the room is private and the poster is not a member."""
+    """Raises Problem `room_private` if the room is private and the poster is not a member; or `room_in_trash`."""
     if services.visibility.is_hidden(session, key):
+        if key in services.replica.state.trash.rooms:
+            raise Problem("room_in_trash")
         raise Problem("room_private", "This is a private room: only its members may post there.")
 
 

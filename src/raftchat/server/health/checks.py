@@ -274,7 +274,7 @@ def _pushes(facts: Facts) -> Iterator[Finding]:
     for origin, devices in sorted(by_origin.items()):
         recent = nlargest(_RECENT_DEVICES, devices, key=lambda device: device.tried_ms)
         if recent[0].error and 2 * sum(bool(device.error) for device in recent) > len(recent):
-            failing.append(f"{origin}: {recent[0].error}")
+            failing.append(f"{origin}: “{recent[0].error}”")
     if failing:
         yield Finding(
             "pushes_failing",

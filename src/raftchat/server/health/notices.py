@@ -32,11 +32,11 @@ def notice_text(
     """Its beginning is what a phone shows."""
 
     def described(label: str, finding: Finding) -> str:
-        return f"**{label}:** {literal(finding.detail)}\n{finding.remedy}"
+        return f"**{label}:** {_as_text(finding.detail)}\n{finding.remedy}"
 
     parts = [described("Critical" if each.is_critical else "Warning", each) for each in new]
     parts += [described(f"Unresolved since {format_time(assessment.onsets[each.id])}", each) for each in lasting]
-    parts += [f"**Resolved.** This no longer holds: “{literal(each.detail)}”" for each in ended]
+    parts += [f"**Resolved.** This no longer holds: “{_as_text(each.detail)}”" for each in ended]
     if not assessment.findings:
         parts.append("The cluster is healthy again.")
     elif any(each.code.startswith("member_") for each in (*new, *lasting)) and not assessment.facts.survives:
@@ -45,6 +45,11 @@ def notice_text(
     while len("\n\n".join(kept).encode()) > _TEXT_MAX_BYTES:
         kept.pop()
     return "\n\n".join(kept if kept == parts else [*kept, _MORE])
+
+
+def _as_text(detail: str) -> str:
+    """A detail may quote another server, which must not add a paragraph or a disguised link to a notice."""
+    return literal(" ".join(detail.split()).replace("](", "] ("))
 
 
 async def deliver(services: Services, text: str, label: str) -> None:

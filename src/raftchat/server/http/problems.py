@@ -94,6 +94,7 @@ KINDS = {
     "invite_expired": Kind(403, False, "This invite link has expired. Ask for a new one."),
     "invite_used_up": Kind(403, False, "This invite link is used up. Ask for a new one."),
     "owner_only": Kind(403, False, "Only owners of this room, and administrators, may do this."),
+    "room_in_trash": Kind(403, False, "This room was deleted. Its name is reserved while it can be restored."),
     "room_archived": Kind(403, False, "This room is archived. It can be read, but not written in."),
     "announcements_only": Kind(403, False, "Only owners and administrators begin messages here. Everybody may reply."),
     "room_direct": Kind(403, False, "A direct room keeps its people: nobody joins or leaves, and it stays private."),

@@ -240,7 +240,7 @@ def _losses(services: Services, key: bytes) -> Plan:
 def _exists(services: Services, key: bytes) -> bool:
     state = services.replica.state
     has_members = key in state.access.rooms and not state.access.is_vacant(key)
-    is_set_up = key in state.policies.rooms or key in state.room_settings.of
+    is_set_up = key in state.policies.rooms or key in state.room_settings.of or key in state.trash.rooms
     return state.room(key) is not None or is_set_up or key in state.my_rooms.created or has_members
 
 

@@ -1,0 +1,128 @@
+"""Rooms that were deleted, and that an administrator can restore for some days (kind 58).
+
+A room in the trash is a private room without members, so everything that hides a private room hides it. No part is told
+that its readers have changed. So stars, read marks, hooks and saved messages stay until the room is removed.
+
+The limit below is not a setting: nodes with different values would diverge.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import TYPE_CHECKING, Any, NamedTuple
+
+import msgspec
+
+from raftchat.chat.entries import Entry
+from raftchat.chat.events import (
+    AccountDeleted,
+    Exported,
+    MessageDeleted,
+    MessagesRemoved,
+    ReadersChanged,
+    Restored,
+    RoomRemoved,
+)
+from raftchat.chat.journal import Journal
+from raftchat.chat.part import Part, command, on
+from raftchat.chat.rooms.access import Member
+from raftchat.chat.values import Natural, Positive, Value
+
+if TYPE_CHECKING:
+    from raftchat.chat.state import ChatState
+
+KIND_TRASH = 58
+LEVEL = 4
+KEPT_MS = 7 * 86_400_000
+"""A room stays in the trash this long, by log time."""
+
+
+class TrashAct(Value, tag_field="Act"):
+    kind, in_room = KIND_TRASH, True
+
+
+class TrashRoom(TrashAct, tag="trash"):
+    by: int
+    """As `By.account`."""
+
+
+class RestoreRoom(TrashAct, tag="restore"):
+    pass
+
+
+class ExpireRoom(TrashAct, tag="expire"):
+    """Removes the room if its time is up."""
+
+
+class Trashed(NamedTuple):
+    time_ms: Natural
+    """Log time."""
+    by: int
+    members: dict[Positive, Member] | None
+    """None: the room was public."""
+
+    @property
+    def expires_ms(self) -> int:
+        return self.time_ms + KEPT_MS
+
+
+class Trash(Part):
+    member = "Trash"
+    # An export leaves out every private room without members.
+    unaffected_by = (ReadersChanged, MessageDeleted, MessagesRemoved, Restored, Exported)
+
+    def __init__(self, journal: Journal) -> None:
+        super().__init__(journal)
+        self.rooms: dict[bytes, Trashed] = {}
+        """By key, oldest first."""
+
+    def __len__(self) -> int:
+        return len(self.rooms)
+
+    def refusal(self, state: ChatState, key: bytes) -> str | None:
+        """Why that room cannot go into the trash. None also if it is there."""
+        if key in state.directs.people:
+            return "room_direct"
+        is_set_up = key in state.policies.rooms or key in state.room_settings.of
+        exists = (state.is_listed(key) or is_set_up) and not state.access.is_vacant(key)
+        return None if exists or key in self.rooms else "room_not_found"
+
+    @command(KIND_TRASH, since_level=LEVEL)
+    def _apply(self, state: ChatState, entry: Entry) -> str | None:
+        key, given, trashed = entry.key, TrashAct.parse(entry), self.rooms.get(entry.key)
+        if isinstance(given, TrashRoom):
+            if (refusal := self.refusal(state, key)) is None and trashed is None:
+                self.rooms[key] = Trashed(entry.time_ms, given.by, state.access.close(key, entry.time_ms))
+            return refusal
+        if trashed is None:
+            return "room_not_found"
+        if isinstance(given, RestoreRoom):
+            state.access.reopen(key, self.rooms.pop(key).members)
+        elif entry.time_ms >= trashed.expires_ms:
+            state.rooms.remove(state, key)
+        return None
+
+    @on(RoomRemoved)
+    def _forget_room(self, state: ChatState, removed: RoomRemoved) -> None:
+        """As after any removal, the name of a public room is free, and that of a private one stays closed."""
+        if (trashed := self.rooms.pop(removed.key, None)) is not None and trashed.members is None:
+            state.access.reopen(removed.key, None)
+
+    @on(AccountDeleted)
+    def _forget_account(self, state: ChatState, deleted: AccountDeleted) -> None:
+        """A private room goes with its last member, as it would outside the trash."""
+        for key, trashed in list(self.rooms.items()):
+            if trashed.members and trashed.members.pop(deleted.account, None) and not trashed.members:
+                state.rooms.remove(state, key)
+
+    def to_json(self) -> Iterable[Any]:
+        for key, (time_ms, by, members) in self.rooms.items():
+            yield key.decode(), time_ms, by, members and [(id, *members[id]) for id in sorted(members)]
+
+    def load(self, value: Any, state: ChatState) -> None:
+        for name, time_ms, by, rows in value:
+            members = rows and {id: member for id, *member in rows}
+            key, trashed = name.encode(), msgspec.convert((time_ms, by, members), Trashed)
+            if not state.access.is_vacant(key) or any(id not in state.accounts.by_id for id in trashed.members or ()):
+                raise ValueError(f"not a chat state: room {name!r} in the trash is open, or has unknown members")
+            self.rooms[key] = trashed

@@ -1,0 +1,145 @@
+"""A room in the trash is gone for everybody, and comes back as it was."""
+
+import json
+from dataclasses import replace
+
+import pytest
+
+from raftchat.chat.feature_level import raise_level
+from raftchat.chat.rooms.trash import KEPT_MS, ExpireRoom
+from raftchat.chat.state import ChatState
+from tests.support.server.clock import time_passes
+from tests.support.server.people import FAST, member
+from tests.support.server.team import NAME, Office
+from tests.support.server.worker import running
+from tests.support.waiting import wait_for
+
+PUBLIC = "hall"
+both = pytest.mark.parametrize("room", [PUBLIC, NAME])
+
+
+class Furnished(Office):
+    """ada administers. yan has a mention, a thread, a saved message and a star in a public and a private room."""
+
+    def __init__(self, worker):
+        self.ada = member(worker, "ada", Role="admin")
+        super().__init__(worker)
+        self.commit(raise_level(4))
+        self.hooks, self.roots = {}, {}
+        for room in (PUBLIC, NAME):
+            root = self.roots[room] = self.write(self.yan, "needle", room)
+            self.reply(self.zoe, root, "@yan needle", room)
+            self.hooks[room] = self.ask("POST", f"/rooms/{room}/hooks", self.zoe, {}).json()["URL"]
+            for path, token, body in (
+                (f"/me/saved/{room}/{root}", self.yan, None),
+                (f"/me/rooms/{room}", self.yan, {"Starred": True, "ReadID": root}),
+                (f"/rooms/{room}/messages/{root}/reactions/👍", self.yan, None),
+                (f"/rooms/{room}/topic", self.zoe, {"Topic": "needle"}),
+                (f"/rooms/{room}/settings", self.ada, {"Title": "needle"}),
+            ):
+                assert self.ask("PUT", path, token, body).is_success, path
+
+    def seen(self, room, token):
+        """The answers to all the ways in which a person meets a room."""
+        root = self.roots[room]
+        paths = ["/rooms?details=true", "/me/rooms", "/me/inbox", "/me/saved", "/search?q=needle"]
+        paths += [f"/rooms/{room}{tail}" for tail in ("", f"/messages/{root}", "/people", "/topic", "/hooks")]
+        paths += [
+            f"/me/threads/{room}?ids={root}",
+            "/slack/api/conversations.list?types=public_channel,private_channel",
+        ]
+        return {path: self.ask("GET", path, token).text for path in paths}
+
+    def trash(self, room, token=None):
+        return self.ask("POST", f"/rooms/{room}/trash", self.ada if token is None else token)
+
+    def restore(self, room, token=None):
+        return self.ask("POST", f"/rooms/{room}/restore", self.ada if token is None else token)
+
+    def trashed(self):
+        return self.ask("GET", "/team/trash", self.ada).json()
+
+
+@pytest.fixture
+def team(tmp_path):
+    config = replace(FAST, retention_interval_ms=20, store_interval_ms=20, leader_wait_max_ms=100)
+    with running(tmp_path, config=config) as worker:
+        yield (team := Furnished(worker))
+        assert ChatState.decode(encoded := worker.call(team.state.encode)).encode() == encoded
+
+
+@both
+def test_it_is_gone_for_everybody_and_comes_back_as_it_was(team, room):
+    people = ("", team.yan, team.zoe, team.bob, team.ada)
+    assert team.trash(({PUBLIC, NAME} - {room}).pop()).status_code == 204
+    before = [team.seen(room, token) for token in people]
+    assert sum("needle" in text for text in before[1].values()) >= 8
+    assert team.trash(room).status_code == team.trash(room).status_code == 204
+    for token in people:
+        assert not [path for path, text in team.seen(room, token).items() if "needle" in text]
+        assert team.ask("GET", "/rooms", token).json() == []
+        assert team.post(token, room=room).json()["code"] == "room_in_trash"
+    assert team.ask("POST", team.hooks[room], body={"text": "m"}).status_code == 403
+    for answer in (team.create(room, team.bob), team.put(team.bob, room), team.put(team.ada, room, private=False)):
+        assert answer.json()["code"] == "room_in_trash"
+    assert team.let_in("ada", "owner", team.ada, room).is_error
+    assert team.restore(room).status_code == team.restore(room).status_code == 204
+    assert [team.seen(room, token) for token in people] == before
+    assert team.ask("POST", team.hooks[room], body={"text": "m"}).is_success
+
+
+@both
+def test_sockets_lose_it_and_get_it_again(team, room):
+    with team.socket(team.yan, f"?room={room}") as socket:
+        team.wait_subscribed(1)
+        team.trash(room)
+        assert json.loads(socket.recv(10)) == {"RoomName": room, "Role": None}
+        team.say(room, "was on its way")
+        team.restore(room)
+        assert json.loads(socket.recv(10)).items() & {("Private", False), ("Role", "member")}
+        team.write(team.zoe, "back", room)
+        assert "back" in socket.recv(10)
+
+
+def test_owners_may_delete_and_only_administrators_restore(team):
+    assert [team.trash(NAME, token).status_code for token in ("", team.bob, team.yan)] == [401, 403, 403]
+    assert team.trash(PUBLIC, team.zoe).status_code == 403
+    assert team.trash(NAME, team.zoe).status_code == team.trash(NAME, team.zoe).status_code == 204
+    assert team.restore(NAME, team.zoe).status_code == team.ask("GET", "/team/trash", team.zoe).status_code == 403
+    (listed,) = team.trashed()
+    assert listed.items() >= {"Name": NAME, "Private": True, "Messages": 3, "DeletedBy": "zoe"}.items()
+    team.restore(NAME)
+    audit = [(each["By"], each["What"]) for each in team.ask("GET", "/audit", team.ada).json()]
+    assert audit[-2:] == [("zoe", "move room to trash"), ("ada", "restore room")]
+    direct = team.ask("POST", "/direct", team.ada, {"Users": ["zoe"]}).json()["Name"]
+    codes = [answer.json()["code"] for answer in (team.trash(direct), team.trash("none"), team.restore("none"))]
+    assert codes == ["room_direct", "room_not_found", "room_not_found"]
+
+
+@pytest.mark.parametrize("end", ["after seven days", "by DELETE"])
+def test_it_ends_like_a_room_that_is_removed(team, end):
+    for room in (PUBLIC, NAME):
+        team.trash(room)
+    team.commit(ExpireRoom().command(PUBLIC.encode()))
+    assert [each["Name"] for each in team.trashed()] == [NAME, PUBLIC], "a leader with a wrong estimate is early"
+    if end == "by DELETE":
+        for room in (PUBLIC, NAME):
+            assert team.ask("DELETE", f"/rooms/{room}", team.ada).status_code == 204
+    else:
+        team.worker.raft.time_ms += KEPT_MS
+        time_passes(team.worker, KEPT_MS / 1000)
+    wait_for("the trash is empty", lambda: team.trashed() == [])
+    assert (team.state.rooms.message_count, team.state.hooks.by_id) == (0, {})
+    assert team.restore(PUBLIC).status_code == team.restore(NAME).status_code == 404
+    assert (team.post(team.bob, room=PUBLIC).status_code, team.post(team.zoe).json()["code"]) == (201, "room_private")
+    assert "needle" not in "".join(team.seen(PUBLIC, team.yan).values())
+
+
+def test_a_deleted_account_does_not_come_back_and_the_last_member_takes_the_room_along(team):
+    team.trash(NAME)
+    assert team.ask("DELETE", "/users/yan", team.ada).is_success
+    team.restore(NAME)
+    assert [each["User"] for each in team.ask("GET", f"/rooms/{NAME}/members", team.zoe).json()] == ["zoe"]
+    team.trash(NAME)
+    assert team.ask("DELETE", "/users/zoe", team.ada).is_success
+    assert (team.trashed(), team.state.room(NAME.encode())) == ([], None)

@@ -1,0 +1,34 @@
+// The top of the cluster's page: the verdict, and each problem with its remedy.
+
+import { momentText } from "../ui/element.js";
+import { html } from "../ui/render.js";
+
+/** @typedef {{ Code: string, Detail: string, Remedy: string, Node?: number | null, Since?: string }} Problem */
+/**
+ * @typedef {{ Verdict: "ok" | "warning" | "critical", Survives: number, Problems: Problem[], Hints: Problem[],
+ *   Backups: { Node: number, Time: string }[] }} Health
+ */
+
+/** @param {Health} health */
+function verdictText({ Verdict, Survives }) {
+  if (Verdict === "critical") return "Critical: people cannot post, or soon cannot";
+  const servers = ["no server", "one server"][Survives] ?? `${Survives} servers`;
+  if (Verdict === "warning") return `Needs attention: ${servers} may fail`;
+  return Survives ? `Healthy: ${servers} may fail` : "Healthy, on a single server";
+}
+
+/** A remedy has its commands between backticks. @param {string} text */
+const withCode = (text) => text.split("`").map((part, at) => (at % 2 ? html`<code>${part}</code>` : part));
+
+/** @param {Problem} problem */
+const problemView = ({ Detail, Remedy, Since }) => html`<li>
+  <strong>${Detail}</strong>
+  <span>${withCode(Remedy)}</span>
+  ${Since && html`<small>Since ${momentText(new Date(Since))}</small>`}
+</li>`;
+
+/** @param {Health} health */
+export const healthView = (health) => html`<div class="verdict ${health.Verdict}" id="health">
+  <h2 role="status">${verdictText(health)}</h2>
+  <ul>${[...health.Problems, ...health.Hints].map(problemView)}</ul>
+</div>`;
