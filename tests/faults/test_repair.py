@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import shutil
+import socket
 import time
 from collections.abc import Sequence
 from functools import partial
@@ -160,16 +161,28 @@ def test_a_plain_segment_whose_entries_the_others_have_compacted_is_rewritten(ne
     assert_healthy(cluster)
 
 
+def wait_for_another_table(node: Node) -> None:
+    """A process that has just checked a page trusts it for a second. It then meets the damage at a later request."""
+    wait_for("the repair", lambda: asked(node, "GET", "/rooms/talk") and "Replacing the snapshots" in node.said(), 60)
+
+
 def test_a_follower_with_a_damaged_table_takes_the_table_of_another(new_cluster):
     cluster = new_cluster(3, *SMALL)
+    manager = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
+    manager.bind(str(cluster.directory / "notify"))
+    for node in cluster:
+        node.environment["NOTIFY_SOCKET"] = manager.getsockname()
     token, number = with_tables(cluster)
     leader, follower = cluster.leader(), cluster.followers()[0]
     segments = {path: path.stat().st_ino for path in live_segments(follower)}
     spoil_table(follower)
-    time.sleep(1.5)  # A worker trusts a page that it has checked for a second.
+    time.sleep(1.5)  # So that it is mostly the reaction that meets the damage.
     assert asked(leader, "PUT", f"/rooms/talk/messages/{number}/reactions/🎉", token).is_success
+    wait_for_another_table(follower)
     read_until_repaired(follower, "talk", leader.history("talk"))
-    assert "Replacing the snapshots and the table" in follower.said()
+    with manager:
+        manager.settimeout(60)
+        assert {manager.recv(1000).split()[0] for _ in range(4)} == {b"READY=1"}, "systemd would kill a stopping node"
     assert segments == {path: path.stat().st_ino for path in segments}
     command("restore", follower.data_dir, "--data-dir", cluster.directory / "restored")
     assert_healthy(cluster)
@@ -185,8 +198,8 @@ def test_two_damaged_tables_and_a_deleted_account(new_cluster):
     assert asked(intact, "DELETE", "/users/ann").status_code in (200, 204, 404)
     expected = asked(intact, "GET", "/rooms/talk").json()
     for node in (leader, follower):
+        wait_for_another_table(node)
         read_until_repaired(node, "talk", expected)
-        assert "Replacing the snapshots and the table" in node.said()
     assert_healthy(cluster)
 
 
@@ -367,7 +380,7 @@ def test_over_tls_a_member_of_the_last_release_is_passed_over(new_cluster, tmp_p
     spoil_text(node, "<7> ")
     read_until_repaired(node, "general", expected)
     spoil_table(node)
-    wait_for("the repair", lambda: asked(node, "GET", "/rooms/talk") and "Replacing the snapshots" in node.said(), 60)
+    wait_for_another_table(node)
     read_until_repaired(node, "talk", cluster[2].history("talk"))
     tell_the_same(cluster.nodes)
 

@@ -1,4 +1,4 @@
-"""Maintenance replaces a damaged segment by the compaction of a stand-in, as soon as its snapshots allow that."""
+"""Maintenance replaces a damaged segment by the compaction of a temporary copy, as soon as its snapshots allow that."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from tests.support.storage.data_dir import flip
 from tests.support.storage.store import open_store, small_config
 
 
-def test_a_stand_in_waits_until_no_snapshot_refers_to_what_it_lacks(tmp_path):
+def test_a_rewrite_waits_until_no_snapshot_refers_to_what_it_lacks(tmp_path):
     store = open_store(tmp_path, small_config(delete_grace_ms=3_600_000))
     kept = say(store, "kept", "kept")
     say(store, "<gone>", "gone")
@@ -25,9 +25,9 @@ def test_a_stand_in_waits_until_no_snapshot_refers_to_what_it_lacks(tmp_path):
     # The other members have compacted the removal already, so they have nothing to give.
     removal, _ = store.owner.append(_log.pack(_log.KIND_REMOVE_ROOM, b"gone", b""))
     found = segment_gaps.survey(read_header(damaged.path), damaged.last_index)
-    stand_in = segment_gaps.write_stand_in(found, [b""], read_header(following.path))
+    source = segment_gaps.write_compaction_source(found, [b""], read_header(following.path))
     repairs = store.upkeep.repairs
-    repairs.rewrites[damaged.path] = Rewrite(stand_in, removal)
+    repairs.rewrites[damaged.path] = Rewrite(source, removal)
     store.rounds()
     assert store.opened.log.segments()[0] == damaged
 
@@ -36,7 +36,7 @@ def test_a_stand_in_waits_until_no_snapshot_refers_to_what_it_lacks(tmp_path):
     assert store.opened.log.segments()[0].revision
     assert min(int(name.partition("-")[0]) for name in store.snapshots()[-2:]) >= removal
     assert store.page("kept") == [kept]
-    assert (repairs.rewrites, Path(stand_in.path).exists()) == ({}, False)
+    assert (repairs.rewrites, Path(source.path).exists()) == ({}, False)
     snapshots = store.snapshots()
     store.rounds(8, ms=store.config.full_disk_retry_ms)
     assert store.snapshots() == snapshots, "then it rests"

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import shutil
+from functools import partial
 from pathlib import Path
 from random import Random
 
@@ -18,7 +19,7 @@ from raftchat.datadir import hard_state, incarnation, segment_files, segment_gap
 from raftchat.datadir.incoming import Incoming
 from raftchat.ipc.control import RepairOutcome
 from raftchat.node.open_directory import open_directory
-from raftchat.node.repair import at_start, donor
+from raftchat.node.repair import at_start, closed_log, donor, running
 from raftchat.node.repair.donor import CommittedLog, Donor
 from raftchat.node.repair.donors import Donors, Unrepaired
 from raftchat.node.repair.scrub import SLOTS, ScrubSchedule
@@ -305,6 +306,35 @@ def test_only_committed_entries_are_given(three):
         Donors(three).entries(5, 7)
 
 
+def test_a_log_that_is_not_open_does_not_call_its_lost_oldest_segment_dropped(three):
+    """The other member would compact those messages away."""
+    three.post(100)
+    Path(three.second.log.segments()[0].path).unlink()
+    closed = partial(closed_log.committed, str(three.second.path / "log"), 100)
+    assert Donor("", closed, print).answer({"Want": "entries", "First": 1, "Last": 2}) == ({}, b"")
+
+
+def test_a_running_node_restarts_only_with_room_and_an_intact_snapshot_on_offer(three, monkeypatch):
+    three.post(10)
+    for member in three.all:
+        member.seal()
+    table, restarts = three.own.log.segments()[0].path, []
+    parts = dict.fromkeys(running.RunningNode._fields) | {"committed": three.own.committed, "restart": restarts.append}
+    node = running.RunningNode(**parts | {"table_paths": lambda: [table], "can_be_spared": lambda: True})
+    repairer = running.Repairer(CONFIG, str(three.own.path), 1, node, Donors(three), None, None)
+    with monkeypatch.context() as patch:
+        patch.setattr(running, "free_bytes", lambda path: 0)
+        with pytest.raises(Unrepaired, match="no room"):
+            repairer._replace_state(table)
+    flip(Path(snapshot.paths(str(three.second.path / "snapshots"))[0]), 100)
+    three.down.add(3)
+    with pytest.raises(Unrepaired, match="intact snapshot"):
+        repairer._replace_state(table)
+    three.down.clear()
+    repairer._replace_state(table)
+    assert restarts == [table]
+
+
 def test_records_that_changed_on_their_way_are_refused(three):
     three.post(10)
     for three.change in (lambda data: data[:-9] + b"x" + data[-8:], lambda data: data[: len(data) // 2], lambda _: b""):
@@ -312,7 +342,7 @@ def test_records_that_changed_on_their_way_are_refused(three):
             Donors(three).entries(5, 6)
 
 
-def test_a_whole_excerpt_is_preferred_to_a_compacted_one(three):
+def test_a_whole_batch_is_preferred_to_a_compacted_one(three):
     three.post(60)
     three.second.remove("a")
     three.second.seal()

@@ -9,6 +9,7 @@
     node                 one node: the production driver and core, restarted through the real recovery
     maintenance          runs the production code for chat state, snapshots, indexes, compaction and retention
     install              snapshot transfer between nodes, file by file
+    repair, mirror       run the production repair on a real copy of a disk that has rot
     worker               stands in for a node's HTTP workers and answers its clients
     view                 the log as chained digests, so that one comparison covers a whole history
     client               the base class of the clients

@@ -25,7 +25,7 @@ class PowerLoss(Exception):
 class SimFile:
     """An inode. It stays readable and syncable after it was unlinked."""
 
-    __slots__ = ("_disk", "claimed", "data", "durable", "found", "found_end", "size_is_durable")
+    __slots__ = ("_disk", "claimed", "data", "durable", "found", "found_end", "rot", "size_is_durable")
 
     def __init__(self, disk: SimDisk, size: int) -> None:
         self._disk = disk
@@ -37,6 +37,14 @@ class SimFile:
         self.found: dict[int, Any] = {}
         """What some reader found at an offset, which begins with the bytes there (`record_cache.py`)."""
         self.found_end = 0
+        self.rot: dict[int, int] = {}
+        """By the offsets at which a bit has flipped below the page cache: the entry there (`faults/rot.py`)."""
+
+    def rotten_data(self) -> bytes:
+        data = bytearray(self.data)
+        for offset in self.rot:
+            data[offset] ^= 1 << offset % 8
+        return bytes(data)
 
     def remember(self, offset: int, found: Any) -> None:
         self.found[offset] = found
@@ -60,6 +68,8 @@ class SimFile:
         self._disk.operation()
         if offset < self.found_end:
             self.forget()
+        if self.rot:
+            self.rot = {at: index for at, index in self.rot.items() if not offset <= at < end}
         self.data = b"".join((self.data[:offset], data, self.data[end:]))
         self._disk.dirty[self] = None
 

@@ -83,6 +83,14 @@ class Receiver:
     def cancel(self) -> None:
         self._cancelled = True
 
+    def receive_at_once(self, manifest: Manifest) -> None:
+        """For a node that is down, in which no scheduled step runs."""
+        self.ended, source = True, self._simulation.nodes[self.sender].storage.disk
+        self._begin(manifest, source)
+        for name in self._missing:
+            self._receive(manifest, name, source.open(name).data)
+        self._finish(manifest)
+
     def _after(self, step: Callable[[], None], delay_us: int = 0) -> None:
         file_us = self._plan.file_us if self._simulation.faulty else MS
         delay_us = delay_us or int(file_us * (0.5 + self._random.random()))

@@ -216,8 +216,8 @@ class SimMaintenance:
         self._node.wake()
 
     def hand_over(self, heard_within_ms: int) -> int:
-        """Only if the own log cannot be read: that is not simulated."""
-        raise AssertionError("nothing rots here")
+        """Only if the own log cannot be read. Here only the repair sees rot (`mirror.py`)."""
+        raise AssertionError("maintenance reads intact bytes")
 
     def propose(self, commands: Sequence[Command]) -> int | None:
         if not self._simulation.clients.open:

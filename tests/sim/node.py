@@ -32,6 +32,7 @@ from .view import View
 from .worker import Reading, Request, SimWorker
 
 if TYPE_CHECKING:
+    from .repair import SimRepair
     from .simulation import Simulation
 
 FORWARDS = frozenset({Forward, ForwardAccepted, ForwardRefused, ChangeRequest, ChangeAnswer})
@@ -56,6 +57,8 @@ class SimNode:
         self._scheduler = simulation.scheduler
         self._see = simulation.observers
         self._trace = simulation.trace
+        self.repair: SimRepair | None = None
+        """Only in seeds with rot."""
         self.raft: Raft
         self.driver: Driver
         self.worker: SimWorker
@@ -65,6 +68,9 @@ class SimNode:
     def boot(self) -> None:
         assert not self.up
         self.life += 1
+        if self.repair is not None and not self.repair.before_start():
+            self._simulation.restart_later(self, 500 * MS)
+            return
         try:
             self._recover()
         except PowerLoss:

@@ -22,6 +22,11 @@ PROBED_AT = 11
 SETTLED_WITHIN = 14
 QUIET_UNTIL = 18
 
+HEALED_WITHIN_S = 60
+"""After the faults, for the repair of what they have damaged. The times above count from its end."""
+
+_ROTTING = (5, 7)
+"""Last digits of the seeds with rot."""
 _BUSY_TABLES = (7, 9)
 """Last digits of the seeds in which nearly every snapshot writes a file of the table."""
 
@@ -86,6 +91,8 @@ class Plan:
     """A client that has no answer by then calls it unknown: before all must be settled, also at who is no member."""
     upgrade_us: int = 0
     """Until then a member lacks the newest feature level, so rows are kept as older versions do."""
+    rotting: bool = False
+    """Bits flip on the disks."""
 
     @property
     def has_rows(self) -> bool:
@@ -136,6 +143,8 @@ def draw(seed: int) -> Plan:
         plan = replace(plan, owner_us=SECOND)  # Marks need accounts early in the run.
     if plan.has_rows or seed % 10 in _BUSY_TABLES:
         plan = _with_small_tables(plan)
+    if seed % 10 in _ROTTING and voters >= 3 and not changing:
+        plan = replace(plan, rotting=True, restart_all=True)
     # Members change until shortly before the faults stop.
     return replace(plan, heal_us=max(plan.heal_us, FAULTS_S[1] * SECOND)) if changing else plan
 

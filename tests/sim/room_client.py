@@ -8,6 +8,7 @@ from __future__ import annotations
 from random import Random
 from typing import TYPE_CHECKING
 
+from raftchat.chat import health
 from raftchat.chat.accounts.account_commands import SessionKind, begin_session, bind_to_session
 from raftchat.chat.accounts.profiles import set_profile
 from raftchat.chat.attention.push import WARNING_LEVEL, AddDevice, WarnDevices
@@ -18,6 +19,7 @@ from raftchat.chat.rooms.direct import open_direct
 from raftchat.chat.rooms.my_rooms import LEVEL, Mark, create_room, set_marks
 from raftchat.chat.rooms.record_rows import NOTIFY
 from raftchat.chat.rooms.topics import set_topic
+from raftchat.chat.rooms.trash import ExpireRoom, RestoreRoom, TrashRoom
 from tests.reference_log.log import pack
 
 from .client import Client
@@ -75,8 +77,24 @@ class RoomClient(Client):
         if sessions and all(node.maintenance.state.level >= WARNING_LEVEL for node in simulation.up()):
             batch.append(Post(len(self.tries) + 1, record=pack(*self._device(random.choice(sessions)))))
             self.tries.append(batch[-1])
+            if random.random() < 0.3:
+                batch.append(Post(len(self.tries) + 1, record=pack(*self._trash_or_health())))
+                self.tries.append(batch[-1])
         self._send(self._somebody(), batch)
         self._wait(batch, self._act)
+
+    def _trash_or_health(self) -> Command:
+        random, key = self._random, self._room().encode()
+        notice = random.choice(self._simulation.up()).maintenance.state.health.notice.id
+        return random.choice(
+            (
+                *(each.command(key) for each in (TrashRoom(0), RestoreRoom(), RestoreRoom(), ExpireRoom())),
+                health.CreateSender("raft-chat", ("raft-chat",)).command(),
+                health.Announce(notice, "text", [health.OpenProblem("code", 1, 0, "detail", False)], True).command(),
+                health.Delivered(notice or 1).command(),
+                health.NoteBackup(1, health.MemberBackup(1, notice)).command(),
+            )
+        )
 
     def _device(self, session: tuple[int, int]) -> Command:
         """Accounts take endpoints from each other, so a warning may name a device that is gone."""

@@ -41,6 +41,7 @@ from .faults.partition import Partition
 from .faults.pause import Pause
 from .faults.relay import LeaderChurn
 from .faults.rivals import Rivals
+from .faults.rot import Rot
 from .faults.scarce_disk import ScarceDisk
 from .faults.slow_disk import SlowDisk
 from .faults.stray import DivergedLeader
@@ -92,6 +93,7 @@ FAULTS: tuple[type[Fault], ...] = (
     DivergedLeader,
     ScarceDisk,
     Moves,
+    Rot,
 )
 
 

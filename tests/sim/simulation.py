@@ -6,6 +6,7 @@ This is the only module that knows all parts.
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
+from contextlib import ExitStack
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
@@ -19,7 +20,7 @@ from .editor import Editor
 from .network import Network
 from .node import SimNode
 from .room_client import RoomClient
-from .scheduler import MS, NodeClock, Scheduler
+from .scheduler import MS, SECOND, NodeClock, Scheduler
 from .searcher import Searcher
 from .trace import Trace
 from .view import Committed
@@ -78,6 +79,7 @@ class Simulation:
         self.searcher = Searcher(self, p.stream(seed, "searcher"))
         self.checkers: list[Checker] = []
         self.faults: list[Fault] = []
+        self.cleanup = ExitStack()
 
     # What faults and checkers use
 
@@ -116,7 +118,8 @@ class Simulation:
     def run(self, checkers: Iterable[type[Checker]], faults: Iterable[type[Fault]]) -> Result:
         violation = checker = ""
         try:
-            self._run(checkers, faults)
+            with self.cleanup:
+                self._run(checkers, faults)
         except Violation as found:
             violation, checker = str(found), found.checker
         except AssertionError as error:
@@ -161,13 +164,14 @@ class Simulation:
             client.start()
         scheduler.run_until(plan.heal_us)
         self._heal()
+        healed_us = self._require_repairs()
         for timeouts, require in (
             (p.LEADER_WITHIN, self._require_leader),
             (p.PROBED_AT, self._probe),
             (p.SETTLED_WITHIN, self._require_settled),
             (p.QUIET_UNTIL, self._require_quiet),
         ):
-            scheduler.run_until(plan.heal_us + timeouts * plan.config.election_timeout_ms * MS)
+            scheduler.run_until(healed_us + timeouts * plan.config.election_timeout_ms * MS)
             require()
         for see in self.observers.ended:
             see()
@@ -198,6 +202,15 @@ class Simulation:
                 node.boot()
 
     # After the faults
+
+    def _require_repairs(self) -> int:
+        """Returns the time by which they are done."""
+        at_us = self.plan.heal_us
+        while left := ", ".join(filter(None, (fault.unhealed() for fault in self.faults))):
+            if at_us > self.plan.heal_us + p.HEALED_WITHIN_S * SECOND:
+                raise Violation("healing", f"{p.HEALED_WITHIN_S} s after the faults: {left}")
+            self.scheduler.run_until(at_us := at_us + SECOND)
+        return at_us
 
     def _require_leader(self) -> None:
         leaders = self.leaders()

@@ -136,6 +136,11 @@ class Storage:
         self.view = View()
         self.durable_index, self.durable_hard_state, self.durable_before_crash = 0, HardState(), (0, 0)
 
+    def forget(self) -> None:
+        """The end of its log may be lost, so it recovers as after a lost disk."""
+        self.begin_incarnation()
+        self._lost.append(self.view.digests[: self.durable_index + 1])
+
     # The driver's `IncarnationStore`
 
     def is_new_cluster(self) -> bool:

@@ -27,6 +27,7 @@ from raftchat.chat.conversation.commands import react
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.files.commands import set_picture
 from raftchat.chat.files.tickets import NoteTicket
+from raftchat.chat.health import MemberBackup, NoteBackup
 from raftchat.chat.hooks.commands import create_hook
 from raftchat.chat.keyspaces import Space
 from raftchat.chat.messages.saved import save
@@ -37,6 +38,7 @@ from raftchat.chat.rooms.direct import open_direct
 from raftchat.chat.rooms.my_rooms import Mark, create_room, set_marks
 from raftchat.chat.rooms.settings import ChangeSettings
 from raftchat.chat.rooms.topics import set_topic
+from raftchat.chat.rooms.trash import TrashRoom
 from raftchat.chat.state import ChatState
 from raftchat.chat.team import commands as team
 from raftchat.config import Config
@@ -96,6 +98,9 @@ COMMANDS += (
     raise_level(4),
     Continue(BOB, may_link=False, extend=True, session=(10, 11)).command(),
     Use(20_000, Token("sealed", 5000), session=(10, 11)).command(),
+    NoteBackup(1, MemberBackup(1000, 2)).command(),
+    access.make_private(b"old", By(10, "::1")),
+    TrashRoom(10).command(b"old"),
 )
 ONLY_ROWS = ["saved", "threads"]
 NO_BOTS = dict.fromkeys(("Bots", "BotPasses", "BotPlaces"))
@@ -175,7 +180,7 @@ def test_a_digest_stays_what_it_was_while_the_state_goes_on() -> None:
     ("left_out", "differs"),
     [
         ({"Changes": None}, ["changes"]),
-        ({"Private": None, "Direct": None}, ["access", "directs"]),
+        ({"Private": None, "Direct": None, "Trash": None}, ["access", "directs", "trash"]),
         ({"Conversation": None}, ["conversation"]),
         (NO_BOTS, ["accounts", "bots", "bot_passes", "bot_places"]),
         ({"BotPasses": None}, ["bot_passes"]),
@@ -186,6 +191,7 @@ def test_a_digest_stays_what_it_was_while_the_state_goes_on() -> None:
         ({"Hooks": None}, ["hooks"]),
         (
             dict.fromkeys(("Private", "Accounts", "MyRooms", "Direct", "Profiles", "ResetLinks", "SignOn", "Renewals"))
+            | {"Trash": None}
             | NO_BOTS,
             [
                 "accounts",
@@ -199,6 +205,7 @@ def test_a_digest_stays_what_it_was_while_the_state_goes_on() -> None:
                 "bot_passes",
                 "bot_places",
                 "renewals",
+                "trash",
             ],
         ),
         ({"MyRooms": None}, ["my_rooms"]),

@@ -15,7 +15,7 @@ from typing import NamedTuple
 
 import xxhash
 
-from raftchat._log import RECORD_HEADER_BYTES, Segment
+from raftchat._log import KIND_POST, RECORD_HEADER_BYTES, Segment
 from raftchat.datadir.segment_files import SegmentFile, new_segment_id, pack_header
 from raftchat.datadir.segment_records import WINDOW_BYTES, Records, UncachedRecords
 from raftchat.log.check import Place, find, walk
@@ -23,6 +23,9 @@ from raftchat.log.check import Place, find, walk
 _SALT = Struct("<QQ")
 _HEADER = Struct("<QQI4xQQ")
 """Of a record: checksum, synced, body size, index, term."""
+_KIND_AT = 20
+_KIND_EDIT = 21
+_KINDS_OF_COMPACTED = (KIND_POST, _KIND_EDIT)
 
 
 @dataclass(frozen=True, slots=True)
@@ -39,7 +42,7 @@ class Gap:
     reason: str
 
 
-class Stretch(NamedTuple):
+class ValidRange(NamedTuple):
     """Valid records without a gap between them, and the entries that they stand for."""
 
     offset: int
@@ -52,14 +55,12 @@ class Stretch(NamedTuple):
 class Survey:
     file: SegmentFile
     last_index: int
-    stretches: list[Stretch]
+    valid_ranges: list[ValidRange]
     """Before each gap, and after the last one if a valid record follows. Some may be empty."""
     gaps: list[Gap]
-    records: int
-    """The number of valid records."""
 
 
-class Excerpt(NamedTuple):
+class RecordBatch(NamedTuple):
     """What a member has of the entries from some index up to `last_index`."""
 
     records: bytes
@@ -76,13 +77,13 @@ def survey(
 
     `from_disk`: past the page cache.
     """
-    stretches, gaps = [], []
+    valid_ranges, gaps = [], []
     with (UncachedRecords if from_disk else Records)(file, on_bytes=on_bytes) as records:
         while True:
             start = records.place
             fault = records.walk(last_index)
             reached = last_index if fault is None else fault.index - 1
-            stretches.append(Stretch(start.offset, records.place.offset, start.index, reached))
+            valid_ranges.append(ValidRange(start.offset, records.place.offset, start.index, reached))
             if fault is None:
                 break
             following, _ = next(records.later(last_index), (None, 0))
@@ -92,18 +93,18 @@ def survey(
             term = _HEADER.unpack(b"".join(_read(file.path, following.offset, following.offset + _HEADER.size)))[-1]
             gaps.append(Gap(fault.offset, following.offset, fault.index, following.index - 1, term, fault.reason))
             records.place = following
-        return Survey(file, last_index, stretches, gaps, records.place.records)
+        return Survey(file, last_index, valid_ranges, gaps)
 
 
-def excerpt(found: Survey, first_index: int, last_index: int, size_max_bytes: int) -> Excerpt | None:
+def read_batch(found: Survey, first_index: int, last_index: int, size_max_bytes: int) -> RecordBatch | None:
     """The records from `first_index` up to a gap or a limit, but at least one. None: that entry lies in a gap."""
     file = found.file
-    stretch = next((one for one in found.stretches if one.first_index <= first_index <= one.last_index), None)
-    if stretch is None:
+    valid = next((one for one in found.valid_ranges if one.first_index <= first_index <= one.last_index), None)
+    if valid is None:
         return None
-    last_index = min(last_index, stretch.last_index)
+    last_index = min(last_index, valid.last_index)
     # `find` begins 8 bytes after the offset that it is given.
-    data = b"".join(_read(file.path, stretch.offset - 8, stretch.end))
+    data = b"".join(_read(file.path, valid.offset - 8, valid.end))
     start = end = (find(data, 0, file.segment_id, first_index - 1, last_index) or (len(data),))[0]
     for offset, stop, index, _ in _headers(data, start):
         if index > last_index:
@@ -112,11 +113,11 @@ def excerpt(found: Survey, first_index: int, last_index: int, size_max_bytes: in
             last_index = index - 1
             break
         end = stop
-    return Excerpt(_resalted(data[start:end], file.segment_id, 0, 0), last_index, not file.revision)
+    return RecordBatch(_resalted(data[start:end], file.segment_id, 0, 0), last_index, not file.revision)
 
 
-def is_valid(found: Excerpt, first_index: int) -> bool:
-    """Whether these are intact records of the entries that the excerpt claims."""
+def is_valid(found: RecordBatch, first_index: int) -> bool:
+    """Whether these are intact records of the entries that the batch claims."""
     place, fault = walk(found.records, Place(0, first_index, 0, 0, 0), 0, found.last_index, gaps=not found.is_whole)
     return fault is None and place.offset == len(found.records) and first_index <= found.last_index
 
@@ -143,8 +144,8 @@ def fill(file: SegmentFile, gap: Gap, records: bytes) -> bool:
     return True
 
 
-def write_stand_in(found: Survey, fillings: Sequence[bytes], following: SegmentFile) -> Segment:
-    """Write a temporary compacted segment with the valid records and one filling for each gap. Raises OSError.
+def write_compaction_source(found: Survey, fillings: Sequence[bytes], following: SegmentFile) -> Segment:
+    """Write a temporary compacted segment with the valid posts and edits, and those of each gap. Raises OSError.
 
     It is only an input for compaction, which drops what was removed. `following`: the segment after the damaged one.
     """
@@ -156,17 +157,21 @@ def write_stand_in(found: Survey, fillings: Sequence[bytes], following: SegmentF
         last_index=found.last_index,
         last_term=following.prev_term,
         last_time_ms=following.prev_time_ms,
-        records=found.records + sum(1 for filling in fillings for _ in _headers(filling, 0)),
     )
+    records = 0
     try:
         with open(os.open(path, os.O_WRONLY | os.O_CREAT | os.O_EXCL | os.O_CLOEXEC, 0o600), "wb") as target:
             target.seek(header.start.offset)
-            for stretch, filling in zip(found.stretches, [*fillings, b""], strict=False):
-                target.writelines(_read(file.path, stretch.offset, stretch.end))
-                target.write(_resalted(filling, 0, segment_id, file.base_index - 1))
+            for valid, filling in zip(found.valid_ranges, [*fillings, b""], strict=False):
+                intact = b"".join(_read(file.path, valid.offset, valid.end))
+                for data in (intact, _resalted(filling, 0, segment_id, file.base_index - 1)):
+                    for offset, end, *_ in _headers(data, 0):
+                        if data[offset + _KIND_AT] in _KINDS_OF_COMPACTED:
+                            target.write(data[offset:end])
+                            records += 1
             size_bytes = target.tell()
             target.seek(0)
-            target.write(pack_header(replace(header, size_bytes=size_bytes), file.edits))
+            target.write(pack_header(replace(header, size_bytes=size_bytes, records=records), file.edits))
     except BaseException:
         with contextlib.suppress(OSError):
             os.unlink(path)

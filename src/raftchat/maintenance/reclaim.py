@@ -212,9 +212,9 @@ class Reclaim:
             return False
         try:
             if any(segment.path == path for segment in view.segments):
-                self._rewrite([rewrites[path].stand_in], kept, set())
+                self._rewrite([rewrites[path].source], kept, set())
         finally:
-            self._files.discard(rewrites.pop(path).stand_in)
+            self._files.discard(rewrites.pop(path).source)
         return True
 
     def _compact(

@@ -9,18 +9,18 @@ from raftchat.maintenance.interfaces import Segment
 
 
 class Rewrite(NamedTuple):
-    """An order to compact a stand-in, and to replace a damaged segment by the result."""
+    """An order to compact a temporary copy, and to replace a damaged segment by the result."""
 
-    stand_in: Segment
+    source: Segment
     """A temporary file with the segment's intact records, and what other members have of the rest."""
     snapshot_index: int
-    """Both snapshots must reach this entry first. Older ones may refer to records that the stand-in lacks."""
+    """Both snapshots must reach this entry first. Older ones may refer to records that the source lacks."""
 
 
 @dataclass(slots=True)
 class Repairs:
     rewrites: dict[str, Rewrite] = field(default_factory=dict)
-    """By the damaged segment's path. Maintenance takes each order out, and deletes its stand-in."""
+    """By the damaged segment's path. Maintenance takes each order out, and deletes its source."""
     obsolete: int = 0
     """Counts the damaged files that were replaced. Each ends the grace period, or new copies would have the damage."""
     snapshot_index: int = 0

@@ -32,6 +32,10 @@ class Fault:
     def heal(self) -> None:
         """Undo what has not been undone. `simulation.faulty` is false by now; what is still scheduled does nothing."""
 
+    def unhealed(self) -> str:
+        """What the cluster has yet to repair by itself after `heal`."""
+        return ""
+
     def again(self, mean_us: int) -> None:
         """Call `strike` after a random while, as long as there are faults at all."""
         self.simulation.scheduler.after(int(self.random.expovariate(1.0) * mean_us), self._due)

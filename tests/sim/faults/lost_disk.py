@@ -1,6 +1,6 @@
 """Fault: a member loses its disk for good, and restarts in recovery with an empty disk or an old copy.
 
-It never happens while another member recovers: a second lost disk could lose entries that were durable on a majority.
+It never happens while another member recovers or has rot: that could lose entries that were durable on a majority.
 """
 
 from __future__ import annotations
@@ -44,7 +44,9 @@ class LostDisk(Fault):
 
 
 def may_lose(simulation: Simulation) -> bool:
-    return not any(node.storage.recovering for node in simulation.nodes.values())
+    return not any(
+        node.storage.recovering or (node.repair and node.repair.rotten()) for node in simulation.nodes.values()
+    )
 
 
 def lose(victim: SimNode, copy: SimDisk | None) -> None:

@@ -369,4 +369,34 @@ _TABLE = (
 )
 """Of the table's upkeep. `tests/faults/test_crash_points.py` plants those in the writing of its files."""
 
-MUTANTS = {mutant.name: mutant for mutant in (*_ALL, *_CHANGES, *_TABLE)}
+_AT_START = "raftchat.node.repair.at_start:_Repair."
+_REPAIR = (
+    Mutant(
+        "repair-trusts-entries-above-the-commit-index",
+        (Edit(_AT_START + "_fill", "if gap.last_index > self.commit_index:", "if False:"),),
+    ),
+    Mutant(
+        "repair-forgets-a-lost-end-of-the-log",
+        (
+            Edit(
+                _AT_START + "_replace_all", "may_forget = self._is_trusted and last_index is None", "may_forget = False"
+            ),
+        ),
+    ),
+    Mutant(
+        "repair-takes-a-snapshot-below-acknowledged-entries",
+        (Edit(_AT_START + "_replace_all", "last_index or self._stored_commit_index", "self._stored_commit_index"),),
+    ),
+    Mutant(
+        "repair-leaves-out-the-fetched-records",
+        (
+            Edit(
+                "raftchat.node.repair.running:Repairer._repair_segment",
+                "[each.records for each in fetched]",
+                "[b''] * len(fetched)",
+            ),
+        ),
+    ),
+)
+
+MUTANTS = {mutant.name: mutant for mutant in (*_ALL, *_CHANGES, *_TABLE, *_REPAIR)}

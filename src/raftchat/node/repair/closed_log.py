@@ -39,7 +39,7 @@ def committed(directory: str, commit_index: int) -> CommittedLog:
         _log.Segment(f.sequence, f.base_index, f.segment_id, f.path, f.revision, f.last_index or end, f.size_bytes)
         for f, end in zip(live, ends, strict=False)
     ]
-    return CommittedLog(segments, commit_index if segments else 0)
+    return CommittedLog(segments, commit_index if segments else 0, is_complete=False)
 
 
 def gaps_of_active(file: SegmentFile, commit_index: int) -> list[Gap]:

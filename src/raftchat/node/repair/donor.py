@@ -2,7 +2,7 @@
 
 | request | answer |
 |---|---|
-| `{"Want":"entries","First":n,"Last":n}` | `{"Last":n,"Whole":bool,"Commit":n}` and an `Excerpt`'s records; or `{}` |
+| `{"Want":"entries","First":n,"Last":n}` | `{"Last":n,"Whole":bool,"Commit":n}` and the records; or `{}` |
 | `{"Want":"snapshot","First":n,"Last":n}` | `{"Name":the newest in that range or null,"Newest":its highest index}` |
 | the same with `"Check":true` | only an intact one of the newest two in that range is named |
 | `{"Want":"stored","Name":…,"Offset":n}` | a piece of a snapshot or a file of its table, empty at the end; or `{}` |
@@ -21,7 +21,7 @@ from raftchat._log import LogError, suspects
 from raftchat.datadir import segment_gaps, snapshot, table_files
 from raftchat.datadir.errors import StorageError
 from raftchat.datadir.segment_files import read_header
-from raftchat.datadir.segment_gaps import Excerpt
+from raftchat.datadir.segment_gaps import RecordBatch
 from raftchat.maintenance.interfaces import Segment
 from raftchat.peers.snapshot_protocol import BadTransfer
 
@@ -32,6 +32,8 @@ class CommittedLog(NamedTuple):
     segments: Sequence[Segment]
     """The live ones, oldest first."""
     commit_index: int
+    is_complete: bool = True
+    """False: the log has not been opened, so it may have lost its oldest segments."""
 
     def last_index(self, segment: Segment) -> int:
         """The last committed entry of a segment. Only committed entries are sure to stay where they are."""
@@ -51,7 +53,7 @@ class Donor:
         """The head of the answer, and its bytes. Called in the connection's thread. Raises BadTransfer, OSError."""
         match request:
             case {"Want": "entries", "First": int(first), "Last": int(last)} if 0 < first <= last:
-                found = self._excerpt(first, last)
+                found = self._batch(first, last)
                 if found is None:
                     return {}, b""
                 # Read last, so that it is at or above every snapshot by which these records were compacted.
@@ -67,13 +69,14 @@ class Donor:
                 return {}, b""
         raise BadTransfer("an unknown or malformed request")
 
-    def _excerpt(self, first_index: int, last_index: int) -> Excerpt | None:
+    def _batch(self, first_index: int, last_index: int) -> RecordBatch | None:
         log = self._committed()
         if first_index > log.commit_index:
             return None
         if first_index < log.segments[0].base_index:
             # These segments were dropped, because nothing in them was needed any more.
-            return Excerpt(b"", min(last_index, log.segments[0].base_index - 1), False)
+            dropped = RecordBatch(b"", min(last_index, log.segments[0].base_index - 1), False)
+            return dropped if log.is_complete else None
         segment = next(each for each in reversed(log.segments) if each.base_index <= first_index)
         last_index = min(last_index, log.last_index(segment))
         try:
@@ -82,7 +85,7 @@ class Donor:
             )
             if found.gaps:
                 suspects.add(segment.path)
-            return segment_gaps.excerpt(found, first_index, last_index, PIECE_BYTES)
+            return segment_gaps.read_batch(found, first_index, last_index, PIECE_BYTES)
         except (LogError, FileNotFoundError):
             return None
 

@@ -8,7 +8,7 @@ from contextlib import AbstractContextManager
 from typing import Any, NamedTuple, Protocol
 
 from raftchat.datadir import segment_gaps, snapshot
-from raftchat.datadir.segment_gaps import Excerpt
+from raftchat.datadir.segment_gaps import RecordBatch
 from raftchat.peers.file_transfer import FAILURES, Answer
 from raftchat.peers.snapshot_protocol import BadTransfer
 
@@ -44,7 +44,7 @@ class Donors:
 
     def entries(self, first_index: int, last_index: int) -> Fetched:
         """These committed entries, in pieces from whichever members have them intact. Raises Unrepaired."""
-        pieces: list[Excerpt] = []
+        pieces: list[RecordBatch] = []
         commit_index = 0
         while first_index <= last_index:
             piece, its_commit_index = self._best(first_index, last_index)
@@ -52,12 +52,12 @@ class Donors:
             first_index, commit_index = piece.last_index + 1, max(commit_index, its_commit_index)
         return Fetched(b"".join(one.records for one in pieces), all(one.is_whole for one in pieces), commit_index)
 
-    def _best(self, first_index: int, last_index: int) -> tuple[Excerpt, int]:
-        """A whole excerpt if any member has one, since that can be written in place."""
+    def _best(self, first_index: int, last_index: int) -> tuple[RecordBatch, int]:
+        """A whole batch if any member has one, since that can be written in place."""
         compacted, reasons = None, []
         for peer in self._members.others():
             try:
-                found = self._excerpt(peer, first_index, last_index)
+                found = self._batch(peer, first_index, last_index)
             except FAILURES as error:
                 reasons.append(f"node {peer}: {error}")
                 continue
@@ -71,13 +71,13 @@ class Donors:
             raise Unrepaired(f"entry {first_index}: {'; '.join(reasons) or 'there is no other member'}")
         return compacted
 
-    def _excerpt(self, peer: int, first_index: int, last_index: int) -> tuple[Excerpt, int] | None:
+    def _batch(self, peer: int, first_index: int, last_index: int) -> tuple[RecordBatch, int] | None:
         with self._members.ask(peer, {"Want": "entries", "First": first_index, "Last": last_index}) as answer:
             match answer.fields:
                 case {"Last": int(last), "Whole": bool(is_whole), "Commit": int(commit_index)} if (
                     0 < last <= last_index
                 ):
-                    found = Excerpt(self._body(answer), last, is_whole)
+                    found = RecordBatch(self._body(answer), last, is_whole)
                 case _:
                     return None
         if not segment_gaps.is_valid(found, first_index):

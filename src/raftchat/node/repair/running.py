@@ -280,8 +280,8 @@ class Repairer:
         following = next((each for each in committed.segments if each.base_index == found.last_index + 1), None)
         if following is not None:  # Otherwise the snapshots will seal this segment first.
             fillings = [each.records for each in fetched]
-            stand_in = segment_gaps.write_stand_in(found, fillings, read_header(following.path))
-            repairs.rewrites[path] = Rewrite(stand_in, index)
+            source = segment_gaps.write_compaction_source(found, fillings, read_header(following.path))
+            repairs.rewrites[path] = Rewrite(source, index)
         self._node.wake()
         return False
 
