@@ -21,8 +21,9 @@ groups:
       # The other problems of `raft-chat status` have rules of their own here.
       - alert: RaftChatProblem
         expr: |
-          max by (job, code) (raftchat_health_problems{code=~"backup_.*|.*_differs?|clocks_apart|two_voters|hooks_.*"})
-          > 0
+          max by (job, code) (
+            raftchat_health_problems{code=~"backup_.*|.*_differs?|clocks_apart|two_voters|hooks_failing|damage"}
+          ) > 0
         for: 30m
         labels: {severity: warning}
         annotations:

@@ -66,6 +66,8 @@ class FullStory(Story):
                     delayed[step + delay].append(command)
             for command in delayed.pop(step, ()):
                 pause_ms = random.choices((0, 1, 100, 3_600_000, DAY_MS), (300, 680, 15, 3, 2))[0]
+                if operation(command) == (trash.KIND_TRASH, "expire") and command.key in self.state.trash.rooms:
+                    pause_ms = random.choice((pause_ms, trash.KEPT_MS))
                 self.log.command(command, self.state.applied_time_ms + pause_ms)
                 yield self.log.all[-1]
             step += 1
@@ -283,7 +285,7 @@ class FullStory(Story):
     def _health(self):
         pick, state, name = self.random.choice, self.state, self.random.choice(("raft-chat", "u1"))
         notice, now_ms = pick((state.health.notice.id, self.log.last_index)), state.applied_time_ms
-        problems = [health.OpenProblem(pick("ab"), pick((0, 1)), now_ms, TEXT) for _ in range(pick((0, 1, 3)))]
+        problems = [health.OpenProblem(pick("ab"), pick((0, 1)), now_ms, TEXT, False) for _ in range(pick((0, 1, 3)))]
         return [
             health.CreateSender(name, names.guards(name)).command(),
             health.Announce(notice, TEXT, problems, pick((True, False))).command(),

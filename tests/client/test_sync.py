@@ -30,7 +30,7 @@ from tests.support.waiting import wait_for
 @pytest.fixture
 def url(tmp_path: Path) -> Iterator[str]:
     with running(tmp_path, config=FAST) as worker:
-        worker.call(lambda: worker.raft.append(worker.server._services.pack(*raise_level(3))))
+        worker.call(lambda: worker.raft.append(worker.server._services.pack(*raise_level(4))))
         member(worker, "root", Role="admin")
         yield f"http://127.0.0.1:{worker.port}"
 

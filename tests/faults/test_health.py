@@ -154,12 +154,16 @@ def test_backups_on_another_file_system_share_their_intact_files(new_cluster, tm
         assert ((latest / damaged.name).samefile(damaged), (latest / intact.name).samefile(intact)) == (False, True)
 
 
-def test_a_restart_makes_no_second_backup_on_one_day(new_cluster, tmp_path):
-    node = new_cluster(1, "--backup-dir", str(tmp_path)).start()[1]
+def test_a_restart_makes_a_second_backup_on_one_day_only_after_a_failure(new_cluster, tmp_path):
+    node = new_cluster(1, "--backup-dir", str(tmp_path), "--log-level", "debug").start()[1]
     wait_for("a backup", lambda: (tmp_path / rotation.LATEST).exists() and "up to entry" in node.said())
     restart(node)
-    wait_for("its process has ended", lambda: len(node.processes().supervisor.children()) == 2)
+    wait_for("the decision", lambda: "No backup is due" in node.said())
     assert len(list(tmp_path.glob("2*Z"))) == 1
+    mistyped = [*raft_chat(), "backup", str(tmp_path), "--data-dir", str(node.data_dir)]
+    assert subprocess.run(mistyped, capture_output=True).returncode == 3
+    restart(node)
+    wait_for("another backup", lambda: "up to entry" in node.said())
 
 
 def test_damage_that_a_single_node_cannot_repair_stays_a_problem_after_a_restart(new_cluster):

@@ -10,6 +10,7 @@ from raftchat import __version__
 from raftchat.chat.events import Restored
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.health import Announce
+from raftchat.chat.hooks.commands import Delivery, Progress, report_progress
 from raftchat.chat.state import ChatState
 from raftchat.ipc.frames import Refusal
 from raftchat.server.health import notices
@@ -168,6 +169,24 @@ def test_a_short_problem_writes_nothing_and_does_not_count_towards_a_later_one(t
     team.check(10 * MINUTE_S)
     team.reports[3] = None
     assert (team.check(), team.state.applied_index) == ([], index)
+
+
+def test_a_problem_that_becomes_critical_is_told_again(team):
+    team.reports[3] = {"Certificates": {"tls-cert": now_ms() + DAY_MS}}
+    assert team.announce().startswith("**Warning:**")
+    team.reports[3] = {"Certificates": {"tls-cert": 1}}
+    (notice,) = team.check(times=2)
+    assert notice.startswith("**Critical:**")
+
+
+def test_a_hook_counts_while_it_tries_or_is_stopped(team):
+    url = "https://bot.example.org"
+    assert team.ask("PUT", "/hooks/outgoing", team.ada, {"Allowed": [url]}).is_success
+    hook = team.state.hooks.by_id[team.ask("POST", "/rooms/ops/hooks", team.ada, {"Target": url}).json()["ID"]]
+    for age_ms, is_stopped, is_problem in ((0, False, True), (DAY_MS, False, False), (DAY_MS, True, True)):
+        failed = Delivery(hook.id, now_ms() - age_ms, 1, 500, "it answered 500")
+        team.commit(report_progress([Progress(hook.id, hook.started_at, hook.cursor, is_stopped, [failed])]))
+        assert team.problems() == [("hooks_failing", None)] * is_problem
 
 
 def test_planned_work_gets_half_an_hour(team):

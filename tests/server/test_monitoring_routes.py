@@ -214,6 +214,10 @@ def test_what_routes_answer_is_documented(shared: Worker) -> None:
         ("/rooms/{room}", "get"): [("/rooms/a", b"", 200), ("/rooms/a?limit=x", b"", 400), ("/rooms/a%2Fb", b"", 422)],
         ("/rooms/{room}", "delete"): [("/rooms/gone", b"", 204), ("/rooms/a%2Fb", b"", 422), ("/rooms/%ff", b"", 400)],
         ("/rooms/{room}", "put"): [("/rooms/a", b'{"Private":true}', 401), ("/rooms/a", b'{"Private":1}', 422)],
+        ("/rooms/{room}/trash", "post"): [("/rooms/a%2Fb/trash", b"", 422)],
+        ("/rooms/{room}/restore", "post"): [("/rooms/a/restore", b"", 204), ("/rooms/gone/restore", b"", 404)],
+        ("/team/trash", "get"): [("/team/trash", b"", 200)],
+        ("/team/health", "get"): [("/team/health", b"", 200)],
         ("/rooms/{room}/members", "get"): [("/rooms/a/members", b"", 404)],
         ("/rooms/{room}/members/{user}", "get"): [("/rooms/a/members/zoe", b"", 404)],
         ("/rooms/{room}/members/{user}", "put"): [

@@ -5,6 +5,7 @@ from dataclasses import replace
 
 import pytest
 
+from raftchat.chat.commands import remove_room
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.rooms.trash import KEPT_MS, ExpireRoom
 from raftchat.chat.state import ChatState
@@ -101,6 +102,22 @@ def test_sockets_lose_it_and_get_it_again(team, room):
         assert "back" in socket.recv(10)
 
 
+def test_a_room_without_messages_is_hidden_too(team):
+    for room in ("a", "b"):
+        team.create(room, team.bob)
+    team.trash("a")
+    assert team.ask("GET", "/rooms?limit=1").json() == ["b"]
+    assert team.ask("GET", "/rooms?all=true", team.ada).json().count("a") == 1
+    team.restore("a")
+    assert team.ask("GET", "/rooms?limit=1").json() == ["a"]
+
+
+def test_a_public_room_that_retention_removes_leaves_the_trash(team):
+    team.trash(PUBLIC)
+    team.commit(remove_room(PUBLIC.encode(), team.state.room(PUBLIC.encode()).last_id))
+    assert (team.trashed(), team.post(team.bob, room=PUBLIC).status_code) == ([], 201)
+
+
 def test_owners_may_delete_and_only_administrators_restore(team):
     assert [team.trash(NAME, token).status_code for token in ("", team.bob, team.yan)] == [401, 403, 403]
     assert team.trash(PUBLIC, team.zoe).status_code == 403
@@ -141,5 +158,6 @@ def test_a_deleted_account_does_not_come_back_and_the_last_member_takes_the_room
     team.restore(NAME)
     assert [each["User"] for each in team.ask("GET", f"/rooms/{NAME}/members", team.zoe).json()] == ["zoe"]
     team.trash(NAME)
+    assert [each["RoomName"] for each in team.ask("GET", "/users/zoe/sole-rooms", team.ada).json()] == [NAME]
     assert team.ask("DELETE", "/users/zoe", team.ada).is_success
     assert (team.trashed(), team.state.room(NAME.encode())) == ([], None)

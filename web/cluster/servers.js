@@ -41,10 +41,10 @@ export function serverCard(member, health, { role, state, menu }) {
 export function addingView(members) {
   const last = members[members.length - 1];
   const id = last.ID + 1;
-  const url = `${last.URL.split(":")[0]}://${NEW_HOST}:12379`;
+  const url = [last.URL.split(":")[0], "://", NEW_HOST, ":12379"].join("");
   const urls = Array.from({ length: last.ID }, (_, at) => members.find(({ ID }) => ID === at + 1)?.URL ?? "");
   const cluster = [...urls, url].join(",");
-  const isLocal = /\/\/(127\.|localhost:|\[::1\])/.test(last.URL);
+  const isLocal = /^(127\.|localhost$|\[::1\])/.test(new URL(last.URL).hostname);
   return html`<details id="adding">
     <summary>Add a server from the command line</summary>
     ${isLocal && html`<p class="help">Other machines cannot reach this node yet. First follow “From one node to three”

@@ -42,6 +42,7 @@ class OpenProblem(NamedTuple):
     since_ms: Natural
     """Log time."""
     detail: str
+    is_critical: bool
 
 
 class Notice(NamedTuple):

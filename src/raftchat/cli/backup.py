@@ -66,6 +66,10 @@ def backup(destination: str, node_id: int, data_dir: str | None, keep: int | Non
         BackupRun(source, output.echo, output.progress).make(destination, keep)
 
 
+class _FilesMissing(NodeFailed):
+    pass
+
+
 @dataclass(frozen=True, slots=True)
 class BackupRun:
     """One backup, by this command or for `--backup-dir`."""
@@ -80,7 +84,8 @@ class BackupRun:
             with output.as_failure():
                 self._make(destination, keep)
         except NodeFailed as failure:
-            last_backup.note_failure(self.source, str(failure), stale=failure.code == RUNTIME)
+            stale, incomplete = failure.code == RUNTIME, isinstance(failure, _FilesMissing)
+            last_backup.note_failure(self.source, str(failure), stale=stale, incomplete=incomplete)
             raise
 
     def _make(self, destination: str, keep: int | None) -> None:
@@ -113,7 +118,7 @@ class BackupRun:
         for path in removed:
             self.say(f"{path}: removed")
         if lacking:
-            raise NodeFailed(
+            raise _FilesMissing(
                 CORRUPT,
                 f"The new backup is kept, but uploaded files are missing or damaged in it: {len(lacking)}. "
                 f"Run `raft-chat verify {self.source}`",

@@ -14,6 +14,7 @@ from raftchat.backup.backup import OnProgress
 from raftchat.cli.backup import BackupRun
 from raftchat.console import logs
 from raftchat.console.exits import NodeFailed
+from raftchat.datadir import last_backup
 from raftchat.ipc.child import read_child_config
 from raftchat.supervisor.daily_backups import CHECKS_PER_INTERVAL
 
@@ -35,7 +36,11 @@ def main() -> None:
     # Half a check early, or each backup would be an hour later than the one before.
     interval = timedelta(milliseconds=config.backup_interval_ms * (1 - 0.5 / CHECKS_PER_INTERVAL))
     newest = rotation.newest_time(child.data_dir, Path(config.backup_dir))
-    if newest is not None and timedelta(0) <= datetime.now(UTC) - newest < interval:
+    last = last_backup.read(child.data_dir)
+    # Hourly attempts for a file that is lost would push the older backups out.
+    is_retry_due = last.failed_ms and not last.incomplete
+    if not is_retry_due and newest is not None and timedelta(0) <= datetime.now(UTC) - newest < interval:
+        log.debug("No backup is due")
         return
     try:
         BackupRun(child.data_dir, lambda line: log.info("Backup: %s", line), _without_bar).make(

@@ -11,14 +11,11 @@ from raftchat.console import terminal
 WIDTH = 80
 
 
-def fetch(url: str) -> dict[str, Any] | None:
-    """None: the node is older than 0.4.0. Raises RequestFailed."""
-    try:
-        return api.require_object(url, api.ask(url, "/team/health"), "Verdict", "Survives", "Problems")
-    except api.RequestFailed as error:
-        if error.code == "not_found":
-            return None
-        raise
+def fetch(url: str, status: dict[str, Any]) -> dict[str, Any] | None:
+    """`status`: that node's answer to `GET /raft`. None: it is older than 0.4.0. Raises RequestFailed."""
+    if not any("Version" in member for member in status["Members"] if member["ID"] == status["ID"]):
+        return None
+    return api.require_object(url, api.ask(url, "/team/health"), "Verdict", "Survives", "Problems")
 
 
 def summary(health: dict[str, Any]) -> str:

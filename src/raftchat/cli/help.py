@@ -21,6 +21,7 @@ NODE_OPTION_GROUPS = {
     "Peer security": ("--cluster-key-file", "--peer-cert", "--peer-key", "--peer-ca"),
     "Limits": ("--max-upload", "--post-rate", "--connections-per-address", "--login-attempts", "--registrations"),
     "Retention": ("--max-age", "--max-messages", "--max-bytes", "--max-rooms", "--empty-room-age"),
+    "Backups": ("--backup-dir", "--backup-keep", "--backup-overdue"),
     "Logging": ("--log-format", "--log-level"),
     "Tuning": (
         *("--workers", "--election-timeout", "--heartbeat-interval", "--request-timeout"),

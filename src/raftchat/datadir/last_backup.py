@@ -6,7 +6,7 @@ import logging
 import os
 import time
 
-from msgspec import Struct, structs
+from msgspec import Struct
 
 from raftchat.datadir import identity, lock, notes
 
@@ -26,6 +26,8 @@ class LastBackup(Struct, rename="pascal"):
     error: str = ""
     stale: bool = False
     """That attempt made a backup, but the node could not confirm that it was up to date."""
+    incomplete: bool = False
+    """That attempt made the last good backup, but without some uploaded files."""
 
 
 def read(data_dir: str) -> LastBackup:
@@ -36,9 +38,10 @@ def note_success(data_dir: str, index: int) -> None:
     _write(data_dir, LastBackup(time.time_ns() // 1_000_000, index))
 
 
-def note_failure(data_dir: str, error: str, *, stale: bool = False) -> None:
+def note_failure(data_dir: str, error: str, *, stale: bool = False, incomplete: bool = False) -> None:
     error = error[:_ERROR_MAX_CHARACTERS].encode(errors="replace").decode()  # A path need not be UTF-8.
-    _write(data_dir, structs.replace(read(data_dir), failed_ms=time.time_ns() // 1_000_000, error=error, stale=stale))
+    last = read(data_dir)
+    _write(data_dir, LastBackup(last.time_ms, last.index, time.time_ns() // 1_000_000, error, stale, incomplete))
 
 
 def _write(data_dir: str, outcome: LastBackup) -> None:

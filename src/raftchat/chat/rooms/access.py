@@ -72,7 +72,7 @@ class PrivateRoom:
 
     def __init__(self, maker: int, made_ms: int) -> None:
         self.maker = maker
-        """ID of the account that created it, which need not be a member. 0: a direct room, or a public one in the trash."""
+        """ID of the account that created it, which need not be a member. 0: a direct room, or one that was public."""
         self.made_ms = made_ms
         """Log time."""
         self.members: dict[int, Member] = {}

@@ -11,6 +11,7 @@ from __future__ import annotations
 from bisect import bisect_left, bisect_right, insort
 from collections import Counter
 from collections.abc import Container, Iterable
+from itertools import filterfalse, islice, takewhile
 from typing import TYPE_CHECKING, Any, NamedTuple, Self
 
 from msgspec.structs import replace
@@ -263,11 +264,12 @@ class MyRooms(TablePart, RecordRows):
             self.created[key] = time_ms
             insort(self._created_keys, key)
 
-    def created_after(self, limit: int, after: str | None, prefix: str) -> list[bytes]:
+    def created_after(self, limit: int, after: str | None, prefix: str, left_out: Container[bytes]) -> list[bytes]:
         """The keys of at most `limit` created rooms, chosen as by `Rooms.after`."""
         keys, begin = self._created_keys, prefix.encode()
         start = max(bisect_left(keys, begin), 0 if after is None else bisect_right(keys, after.encode()))
-        return [key for key in keys[start : start + limit] if key.startswith(begin)]
+        following = takewhile(lambda key: key.startswith(begin), map(keys.__getitem__, range(start, len(keys))))
+        return list(islice(filterfalse(left_out.__contains__, following), limit))
 
     @on(RoomAppeared)
     def _note_room(self, state: ChatState, appeared: RoomAppeared) -> None:

@@ -183,7 +183,7 @@ class Rooms(Part, dict[bytes, Room]):
             return
         if key in self and self[key].last_id == if_last_id:
             self._remove_messages(state, key)
-        if not state.is_listed(key):
+        if not state.is_listed(key) or state.trash.would_be_unlisted(state, key):
             state.tell(RoomRemoved(key, by_retention=True))
 
     def remove(self, state: ChatState, key: bytes) -> None:

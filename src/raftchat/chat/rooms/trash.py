@@ -87,6 +87,15 @@ class Trash(Part):
         exists = (state.is_listed(key) or is_set_up) and not state.access.is_vacant(key)
         return None if exists or key in self.rooms else "room_not_found"
 
+    def would_be_unlisted(self, state: ChatState, key: bytes) -> bool:
+        """Whether it is a public room in the trash that only its entry there keeps listed."""
+        is_public = key in self.rooms and self.rooms[key].members is None
+        return is_public and key not in state.rooms and key not in state.my_rooms.created
+
+    def only_of(self, account: int) -> list[bytes]:
+        """The private rooms whose only member is this account."""
+        return [key for key, trashed in self.rooms.items() if trashed.members and trashed.members.keys() == {account}]
+
     @command(KIND_TRASH, since_level=LEVEL)
     def _apply(self, state: ChatState, entry: Entry) -> str | None:
         key, given, trashed = entry.key, TrashAct.parse(entry), self.rooms.get(entry.key)

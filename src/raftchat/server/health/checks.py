@@ -51,6 +51,10 @@ _SILENT_ELECTIONS = 3
 _HYSTERESIS = 1.2
 """A disk that administrators know of must recover by this factor, so that it does not keep crossing the limit."""
 _RECENT_DEVICES = 10
+_PUSH_AGE_MAX_MS = 2 * _DAY_MS
+"""An older attempt no longer counts. The next message for that device may never come."""
+_DELIVERY_AGE_MAX_MS = 600_000
+"""A hook repeats a delivery at least twice as often. So the message of an older one was deleted."""
 _LISTED_MAX = 3
 _READ_LOG = "read its log (`journalctl -u raft-chat`)"
 
@@ -207,7 +211,10 @@ def _last_backup(facts: Facts, member: Member) -> Iterator[Finding]:
     newest_ms = max((each.time_ms for each in facts.backups.values()), default=0)
     if not backup.failed_ms or newest_ms > backup.failed_ms + 2 * facts.config.backup_interval_ms:
         return
-    again = "run `systemctl start raft-chat-backup` on its server. With `--backup-dir`, it tries again within an hour."
+    again = (
+        "back it up again: with the installed service, run `systemctl start raft-chat-backup` on its server. With "
+        f"`--backup-dir`, the node does so within {'a day' if backup.incomplete else 'an hour'}."
+    )
     name = f"The backup of node {member.id} on {format_time(backup.failed_ms)}"
     if backup.stale:
         detail = f"{name} may lack messages, because the node was not up to date."
@@ -268,7 +275,7 @@ def _pushes(facts: Facts) -> Iterator[Finding]:
     push = facts.state.push
     by_origin: dict[str, list[Device]] = defaultdict(list)
     for device in push.devices.values() if push.is_on else ():
-        if device.tried_ms and push.is_live(facts.state, device, facts.now_ms):
+        if device.tried_ms > facts.now_ms - _PUSH_AGE_MAX_MS and push.is_live(facts.state, device, facts.now_ms):
             by_origin[target_of(device.url).origin].append(device)
     failing = []
     for origin, devices in sorted(by_origin.items()):
@@ -287,9 +294,10 @@ def _pushes(facts: Facts) -> Iterator[Finding]:
 
 def _hooks(facts: Facts) -> Iterator[Finding]:
     failing = [
-        f"hook {hook.id} of room {hook.room}: {hook.deliveries[-1].error}"
+        f"hook {hook.id} of room {hook.room}: {last.error}"
         for hook in facts.hooks
-        if hook.deliveries and hook.deliveries[-1].error
+        for last in hook.deliveries[-1:]
+        if last.error and (hook.stopped or last.time_ms > facts.now_ms - _DELIVERY_AGE_MAX_MS)
     ]
     if failing:
         yield Finding(

@@ -26,6 +26,7 @@ class MemberBackup(Shape):
     failed_ms: Annotated[int, Rule("When a later attempt failed; 0: none did.")] = 0
     error: str = ""
     stale: Annotated[bool, Rule("That attempt made a backup that may lack messages.")] = False
+    incomplete: Annotated[bool, Rule("That attempt made a backup that lacks uploaded files.")] = False
 
 
 class Options(Shape):

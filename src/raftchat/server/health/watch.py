@@ -47,6 +47,11 @@ class HealthWatch:
                 if problem.code != failure:
                     log.warning("Administrators cannot be told of the cluster's health yet: %s", problem.code)
                 failure = problem.code
+            except Exception as error:
+                # Without this task, nobody would be told of anything.
+                if repr(error) != failure:
+                    log.exception("Checking the cluster's health has failed")
+                failure = repr(error)
 
     async def check(self) -> None:
         """Raises Problem, TimeoutError, ConnectionError."""
@@ -91,16 +96,23 @@ class HealthWatch:
 
     async def _announce(self, assessment: Assessment) -> None:
         services, health = self._services, self._services.replica.state.health
-        new = [finding for finding in self._lasting(assessment) if finding.id not in health.open]
+        new = [
+            finding
+            for finding in self._lasting(assessment)
+            if finding.id not in health.open or finding.is_critical > health.open[finding.id].is_critical
+        ]
         is_reminder_due = services.replica.log_time_ms >= health.reminded_ms + services.config.health_reminder_ms
-        reminded = [finding for finding in assessment.findings if is_reminder_due and finding.id in health.open]
+        known = [finding for finding in assessment.findings if finding.id in health.open and finding not in new]
+        reminded = known if is_reminder_due else []
         ended = self._ended(assessment)
         if not (new or reminded or ended):
             return
-        older = [problem for problem in health.open.values() if problem not in ended]
-        still_open = older + [OpenProblem(*each.id, assessment.onsets[each.id], each.detail) for each in new]
+        told = {
+            each.id: OpenProblem(*each.id, assessment.onsets[each.id], each.detail, each.is_critical) for each in new
+        }
+        older = [problem for id, problem in health.open.items() if problem not in ended and id not in told]
         text = notices.notice_text(assessment, new, reminded, ended)
-        announcement = Announce(health.notice.id, text, still_open, reminds=bool(reminded) or not older)
+        announcement = Announce(health.notice.id, text, [*older, *told.values()], reminds=bool(reminded) or not older)
         await commit_change(services, announcement.command())
         for finding in new:
             log.warning("Telling the administrators: %s", finding.detail, extra={"problem": finding.code})

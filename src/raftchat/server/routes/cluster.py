@@ -59,6 +59,7 @@ _FILES: Json = {
         "FetchedBytes": {"type": "integer", "description": "Fetched from other members since the start."},
     },
 }
+_DISK, _DAMAGE, _BACKUP = api.ref(MemberDisk), api.ref(MemberDamage), api.ref(MemberBackup)
 _PEER_URL: Json = {
     "type": "string",
     "pattern": r"^https?://([A-Za-z0-9.-]+|\[[0-9A-Fa-f:.]+\]):[0-9]{1,5}/?$",
@@ -315,9 +316,9 @@ def _member_shape() -> Json:
             },
             "Version": {"type": "string", "description": "This and the next five are missing if `Options` is."},
             "TimeMs": number | {"description": "Its clock, in milliseconds since 1970."},
-            "Disk": api.ref(MemberDisk),
-            "Damage": api.ref(MemberDamage),
-            "Backup": api.ref(MemberBackup),
+            "Disk": _DISK,
+            "Damage": _DAMAGE,
+            "Backup": _BACKUP,
             "Certificates": {
                 "type": "object",
                 "description": "When `tls-cert`, `peer-cert` and `peer-ca` expire, in milliseconds since 1970.",

@@ -13,7 +13,7 @@ from starlette.responses import JSONResponse, Response
 
 from raftchat.config import Config
 from raftchat.server.health.checks import CODES
-from raftchat.server.health.report import Assessment, assess
+from raftchat.server.health.report import assess
 from raftchat.server.http import api
 from raftchat.server.http.api import Json
 from raftchat.server.http.problems import Problem
@@ -110,10 +110,9 @@ class Health:
         status: dict[str, Any] | None
         try:
             status = await raft_status(services, services.config.election_timeout_ms, "not_ready")
-            view = await raft_status(services, services.config.status_timeout_ms, "not_ready", view=True)
-            health = _health_gauges(assess(services, view))
         except Problem:
-            status, health = None, None
+            status = None
+        health = None if status is None else await _health_gauges(services)
         # This is an eighth of a worker's imports. Loaded late and in a thread, it delays neither start nor requests.
         await asyncio.to_thread(import_module, "raftchat.server.monitoring.metrics")
         from raftchat.server.monitoring import metrics
@@ -132,7 +131,12 @@ class Health:
         return done.pop().result() if done else {}
 
 
-def _health_gauges(assessment: Assessment) -> HealthGauges:
+async def _health_gauges(services: Services) -> HealthGauges | None:
+    """None if the Raft process has stopped answering."""
+    try:
+        assessment = assess(services, await services.link.status(services.config.status_timeout_ms, view=True))
+    except (TimeoutError, ConnectionError):
+        return None
     facts, found = assessment.facts, Counter(finding.code for finding in assessment.findings)
     backups_ms = {node: backup.time_ms for node, backup in facts.backups.items()}
     return HealthGauges(assessment.verdict, facts.survives, {code: found[code] for code in CODES}, backups_ms)

@@ -47,15 +47,16 @@ class SoleRoom(Shape):
     "The private rooms whose only member is this account",
     answers=api.answer(api.array(SoleRoom), "In order of name"),
     errors=(400, 401, 403, 404, 503),
-    description=f"{api.ADMINISTRATORS} They are removed with their messages when the account is deleted.",
+    description=f"{api.ADMINISTRATORS} Deleting the account removes them with their messages, also from the trash.",
 )
 async def _get_sole_rooms(services: Services, request: Request) -> Response:
     _, account = await admin_and_account(services, request)
     state = services.replica.state
+    keys = [key for key in state.access.of(account.id) if len(state.access.rooms[key].members) == 1]
     rooms = [
         SoleRoom(room.name, room.count, key in state.directs.people)
-        for key in state.access.of(account.id)
-        if len(state.access.rooms[key].members) == 1 and (room := state.listed_room(key)) is not None
+        for key in sorted(keys + state.trash.only_of(account.id))
+        if (room := state.listed_room(key)) is not None
     ]
     return json_response(services, rooms)
 

@@ -127,7 +127,7 @@ def page_of_rooms(
     else:
         found, more = state.rooms.after(limit, after, prefix, None if everything else visibility.public_keys())
         private = state.access.rooms if everything else visibility.private_rooms(session)
-        created = state.my_rooms.created_after(limit + 1, after, prefix)
+        created = state.my_rooms.created_after(limit + 1, after, prefix, state.trash.rooms)
         others = [key for key in created if state.room(key) is None]
         others += [key for key in private if not everything or state.room(key) is None]
     added = [
