@@ -95,7 +95,7 @@ def test_a_member_that_is_down_reaches_inbox_and_phone_and_a_new_leader_repeats_
     admin = Admin(cluster)
     assert admin.run("member", "transfer", 1).returncode == 0
     wait_for("health", lambda: admin.health()["Survives"] == 1)
-    assert "healthy: 1 voter may fail" in (checked := admin.run("status", "--check")).stdout
+    assert "healthy: 1 node may fail" in (checked := admin.run("status", "--check")).stdout
     assert (checked.returncode, admin.node.metrics()["raftchat_health"]) == (0, 0)
     with PushService() as service:
         admin.ask("PUT", "/team/push", {"Allowed": [service.url]})

@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import shutil
 import socket
+import subprocess
 import time
 from collections.abc import Sequence
 from functools import partial
@@ -23,7 +24,7 @@ from tests import released
 from tests.faults.edited_room import Chat, files_with
 from tests.support.certificates import Authority
 from tests.support.nodes import aged
-from tests.support.nodes.cluster import Cluster, Node, command, new_key, tell_the_same, with_limits
+from tests.support.nodes.cluster import Cluster, Node, command, new_key, raft_chat, tell_the_same, with_limits
 from tests.support.nodes.people import account, asked
 from tests.support.nodes.posting import post_all
 from tests.support.nodes.rot import flip, live_segments, spoil_table, spoil_text, tables
@@ -325,6 +326,18 @@ def test_a_node_that_nobody_can_help_ends_with_file_and_offset(new_cluster):
     assert node.process.wait(60) == 4
     assert f"{path}, byte " in node.tail(1)
     assert node.said().count("Restarting the node's processes for a repair") == 1
+
+
+def test_what_a_backup_or_verify_finds_is_repaired(new_cluster, tmp_path):
+    cluster = new_cluster(3, *SMALL).start()
+    fill(cluster)
+    node = cluster[1]
+    backup = ["backup", tmp_path, "--keep", "7", "--data-dir", node.data_dir]
+    for number, arguments in enumerate((backup, ["verify", node.data_dir]), 1):
+        spoil_text(node, "<7> ")
+        assert subprocess.run([*raft_chat(), *arguments], capture_output=True).returncode == 4
+        wait_for("the repair", lambda number=number: node.metrics()["raftchat_repairs_total"] == number)
+        command(*arguments)
 
 
 def test_the_scrub_finds_what_nobody_reads(new_cluster):

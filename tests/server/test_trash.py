@@ -80,7 +80,7 @@ def test_it_is_gone_for_everybody_and_comes_back_as_it_was(team, room):
         assert not [path for path, text in team.seen(room, token).items() if "needle" in text]
         assert team.ask("GET", "/rooms", token).json() == []
         assert team.post(token, room=room).json()["code"] == "room_in_trash"
-    assert team.ask("POST", team.hooks[room], body={"text": "m"}).status_code == 403
+    assert team.ask("POST", team.hooks[room], body={"text": "m"}).json()["code"] == "room_in_trash"
     for answer in (team.create(room, team.bob), team.put(team.bob, room), team.put(team.ada, room, private=False)):
         assert answer.json()["code"] == "room_in_trash"
     assert team.let_in("ada", "owner", team.ada, room).is_error

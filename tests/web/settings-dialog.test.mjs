@@ -34,7 +34,7 @@ async function opened({ facts = async (room) => ({ ...VAULT, Name: room }), tryP
     trashRoom: remove.call,
     setPrivate: (room, isPrivate = true) => access[isPrivate ? "make" : "open"].call(room),
   };
-  const settings = new RoomSettings({ store, session, chat, ask: ask.call }, FakeDialog);
+  const settings = new RoomSettings({ store, session, chat, ask: ask.call, notice: () => {} }, FakeDialog);
   ends.push(() => settings.dialog.close());
   const open = async () => {
     settings.show(store.room);

@@ -47,8 +47,8 @@ export function addingView(members) {
   const isLocal = /^(127\.|localhost$|\[::1\])/.test(new URL(last.URL).hostname);
   return html`<details id="adding">
     <summary>Add a server from the command line</summary>
-    ${isLocal && html`<p class="help">Other machines cannot reach this node yet. First follow “From one node to three”
-      in docs/cluster.md.</p>`}
+    ${isLocal && html`<p class="help">Other machines cannot reach this node yet. First follow
+      “From one node to three” in docs/cluster.md.</p>`}
     <p class="help">Copy <code>cluster.key</code> and <code>/etc/raft-chat</code> from a node to the new server. Put its
       address in place of ${NEW_HOST}, and run the first command on a node, the second on the new server.</p>
     <pre>raft-chat member add ${id} ${url}</pre>

@@ -42,6 +42,8 @@ def staged(source: str, folder: Path) -> Iterator[Path]:
     latest = folder / LATEST
     if latest.exists() and not latest.is_symlink() and not is_complete_backup(str(latest)):
         raise StorageError(f"{latest} would be replaced, but it is no backup, or a node has run on it; move it away")
+    if folder.is_symlink() and not folder.exists():
+        raise StorageError(f"{folder} is a link to {folder.readlink()}, which does not exist; is its disk mounted?")
     make_directory_durably(str(folder))
     with open(folder / ".lock", "a") as lock:
         try:

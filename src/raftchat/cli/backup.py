@@ -12,6 +12,7 @@ from pathlib import Path
 
 import click
 
+from raftchat._log import CorruptLog
 from raftchat.backup import rotation, uploaded_files
 from raftchat.backup.backup import Backup, OnProgress
 from raftchat.backup.backup import backup as make_backup
@@ -22,7 +23,7 @@ from raftchat.cli.param_types import GivenPath, Number
 from raftchat.cli.settings import option
 from raftchat.cli.verify import oldest_message
 from raftchat.console.exits import CANNOT_START, CORRUPT, RUNTIME, NodeFailed
-from raftchat.datadir import freshness, last_backup
+from raftchat.datadir import found_damage, freshness, last_backup
 from raftchat.datadir.file_store import FileStore
 from raftchat.units import format_size
 
@@ -84,6 +85,8 @@ class BackupRun:
             with output.as_failure():
                 self._make(destination, keep)
         except NodeFailed as failure:
+            if isinstance(cause := failure.__cause__, CorruptLog):  # The copying itself has met it.
+                found_damage.report(self.source, [cause.path])
             stale, incomplete = failure.code == RUNTIME, isinstance(failure, _FilesMissing)
             last_backup.note_failure(self.source, str(failure), stale=stale, incomplete=incomplete)
             raise
@@ -133,6 +136,7 @@ class BackupRun:
         with self.progress("Verifying the backup") as on_progress:
             report = verify(copy, on_progress, oldest_message)
         found, uploads = [*report.corrupt, *report.unreadable, *report.warnings], Path(FileStore(copy).directory)
+        found_damage.report(self.source, (fault.path for fault in found))
         if faults := [fault for fault in found if Path(fault.path).parent != uploads]:
             raise NodeFailed(
                 CORRUPT if report.corrupt else CANNOT_START,

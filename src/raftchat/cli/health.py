@@ -20,8 +20,8 @@ def fetch(url: str, status: dict[str, Any]) -> dict[str, Any] | None:
 
 def summary(health: dict[str, Any]) -> str:
     health = terminal.all_as_text(health)
-    survives, more = health["Survives"], " more" if health["Problems"] else ""
-    margin = f"{survives or 'no'}{more} voter{'s' * (survives > 1)} may fail"
+    survives = health["Survives"]
+    margin = f"{survives or 'no'} node{'s' * (survives > 1)} may fail"
     lines = [f"healthy: {margin}" if health["Verdict"] == "ok" else output.red(f"{health['Verdict']}: {margin}")]
     for problem in health["Problems"]:
         lines += _wrapped(problem["Detail"], "- ") + _wrapped(problem["Remedy"], "  ")

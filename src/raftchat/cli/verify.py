@@ -15,6 +15,7 @@ from raftchat.cli import output
 from raftchat.cli.param_types import GivenPath
 from raftchat.console import terminal
 from raftchat.console.exits import CANNOT_START, CORRUPT, DONE
+from raftchat.datadir import found_damage
 from raftchat.node.missing_segments import first_message
 from raftchat.table.layers import Run
 from raftchat.units import format_size
@@ -37,11 +38,14 @@ applied, 4 something is corrupt or lost.
 def verify(directory: str, as_json: bool) -> None:
     """Read every byte of a data directory, and name file, offset and reason of each fault.
 
-    Nothing is changed. A node may be running on it: a record that is just being written is no fault.
+    It repairs nothing. A node may be running on it: a record that is just being written is no fault. That node is told
+    of the faults, and repairs them from the other members.
     """
     output.setup_logging("verify")
     with output.exit_on_error(), output.progress(f"Reading {directory}") as on_progress:
         report = verify_directory(directory, on_progress, oldest_message)
+    if found_damage.report(directory, (fault.path for fault in report.corrupt)):
+        output.echo("The running node was told, and repairs what the other members have intact.", err=True)
     click.echo(_json(report) if as_json else _text(report))
     raise SystemExit(_code(report))
 

@@ -13,6 +13,7 @@
 | `removed` | this node was removed from its cluster: removed.py | the node finds out again |
 | `restoring` | a restore is unfinished, and no node starts here: identity.py | give the restore command again |
 | `last-backup` | how the last backup went: last_backup.py | the next backup writes it |
+| `found-damage` | what a backup or `verify` found damaged: found_damage.py | the scrub finds it |
 | `scrub`, `damaged`, `disk-trend` | notes on the scrub, on files to repair, and on free space | begun again |
 | `LOCK` | locked by the supervisor while the node runs: lock.py | made again |
 

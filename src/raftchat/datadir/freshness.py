@@ -24,6 +24,12 @@ def address(data_dir: str) -> str:
     return f"\0raft-chat-freshness/{status.st_dev}/{status.st_ino}"
 
 
+def has_node(data_dir: str) -> bool:
+    """Whether a node runs on this directory, in this container. Raises OSError."""
+    with socket.socket(socket.AF_UNIX, socket.SOCK_STREAM | socket.SOCK_NONBLOCK) as sock:
+        return sock.connect_ex(address(data_dir)) == 0
+
+
 def is_fresh(data_dir: str) -> bool | None:
     """Whether the log now has all that the cluster acknowledged before this call. None: unknown. Raises OSError."""
     if (answer := _ask(data_dir)) is not None:

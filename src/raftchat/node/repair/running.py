@@ -17,7 +17,7 @@ from typing import NamedTuple
 
 from raftchat._log import LogError, suspects
 from raftchat.config import Config
-from raftchat.datadir import index_file, notes, segment_gaps, snapshot, table_files
+from raftchat.datadir import found_damage, index_file, notes, segment_gaps, snapshot, table_files
 from raftchat.datadir.errors import CorruptFile, StorageError
 from raftchat.datadir.file_store import FileStore
 from raftchat.datadir.files import free_bytes
@@ -112,6 +112,9 @@ class Repairer:
 
     def _step(self, schedule: ScrubSchedule) -> None:
         self._repair()
+        if reported := found_damage.take(self._data_dir):
+            for _ in self._scrub(reported.__contains__):
+                self._repair()
         if (slot := schedule.due()) is None:
             self._stopping.wait(min(POLL_S, schedule.wait_ms() / 1000))
             return
@@ -134,7 +137,7 @@ class Repairer:
         return live
 
     def _scrub(self, is_due: Callable[[str], bool]) -> Iterator[None]:
-        """Read the files of one slot, slowly. Yields after each."""
+        """Read the files with these names, slowly. Yields after each."""
         throttle, store = self._node.new_throttle(), FileStore(self._data_dir)
 
         def on_bytes(count: int) -> None:

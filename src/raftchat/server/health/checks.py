@@ -138,7 +138,7 @@ def _availability(facts: Facts, member: Member) -> Iterator[Finding]:
             "member_down",
             member.id,
             f"{name} is down: it does not answer at {member.url}.",
-            f"Start it with `systemctl restart raft-chat`, or start its container. If it stays down, {_READ_LOG} and "
+            f"Start it again (`systemctl restart raft-chat`, if it is a service). If it stays down, {_READ_LOG} and "
             "check the network. If the server is lost, see “Replace a dead server” in docs/cluster.md.",
         )
     elif member.recovering:
@@ -212,8 +212,8 @@ def _last_backup(facts: Facts, member: Member) -> Iterator[Finding]:
     if not backup.failed_ms or newest_ms > backup.failed_ms + 2 * facts.config.backup_interval_ms:
         return
     again = (
-        "back it up again: with the installed service, run `systemctl start raft-chat-backup` on its server. With "
-        f"`--backup-dir`, the node does so within {'a day' if backup.incomplete else 'an hour'}."
+        f"back it up again. A node with `--backup-dir` does so within {'a day' if backup.incomplete else 'an hour'}. "
+        "Otherwise run `systemctl start raft-chat-backup` on its server, or your own `raft-chat backup` command."
     )
     name = f"The backup of node {member.id} on {format_time(backup.failed_ms)}"
     if backup.stale:

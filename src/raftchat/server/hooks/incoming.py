@@ -96,6 +96,8 @@ def _active_hook(services: Services, request: Request) -> Hook:
     if hook.stopped:
         advice = "An administrator can turn hooks on with `raft-chat hook outgoing --on`."
         raise Problem("hook_off", f"This hook is off, because the chat was restored from a backup. {advice}")
+    if hook.key in services.replica.state.trash.rooms:
+        raise Problem("room_in_trash")
     if hook_status(services, hook) != "active":
         raise Problem("account_disabled", "The account that created this hook is disabled, or cannot see its room.")
     return hook
