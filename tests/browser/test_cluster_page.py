@@ -122,7 +122,8 @@ def test_a_deleted_room_leaves_open_tabs_and_is_restored(new_context, page, node
     page.get_by_role("button", name="Delete room").click()
     expect(page.locator("#confirm-explain")).to_contain_text("An administrator can restore it for seven days.")
     page.click("#confirm-yes")
-    expect(page.locator("#notice")).to_contain_text("The room was deleted.")
+    expect(page.locator("#settings-remove")).to_be_hidden()
+    expect(page.locator("#empty")).to_contain_text("This room does not exist")
     expect(other.locator("#log .text")).to_have_count(0)
     assert httpx2.post(f"{node.url}/rooms/old/trash").status_code == 204
     open_page(page, "cluster")

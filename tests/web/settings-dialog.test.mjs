@@ -24,7 +24,7 @@ async function opened({ facts = async (room) => ({ ...VAULT, Name: room }), tryP
   const ask = answered();
   const access = { make: answered(), open: answered() };
   const told = [];
-  const events = ["roleChanged", "roomOpened", "roomRemoved"];
+  const events = ["roleChanged", "roomOpened"];
   const session = Object.fromEntries(events.map((name) => [name, (room) => told.push(`${name} ${room}`)]));
   const remove = answered();
   const chat = {
@@ -34,7 +34,7 @@ async function opened({ facts = async (room) => ({ ...VAULT, Name: room }), tryP
     trashRoom: remove.call,
     setPrivate: (room, isPrivate = true) => access[isPrivate ? "make" : "open"].call(room),
   };
-  const settings = new RoomSettings({ store, session, chat, ask: ask.call, notice: () => {} }, FakeDialog);
+  const settings = new RoomSettings({ store, session, chat, ask: ask.call }, FakeDialog);
   ends.push(() => settings.dialog.close());
   const open = async () => {
     settings.show(store.room);
@@ -85,7 +85,7 @@ test("one act at a time: meanwhile none can be begun", async () => {
   await ask.answer(true);
   assert.equal(click("makePublic"), false);
   await remove.answer(null);
-  assert.deepEqual([told, settings.dialog.open], [["roomRemoved vault"], false]);
+  assert.deepEqual([told, settings.dialog.open], [["roleChanged vault"], false]);
 });
 
 test("how an act ended is said where it was begun, and holds up no other room", async () => {
@@ -105,7 +105,7 @@ test("how an act ended is said where it was begun, and holds up no other room", 
 
   await enter("vault");
   await remove.answer(null);
-  assert.deepEqual([told[1], settings.dialog.open], ["roomRemoved attic", true]);
+  assert.deepEqual([told[1], settings.dialog.open], ["roleChanged attic", true]);
 });
 
 test("whoever comes back to the room before an act has ended is told how it did", async () => {

@@ -29,6 +29,6 @@ const problemView = ({ Detail, Remedy, Since }) => html`<li>
 
 /** @param {Health} health */
 export const healthView = (health) => html`<div class="verdict ${health.Verdict}" id="health">
-  <h2 role="status">${verdictText(health)}</h2>
+  <div role="status"><h2>${verdictText(health)}</h2></div>
   <ul>${[...health.Problems, ...health.Hints].map(problemView)}</ul>
 </div>`;

@@ -143,8 +143,7 @@ export class RoomSettings {
     return this.#change({ question: `Delete ${this.#label}?`, explain, yes: "Delete room", danger: true }, async () => {
       await this.#app.chat.trashRoom(room);
       if (room === this.room) this.dialog.close();
-      this.#app.notice("The room was deleted. An administrator can restore it in the Cluster settings.");
-      this.#app.session.roomRemoved(room);
+      this.#app.session.roleChanged(room, null);
     });
   }
 
