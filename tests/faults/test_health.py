@@ -73,9 +73,9 @@ class Admin:
         return [part.split("**")[1] for part in paragraphs]
 
     def is_told(self, code, words):
+        wait_for(f"a notice of {code}", lambda: self.told(words))
         problem = self.problem(code)
         assert words in problem["Detail"]
-        wait_for(f"a notice of {code}", lambda: self.told(words))
         return problem
 
     def is_told_of_the_end(self, words):

@@ -7,19 +7,22 @@ from dataclasses import replace
 import pytest
 
 from raftchat import __version__
+from raftchat.chat.attention.push import AddDevice
 from raftchat.chat.events import Restored
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.health import Announce
 from raftchat.chat.hooks.commands import Delivery, Progress, report_progress
 from raftchat.chat.state import ChatState
+from raftchat.chat.team.commands import set_closed
 from raftchat.ipc.frames import Refusal
 from raftchat.server.health import notices
 from raftchat.server.health.checks import CODES
+from raftchat.server.health.onsets import Onsets
 from raftchat.server.health.watch import HealthWatch
 from raftchat.server.http.problems import Problem
 from tests.support.server.clock import time_passes
 from tests.support.server.people import FAST, PASSWORD, member
-from tests.support.server.team import Office
+from tests.support.server.team import ADMIN, Office
 from tests.support.server.worker import running
 
 DAY_MS = 86_400_000
@@ -187,6 +190,55 @@ def test_a_hook_counts_while_it_tries_or_is_stopped(team):
         failed = Delivery(hook.id, now_ms() - age_ms, 1, 500, "it answered 500")
         team.commit(report_progress([Progress(hook.id, hook.started_at, hook.cursor, is_stopped, [failed])]))
         assert team.problems() == [("hooks_failing", None)] * is_problem
+
+
+def test_only_the_leader_tells_and_its_successor_goes_on_counting(team, monkeypatch):
+    services, signals = team.worker.server._services, []
+    monkeypatch.setattr(services.link, "send_signal", lambda payload, ordered: signals.append(payload))
+    team.reports[3] = None
+    team.check()
+    team.worker.call(lambda: team.worker.raft.lead(2))
+    assert team.check(5 * MINUTE_S) == []
+    Onsets.of(services)._seen.clear()  # It is another worker now, which has only heard the signal.
+    services.signals.received(signals[0])
+    team.worker.call(team.worker.raft.lead)
+    assert len(team.check()) == 1
+
+
+def test_a_new_problem_does_not_put_off_the_reminder_of_an_old_one(team):
+    team.reports[3] = None
+    team.announce()
+    team.check(23 * 60 * MINUTE_S)
+    team.reports[2] = disk(4)
+    assert "Unresolved" not in team.announce()
+    assert team.check(60 * MINUTE_S)[0].count("Unresolved") == 2
+
+
+def test_auth_open_gets_a_hint_and_a_closed_team_overrides_it(team):
+    object.__setattr__(team.worker.config, "auth", "open")
+    team.reports[3] = {"Options": {"Auth": "open"}}
+    assert (team.problems(), team.health()["Hints"][-1]["Code"]) == ([("auth_differs", 3)], "no_notices")
+    team.commit(set_closed(ADMIN, closed=True))
+    assert (team.problems(), len(team.health()["Hints"])) == ([], 1)
+
+
+def test_pushes_count_as_failing_only_if_most_of_the_latest_fail(team):
+    session = next(iter(team.state.accounts.named("yan").sessions.values()))
+    session.expires_ms = now_ms() + DAY_MS
+    added = (
+        AddDevice(f"https://push.example.org/{n}", "k", "s", "p", session=(session.account.id, session.id))
+        for n in "123"
+    )
+    team.commit(*(each.command() for each in added))
+    for errors, age_ms, is_problem in (
+        ("..x", 0, False),
+        (".xx", 0, True),
+        ("xx.", 0, False),
+        ("xxx", 3 * DAY_MS, False),
+    ):
+        for number, (device, error) in enumerate(zip(team.state.push.devices.values(), errors, strict=True)):
+            device.tried_ms, device.error = now_ms() - age_ms + number, error.strip(".")
+        assert team.problems() == [("pushes_failing", None)] * is_problem, errors
 
 
 def test_planned_work_gets_half_an_hour(team):

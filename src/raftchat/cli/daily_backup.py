@@ -12,9 +12,11 @@ from pathlib import Path
 from raftchat.backup import rotation
 from raftchat.backup.backup import OnProgress
 from raftchat.cli.backup import BackupRun
+from raftchat.config import Config
 from raftchat.console import logs
 from raftchat.console.exits import NodeFailed
 from raftchat.datadir import last_backup
+from raftchat.datadir.last_backup import LastBackup
 from raftchat.ipc.child import read_child_config
 from raftchat.supervisor.daily_backups import CHECKS_PER_INTERVAL
 
@@ -28,18 +30,24 @@ def _without_bar(what: str) -> Iterator[OnProgress]:
     yield lambda done, total: None
 
 
+def is_due(config: Config, newest: datetime | None, last: LastBackup, now: datetime) -> bool:
+    """`newest`: of the good backups in the folder."""
+    if newest is None:
+        return True
+    # Hourly backups would push the older ones out. So there is no retry for a lost file, nor for an older failure.
+    has_failed = last.failed_ms > newest.timestamp() * 1000 and not last.incomplete
+    # Half a check early, or each backup would be an hour later than the one before.
+    interval = timedelta(milliseconds=config.backup_interval_ms * (1 - 0.5 / CHECKS_PER_INTERVAL))
+    return has_failed or not timedelta(0) <= now - newest < interval
+
+
 def main() -> None:
     child = read_child_config()
     config = child.config
     logs.setup("backup", log_format=child.log_format, level=child.log_level)
     os.nice(_NICENESS)
-    # Half a check early, or each backup would be an hour later than the one before.
-    interval = timedelta(milliseconds=config.backup_interval_ms * (1 - 0.5 / CHECKS_PER_INTERVAL))
     newest = rotation.newest_time(child.data_dir, Path(config.backup_dir))
-    last = last_backup.read(child.data_dir)
-    # Hourly attempts for a file that is lost would push the older backups out.
-    is_retry_due = last.failed_ms and not last.incomplete
-    if not is_retry_due and newest is not None and timedelta(0) <= datetime.now(UTC) - newest < interval:
+    if not is_due(config, newest, last_backup.read(child.data_dir), datetime.now(UTC)):
         log.debug("No backup is due")
         return
     try:
