@@ -9,7 +9,7 @@ At the end, each room is read as a reader would read it. It must hold exactly th
 from __future__ import annotations
 
 from array import array
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 
 from raftchat.chat.apply import apply_command, apply_runs
 from raftchat.chat.commands import KIND_DELETE, KIND_EDIT, KIND_MEMBERSHIP, KIND_NOOP, KIND_POST, KIND_REMOVE_ROOM
@@ -95,17 +95,22 @@ class ChatStates(Checker):
                 rest = rest_after(model, entry.kind, rest)
             self._digests.append(digest(model, rest))
 
+    def _readers(self, key: bytes) -> Mapping[int, object] | None:
+        """None: all. A room in the trash keeps what belongs to those who get it back."""
+        room = self._model.trash.rooms.get(key) or self._model.access.rooms.get(key)
+        return None if room is None else room.members
+
     def _check_records(self, entry: Entry, before: int) -> None:
         """No record outlives its account or the right to see its room, and none hides messages yet to come."""
         model, mine = self._model, self._model.my_rooms
         for account in mine.first_record:
             for key, record in mine.of(account):
-                sees = key not in model.access.rooms or model.access.role(key, account) is not None
+                sees = (readers := self._readers(key)) is None or account in readers
                 if not (sees and account in model.accounts.by_id and record.read_id < record.changed_at):
                     self.fail(f"after entry {entry.index}, account {account} has {record} of {key!r}")
                 if record.changed_at == entry.index:
                     self._reached["mark changed a record"] += 1
-        self.require(mine.created.keys().isdisjoint(model.access.rooms), "a room is both public and private")
+        self.require(all(self._readers(key) is None for key in mine.created), "a room is both public and private")
         if Keyspace(model.table, Space.ROOM_RECORD).count() < before:
             self._reached["records dropped"] += 1
         if entry.kind == KIND_CREATE_ROOM and entry.key in mine.created:
@@ -119,7 +124,7 @@ class ChatStates(Checker):
             self.require(not members or members == model.accounts.by_id.keys() & people, f"{key!r} has other people")
             self._reached["direct room checked"] += 1
         for key in model.topics.changed_after(0):
-            self.require(model.is_listed(key) and not model.access.is_vacant(key), f"the topic of {key!r} remains")
+            self.require(model.is_listed(key) and self._readers(key) != {}, f"the topic of {key!r} remains")
             self._reached["topic checked"] += 1
 
     def _count(self, entry: Entry) -> None:
