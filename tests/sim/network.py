@@ -149,6 +149,7 @@ class Network:
     def release(self, source: int, target: int) -> int:
         """What was set aside goes on its way: how many messages."""
         link = self.links[source, target]
+        link.detain = False  # The message that it was meant for may not have been sent.
         detained, link.detained = link.detained, []
         for message in detained:
             self._carry(link, source, target, message, False, 0.0)

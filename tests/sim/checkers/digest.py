@@ -127,7 +127,7 @@ def plain(value: Any) -> Any:
         # How many messages of a room are deleted: none is the same as nothing.
         return {key: plain(each) for key, each in value.items() if each != 0}
     if isinstance(value, _LISTS):
-        return list(value)
+        return [plain(each) for each in value]  # An element may be changed in place later.
     if isinstance(value, _IN_TABLE):
         return None
     if isinstance(value, Session):
