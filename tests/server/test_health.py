@@ -20,6 +20,7 @@ from raftchat.server.health.checks import CODES
 from raftchat.server.health.onsets import Onsets
 from raftchat.server.health.watch import HealthWatch
 from raftchat.server.http.problems import Problem
+from tests.support.repository import ROOT
 from tests.support.server.clock import time_passes
 from tests.support.server.people import FAST, PASSWORD, member
 from tests.support.server.team import ADMIN, Office
@@ -337,3 +338,18 @@ def test_the_log_remembers_backups_until_a_restore(team):
     restored = team.worker.call(team.state.copy)
     restored.tell(Restored(keeps_retention=True))
     assert not restored.health
+
+
+def test_the_cluster_is_called_healthy_only_with_the_end_of_its_last_problem(team):
+    team.reports |= {2: disk(5), 3: disk(5)}
+    team.announce()
+    team.reports[2] = {}
+    team.check()
+    team.reports[3] = {}
+    first, last = team.check(times=5)
+    assert ("healthy again" in first, "healthy again" in last) == (False, True)
+
+
+def test_the_manual_has_every_code():
+    manual = (ROOT / "docs" / "monitoring.md").read_text("utf-8")
+    assert [code for code in CODES if f"`{code}`" not in manual] == []

@@ -37,7 +37,7 @@ def notice_text(
     parts = [described("Critical" if each.is_critical else "Warning", each) for each in new]
     parts += [described(f"Unresolved since {format_time(assessment.onsets[each.id])}", each) for each in lasting]
     parts += [f"**Resolved.** This no longer holds: “{_as_text(each.detail)}”" for each in ended]
-    if not assessment.findings:
+    if not assessment.findings and len(ended) == len(assessment.facts.state.health.open):
         parts.append("The cluster is healthy again.")
     elif any(each.code.startswith("member_") for each in (*new, *lasting)) and not assessment.facts.survives:
         parts.append("If one more node fails, the chat stops.")
