@@ -7,13 +7,18 @@ import pytest
 
 from raftchat.chat.commands import remove_room
 from raftchat.chat.feature_level import raise_level
-from raftchat.chat.rooms.trash import KEPT_MS, ExpireRoom
+from raftchat.chat.rooms.trash import KEPT_MS, ExpireRoom, TrashRoom
 from raftchat.chat.state import ChatState
+from tests.assistants.support import request
 from tests.support.server.clock import time_passes
+from tests.support.server.files import archive
 from tests.support.server.people import FAST, member
+from tests.support.server.pushes import away
 from tests.support.server.team import NAME, Office
 from tests.support.server.worker import running
 from tests.support.waiting import wait_for
+
+__all__ = ["archive", "away"]
 
 PUBLIC = "hall"
 both = pytest.mark.parametrize("room", [PUBLIC, NAME])
@@ -161,3 +166,34 @@ def test_a_deleted_account_does_not_come_back_and_the_last_member_takes_the_room
     assert [each["RoomName"] for each in team.ask("GET", "/users/zoe/sole-rooms", team.ada).json()] == [NAME]
     assert team.ask("DELETE", "/users/zoe", team.ada).is_success
     assert (team.trashed(), team.state.room(NAME.encode())) == ([], None)
+
+
+def test_its_files_are_gone_with_it(archive):
+    ada, digest = member(archive.worker, "ada", Role="admin"), archive.uploaded(b"plans")
+    archive.commit(raise_level(4))
+    assert archive.name({"Hash": digest, "Name": "a.txt"}).status_code == 201
+    statuses = []
+    for step in ("trash", "restore"):
+        assert archive.ask("POST", f"/rooms/{PUBLIC}/{step}", ada).status_code == 204
+        statuses.append(archive.ask("GET", f"/files/{digest}/a.txt", archive.bob).status_code)
+    assert statuses == [404, 200]
+
+
+def test_an_assistant_does_not_find_it(team):
+    def answers():
+        calls = {"list_rooms": {}, "inbox": {}, "read_room": {"RoomName": PUBLIC}, "search": {"Query": "needle"}}
+        bodies = [request("tools/call", name=name, arguments=given) for name, given in calls.items()]
+        return [team.ask("POST", "/mcp", team.yan, body).text for body in bodies]
+
+    assert all("needle" in text for text in answers())
+    for room in (PUBLIC, NAME):
+        team.trash(room)
+    assert not [text for text in answers() if "needle" in text]
+
+
+def test_a_push_that_waits_is_not_sent(away):
+    away.commit(raise_level(4))
+    with away.following():
+        away.write(away.zoe, "@yan needle", PUBLIC)
+        away.commit(TrashRoom(0).command(PUBLIC.encode()))
+    assert away.texts_until_last() == []
