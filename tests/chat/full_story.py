@@ -290,7 +290,7 @@ class FullStory(Story):
             health.CreateSender(name, names.guards(name)).command(),
             health.Announce(notice, TEXT, problems, pick((True, False))).command(),
             health.Delivered(notice or 1).command(),
-            health.NoteBackup(pick((1, 2)), health.MemberBackup(now_ms, self.log.last_index)).command(),
+            health.NoteBackup(pick((1, 2)), health.GoodBackup(now_ms, self.log.last_index)).command(),
         ]
 
     def _bot_sockets(self):

@@ -8,7 +8,7 @@ import pytest
 from raftchat.cli.daily_backup import is_due
 from raftchat.cli.serve_options import backup_dir_of
 from raftchat.config import Config
-from raftchat.datadir.last_backup import LastBackup
+from raftchat.datadir.last_backup import BackupOutcome
 
 NOW = datetime(2026, 1, 10, tzinfo=UTC)
 AN_HOUR_AGO_MS = int(NOW.timestamp() - 3600) * 1000
@@ -17,12 +17,12 @@ AN_HOUR_AGO_MS = int(NOW.timestamp() - 3600) * 1000
 @pytest.mark.parametrize(
     ("age_hours", "last", "expected"),
     [
-        (23, LastBackup(), False),
-        (23.9, LastBackup(), True),
-        pytest.param(-48, LastBackup(), True, id="the clock was set back"),
-        (5, LastBackup(failed_ms=AN_HOUR_AGO_MS), True),
-        pytest.param(5, LastBackup(failed_ms=AN_HOUR_AGO_MS, incomplete=True), False, id="a file is lost"),
-        pytest.param(0.5, LastBackup(failed_ms=AN_HOUR_AGO_MS), False, id="a later success could not be noted"),
+        (23, BackupOutcome(), False),
+        (23.9, BackupOutcome(), True),
+        pytest.param(-48, BackupOutcome(), True, id="the clock was set back"),
+        (5, BackupOutcome(failed_ms=AN_HOUR_AGO_MS), True),
+        pytest.param(5, BackupOutcome(failed_ms=AN_HOUR_AGO_MS, incomplete=True), False, id="a file is lost"),
+        pytest.param(0.5, BackupOutcome(failed_ms=AN_HOUR_AGO_MS), False, id="a later success could not be noted"),
     ],
 )
 def test_a_backup_is_due_daily_and_after_a_failure(age_hours, last, expected):

@@ -92,7 +92,7 @@ class RoomClient(Client):
                 health.CreateSender("raft-chat", ("raft-chat",)).command(),
                 health.Announce(notice, "text", [health.OpenProblem("code", 1, 0, "detail", False)], True).command(),
                 health.Delivered(notice or 1).command(),
-                health.NoteBackup(1, health.MemberBackup(1, notice)).command(),
+                health.NoteBackup(1, health.GoodBackup(1, notice)).command(),
             )
         )
 

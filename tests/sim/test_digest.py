@@ -27,7 +27,7 @@ from raftchat.chat.conversation.commands import react
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.files.commands import set_picture
 from raftchat.chat.files.tickets import NoteTicket
-from raftchat.chat.health import MemberBackup, NoteBackup
+from raftchat.chat.health import GoodBackup, NoteBackup
 from raftchat.chat.hooks.commands import create_hook
 from raftchat.chat.keyspaces import Space
 from raftchat.chat.messages.saved import save
@@ -98,7 +98,7 @@ COMMANDS += (
     raise_level(4),
     Continue(BOB, may_link=False, extend=True, session=(10, 11)).command(),
     Use(20_000, Token("sealed", 5000), session=(10, 11)).command(),
-    NoteBackup(1, MemberBackup(1000, 2)).command(),
+    NoteBackup(1, GoodBackup(1000, 2)).command(),
     access.make_private(b"old", By(10, "::1")),
     TrashRoom(10).command(b"old"),
 )

@@ -51,7 +51,7 @@ class Notice(NamedTuple):
     text: str
 
 
-class MemberBackup(NamedTuple):
+class GoodBackup(NamedTuple):
     time_ms: Natural
     last_index: Natural
 
@@ -84,10 +84,10 @@ class Delivered(HealthAct, tag="delivered"):
 
 class NoteBackup(HealthAct, tag="backup"):
     node: Positive
-    backup: MemberBackup
+    backup: GoodBackup
 
 
-_STORED = tuple[Natural, Natural, str, Natural, list[OpenProblem], list[tuple[Positive, MemberBackup]]]
+_STORED = tuple[Natural, Natural, str, Natural, list[OpenProblem], list[tuple[Positive, GoodBackup]]]
 
 
 class Health(Part):
@@ -103,7 +103,7 @@ class Health(Part):
         self.reminded_ms = 0
         """Log time of the latest notice that named all open problems."""
         self.open: dict[ProblemID, OpenProblem] = {}
-        self.backups: dict[int, MemberBackup] = {}
+        self.backups: dict[int, GoodBackup] = {}
         """By member, former ones included."""
 
     def __bool__(self) -> bool:

@@ -16,7 +16,7 @@ from raftchat.config import Config
 from raftchat.console import logs
 from raftchat.console.exits import NodeFailed
 from raftchat.datadir import last_backup
-from raftchat.datadir.last_backup import LastBackup
+from raftchat.datadir.last_backup import BackupOutcome
 from raftchat.ipc.child import read_child_config
 from raftchat.supervisor.daily_backups import CHECKS_PER_INTERVAL
 
@@ -30,7 +30,7 @@ def _without_bar(what: str) -> Iterator[OnProgress]:
     yield lambda done, total: None
 
 
-def is_due(config: Config, newest: datetime | None, last: LastBackup, now: datetime) -> bool:
+def is_due(config: Config, newest: datetime | None, last: BackupOutcome, now: datetime) -> bool:
     """`newest`: of the good backups in the folder."""
     if newest is None:
         return True

@@ -16,7 +16,7 @@ FILE_NAME = "last-backup"
 _ERROR_MAX_CHARACTERS = 500
 
 
-class LastBackup(Struct, rename="pascal"):
+class BackupOutcome(Struct, rename="pascal"):
     time_ms: int = 0
     """When the last good backup ended. 0: there was none."""
     index: int = 0
@@ -30,21 +30,21 @@ class LastBackup(Struct, rename="pascal"):
     """That attempt made the last good backup, but without some uploaded files."""
 
 
-def read(data_dir: str) -> LastBackup:
-    return notes.read(data_dir, FILE_NAME, LastBackup) or LastBackup()
+def read(data_dir: str) -> BackupOutcome:
+    return notes.read(data_dir, FILE_NAME, BackupOutcome) or BackupOutcome()
 
 
 def note_success(data_dir: str, index: int) -> None:
-    _write(data_dir, LastBackup(time.time_ns() // 1_000_000, index))
+    _write(data_dir, BackupOutcome(time.time_ns() // 1_000_000, index))
 
 
 def note_failure(data_dir: str, error: str, *, stale: bool = False, incomplete: bool = False) -> None:
     error = error[:_ERROR_MAX_CHARACTERS].encode(errors="replace").decode()  # A path need not be UTF-8.
     last = read(data_dir)
-    _write(data_dir, LastBackup(last.time_ms, last.index, time.time_ns() // 1_000_000, error, stale, incomplete))
+    _write(data_dir, BackupOutcome(last.time_ms, last.index, time.time_ns() // 1_000_000, error, stale, incomplete))
 
 
-def _write(data_dir: str, outcome: LastBackup) -> None:
+def _write(data_dir: str, outcome: BackupOutcome) -> None:
     """Only a node's directory gets the file. A backup that is copied again stays as it is."""
     try:
         if os.path.exists(os.path.join(data_dir, identity.FILE_NAME)) and not lock.is_complete_backup(data_dir):

@@ -39,7 +39,7 @@ from raftchat.server.http.paths import ROOM_PREFIX, is_room, with_adjusted_links
 from raftchat.server.http.problems import Problem, internal_error, unreadable
 from raftchat.server.http.query import Query
 from raftchat.server.http.security import Headers
-from raftchat.server.routes.health import Health
+from raftchat.server.routes.health import Probes
 from raftchat.server.routes.static import WebClient
 from raftchat.server.routing import Resource, Router
 from raftchat.server.services.services import Services
@@ -52,7 +52,7 @@ _STRICT = frozenset(("DELETE", "PUT"))
 
 
 class App:
-    def __init__(self, services: Services, web: Traversable, health: Health) -> None:
+    def __init__(self, services: Services, web: Traversable, health: Probes) -> None:
         self._services = services
         self._stream = Stream(services)
         self._router = Router(services, WebClient(web, services.config), health)

@@ -40,7 +40,7 @@ from raftchat.server.oidc.refreshing import Refreshing
 from raftchat.server.outgoing.sender import Sender
 from raftchat.server.purging import Purging
 from raftchat.server.push.devices import Devices
-from raftchat.server.routes.health import Health
+from raftchat.server.routes.health import Probes
 from raftchat.server.routes.team.links import announce_setup
 from raftchat.server.services.applying.replica import Reader, Replica
 from raftchat.server.services.audit_log import log_actions
@@ -133,7 +133,7 @@ class WorkerServer:
         if is_primary:
             log_actions(replica)
         self._is_primary = is_primary
-        app = App(services, web, Health(services, self._sums, read_vitals))
+        app = App(services, web, Probes(services, self._sums, read_vitals))
         self._server = HttpServer(services, app, self._announce, self._tls_context)
         self._features = start_features(services)
         self._stopping = False

@@ -15,7 +15,7 @@ from typing import NamedTuple
 
 from raftchat.chat.addresses import target_of
 from raftchat.chat.attention.push import Device
-from raftchat.chat.health import MemberBackup, ProblemID
+from raftchat.chat.health import GoodBackup, ProblemID
 from raftchat.chat.hooks.registry import Hook
 from raftchat.chat.state import ChatState
 from raftchat.config import AUTH_MODES, FEATURE_LEVEL, Config
@@ -107,10 +107,10 @@ class Facts:
         return max(0, len(able) - self.majority) if self.status.leader else 0
 
     @property
-    def backups(self) -> dict[int, MemberBackup]:
+    def backups(self) -> dict[int, GoodBackup]:
         """By member. The log remembers those of members that are down, or have lost their directory."""
         reported = {member.id: member.backup for member in self.status.members if member.backup.time_ms}
-        return self.state.health.backups | {node: MemberBackup(b.time_ms, b.index) for node, b in reported.items()}
+        return self.state.health.backups | {node: GoodBackup(b.time_ms, b.index) for node, b in reported.items()}
 
 
 def findings(facts: Facts) -> list[Finding]:

@@ -26,7 +26,7 @@ LAG_MAX = 1000
 """A node with more committed but unapplied entries than this is not ready: its answers would be late."""
 
 
-class Health:
+class Probes:
     def __init__(self, services: Services, sums: Sums, read_vitals: Callable[[], dict[str, Any]]) -> None:
         """`read_vitals()`: disk space and certificates (`monitoring/resource_gauges.py`). It blocks."""
         self._services = services
