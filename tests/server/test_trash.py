@@ -7,7 +7,7 @@ import pytest
 
 from raftchat.chat.commands import remove_room
 from raftchat.chat.feature_level import raise_level
-from raftchat.chat.rooms.trash import KEPT_MS, ExpireRoom, TrashRoom
+from raftchat.chat.rooms.trash import KEPT_MS, ExpireRoom, RestoreRoom, TrashRoom
 from raftchat.chat.state import ChatState
 from tests.assistants.support import request
 from tests.support.server.clock import time_passes
@@ -169,12 +169,12 @@ def test_a_deleted_account_does_not_come_back_and_the_last_member_takes_the_room
 
 
 def test_its_files_are_gone_with_it(archive):
-    ada, digest = member(archive.worker, "ada", Role="admin"), archive.uploaded(b"plans")
+    digest = archive.uploaded(b"plans")
     archive.commit(raise_level(4))
     assert archive.name({"Hash": digest, "Name": "a.txt"}).status_code == 201
     statuses = []
-    for step in ("trash", "restore"):
-        assert archive.ask("POST", f"/rooms/{PUBLIC}/{step}", ada).status_code == 204
+    for step in (TrashRoom(0), RestoreRoom()):
+        archive.commit(step.command(PUBLIC.encode()))
         statuses.append(archive.ask("GET", f"/files/{digest}/a.txt", archive.bob).status_code)
     assert statuses == [404, 200]
 
