@@ -85,6 +85,12 @@ def load_chain(context: ssl.SSLContext, cert: str, key: str, cert_flag: str, key
             raise BadCertificate(f"{cert_flag}: {what} ({reason})") from None
 
 
+def load_pem(context: ssl.SSLContext, text: str) -> None:
+    """Load a certificate chain and its key from one text, which touches no disk. Raises SSLError."""
+    with _in_memory(text) as path:
+        context.load_cert_chain(path)
+
+
 def _why_not(cert: str, key: str, error: Exception) -> str:
     """Explain from the two files' texts why OpenSSL refused them."""
     if _BEGIN not in cert:
@@ -109,11 +115,18 @@ def pem_file(flag: str, path: str) -> Iterator[tuple[str, str]]:
     if text.encode() == data.replace(b"\r\n", b"\n"):
         yield path, text
         return
+    with _in_memory(text) as copy:
+        yield copy, text
+
+
+@contextlib.contextmanager
+def _in_memory(text: str) -> Iterator[str]:
+    """Yield a path with this content, because `ssl` loads keys only from paths."""
     fd = memory_file("pem")
     try:
         with open(fd, "w", encoding="utf-8", closefd=False) as file:
             file.write(text)
-        yield f"/proc/self/fd/{fd}", text
+        yield f"/proc/self/fd/{fd}"
     finally:
         os.close(fd)
 

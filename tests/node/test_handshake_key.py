@@ -274,3 +274,33 @@ def test_any_bytes_are_answered_or_left() -> None:
 def test_whoever_does_not_challenge_as_a_node_does_is_left(answer: bytes) -> None:
     with pytest.raises(HandshakeFailed):
         dialled().feed(answer)
+
+
+def as_released() -> ClusterKeys:
+    keys = ClusterKeys([b"k" * 32])
+    keys.tls = None
+    return keys
+
+
+def test_only_two_that_can_encrypt_agree_on_it() -> None:
+    for one, other in itertools.product((KEY, as_released()), repeat=2):
+        agreed = [welcome.tls is not None for welcome in met(dialled(one), accepted(other))]
+        assert agreed == [one is other is KEY] * 2
+
+
+def test_nobody_in_between_can_turn_encryption_off() -> None:
+    one, other = dialled(), accepted()
+    assert isinstance(feed(other, re.sub(rb"raft-chat-tls: 1\r\n", b"", challenged(one, other))), Refused)
+    one, other = dialled(), accepted()
+    reply = feed(other, challenged(one, other)).reply
+    with pytest.raises(HandshakeFailed, match="did not prove"):
+        feed(one, re.sub(rb"raft-chat-tls: 1\r\n", b"", reply))
+
+
+def test_a_cluster_that_encrypts_accepts_no_less() -> None:
+    strict = ClusterKeys([b"k" * 32])
+    strict.tls.is_required = True
+    one, other = dialled(as_released()), accepted(strict)
+    assert "upgrade your node" in feed(other, challenged(one, other)).reason
+    with pytest.raises(HandshakeFailed, match="upgrade that node"):
+        met(dialled(strict), accepted(as_released()))

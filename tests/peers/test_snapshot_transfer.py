@@ -115,7 +115,9 @@ class Leader:
 @pytest.fixture(params=["open", "keyed", "encrypted", "both"])
 def leader(tmp_path: Path, request: pytest.FixtureRequest) -> Iterator[Leader]:
     (tmp_path / "1").mkdir()
-    keys = ClusterKeys([b"k" * 32]) if request.param in ("keyed", "both") else None
+    keys = ClusterKeys([b"k" * 32]) if request.param in ("keyed", "both", "as 0.3.0") else None
+    if request.param == "as 0.3.0":
+        keys.tls = None
     tls = None
     if request.param in ("encrypted", "both"):
         own = Authority(tmp_path).issue()
@@ -646,9 +648,13 @@ class Meddler(Relay):
         return bytes(changed)
 
 
-@pytest.mark.parametrize("leader", ["keyed"], indirect=True)
+@pytest.mark.parametrize(
+    ("leader", "complaint"),
+    [("keyed", "BAD_RECORD_MAC"), ("as 0.3.0", "a piece of a file that was not made with the key of this session")],
+    indirect=["leader"],
+)
 def test_not_one_piece_that_was_changed_on_the_way_is_kept(
-    leader: Leader, tmp_path: Path, caplog: pytest.LogCaptureFixture
+    leader: Leader, complaint: str, tmp_path: Path, caplog: pytest.LogCaptureFixture
 ) -> None:
     """The checksums of files are no secret: only the mark tells who changed what."""
 
@@ -662,7 +668,7 @@ def test_not_one_piece_that_was_changed_on_the_way_is_kept(
         await peers.close()
 
     run(scenario())
-    assert "a piece of a file that was not made with the key of this session" in caplog.text
+    assert complaint in caplog.text
     check(leader, tmp_path / "2")
 
 

@@ -68,6 +68,7 @@ from raftchat.node.workers import Workers
 from raftchat.peers.cluster_info import fetch
 from raftchat.peers.codec import AnyMessage, Attempt, AttemptAnswer, Signal
 from raftchat.peers.file_transfer import FileServer
+from raftchat.peers.key_tls import ENCRYPTED_LEVEL
 from raftchat.peers.security import PeerFiles
 from raftchat.peers.signal_relay import SignalRelay
 from raftchat.peers.snapshot_files import SnapshotFiles
@@ -360,6 +361,8 @@ class RaftProcess:
         return min(self._driver.deadline_ms, self._event_logger.deadline_ms)
 
     def _turn(self, now: float) -> None:
+        if self._maintenance.counters.level >= ENCRYPTED_LEVEL:
+            self._peers.require_encryption()
         self._driver.turn(now, time.time_ns() // 1_000_000, boot_ms())
         raft = self._raft
         self._event_logger.check(now, raft.role, raft.term, raft.leader, self._followers, raft.contradictions)

@@ -5,12 +5,14 @@ from __future__ import annotations
 import socket
 from collections.abc import Callable
 from contextlib import closing
+from dataclasses import replace
 from urllib.parse import urlsplit
 
 from raftchat.dialling import create_connection
 from raftchat.peers import handshake
 from raftchat.peers.handshake import ClusterInfo, Dialled, Welcome
 from raftchat.peers.key_proof import Mac
+from raftchat.peers.key_tls import SERVER_NAME
 from raftchat.peers.security import PeerSecurity
 
 READ_SIZE_BYTES = 65536
@@ -94,6 +96,8 @@ def _handshake(
             outcome = dialled.feed(sock.recv(READ_SIZE_BYTES))
             if isinstance(outcome, handshake.Continue):
                 sock.sendall(outcome.data)
+            elif isinstance(outcome, Welcome) and outcome.tls is not None:
+                return outcome.tls.wrap_socket(sock, server_hostname=SERVER_NAME), replace(outcome, trailing=b"")
             elif outcome is not None:
                 return sock, outcome
     except BaseException:

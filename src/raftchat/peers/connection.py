@@ -20,9 +20,10 @@ from raftchat.peers.address_book import Announcement
 from raftchat.peers.codec import HEADER_SIZE_BYTES, AnyMessage, ParseBatch, decode
 from raftchat.peers.handshake_messages import hung_up
 from raftchat.peers.key_proof import Mac
+from raftchat.peers.key_tls import SERVER_NAME
 from raftchat.peers.listen import address_text
 from raftchat.peers.sealed_frames import Opener, seal
-from raftchat.peers.tls import Tls, TlsFailed
+from raftchat.peers.tls import Tls, TlsFailed, begin_tls
 
 KEEPALIVE_IDLE_S, KEEPALIVE_INTERVAL_S, KEEPALIVE_PROBES = 10, 5, 3
 BAD_FRAME = "bad frame"
@@ -61,6 +62,7 @@ class Outgoing(asyncio.Protocol):
         self._dialled = dialled
         self._tls = tls
         self._transport: asyncio.Transport | None = None
+        self._welcome: handshake.Welcome | None = None
         self.welcomed: asyncio.Future[None] = loop.create_future()
         self.welcomed.add_done_callback(_retrieve_exception)
         self.lost: asyncio.Future[None] = loop.create_future()
@@ -84,35 +86,44 @@ class Outgoing(asyncio.Protocol):
         try:
             if self._tls is not None:
                 data = _decrypted(self._tls, self._transport, data)
-                if not data:
-                    return
-            if self.welcomed.done():
+            if data and self._welcome is not None:
                 # Frames travel the other way only.
                 self._transport.abort()
                 return
-            welcome = self._dialled.feed(data)
-        except TlsFailed as error:
+            if data:
+                self._handshake(data)
+        except (TlsFailed, handshake.HandshakeFailed) as error:
             if not self.welcomed.done():
-                self.welcomed.set_exception(handshake.HandshakeFailed(f"TLS: {error}"))
+                is_tls = isinstance(error, TlsFailed)
+                self.welcomed.set_exception(handshake.HandshakeFailed(f"TLS: {error}") if is_tls else error)
             self._transport.abort()
             return
-        except handshake.HandshakeFailed as error:
-            self.welcomed.set_exception(error)
-            self._transport.abort()
-            return
-        if isinstance(welcome, handshake.Continue):
-            self.write([welcome.data])
-        elif isinstance(welcome, handshake.Welcome):
-            self.peer_is_new, self.peer_process = welcome.is_new, welcome.process
-            self.peer_level = welcome.level
-            self._mac = welcome.session.dialled if welcome.session is not None else None
+        if self._welcome is not None and not self.welcomed.done() and (self._tls is None or self._tls.is_established):
             self.welcomed.set_result(None)
+
+    def _handshake(self, data: bytes) -> None:
+        match self._dialled.feed(data):
+            case handshake.Continue(request):
+                self.write([request])
+            case handshake.Welcome() as welcome:
+                self._welcome = welcome
+                self.peer_is_new, self.peer_process = welcome.is_new, welcome.process
+                self.peer_level = welcome.level
+                if welcome.tls is not None:
+                    self._tls = Tls(welcome.tls, SERVER_NAME)
+                    self.write([])
+                self._mac = welcome.session.dialled if welcome.session is not None else None
+
+    @property
+    def is_encrypted(self) -> bool:
+        return self._tls is not None
 
     def connection_lost(self, error: Exception | None) -> None:
         self._transport = None
         if not self.welcomed.done():
             try:
-                self._dialled.feed(b"")
+                if self._welcome is None:
+                    self._dialled.feed(b"")
                 failure = hung_up()
             except handshake.HandshakeFailed as refusal:
                 failure = refusal
@@ -228,7 +239,10 @@ class Incoming(asyncio.Protocol):
     def _handshake(self, data: bytes) -> bytes:
         """Feed the handshake. Return the bytes that followed it, if any."""
         assert self._transport is not None
-        match self._accepted.feed(data):
+        outcome = self._accepted.feed(data)
+        if isinstance(outcome, handshake.Welcome):
+            outcome, self._tls = begin_tls(outcome, self._tls)
+        match outcome:
             case handshake.Welcome(target=handshake.SNAPSHOT | handshake.FILES) as welcome:
                 transport, self._transport = self._transport, None
                 self._on_snapshot(welcome, transport, self._tls)

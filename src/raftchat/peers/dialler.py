@@ -72,7 +72,8 @@ class Dialler:
                     self._peers.not_member(self._peer, error.not_member_at)
                 self._log_failure(error, throttle, loop.time() - began_s >= ADVICE_AFTER_S)
             else:
-                log.info("Connected to a peer", extra={"peer": self._peer, "url": self.url})
+                fields = {"peer": self._peer, "url": self.url, "encrypted": connection.is_encrypted}
+                log.info("Connected to a peer", extra=fields)
                 throttle = LogThrottle(LOG_INTERVAL_S, 8)
                 await self._use_until_lost(connection)
                 log.info("Lost the connection to a peer", extra={"peer": self._peer, "url": self.url})

@@ -24,6 +24,10 @@ With a cluster key (`key_proof.py`) a challenge comes first. A client that fails
     …                                       …
     Raft-Chat-Challenge: <the answer's>     Raft-Chat-Proof: <over request and answer>
     Raft-Chat-Proof: <over the request>
+    Raft-Chat-TLS: 1                        Raft-Chat-TLS: 1
+
+If both have sent `Raft-Chat-TLS`, all that follows is encrypted (`key_tls.py`). Nodes before 0.4.0 do not send it. The
+proofs cover that header, so nobody in between can remove it.
 
 A node that is in no configuration that may be in force here is refused. `Raft-Chat-Not-Member-At` gives the index of
 the membership entry. But if it knows a later configuration, this node is behind or new, and accepts it as a *guest*
@@ -54,6 +58,7 @@ from raftchat.peers.handshake_messages import (
     RAFT,
     REFUSAL_TEXT_MAX_BYTES,
     SNAPSHOT,
+    TLS,
     UNPROVED_MAX_BYTES,
     Answered,
     ClusterInfo,
@@ -108,6 +113,7 @@ class Dialled:
         self._to = to
         self._target = target
         self._key = keys.first if keys is not None else None
+        self._tls = keys.tls if keys is not None else None
         self._http = h11.Connection(h11.CLIENT, max_incomplete_event_size=4096)
         self._answer: h11.Response | None = None
         self._body = b""
@@ -125,6 +131,7 @@ class Dialled:
                 *([("Raft-Chat-URL", url)] if url else []),
                 *node_headers(epoch, is_new, process),
                 *([(NONCE.decode(), nonce.hex())] if self._key is not None else []),
+                *([(TLS.decode(), "1")] if self._tls is not None else []),
             ]
         )
         self.request = self._send(self._headers)
@@ -213,7 +220,10 @@ class Dialled:
         session = self._key.session(self._answer_transcript) if self._key is not None else None
         process = number(headers.get(b"raft-chat-process")) or 0
         trailing, level = bytes(self._http.trailing_data[0]), level_of(headers)
-        return Welcome(self._to, b"", trailing, is_new=is_new, level=level, process=process, session=session)
+        if self._tls is not None and self._tls.is_required and TLS not in headers:
+            raise HandshakeFailed("it does not encrypt, and this cluster does: upgrade that node")
+        tls = self._tls.dials if self._tls is not None and TLS in headers else None
+        return Welcome(self._to, b"", trailing, is_new=is_new, level=level, process=process, session=session, tls=tls)
 
 
 class Accepted:
@@ -247,6 +257,7 @@ class Accepted:
         self._members_at = members_at
         self._describe = describe
         self._keys = keys
+        self._tls = keys.tls if keys is not None else None
         self._nonce = nonce.hex().encode()
         self._challenged = False
         self._fed_bytes = 0
@@ -292,7 +303,7 @@ class Accepted:
             return Answered(self._answer(200, self._describe(), "application/json"))
         if headers.get(b"upgrade") != PROTOCOL.encode() or event.http_version != b"1.1":
             return self._refuse(426, "This port speaks raft-chat/1 only.", "upgrade", [("Upgrade", PROTOCOL)])
-        return self._admit(headers, target)
+        return self._refusal_of(headers, target) or self._welcome(headers, target)
 
     # Authentication
 
@@ -344,7 +355,12 @@ class Accepted:
 
     # Identity and membership
 
-    def _admit(self, headers: dict[bytes, bytes], target: str) -> Welcome | Refused:
+    def _announcement(self, headers: dict[bytes, bytes]) -> Announcement | None:
+        url = headers.get(b"raft-chat-url", b"").decode("ascii", "replace")
+        theirs = number(headers.get(b"raft-chat-members-at")) or 0
+        return Announcement(url, theirs) if theirs > self._members_at() and is_peer_url(url) else None
+
+    def _refusal_of(self, headers: dict[bytes, bytes], target: str) -> Refused | None:
         sender, to = number(headers.get(b"raft-chat-node")), number(headers.get(b"raft-chat-to"))
         cluster = headers.get(b"raft-chat-cluster", b"").decode("ascii", "replace")
         if sender is None or to is None or not cluster:
@@ -359,9 +375,7 @@ class Accepted:
         if sender == self._node_id:
             text = f"This is node {self._node_id} too: two nodes were started with the same --id."
             return self._refuse(409, text, "same id")
-        members_at, theirs = self._members_at(), number(headers.get(b"raft-chat-members-at")) or 0
-        url = headers.get(b"raft-chat-url", b"").decode("ascii", "replace")
-        announcement = Announcement(url, theirs) if theirs > members_at and is_peer_url(url) else None
+        members_at, announcement = self._members_at(), self._announcement(headers)
         process, known_process = number(headers.get(b"raft-chat-process")) or 0, self._process_at(sender, announcement)
         if target == RAFT and process and known_process and process != known_process:
             text = f"Node {sender} runs already, at its URL. Two were started with --id {sender}: stop the one refused."
@@ -371,6 +385,13 @@ class Accepted:
             # The peer would take the header as its removal. A node that has yet to learn the members cannot know that.
             removal = [(NOT_MEMBER_AT.decode(), str(members_at))] if self._members() else []
             return self._refuse(403, text, "no member", removal)
+        if self._tls is not None and self._tls.is_required and TLS not in headers:
+            text = "This cluster encrypts its traffic, which your version cannot: upgrade your node."
+            return self._refuse(403, text, "not encrypted")
+        return None
+
+    def _welcome(self, headers: dict[bytes, bytes], target: str) -> Welcome:
+        tls = self._tls.accepts if self._tls is not None and TLS in headers else None
         ours = raw(
             [
                 ("Connection", "Upgrade"),
@@ -378,6 +399,7 @@ class Accepted:
                 ("Raft-Chat-Cluster", self._cluster_id),
                 ("Raft-Chat-Node", str(self._node_id)),
                 *node_headers(self._epoch, self._is_new(), self._process),
+                *([(TLS.decode(), "1")] if tls is not None else []),
             ]
         )
         proof, transcript = self._proof(101, ours)
@@ -385,15 +407,16 @@ class Accepted:
             h11.InformationalResponse(status_code=101, headers=[*ours, *proof], reason="Switching Protocols")
         )
         return Welcome(
-            sender,
+            int(headers[b"raft-chat-node"]),
             reply or b"",
             bytes(self._http.trailing_data[0]),
             target,
-            announcement,
+            self._announcement(headers),
             headers.get(b"raft-chat-new") == b"1",
             level_of(headers),
-            process,
+            number(headers.get(b"raft-chat-process")) or 0,
             self._key.session(transcript) if self._key is not None else None,
+            tls,
         )
 
     def _other_cluster(self, theirs: str, is_new: bool) -> tuple[int, str, str]:

@@ -11,6 +11,8 @@ from raftchat.peers.address_book import Announcement
 from raftchat.peers.key_proof import Session, transcript
 
 if TYPE_CHECKING:
+    import ssl
+
     import h11
 
 PROTOCOL = "raft-chat/1"
@@ -27,6 +29,7 @@ UNPROVED_MAX_BYTES = 16 * 1024
 NONCE, CHALLENGE, PROOF = b"raft-chat-nonce", b"raft-chat-challenge", b"raft-chat-proof"
 NOT_MEMBER_AT = b"raft-chat-not-member-at"
 LEVEL = b"raft-chat-level"
+TLS = b"raft-chat-tls"
 
 Headers = list[tuple[bytes, bytes]]
 
@@ -64,6 +67,8 @@ class Welcome:
     """The random number that identifies the peer's process; 0 from older versions."""
     session: Session | None = None
     """The MACs for all later data; None without a cluster key."""
+    tls: ssl.SSLContext | None = None
+    """A TLS handshake with this context follows the reply (`tls.begin_tls`)."""
 
 
 @dataclass(frozen=True, slots=True)

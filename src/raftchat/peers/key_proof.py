@@ -5,8 +5,8 @@ nonces and identities. So a recorded proof is useless on another connection, for
 One session key per direction is derived from the key and the transcript (HKDF, RFC 5869).
 
 `Mac` is HMAC-SHA-256 (RFC 2104) over a sequence number and the data, cut to 128 bits. It is not BLAKE2b, because
-processors have instructions for SHA-256. Data cannot be inserted, dropped, replayed or reordered unnoticed. It can be
-*read*: only TLS prevents eavesdropping.
+processors have instructions for SHA-256. Data cannot be inserted, dropped, replayed or reordered unnoticed. TLS hides
+it (`key_tls.py`).
 """
 
 from __future__ import annotations
@@ -18,6 +18,7 @@ from hashlib import sha256
 from struct import Struct
 
 from raftchat.ipc.frames import Buffer
+from raftchat.peers.key_tls import KeyTls
 
 KEY_SIZE_BYTES = 32
 NONCE_SIZE_BYTES = 32
@@ -87,13 +88,15 @@ class ClusterKey:
 class ClusterKeys:
     """A node's keys. The first is used and all are accepted, so that a key can be rotated node by node."""
 
-    __slots__ = ("_keys",)
+    __slots__ = ("_keys", "tls")
 
     def __init__(self, secrets: Sequence[bytes]) -> None:
         """At least one, each of 32 bytes."""
         self._keys = [ClusterKey(secret) for secret in secrets]
         if not self._keys:
             raise ValueError("no key")
+        self.tls: KeyTls | None = KeyTls([_derive(secret, b"", b"raft-chat/1 tls") for secret in secrets])
+        """None: connections are encrypted from their start, by certificates."""
 
     @property
     def first(self) -> ClusterKey:

@@ -16,7 +16,7 @@ from raftchat.peers import handshake
 from raftchat.peers.blocking_connection import READ_SIZE_BYTES
 from raftchat.peers.file_transfer import FAILURES, AnswerRepair, read_request, send_piece
 from raftchat.peers.security import PeerSecurity
-from raftchat.peers.tls import Tls, TlsFailed, TlsSocket
+from raftchat.peers.tls import Tls, TlsFailed, TlsSocket, begin_tls
 
 _POLL_S = 0.05
 _CONNECTIONS_MAX = 32
@@ -37,7 +37,7 @@ def serving_repairs(
         try:
             with sock, suppress(*FAILURES, TlsFailed):  # The peer logs that, and asks again.
                 sock.settimeout(timeout_s)
-                _serve(sock if security.tls is None else TlsSocket(sock, Tls(security.tls.accepts)), accepted(), answer)
+                _serve(sock, None if security.tls is None else Tls(security.tls.accepts), accepted(), answer)
         finally:
             slots.release()
 
@@ -64,12 +64,15 @@ def serving_repairs(
         yield
 
 
-def _serve(stream: socket.socket | TlsSocket, accepted: handshake.Accepted, answer: AnswerRepair) -> None:
+def _serve(sock: socket.socket, tls: Tls | None, accepted: handshake.Accepted, answer: AnswerRepair) -> None:
+    stream = sock if tls is None else TlsSocket(sock, tls)
     while not isinstance(outcome := accepted.feed(stream.recv(READ_SIZE_BYTES)), handshake.Welcome):
         if isinstance(outcome, handshake.Continue):
             stream.sendall(outcome.data)
         elif outcome is not None:
             # No refusal is sent: this node may know old members only, and a peer could take it for its removal.
             return
-    if outcome.target == handshake.FILES and (request := read_request(stream, outcome)) is not None:
-        send_piece(stream, outcome, *answer(request))
+    welcome, tls = begin_tls(outcome, tls)
+    stream = sock if tls is None else TlsSocket(sock, tls)
+    if welcome.target == handshake.FILES and (request := read_request(stream, welcome)) is not None:
+        send_piece(stream, welcome, *answer(request))

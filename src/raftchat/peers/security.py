@@ -13,6 +13,7 @@ from raftchat.console.exits import CANNOT_START, NodeFailed
 from raftchat.peers import key_file as cluster_key
 from raftchat.peers.handshake_messages import HandshakeFailed
 from raftchat.peers.key_proof import NONCE_SIZE_BYTES, ClusterKeys
+from raftchat.peers.key_tls import KeyTls
 from raftchat.peers.tls import PeerTls, peer_contexts
 
 log = logging.getLogger(__name__)
@@ -28,7 +29,15 @@ class PeerSecurity:
     nonce: Callable[[], bytes] = _random_nonce
     """Returns 32 fresh random bytes."""
     tls: PeerTls | None = None
-    """If set, every peer connection is encrypted."""
+    """For https:// peer URLs."""
+
+    def __post_init__(self) -> None:
+        if self.keys is not None and self.tls is not None:
+            self.keys.tls = None
+
+    @property
+    def key_tls(self) -> KeyTls | None:
+        return None if self.keys is None else self.keys.tls
 
     def wants_tls(self, scheme: str) -> bool:
         """Whether to dial with TLS. Raises HandshakeFailed if the scheme differs from this node's."""
@@ -55,11 +64,9 @@ class PeerFiles:
 
     def load(self) -> PeerSecurity:
         """Raises NodeFailed with the remedy."""
+        keys = cluster_key.load(self.cluster_key) if self.cluster_key else None
         try:
-            return PeerSecurity(
-                cluster_key.load(self.cluster_key) if self.cluster_key else None,
-                tls=peer_contexts(self.cert, self.key, self.ca) if self.cert else None,
-            )
+            return PeerSecurity(keys, tls=peer_contexts(self.cert, self.key, self.ca) if self.cert else None)
         except BadCertificate as error:
             raise NodeFailed(CANNOT_START, str(error)) from None
 

@@ -9,10 +9,11 @@ from __future__ import annotations
 import socket
 import ssl
 from collections.abc import Iterable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from raftchat.certificates import BadCertificate, load_chain, pem_file
 from raftchat.ipc.frames import Buffer
+from raftchat.peers.handshake_messages import Welcome
 
 READ_SIZE_BYTES = 256 * 1024
 
@@ -24,11 +25,12 @@ class TlsFailed(Exception):
 class Tls:
     """One connection: `receive` what arrives, write what `outgoing` returns. `send` queues during the handshake."""
 
-    def __init__(self, context: ssl.SSLContext, server_hostname: str | None = None) -> None:
-        """`server_hostname`: the dialled host; None on the accepting side."""
+    def __init__(self, context: ssl.SSLContext, server_hostname: str | None = None, preamble: bytes = b"") -> None:
+        """`server_hostname`: the dialled host; None on the accepting side. `preamble` goes first, unencrypted."""
         self._in, self._out = ssl.MemoryBIO(), ssl.MemoryBIO()
+        self._out.write(preamble)
         self._object = context.wrap_bio(self._in, self._out, server_hostname is None, server_hostname)
-        self._established = False
+        self.is_established = False
         self._waiting: list[Buffer] = []
         self.receive(b"")
 
@@ -37,9 +39,9 @@ class Tls:
         self._in.write(data)
         plaintext: list[bytes] = []
         try:
-            if not self._established:
+            if not self.is_established:
                 self._object.do_handshake()
-                self._established = True
+                self.is_established = True
                 waiting, self._waiting = self._waiting, []
                 self.send(waiting)
             while part := self._object.read(READ_SIZE_BYTES):
@@ -52,7 +54,7 @@ class Tls:
 
     def send(self, buffers: Iterable[Buffer]) -> None:
         """Encrypt the buffers for the next `outgoing`. Raises TlsFailed."""
-        if not self._established:
+        if not self.is_established:
             self._waiting += buffers
             return
         left = memoryview(b"".join(buffers))
@@ -67,8 +69,18 @@ class Tls:
         return self._out.read()
 
 
+def begin_tls(welcome: Welcome, tls: Tls | None) -> tuple[Welcome, Tls | None]:
+    """For the accepting side: start the encryption that the handshake has agreed on, if any. `tls`: the present one.
+
+    The reply then leaves with the first `outgoing`. Bytes that came early are dropped: anybody may have added them.
+    """
+    if welcome.tls is None:
+        return welcome, tls
+    return replace(welcome, reply=b"", trailing=b""), Tls(welcome.tls, preamble=welcome.reply)
+
+
 class TlsSocket:
-    """A minimal blocking socket over an established `Tls`, for `snapshot_sender.py`."""
+    """A minimal blocking socket over a `Tls` of the accepting side."""
 
     def __init__(self, sock: socket.socket, tls: Tls) -> None:
         self._sock = sock

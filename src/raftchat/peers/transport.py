@@ -27,6 +27,7 @@ from raftchat.peers.connection import BAD_FRAME, Incoming, Outgoing, connect, tu
 from raftchat.peers.dialler import Dialler
 from raftchat.peers.file_transfer import FileServer
 from raftchat.peers.handshake_messages import LOOKS_FOR_ITS_CLUSTER
+from raftchat.peers.key_tls import ENCRYPTED_LEVEL
 from raftchat.peers.peer_port import LoopbackWarning
 from raftchat.peers.security import PeerSecurity
 from raftchat.peers.snapshot_sender import SnapshotSender, Source
@@ -145,6 +146,17 @@ class Peers:
         for sender in list(self._senders):
             if sender.peer not in members:
                 sender.abort()
+
+    def require_encryption(self) -> None:
+        """From now on, if there is a cluster key. A member that goes on without encryption is disconnected."""
+        if (tls := self._security.key_tls) is not None and not tls.is_required:
+            tls.is_required = True
+            for dialler in self._diallers.values():
+                if dialler.connection is not None and not dialler.connection.is_encrypted:
+                    dialler.connection.abort()
+            for connection in list(self._incoming.values()):
+                if connection.peer_level < ENCRYPTED_LEVEL:
+                    connection.abort()
 
     def send(self, to: int, message: AnyMessage) -> bool:
         """Queue a message for the next `flush`. False: it was dropped and will never be sent.

@@ -91,8 +91,8 @@ class NetworkCluster(Cluster):
         for id in range(1, size + 1):
             space = self._space(id)
             _ip("netns", "add", space)
-            _ip("link", "add", f"rc{pid}v{id}", "type", "veth", "peer", "name", "eth0", "netns", space)
-            _ip("link", "set", f"rc{pid}v{id}", "master", bridge, "up")
+            _ip("link", "add", self.link(id), "type", "veth", "peer", "name", "eth0", "netns", space)
+            _ip("link", "set", self.link(id), "master", bridge, "up")
             inside = ("-n", space)
             _ip(*inside, "addr", "add", f"{self.address(id)}/24", "dev", "eth0")
             # A pair of ends that lead nowhere: what is sent there is lost, and nobody is told.
@@ -115,6 +115,10 @@ class NetworkCluster(Cluster):
         """As it is called in the peer URLs."""
         return self.address(id)
 
+    def link(self, id: int) -> str:
+        """The device on this machine through which all of that node's traffic passes."""
+        return f"rc{self._pid}v{id}"
+
     def _space(self, id: int) -> str:
         return f"rc{self._pid}n{id}"
 
@@ -135,7 +139,7 @@ class NetworkCluster(Cluster):
         """In both directions, with a queue of 50 ms. `rate` as `tc` writes it: 100mbit."""
         shape = ["root", "tbf", "rate", rate, "burst", "64kb", "latency", "50ms"]
         subprocess.run([*self.inside(node.id), "tc", "qdisc", "add", "dev", "eth0", *shape], check=True)
-        subprocess.run(["tc", "qdisc", "add", "dev", f"rc{self._pid}v{node.id}", *shape], check=True)
+        subprocess.run(["tc", "qdisc", "add", "dev", self.link(node.id), *shape], check=True)
 
     def lost_packets(self, sender: Node) -> int:
         """How many packets of this node went nowhere so far: the proof that a cut was one."""
