@@ -18,7 +18,7 @@ from tests.browser.messages import row
 from tests.support.browser.fixtures import NewContext
 from tests.support.browser.page import enter, log_in, open_page, open_room, visit
 from tests.support.nodes.cluster import Node
-from tests.support.nodes.people import register
+from tests.support.nodes.people import ask, register, token_of
 
 pytestmark = [pytest.mark.browser, pytest.mark.process, pytest.mark.deep]
 
@@ -147,3 +147,11 @@ def test_a_slash_command_is_completed_and_answered_for_its_user_alone(page: Page
     assert node.texts("general") == ["/shrug is no command", "later"]
     asides.first.get_by_role("button", name="Dismiss").press("Enter")
     expect(asides).to_have_count(1)
+
+
+def test_commands_are_offered_for_what_was_typed_before_the_page_knew_their_bot(page: Page, node: Node) -> None:
+    node.must_post("general", "hello")
+    open_room(page, "general")
+    page.locator("#message").press_sequentially("/de")
+    ask(node, token_of(node, "Ada"), "POST", "/team/bots", {"Name": "robot", "Commands": ["/deploy"]})
+    expect(page.locator("#suggestions bdi")).to_have_text(["/deploy"])

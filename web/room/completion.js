@@ -57,6 +57,11 @@ export class Completion {
     if (typed.sign === "@" && this.#app.store.account) this.#lookUp();
   }
 
+  // A new bot may bring commands.
+  peopleChanged() {
+    if (this.#typed?.sign === "/") this.#offerCommands();
+  }
+
   close() {
     if (!this.#typed) return;
     this.#typed = this.#accounts = null;

@@ -189,6 +189,7 @@ export class Composer {
       this.#store.on("owner", follow),
       this.#store.on("rooms", soon(draw)),
       this.#store.on("uploads", soon(draw)),
+      this.#store.on("people", () => this.#completion.peopleChanged()),
       ...["account", "user", "connection"].map((topic) => this.#store.on(topic, draw)),
     ];
     this.#touch.addEventListener("change", draw, { signal });
