@@ -16,6 +16,7 @@ REFUSING = {
     "accounts.accounts.SESSIONS_MAX": "API tokens of one account, and as many logins; a further login ends another",
     "bots.bots.BOTS_MAX": "bots",
     "bots.bots.COMMANDS_MAX": "slash commands of one bot",
+    "join_tokens.TOKENS_MAX": "join tokens of the last day; a further one ends the oldest",
     "team.invite.INVITES_MAX": "invites that are valid at a time",
     "rooms.my_rooms.CREATED_MAX": "public rooms that were created in the web client or with `Create`",
     "rooms.access.MADE_MAX": "private rooms that one account made",

@@ -39,6 +39,8 @@ MAY_IMPORT = {
     "console": set(),
     "config": set(),
     "units": set(),
+    "join_token": set(),
+    "public_ports": set(),
     "retry_after": set(),
     "dialling": set(),
     "url_handler": set(),
@@ -69,6 +71,7 @@ MAY_IMPORT = {
     "server.routes": {
         "server.mcp",
         "server.health",
+        "server.domain",
         *("server.actions", "server.views", "server.hooks", "server.outgoing", "server.oidc", "server.push"),
         "server.feeds",
         "server.files",
@@ -100,13 +103,14 @@ MAY_IMPORT = {
     "server.slack": BELOW_DRIVERS | {"server.files", "server.websocket"},
     "server.websocket": BELOW_DRIVERS,
     "server.mcp": BELOW_DRIVERS,
-    "server.health": BELOW_DRIVERS | {"server.hooks", "_log"},
+    "server.health": BELOW_DRIVERS | {"server.hooks", "server.domain", "_log"},
+    "server.domain": {"chat", "certificates", "text_files", "server.http", "server.services", "server.access"},
     "server.fast_path": BELOW_DRIVERS | {"log"},
     "server": {
         *("chat", "datadir", "ipc", "certificates", "_log", "console", "server.http", "server.services"),
         *("server.access", "server.routes", "server.websocket", "server.fast_path", "server.hooks"),
         *("server.slack", "server.monitoring", "server.outgoing", "server.push", "server.oidc", "search"),
-        *("server.files", "server.health"),
+        *("server.files", "server.health", "server.domain"),
     },
     "cli": {
         *("node", "supervisor", "backup", "datadir", "peers", "ipc", "chat", "certificates", "_log", "console"),
@@ -115,7 +119,7 @@ MAY_IMPORT = {
     "__main__": {"cli"},
     "__init__": set(),
 }
-FOR_ALL = {"config", "units", "retry_after", "dialling", "url_handler"}
+FOR_ALL = {"config", "units", "retry_after", "dialling", "url_handler", "join_token", "public_ports"}
 NEVER_ASYNCIO = {"raft", "chat", "slack_text", "table", "log", "_log", "config", "units"}
 ENTRY_POINTS = {"raftchat", "raftchat.__main__", "raftchat.cli", "raftchat.client"}
 

@@ -41,6 +41,9 @@ export type Feeds = {
     MyRoom: MyRoomFrame;
     Account: AccountFrame;
   };
+  nodes: {
+    Nodes: NodesFrame;
+  };
 };
 
 export type AccountFrame = {
@@ -202,6 +205,10 @@ export type MyRoomFrame = {
 
 export type MyThreadFrame = {
   MyThread: ThreadCursor;
+};
+
+export type NodesFrame = {
+  Nodes: string[];
 };
 
 export type OwnSettings = {

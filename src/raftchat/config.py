@@ -431,6 +431,10 @@ class Config:
     """Origins of other pages that may use the API once there are accounts."""
     public_urls: Sequence[str] = ()
     """`http://host:port` of each node's HTTP API as browsers reach it. The web client fails over to these."""
+    domain: str = ""
+    """The name under which the cluster serves HTTPS with certificates of its own. Empty: it does not."""
+    acme_directory: str = "https://acme-v02.api.letsencrypt.org/directory"
+    """The authority for these certificates."""
     trusted_proxies: Sequence[str] = ()
     """Addresses and networks of the proxies whose `X-Forwarded-For` names the client."""
     ca_file: str = ""

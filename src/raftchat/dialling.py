@@ -36,6 +36,17 @@ async def resolve(host: str, port: int) -> list[str]:
     return _addresses(await asyncio.get_running_loop().getaddrinfo(host, port, type=socket.SOCK_STREAM))
 
 
+def lookup(host: str) -> list[str]:
+    """Like `resolve`, but it blocks, and is empty if the name has no record. Raises socket.gaierror."""
+    try:
+        # The dot keeps the resolver's search domains out of it.
+        return _addresses(socket.getaddrinfo(f"{host}.", None, type=socket.SOCK_STREAM))
+    except socket.gaierror as error:
+        if error.errno in (socket.EAI_NONAME, socket.EAI_NODATA):
+            return []
+        raise
+
+
 def _addresses(found: Sequence[tuple[Any, ...]]) -> list[str]:
     # A link-local IPv6 address (from mDNS, say) needs its scope id.
     return list(dict.fromkeys(f"{a[0]}%{a[3]}" if len(a) > 3 and a[3] else str(a[0]) for *_, a in found))

@@ -9,7 +9,7 @@ from collections import defaultdict
 
 import orjson
 
-from raftchat.chat import commands, health, values
+from raftchat.chat import commands, domain, health, join_tokens, values
 from raftchat.chat.accounts import account_commands as accounts
 from raftchat.chat.accounts import names, profiles, purges, renewals, reset_links, sign_on
 from raftchat.chat.accounts.account_commands import LOCAL_ADMIN, LOOPBACK, By, Role, SessionKind
@@ -83,7 +83,7 @@ class FullStory(Story):
             groups += [self._people, self._attention, self._bots, self._push, self._reset_links]
             groups += [self._sign_on, self._bot_sockets] * 2
         if level >= 4:
-            groups += [self._health, self._trash]
+            groups += [self._health, self._trash, self._join_tokens, self._domain]
         found = [each for each in random.choice(groups)() if _level_for(each) <= level]
         if not found:
             return []
@@ -291,6 +291,32 @@ class FullStory(Story):
             health.Announce(notice, TEXT, problems, pick((True, False))).command(),
             health.Delivered(notice or 1).command(),
             health.NoteBackup(pick((1, 2)), health.GoodBackup(now_ms, self.log.last_index)).command(),
+        ]
+
+    def _join_tokens(self):
+        pick = self.random.choice
+        token = pick([self._digest(), *self.state.join_tokens.tokens])
+        return [
+            join_tokens.CreateToken(self._digest(), self.by.account).command(),
+            join_tokens.ClaimToken(token, pick("ab") * 64).command(),
+            join_tokens.Admit(token, pick((2, 3)), URL, "::1").command(),
+        ]
+
+    def _domain(self):
+        pick, name, now_ms = (
+            self.random.choice,
+            self.random.choice(("a.example", "n1.a.example")),
+            self.state.applied_time_ms,
+        )
+        after_ms = pick((0, self.state.domain.names.get(name, domain.Name()).attempt_ms))
+        return [
+            domain.SetAccount(TEXT).command(),
+            domain.OrderNow().command(),
+            domain.Attempt(name, after_ms, now_ms, now_ms + 1000, pick((True, False))).command(),
+            domain.Ordered(name, domain.Order(URL, TEXT, pick(("", "a.b")))).command(),
+            domain.Issued(name, domain.Certificate(TEXT, TEXT, now_ms, pick((0, now_ms + DAY_MS)), URL)).command(),
+            domain.Failed(name, TEXT, pick((True, False))).command(),
+            domain.Forget(name).command(),
         ]
 
     def _bot_sockets(self):

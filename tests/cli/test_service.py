@@ -6,6 +6,7 @@ import os
 import pwd
 import shutil
 import subprocess
+import sys
 from pathlib import Path
 from typing import Any
 
@@ -14,6 +15,8 @@ from click.testing import CliRunner, Result
 
 from raftchat.cli import main, service, systemd
 from raftchat.cli.serve import serve
+
+PYTHON = sys.executable
 
 
 @pytest.fixture(autouse=True)
@@ -100,3 +103,25 @@ def test_systemd_accepts_the_units() -> None:
     done = subprocess.run(["systemd-analyze", "verify", *systemd.UNIT_DIRECTORY.iterdir()], capture_output=True)
     assert done.returncode == 0, done.stderr
     assert b"raft-chat" not in done.stderr
+
+
+@pytest.mark.process
+def test_a_token_installs_an_ordinary_member_and_the_command_can_be_repeated(
+    new_cluster: Any, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(service, "_require_installable", lambda: None)
+    invoke("key new k")
+    with monkeypatch.context() as real:
+        real.setattr("sys.executable", PYTHON)
+        node = new_cluster(1, "--cluster-key-file", str(tmp_path / "k"), "--auth", "required").start()[1]
+    line = invoke(f"member invite --url {node.url}").stdout.removeprefix("raft-chat ")
+    invoke("service install --id 1 --workers 3 --auth open")
+    assert "using up the token" in invoke(f"{line} --dry-run", 2).output
+    assert "node 2 of the cluster" in invoke(f"{line} --port 7").output
+    expected = {"node_id": 2, "join": True, "auth": "required", "port": 7, "workers": 3, "join_token": None}
+    assert options_of_the_node().items() >= (expected | {"cluster_key_file": str(systemd.KEY)}).items()
+    assert (systemd.KEY.read_text(), systemd.KEY.stat().st_mode & 0o777) == (Path("k").read_text(), 0o600)
+    node.kill()
+    before = systemd.CONFIG.read_text()
+    invoke(line)
+    assert systemd.CONFIG.read_text() == before

@@ -215,7 +215,7 @@ def test_a_peer_port_that_strangers_can_reach_needs_a_key(
     started: list[NodeSettings], tmp_path: Path, address: str
 ) -> None:
     """What it binds to is what counts. Nothing has been made when it is refused."""
-    flags = ["--cluster", f"http://{address}:{free_port()}", "--port", "0"]
+    flags = ["--cluster", f"http://{address}:{free_port()},http://{address}:{free_port()}", "--port", "0"]
     code, output = invoke(*flags)
     assert code == 3
     assert "anyone who can connect could change everything" in output
@@ -351,3 +351,20 @@ def test_several_hosts_share_one_port(monkeypatch: pytest.MonkeyPatch, tmp_path:
     code, output = invoke(*place, "--host", "127.7.7.1,127.0.0.1", "--port", "0")
     assert code == 0, output
     assert addresses == ["127.7.7.1", "127.0.0.1"]
+
+
+def test_a_first_node_that_others_can_reach_makes_its_key_and_keeps_it(started: list[NodeSettings]) -> None:
+    url, key = f"http://0.0.0.0:{free_port()}", Path("raft-chat-1/cluster.key").absolute()
+    assert invoke("--cluster", f"http://127.0.0.1:{free_port()}", "--port", "0", "--data-dir", "local")[0] == 0
+    assert invoke("--cluster", url, "--port", "0")[0] == 0
+    made = key.read_text()
+    assert invoke("--cluster", f"{url},http://10.0.0.2:1", "--port", "0")[0] == 0
+    assert [node.peer_files.cluster_key for node in started] == ["", str(key), str(key)]
+    assert key.read_text() == made
+
+
+def test_a_member_of_a_larger_cluster_makes_no_key_of_its_own(started: list[NodeSettings]) -> None:
+    url = f"http://0.0.0.0:{free_port()}"
+    ownership.bootstrap("raft-chat-1", 1, [url, "http://10.0.0.2:1"])
+    code, output = invoke("--cluster", url, "--port", "0")
+    assert (code, "--cluster-key-file" in output) == (3, True)

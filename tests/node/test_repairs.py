@@ -252,7 +252,7 @@ def test_the_commit_index_of_a_copy_is_not_trusted(three):
 
 
 def test_a_member_of_two_voters_does_not_give_up_the_end_of_its_log(three, monkeypatch, caplog):
-    monkeypatch.setattr(at_start, "_newest_membership", lambda *_: Membership({1: URLS[0], 2: URLS[1]}, {3: URLS[2]}))
+    monkeypatch.setattr(at_start, "newest_membership", lambda *_: Membership({1: URLS[0], 2: URLS[1]}, {3: URLS[2]}))
     three.post(5)
     three.second.seal()
     three.own.close()

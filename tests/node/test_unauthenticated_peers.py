@@ -198,7 +198,7 @@ def test_strangers_change_nothing_and_are_told_once(caplog: pytest.LogCaptureFix
 
 
 def test_frames_of_somebody_in_between_end_the_connection(caplog: pytest.LogCaptureFixture) -> None:
-    """Who can change what two members say to each other cannot say anything of his own, nor repeat what they said."""
+    """Even inside TLS, which does not tell members apart, no record counts that is not the next of this session."""
     frames = [b"".join(encode(AppendReply(2, term, True, term))) for term in range(1, 4)]
 
     async def scenario() -> None:
@@ -210,6 +210,7 @@ def test_frames_of_somebody_in_between_end_the_connection(caplog: pytest.LogCapt
                 records = [b"".join(seal(welcome.session.dialled, [frame])) for frame in frames]
                 other = b"".join(seal(KEYED.keys.first.session(b"x").dialled, [frames[1]]))  # type: ignore[union-attr]
                 wire = {"forged": frames[0], "other session": other, **dict(enumerate(records))}
+                await writer.start_tls(welcome.tls, server_hostname="any")
                 writer.write(b"".join(wire[what] for what in order))
                 with contextlib.suppress(ConnectionError):
                     assert await reader.read() == b"", f"attack {number}"

@@ -40,6 +40,7 @@ WITHOUT_TOKEN = {
     "POST /login/oidc",
     "POST /login/reset",
     "POST /login/reset/check",
+    "POST /login/shared",
 }
 """These have another credential. A token adds nothing to it."""
 

@@ -200,8 +200,12 @@ def test_each_frame_has_one_declared_shape_and_the_day_has_each() -> None:
         )
         for frame in (*FROM_NODE, *(frame for feed in declared_feeds() for frame in feed.frames))
     }
-    # The day has no heartbeats, because they come by the clock.
-    lines = [*RECORDING.read_text("utf-8").splitlines(), 'any {"Heartbeat":1}']
+    # The day has no heartbeats, because they come by the clock, and no domain.
+    lines = [
+        *RECORDING.read_text("utf-8").splitlines(),
+        'any {"Heartbeat":1}',
+        'any {"Nodes":["https://n1.a.example"]}',
+    ]
     frames = [json.loads(line.partition(" ")[2]) for line in lines if not line.startswith("#")]
     found = [[name for name, shape in shapes.items() if shape.is_valid(frame)] for frame in frames]
     assert [frame for frame, names in zip(frames, found, strict=True) if len(names) != 1] == []

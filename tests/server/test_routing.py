@@ -143,9 +143,9 @@ def test_only_these_paths_skip_a_check() -> None:
         if route.access is not api.Access.USUAL:
             paths.setdefault(route.access.name, set()).add(route.path)
     assert paths == {
-        "GUESTS": {"/users", "/team/check", "/team/logo", "/team/manifest", "/team/profile"},
+        "GUESTS": {"/users", "/team/check", "/team/logo", "/team/manifest", "/team/nodes", "/team/profile"},
         "LOGIN": {"/login", "/logout", "/login/oidc", "/login/oidc/callback", "/login/reset", "/login/reset/check"},
-        "SECRET_URL": {"/hooks/{id}/{secret}", "/slack/commands/{secret}", "/slack/upload/{secret}"},
+        "SECRET_URL": {"/hooks/{id}/{secret}", "/login/shared", "/slack/commands/{secret}", "/slack/upload/{secret}"},
         "STATELESS": {"/", "/livez", "/metrics", "/openapi.json", "/readyz", "/web/{path:path}", "/slack/api/{method}"},
     }
 

@@ -9,7 +9,6 @@ from raftchat.chat.commands import remove_room
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.rooms.trash import KEPT_MS, ExpireRoom, RestoreRoom, TrashRoom
 from raftchat.chat.state import ChatState
-from tests.assistants.support import request
 from tests.support.server.clock import time_passes
 from tests.support.server.files import archive
 from tests.support.server.people import FAST, member
@@ -182,7 +181,8 @@ def test_its_files_are_gone_with_it(archive):
 def test_an_assistant_does_not_find_it(team):
     def answers():
         calls = {"list_rooms": {}, "inbox": {}, "read_room": {"RoomName": PUBLIC}, "search": {"Query": "needle"}}
-        bodies = [request("tools/call", name=name, arguments=given) for name, given in calls.items()]
+        call = {"jsonrpc": "2.0", "id": 1, "method": "tools/call"}
+        bodies = [call | {"params": {"name": name, "arguments": given}} for name, given in calls.items()]
         return [team.ask("POST", "/mcp", team.yan, body).text for body in bodies]
 
     assert all("needle" in text for text in answers())

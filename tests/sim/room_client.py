@@ -8,7 +8,7 @@ from __future__ import annotations
 from random import Random
 from typing import TYPE_CHECKING
 
-from raftchat.chat import health
+from raftchat.chat import domain, health, join_tokens
 from raftchat.chat.accounts.account_commands import SessionKind, begin_session, bind_to_session
 from raftchat.chat.accounts.profiles import set_profile
 from raftchat.chat.attention.push import WARNING_LEVEL, AddDevice, WarnDevices
@@ -78,13 +78,14 @@ class RoomClient(Client):
             batch.append(Post(len(self.tries) + 1, record=pack(*self._device(random.choice(sessions)))))
             self.tries.append(batch[-1])
             if random.random() < 0.3:
-                batch.append(Post(len(self.tries) + 1, record=pack(*self._trash_or_health())))
+                batch.append(Post(len(self.tries) + 1, record=pack(*self._of_level_4())))
                 self.tries.append(batch[-1])
         self._send(self._somebody(), batch)
         self._wait(batch, self._act)
 
-    def _trash_or_health(self) -> Command:
+    def _of_level_4(self) -> Command:
         random, key = self._random, self._room().encode()
+        token = random.choice("ab") * 64
         notice = random.choice(self._simulation.up()).maintenance.state.health.notice.id
         return random.choice(
             (
@@ -93,6 +94,12 @@ class RoomClient(Client):
                 health.Announce(notice, "text", [health.OpenProblem("code", 1, 0, "detail", False)], True).command(),
                 health.Delivered(notice or 1).command(),
                 health.NoteBackup(1, health.GoodBackup(1, notice)).command(),
+                join_tokens.CreateToken(token, 0).command(),
+                join_tokens.ClaimToken(token, token).command(),
+                join_tokens.Admit(token, 4, "url", "::1").command(),
+                domain.Attempt("name", 0, notice, notice, True).command(),
+                domain.Issued("name", domain.Certificate("chain", "key", 0, notice, "url")).command(),
+                domain.Forget("name").command(),
             )
         )
 

@@ -24,11 +24,13 @@ from raftchat.chat.bots.bot_places import Connect
 from raftchat.chat.bots.bots import KIND_BOT, Tokens, create_bot
 from raftchat.chat.commands import KIND_POST, Command, delete_message, edit_message, remove_room, set_retention
 from raftchat.chat.conversation.commands import react
+from raftchat.chat.domain import SetAccount
 from raftchat.chat.feature_level import raise_level
 from raftchat.chat.files.commands import set_picture
 from raftchat.chat.files.tickets import NoteTicket
 from raftchat.chat.health import GoodBackup, NoteBackup
 from raftchat.chat.hooks.commands import create_hook
+from raftchat.chat.join_tokens import CreateToken
 from raftchat.chat.keyspaces import Space
 from raftchat.chat.messages.saved import save
 from raftchat.chat.retention.policy import Policy
@@ -99,6 +101,8 @@ COMMANDS += (
     Continue(BOB, may_link=False, extend=True, session=(10, 11)).command(),
     Use(20_000, Token("sealed", 5000), session=(10, 11)).command(),
     NoteBackup(1, GoodBackup(1000, 2)).command(),
+    CreateToken("a" * 64, 10).command(),
+    SetAccount("key").command(),
     access.make_private(b"old", By(10, "::1")),
     TrashRoom(10).command(b"old"),
 )

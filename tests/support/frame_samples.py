@@ -63,6 +63,8 @@ CASES: list[tuple[FrameType, bytes, Callable[[memoryview], object], object]] = [
     (FrameType.INDEXED, frames.encode_indexed(3), frames.decode_u64, 3),
     (FrameType.DROPPED, frames.encode_dropped(2**63), frames.decode_u64, 2**63),
     (FrameType.BAD_INDEX, frames.encode_bad_index(3), frames.decode_u64, 3),
+    (FrameType.JOIN_PORT, frames.encode_numbered(FrameType.JOIN_PORT, 7), frames.decode_u64, 7),
+    (FrameType.JOIN, frames.encode_numbered(FrameType.JOIN, 7, b"{}"), frames.decode_numbered, (7, b"{}")),
     (FrameType.SUSPECT, frames.encode_suspect("log/é.log"), bytes, "log/é.log".encode()),
     (FrameType.COMMIT, frames.encode_commit(2**64 - 1), frames.decode_u64, 2**64 - 1),
     (FrameType.LEADER, frames.encode_leader(Leader(2, 5, True)), frames.decode_leader, Leader(2, 5, True)),

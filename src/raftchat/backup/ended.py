@@ -19,12 +19,14 @@ def ended_by_restore(state: ChatState) -> Iterator[str]:
     )
     invites = sum(not invite.refusal(state.accounts, now_ms) for invite in state.team.invites.values())
     links = sum(link.expires_ms > now_ms for link in state.reset_links.links.values())
+    joins = sum(not state.join_tokens.refusal(state, digest, "", now_ms) for digest in state.join_tokens.tokens)
     for what, count, remedy in (
         ("logins", sessions[SessionKind.LOGIN], "people log in again"),
         ("API tokens", sessions[SessionKind.API], "replace them with `raft-chat token create`"),
         ("bots' tokens", sessions["bot"], "replace them with `raft-chat bot new-tokens`"),
         ("invites", invites, "replace them with `raft-chat invite create`"),
         ("reset links", links, "replace them on the page Users"),
+        ("join tokens", joins, "replace them with `raft-chat member invite`"),
         ("push subscriptions", len(state.push.devices), "each returns at its device's next login"),
     ):
         if count:
@@ -33,3 +35,5 @@ def ended_by_restore(state: ChatState) -> Iterator[str]:
         yield f"turned off: hooks ({len(state.hooks.by_id)}); `raft-chat hook outgoing --on` also starts incoming ones"
     if state.push.is_on and state.push.key:
         yield "turned off: pushes; turn them on under Pushes in the web client's menu"
+    if state.domain:
+        yield "paused: orders of certificates; resume them with `raft-chat certificate order`"

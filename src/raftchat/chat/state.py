@@ -29,12 +29,14 @@ from raftchat.chat.bots.bot_passes import BotPasses
 from raftchat.chat.bots.bot_places import BotPlaces
 from raftchat.chat.bots.bots import Bots
 from raftchat.chat.conversation.store import Conversation
+from raftchat.chat.domain import Domain
 from raftchat.chat.errors import NewerState
 from raftchat.chat.feature_level import FeatureLevel
 from raftchat.chat.files.state import Files
 from raftchat.chat.files.tickets import Tickets
 from raftchat.chat.health import Health
 from raftchat.chat.hooks.registry import Hooks
+from raftchat.chat.join_tokens import JoinTokens
 from raftchat.chat.journal import Journal
 from raftchat.chat.long_json import LongObject, dumps
 from raftchat.chat.messages.leftovers import Leftovers
@@ -99,6 +101,8 @@ class ChatState:
     makers: Makers
     health: Health
     trash: Trash
+    join_tokens: JoinTokens
+    domain: Domain
 
     def __init__(self) -> None:
         self.applied_index = 0

@@ -18,6 +18,7 @@ from raftchat.console.terminal import as_text
 COMMANDS = {
     "backup": "raftchat.cli.backup",
     "bot": "raftchat.cli.bot",
+    "certificate": "raftchat.cli.certificate",
     "import": "raftchat.cli.import_",
     "invite": "raftchat.cli.invite",
     "export": "raftchat.cli.export",
@@ -42,7 +43,7 @@ COMMANDS = {
 COMMAND_GROUPS = {
     "Chat": ("post", "tail", "search", "room"),
     "People and programs": ("invite", "user", "token", "hook", "bot"),
-    "Nodes": ("serve", "status", "member", "service", "key", "version"),
+    "Nodes": ("serve", "status", "member", "service", "certificate", "key", "version"),
     "Data": ("backup", "restore", "verify", "trust", "import", "export"),
 }
 EPILOG = """

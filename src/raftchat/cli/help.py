@@ -9,6 +9,7 @@ import click
 
 NODE_OPTION_GROUPS = {
     "Usual options": ("--id", "--cluster", "--port", "--host", "--data-dir", "--join", "--config"),
+    "Joining": ("--join-token", "--join-token-file", "--peer-url"),
     "Access": ("--auth", "--local-admin", "--allow-origins"),
     "Single sign-on": (
         *("--oidc-issuer", "--oidc-client-id", "--oidc-client-secret-file", "--oidc-allowed-groups"),
@@ -16,7 +17,14 @@ NODE_OPTION_GROUPS = {
         *("--oidc-username-claim", "--oidc-name-claim", "--oidc-groups-claim", "--oidc-login-age"),
         *("--oidc-no-offline-access", "--oidc-former-issuer"),
     ),
-    "HTTPS and proxies": ("--tls-cert", "--tls-key", "--public-urls", "--trusted-proxies"),
+    "HTTPS and proxies": (
+        "--domain",
+        "--acme-directory",
+        "--tls-cert",
+        "--tls-key",
+        "--public-urls",
+        "--trusted-proxies",
+    ),
     "Outgoing calls": ("--ca-file", "--outgoing-proxy", "--outgoing-proxy-login-file", "--outgoing-proxy-resolves"),
     "Peer security": ("--cluster-key-file", "--peer-cert", "--peer-key", "--peer-ca"),
     "Limits": ("--max-upload", "--post-rate", "--connections-per-address", "--login-attempts", "--registrations"),

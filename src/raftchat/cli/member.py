@@ -17,6 +17,7 @@ EPILOG = """
 \b
 Examples:
   raft-chat member list
+  raft-chat member invite
   raft-chat member add 4 http://127.0.0.1:42379
   raft-chat member add 5 http://127.0.0.1:52379 --learner
   raft-chat member promote 5
@@ -28,6 +29,17 @@ token (RAFTCHAT_TOKEN_FILE or RAFTCHAT_TOKEN). Until then, run the command on a 
 
 Exit codes: 0 done, 1 refused, or no node answered, 2 wrong usage.
 """
+INVITED = """
+Run this on the new server, within an hour. Without systemd, write `serve` for
+`service install`. Keep it secret: whoever uses it first gets all messages."""
+LOCAL_ONLY = """
+This cluster listens only on loopback, so the token works only on this machine:
+  raft-chat serve --join-token TOKEN --port 22380
+For other machines, a single node first needs a URL that they reach. Put this
+machine's address in place of 10.0.0.1, restart the node, and invite again:
+  raft-chat service install --cluster http://10.0.0.1:12379
+  systemctl restart raft-chat
+Without systemd, start it with that --cluster."""
 NODE = Number(1, 2**62 - 1)
 
 
@@ -60,6 +72,20 @@ def list_members(url: str, as_json: bool) -> None:
     with api.exit_on_error():
         info = api.require_object(url, api.ask(url, "/raft"), *STATUS_FIELDS)
     click.echo(terminal.as_json(info["Members"]) if as_json else table(info))
+
+
+@member.command(
+    epilog=example("raft-chat member invite", "raft-chat member invite --json | jq -r .Token >join.token"),
+    short_help="Print the command with which one more server joins.",
+)
+@api.url_option
+@click.option("--json", "as_json", is_flag=True, help="Print the token as a JSON object.")
+def invite(url: str, as_json: bool) -> None:
+    """Print the command with which one more server joins. Its token works once, within an hour."""
+    with api.exit_on_error():
+        made = api.require_object(url, api.send(url, "/raft/join-tokens", "POST"), "Token", "LocalOnly")
+    click.echo(json.dumps(made) if as_json else f"raft-chat service install --join-token {made['Token']}")
+    click.echo(LOCAL_ONLY if made["LocalOnly"] else INVITED, err=True)
 
 
 @member.command(

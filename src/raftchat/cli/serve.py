@@ -15,6 +15,7 @@ import time
 from collections.abc import Iterator
 from datetime import timedelta
 from functools import partial
+from pathlib import Path
 from typing import TYPE_CHECKING, Any, TextIO
 from urllib.parse import urlsplit
 
@@ -22,7 +23,16 @@ import click
 
 from raftchat.certificates import BadCertificate, server_context
 from raftchat.cli import local_nodes
+from raftchat.cli.domain_options import check_ports, domain_options, with_domain
 from raftchat.cli.help import NodeCommand
+from raftchat.cli.join_options import (
+    join_options,
+    options_of_newcomer,
+    own_key,
+    refuse_with_token,
+    shared_options,
+    token_of,
+)
 from raftchat.cli.node_options import DEFAULT_CLUSTER, DEFAULT_PORT, data_dir_of, require_no_gaps
 from raftchat.cli.outgoing_options import check_outgoing, outgoing_options
 from raftchat.cli.param_types import Duration, GivenPath, Hosts, Networks, Number, PeerUrls, PublicUrls
@@ -36,18 +46,18 @@ from raftchat.cli.serve_options import (
     peer_options,
     store_options,
 )
-from raftchat.cli.settings import config_option, option, warn_of_unknown
+from raftchat.cli.settings import config_option, option, typed_values, warn_of_unknown
 from raftchat.cli.sign_on_options import check_sign_on, settings_of, sign_on_options
 from raftchat.config import AUTH_MODES, REQUEST_ELECTIONS_MIN, SEGMENT_HEADER_BYTES, SEGMENT_SIZE_END_BYTES, Config
 from raftchat.console import logs
 from raftchat.console.exits import CANNOT_START, DONE, NodeFailed
-from raftchat.datadir import identity, ownership
+from raftchat.datadir import identity, joined, ownership
 from raftchat.datadir.files import make_directory_durably
 from raftchat.datadir.lock import DirectoryLock
 from raftchat.ipc.transfer_progress import OnProgress
 from raftchat.peers import peer_port
 from raftchat.peers.listen import bind, is_loopback, is_name, shown
-from raftchat.peers.security import PeerSecurity
+from raftchat.peers.security import PeerFiles, PeerSecurity
 from raftchat.supervisor.supervisor import NodeSettings, run_node
 from raftchat.units import format_size
 
@@ -105,6 +115,7 @@ taken, another node's directory, a newer format, a permission), 4 corrupt data, 
     help="Never create a cluster: wait until the other nodes in --cluster have added this node. Without this flag, a "
     "node also joins their cluster if it already exists.",
 )
+@join_options
 @option(
     "--port", type=Number(0, 65535), default=DEFAULT_PORT, help="Port of the HTTP API and web client; 0: any free port."
 )
@@ -116,6 +127,7 @@ taken, another node's directory, a newer format, a permission), 4 corrupt data, 
     help="Addresses of the HTTP API, separated by commas; :: for all, 0.0.0.0 for all of IPv4. Commands that "
     "administer without a token need a loopback address among them: 10.0.0.1,127.0.0.1.",
 )
+@domain_options
 @option(
     "--tls-cert",
     type=GivenPath(dir_okay=False),
@@ -202,7 +214,27 @@ taken, another node's directory, a newer format, a permission), 4 corrupt data, 
     default="info",
     help="Lowest level that is logged.",
 )
+@click.pass_context
 def serve(
+    ctx: click.Context, /, join_token: str | None, join_token_file: str | None, peer_url: str | None, **options: Any
+) -> None:
+    """Run a node. This is the default command."""
+    token, peer_url = token_of(join_token, join_token_file, peer_url)
+    if token is not None:
+        refuse_with_token(list(typed_values(ctx)))
+        # The id is not known yet.
+        options["data_dir"] = options["data_dir"] or f"raft-chat-{token.digest[:8]}"
+    data_dir = options["data_dir"] = os.path.abspath(data_dir_of(options["data_dir"], options["node_id"]))
+    options["log_format"] = logs.choose_format(options["log_format"], sys.stderr)
+    if token is not None or os.path.exists(os.path.join(data_dir, joined.FILE_NAME)):
+        logs.setup("node", log_format=options["log_format"], level=options["log_level"])
+        with _failures_logged(0), _lock_directory(data_dir), ownership.as_node_failure(data_dir):
+            options |= options_of_newcomer(ctx, Path(data_dir), token, peer_url)
+    _run(shared_options(ctx), **with_domain(options, typed_values(ctx)))
+
+
+def _run(
+    shared: dict[str, dict[str, Any]],
     node_id: int,
     cluster: list[str],
     join: bool,
@@ -210,22 +242,19 @@ def serve(
     hosts: list[str],
     tls_cert: str | None,
     tls_key: str | None,
-    data_dir: str | None,
+    data_dir: str,
     backup_dir: str | None,
     workers: int,
     cluster_key_file: str | None,
     peer_cert: str | None,
     peer_key: str | None,
     peer_ca: str | None,
-    log_format: str | None,
+    log_format: str,
     log_level: str,
     **limits: Any,
 ) -> None:
-    """Run a node. This is the default command."""
     check_id(node_id, cluster)
-    data_dir = os.path.abspath(data_dir_of(data_dir, node_id))
     config = _config(backup_dir=backup_dir_of(backup_dir, data_dir), **settings_of(limits))
-    log_format = logs.choose_format(log_format, sys.stderr)
     shows_bar = log_format == "text" and logs.is_coloured(sys.stderr)
     logs.set_node_id(node_id)
     logs.setup("node", log_format=log_format, level=log_level)
@@ -239,6 +268,11 @@ def serve(
         if tls is not None:
             server_context(*tls)
         with _lock_directory(data_dir) as lock:
+            check_ports(config)
+            if not security.authenticates:
+                with ownership.as_node_failure(data_dir):
+                    peer_files = PeerFiles(cluster_key=own_key(data_dir, cluster))
+                security = peer_files.load()
             peer, http = _bind_and_initialize(data_dir, node_id, cluster, hosts, port, security, join=join)
             scheme = "http" if tls is None else "https"
             settings = NodeSettings(
@@ -256,6 +290,7 @@ def serve(
                 log_level=log_level,
                 environ=os.environ,
                 peer_files=peer_files,
+                shared=shared,
                 tls=tls,
                 on_progress=progress_bar("Receiving", sys.stderr) if shows_bar else None,
             )
@@ -333,17 +368,18 @@ def _config(election_timeout: int, heartbeat_interval: int, request_timeout: int
 
 @contextlib.contextmanager
 def _failures_logged(node_id: int) -> Iterator[None]:
-    """Log why the node cannot run, and exit with the matching code."""
+    """Log why the node cannot run, and exit with the matching code. `node_id` is 0 until a newcomer has one."""
+    name = f"Node {node_id}" if node_id else "This node"
     try:
         yield
     except NodeFailed as failure:
         reason, *steps = str(failure).split("\n")
-        log.critical("Node %d ends: %s", node_id, reason)
+        log.critical("%s ends: %s", name, reason)
         for step in steps:
             log.critical("%s", step)
         raise SystemExit(failure.code) from None
     except BadCertificate as bad:
-        log.critical("Node %d ends: %s", node_id, bad)
+        log.critical("%s ends: %s", name, bad)
         raise SystemExit(CANNOT_START) from None
 
 

@@ -17,10 +17,15 @@ import click
 
 from raftchat import text_files
 from raftchat.cli import output, systemd
+from raftchat.cli.join_options import JOIN_OPTIONS, refuse_with_token, require_empty, token_of
+from raftchat.cli.joining import Join
 from raftchat.cli.param_types import GivenPath
 from raftchat.cli.serve import check_id, serve
 from raftchat.cli.settings import normalized_name
 from raftchat.console.exits import NodeFailed
+from raftchat.datadir import joined
+from raftchat.datadir.ownership import as_node_failure
+from raftchat.join_token import JoinToken
 from raftchat.peers import key_file
 
 START_WAIT_S = 8.0
@@ -34,14 +39,15 @@ CONFIG_HEAD = "# `raft-chat serve --help` explains the options. After a change: 
 EPILOG = f"""
 \b
 Examples:
-  raft-chat service install --host 0.0.0.0 --port 12380 --auth required
-  raft-chat service install --id 2 --cluster … --cluster-key-file cluster.key
+  raft-chat service install --domain chat.example.org \\
+    --cluster http://10.0.0.1:12379
+  raft-chat service install --join-token rcjoin-…
   raft-chat service install --workers 2      later: change one option
 
 \b
 Files:
   {systemd.CONFIG!s:32}the node's options
-  {systemd.KEY!s:32}a copy of --cluster-key-file
+  {systemd.KEY!s:32}the cluster key, if it was given or received
   {systemd.DATA!s:32}the default of --data-dir
   {systemd.BACKUPS!s:32}the backups of the last seven nights
 """
@@ -50,7 +56,8 @@ Files:
 def _as_typed(option: click.Option) -> click.Option:
     """A node's option without default and conversion, so that the file gets `30d` and not milliseconds."""
     kind = option.type if isinstance(option.type, GivenPath) else None
-    return click.Option(option.opts, type=kind, is_flag=option.is_flag, hidden=True)
+    envvar = option.envvar if option.opts[0].removeprefix("--") in JOIN_OPTIONS else None
+    return click.Option(option.opts, type=kind, is_flag=option.is_flag, hidden=True, envvar=envvar)
 
 
 @click.group(epilog=EPILOG)
@@ -72,11 +79,18 @@ def install(dry_run: bool, **given: str | bool | None) -> None:
     """
     with _as_click_error():
         stored, named = _stored(), _named(given)
+        token, peer_url = token_of(*(named.pop(name, None) for name in JOIN_OPTIONS))
         options = {"data-dir": str(systemd.DATA)} | stored | named
         _check(options)
-        key = _key(named["cluster-key-file"]) if "cluster-key-file" in named else None
-        if key is not None:
-            options["cluster-key-file"] = str(systemd.KEY)
+        secrets, join = {}, None
+        if token is not None:
+            refuse_with_token(list(named))
+            if (join := _join(token, peer_url, options["data-dir"], dry_run=dry_run)) is not None:
+                options, secrets = options | join.run() | named, join.files
+                _check(options)
+                output.echo(f"This server is node {options['id']} of the cluster.")
+        elif "cluster-key-file" in named:
+            secrets[systemd.KEY], options["cluster-key-file"] = _key(named["cluster-key-file"]), str(systemd.KEY)
         texts = systemd.units(options["data-dir"])
         if options != stored:
             lines = [f"{name} = {json.dumps(value, ensure_ascii=False)}\n" for name, value in options.items()]
@@ -85,7 +99,7 @@ def install(dry_run: bool, **given: str | bool | None) -> None:
             for path, text in texts.items():
                 click.echo(f"==> {path}\n{text}")
         else:
-            _install(texts, key, Path(options["data-dir"]))
+            _install(texts, secrets, Path(options["data-dir"]), join)
 
 
 @service.command(epilog="\b\nExamples:\n  raft-chat service uninstall", short_help="Remove the service; keep the data.")
@@ -151,6 +165,22 @@ def _check(options: dict[str, Any]) -> None:
     check_id(values["id"], values["cluster"])
 
 
+def _join(token: JoinToken, peer_url: str | None, data_dir: str, *, dry_run: bool) -> Join | None:
+    """None: this token has installed the node already. Checks first all that could fail after the token is used."""
+    if dry_run:
+        raise click.UsageError("--dry-run cannot show the files without using up the token")
+    _require_installable()
+    state = joined.load(systemd.CONFIG.parent)
+    if state is not None and state.options and state.token == token.digest:
+        return None
+    with as_node_failure(data_dir):
+        require_empty(data_dir)
+    systemd.units(data_dir)
+    systemd.create_owned_directory(Path(data_dir), systemd.account())
+    systemd.make_directory(systemd.CONFIG.parent)
+    return Join(systemd.CONFIG.parent, token, peer_url)
+
+
 def _key(path: str) -> bytes:
     """The file's content, once it is known to hold keys. It may belong to the user who copied it to this machine."""
     try:
@@ -169,26 +199,32 @@ def _require_root_and_systemd() -> None:
         raise click.ClickException("This machine has no systemd. Let its service manager run `raft-chat serve`.")
 
 
-def _install(texts: dict[Path, str], key: bytes | None, data_dir: Path) -> None:
+def _require_installable() -> None:
     _require_root_and_systemd()
     unit = systemd.UNIT_DIRECTORY / systemd.NODE
     if unit.exists() and str(systemd.CONFIG) not in unit.read_text(errors="replace"):
         raise click.ClickException(
             f"{unit} was not written by this command. Move it away, and give its options to this command."
         )
+
+
+def _install(texts: dict[Path, str], secrets: dict[Path, bytes], data_dir: Path, join: Join | None) -> None:
+    _require_installable()
     # An operator may have disabled one of those that are there.
     new = [name for name in (systemd.NODE, systemd.TIMER) if not (systemd.UNIT_DIRECTORY / name).exists()]
     user = systemd.account()
     for directory in (data_dir, systemd.BACKUPS):
         systemd.create_owned_directory(directory, user)
-    contents = {path: text.encode() for path, text in texts.items()} | ({systemd.KEY: key} if key else {})
+    contents = secrets | {path: text.encode() for path, text in texts.items()}
     for path, data in contents.items():
-        only_for = user if path == systemd.KEY else None
+        only_for = user if path in secrets else None
         if path.exists() and path.read_bytes() != data:
             systemd.write(Path(f"{path}.old"), path.read_bytes(), only_for)
             output.echo(f"Kept the previous file as {path}.old")
         systemd.write(path, data, only_for)
         output.echo(f"Wrote {path}")
+    if join is not None:
+        join.finish()
     if new:
         systemd.run("systemctl", "enable", *new)
     if systemd.is_running():

@@ -46,6 +46,12 @@ class Setting(click.Option):
             return str(ctx.meta[_PLACES][self.name])
         return f"{hint} (from {self.envvar} in the environment)" if source is ParameterSource.ENVIRONMENT else hint
 
+    def consume_value(self, ctx: click.Context, opts: Mapping[str, Any]) -> tuple[Any, ParameterSource]:
+        value, source = super().consume_value(ctx, opts)
+        if source is not ParameterSource.DEFAULT:
+            typed_values(ctx)[_key(self)] = value
+        return value, source
+
     def type_cast_value(self, ctx: click.Context, value: Any) -> Any:
         if self.is_flag and isinstance(value, int):
             value = str(value)
@@ -53,6 +59,12 @@ class Setting(click.Option):
             return super().type_cast_value(ctx, value)
         except (TypeError, AttributeError):  # A value of TOML that no command line can give: a list, a table, a date.
             raise click.BadParameter(f"{value!r} has the wrong type: write one number or text", ctx, self) from None
+
+
+def typed_values(ctx: click.Context) -> dict[str, Any]:
+    """The options that were set, by their names in the TOML file, before any conversion."""
+    values: dict[str, Any] = ctx.meta.setdefault("raftchat.typed", {})
+    return values
 
 
 def option(name: str, *names: str, **attributes: Any) -> Callable[[F], F]:

@@ -22,6 +22,8 @@ stream, and the functions encode and decode bodies.
 | RIGHT     | worker | as ATTEMPT; the context is ignored: the password was right |
 | SIGNAL    | both   | u8 ordered, then bytes for all workers of the cluster (peers/signal_relay.py) |
 | FILES     | worker | u64 context, JSON (file_requests.py): store, read or check a file |
+| JOIN_PORT | worker | u64 context: STATUS_IS then has what a join token needs (node/newcomers.py) |
+| JOIN      | both   | u64 context, JSON (join_requests.py): a newcomer's request, and the worker's answer |
 | HELLO     | raft   | JSON: log directory, node id, epoch, path of the snapshot to begin from (null: none) |
 | SEGMENT   | raft   | u64 sequence, u64 base index, u64 revision |
 | INDEXED   | raft   | u64 sequence: the index of this sealed segment can be used |
@@ -85,6 +87,7 @@ class FrameType(IntEnum):
     BEGIN = 11
     PROPOSE_KEYED = 12
     SUSPECT = 13
+    JOIN_PORT = 14
     HELLO = 16
     SEGMENT = 17
     COMMIT = 18
@@ -98,6 +101,7 @@ class FrameType(IntEnum):
     CHANGED = 26
     ATTEMPTED = 27
     SIGNAL = 40
+    JOIN = 41
     FILES = 44
     FILES_ARE = 45
 

@@ -24,6 +24,7 @@ from raftchat.chat.conversation.commands import KIND_PIN
 from raftchat.chat.feature_level import KIND_LEVEL
 from raftchat.chat.health import KIND_HEALTH
 from raftchat.chat.hooks.commands import KIND_DELIVERIES
+from raftchat.chat.join_tokens import KIND_JOIN_TOKEN
 from raftchat.chat.messages.leftovers import KIND_FORGET
 from raftchat.chat.rooms.access_commands import KIND_ACCESS
 from raftchat.chat.rooms.direct import KIND_DIRECT
@@ -60,6 +61,7 @@ _NEITHER_HOLD_NOR_REMOVE = frozenset(
         KIND_BOT_PASS,
         KIND_PUSH_WARNING,
         KIND_HEALTH,
+        KIND_JOIN_TOKEN,
     )
 )
 _WITHOUT_TEXT = _NEITHER_HOLD_NOR_REMOVE | {_log.KIND_REMOVE_ROOM, KIND_DELETE, KIND_ACCESS, KIND_FORGET, KIND_TRASH}

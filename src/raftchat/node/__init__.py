@@ -13,6 +13,7 @@ Does not know HTTP, nor what an entry means, apart from membership and idempoten
     recovery            a member that may have lost data
     step_down           voluntary leadership transfers
     membership/         adding and removing members
+    newcomers           servers that join by a token
     files/              uploaded files
     repair/             repairs damaged files from the other members; the scrub
     maintenance_thread  runs `maintenance/` beside the event loop

@@ -53,6 +53,7 @@ from raftchat.node.membership import rules
 from raftchat.node.membership.cluster_list import ClusterList
 from raftchat.node.membership.existing_cluster import ExistingCluster
 from raftchat.node.membership.removal import RemovalDetector
+from raftchat.node.newcomers import Newcomers
 from raftchat.node.open_directory import OpenDirectory, open_directory
 from raftchat.node.process_exit import exit_cleanly, exit_with_error
 from raftchat.node.recovery import Recovery
@@ -210,6 +211,9 @@ class RaftProcess:
         self._peers = Peers(
             self._config, node, events, random, _log.parse_batch, snapshot_files, new_throttle, self._security
         )
+        shared = child.settings.get("shared", {})
+        newcomers = Newcomers(opened.identity.cluster_id, self._security, shared, self._workers.ask_to_admit)
+        self._peers.join_port, self._workers.describe_join_port = newcomers.port, newcomers.describe
         self._reports = MemberReports(self._config, child.node_id, self._status, self._peers, self._loop.call_later)
         self._signals = SignalRelay(self._raft, self._peers, self._workers.signal)
         self._workers.on_signal = self._signals.from_worker

@@ -38,6 +38,7 @@ class Vitals:
         self._certificates = certificates
         self._store = store
         self._options = {"Auth": config.auth, "Cluster": ",".join(cluster), "SignOn": _sign_on_digest(config)}
+        self._options["Domain"] = config.domain and f"{config.domain} {config.acme_directory}"
         self._trend = DiskTrend(data_dir, config.disk_sample_interval_ms)
         self._from_files = self._read()
 

@@ -9,6 +9,7 @@ import socket
 from collections import Counter
 from collections.abc import Callable, Sequence
 from functools import partial
+from itertools import count
 from math import inf
 from typing import Any, cast
 
@@ -34,6 +35,7 @@ from raftchat.node.driver import Driver
 from raftchat.node.login_attempts import LoginLimiter
 from raftchat.node.read_marks import ReadMarks
 from raftchat.node.request_queue import Client
+from raftchat.peers.join_port import CONNECTIONS_MAX
 
 log = logging.getLogger(__name__)
 
@@ -78,6 +80,7 @@ class Workers:
         self.on_files: Callable[[dict[str, Any], Callable[[Holding, bytes], None]], None] = lambda request, reply: (
             reply(Holding.FAILED, b"")
         )
+        self.describe_join_port: Callable[[], bytes] = lambda: b"{}"
         self.read_marks = ReadMarks(
             config, self.propose, lambda s, then: asyncio.get_running_loop().call_later(s, then)
         )
@@ -122,6 +125,12 @@ class Workers:
     def signal(self, payload: bytes) -> None:
         for worker in self._workers:
             worker.signal(payload)
+
+    def ask_to_admit(self, request: bytes, reply: Callable[[bytes], None]) -> bool:
+        """See `newcomers.AskWorker`."""
+        if self._workers:
+            self._workers[0].ask_to_admit(request, reply)
+        return bool(self._workers)
 
     def counters(self) -> dict[str, int | float]:
         """Sums over all workers since the node was started."""
@@ -195,6 +204,9 @@ class Worker(asyncio.Protocol):
         self._urgent = False
         """`_out` holds a frame that must not be delayed."""
         self._flush_timer: asyncio.TimerHandle | None = None
+        self._admissions: dict[int, Callable[[bytes], None]] = {}
+        """By context, the callbacks for its answers to newcomers."""
+        self._contexts = count()
 
     # asyncio.Protocol
 
@@ -202,9 +214,8 @@ class Worker(asyncio.Protocol):
         self._transport = cast("asyncio.Transport", transport)
 
     def data_received(self, data: bytes) -> None:
-        requests, attempts = self._workers.requests, self._workers.attempts
+        requests = self._workers.requests
         assert requests is not None
-        assert attempts is not None
         try:
             for kind, body in self._reader.feed(data):
                 if kind == FrameType.PROPOSE:
@@ -220,39 +231,62 @@ class Worker(asyncio.Protocol):
                     self._asked_s = self._loop.time()
                     if requests.read(self, frames.decode_u64(body), self._workers.now_ms()):
                         self._workers.on_input()
-                elif kind == FrameType.CHANGE:
-                    requests.change(self, *frames.decode_change(body))
-                    self._workers.on_input()
-                elif kind == FrameType.COUNTERS:
-                    self.counters = frames.decode_counters(body)
-                elif kind == FrameType.STATUS:
-                    self._send_status(frames.decode_u64(body), self._workers.status())
-                elif kind == FrameType.VIEW:
-                    self._workers.view(partial(self._send_status, frames.decode_u64(body)))
-                elif kind == FrameType.ATTEMPT:
-                    context, account, address, near = frames.decode_attempt(body)
-                    attempts.ask(LoginSource(account, address, near), partial(self._send_attempt_answer, context))
-                elif kind == FrameType.RIGHT:
-                    attempts.right(LoginSource(*frames.decode_attempt(body)[1:]))
-                elif kind == FrameType.SIGNAL:
-                    self._workers.on_signal(*frames.decode_signal(body))
-                elif kind == FrameType.FILES:
-                    context, request = file_requests.decode_request(body)
-                    self._workers.on_files(request, partial(self._send_files_answer, context))
-                elif kind == FrameType.BAD_INDEX:
-                    self._workers.on_bad_index(frames.decode_u64(body))
-                elif kind == FrameType.SUSPECT:
-                    suspects.add(os.fsdecode(bytes(body)))
-                elif kind == FrameType.BEGIN:
-                    self._workers.begin(self)
-                elif kind == FrameType.SERVING:
-                    self._workers.on_serving(self.number)
                 else:
-                    raise BadFrame(f"unknown type {kind}")
+                    self._take_rare(kind, body)
         except BadFrame as error:
             log.error("A worker sent a bad frame, disconnecting it: %s", error, extra={"worker": self.number})
             assert self._transport is not None
             self._transport.abort()
+
+    def _take_rare(self, kind: int, body: memoryview) -> None:
+        """All frames but those of posts and reads. Raises BadFrame."""
+        workers = self._workers
+        assert workers.requests is not None
+        assert workers.attempts is not None
+        match kind:
+            case FrameType.SIGNAL:
+                workers.on_signal(*frames.decode_signal(body))
+            case FrameType.CHANGE:
+                workers.requests.change(self, *frames.decode_change(body))
+                workers.on_input()
+            case FrameType.COUNTERS:
+                self.counters = frames.decode_counters(body)
+            case FrameType.STATUS:
+                self._send_status(frames.decode_u64(body), workers.status())
+            case FrameType.VIEW:
+                workers.view(partial(self._send_status, frames.decode_u64(body)))
+            case FrameType.ATTEMPT:
+                context, account, address, near = frames.decode_attempt(body)
+                workers.attempts.ask(LoginSource(account, address, near), partial(self._send_attempt_answer, context))
+            case FrameType.RIGHT:
+                workers.attempts.right(LoginSource(*frames.decode_attempt(body)[1:]))
+            case FrameType.FILES:
+                context, request = file_requests.decode_request(body)
+                workers.on_files(request, partial(self._send_files_answer, context))
+            case FrameType.JOIN_PORT:
+                self._send_status(frames.decode_u64(body), workers.describe_join_port())
+            case FrameType.JOIN:
+                context, answer = frames.decode_numbered(body)
+                if (reply := self._admissions.pop(context, None)) is not None:
+                    reply(bytes(answer))
+            case FrameType.BAD_INDEX:
+                workers.on_bad_index(frames.decode_u64(body))
+            case FrameType.SUSPECT:
+                suspects.add(os.fsdecode(bytes(body)))
+            case FrameType.BEGIN:
+                workers.begin(self)
+            case FrameType.SERVING:
+                workers.on_serving(self.number)
+            case _:
+                raise BadFrame(f"unknown type {kind}")
+
+    def ask_to_admit(self, request: bytes, reply: Callable[[bytes], None]) -> None:
+        # Anybody can ask, so a worker that hangs must not collect requests without end. The newcomer asks again.
+        if len(self._admissions) >= CONNECTIONS_MAX:
+            return
+        self._admissions[context := next(self._contexts)] = reply
+        self.put(frames.encode_numbered(FrameType.JOIN, context, request))
+        self.flush()
 
     def _send_status(self, context: int, status: bytes) -> None:
         self.put(frames.encode_status_is(context, status))

@@ -170,7 +170,7 @@ class Incoming(asyncio.Protocol):
         tls: Tls | None = None,
     ) -> None:
         """`on_refused(self, kind, reason)` reports a refused handshake or a bad frame. `on_snapshot(welcome, transport,
-        tls)` takes over a connection for a snapshot or files, and must send the handshake's reply."""
+        tls)` takes over a connection for a snapshot, files or a join, and must send the handshake's reply."""
         self._tls = tls
         self.peer = 0
         self.host = ""
@@ -243,7 +243,7 @@ class Incoming(asyncio.Protocol):
         if isinstance(outcome, handshake.Welcome):
             outcome, self._tls = begin_tls(outcome, self._tls)
         match outcome:
-            case handshake.Welcome(target=handshake.SNAPSHOT | handshake.FILES) as welcome:
+            case handshake.Welcome(target=handshake.SNAPSHOT | handshake.FILES | handshake.JOIN) as welcome:
                 transport, self._transport = self._transport, None
                 self._on_snapshot(welcome, transport, self._tls)
                 self.connection_lost(None)

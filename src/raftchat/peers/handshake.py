@@ -41,6 +41,7 @@ Both sides are fed bytes and say what to write; sockets, timers and randomness a
 
 from __future__ import annotations
 
+import ssl
 from collections.abc import Callable, Container
 
 import h11
@@ -50,6 +51,7 @@ from raftchat.peers.handshake_messages import (
     CHALLENGE,
     CLUSTER,
     FILES,
+    JOIN,
     LOOKS_FOR_ITS_CLUSTER,
     NONCE,
     NOT_MEMBER_AT,
@@ -80,7 +82,7 @@ from raftchat.peers.handshake_messages import (
 from raftchat.peers.key_proof import ACCEPTED, DIALLED, NONCE_SIZE_BYTES, ClusterKey, ClusterKeys
 
 __all__ = ["CLUSTER", "RAFT", "SNAPSHOT", "Accepted", "Answered", "Continue", "Dialled", "HandshakeFailed", "Refused"]
-__all__ += ["FILES", "ClusterInfo", "Welcome"]
+__all__ += ["FILES", "JOIN", "ClusterInfo", "Welcome"]
 
 ANSWER_SIZE_MAX_BYTES = 1 << 20
 
@@ -242,10 +244,12 @@ class Accepted:
         nonce: bytes = b"",
         process: int = 0,
         process_at: Callable[[int, Announcement | None], int] = lambda node, announcement: 0,
+        for_newcomers: Callable[[], ssl.SSLContext] | None = None,
     ) -> None:
         """`members()`: the nodes of every configuration that may be in force. `describe()`: the answer to `GET
         /raft/cluster`. `process_at(node, announcement)`: the process that answers at that member's URL, 0 if unknown.
-        The other arguments are as in `Dialled`."""
+        `for_newcomers()`: the context for servers with a join token. The other arguments are as in `Dialled`."""
+        self._for_newcomers = for_newcomers
         self._process = process
         self._process_at = process_at
         assert keys is None or len(nonce) == NONCE_SIZE_BYTES
@@ -293,16 +297,18 @@ class Accepted:
             raise HandshakeFailed("the connection was closed before a request")
         headers, target = fields(event), event.target.decode("ascii", "replace")
         self._wants_body = event.method != b"HEAD"
-        if target not in (RAFT, SNAPSHOT, CLUSTER, FILES):
+        if target not in (RAFT, SNAPSHOT, CLUSTER, FILES, JOIN):
             return self._refuse(404, "This port is for the members of the cluster; the HTTP API is on --port.", "path")
         if event.method != b"GET":
             return self._refuse(405, "Use GET with an upgrade to raft-chat/1.", "method", [("Allow", "GET")])
-        if (unproved := self._authenticate(event, target)) is not None:
+        if target != JOIN and (unproved := self._authenticate(event, target)) is not None:
             return unproved
         if target == CLUSTER:
             return Answered(self._answer(200, self._describe(), "application/json"))
         if headers.get(b"upgrade") != PROTOCOL.encode() or event.http_version != b"1.1":
             return self._refuse(426, "This port speaks raft-chat/1 only.", "upgrade", [("Upgrade", PROTOCOL)])
+        if target == JOIN:
+            return self._welcome_newcomer()
         return self._refusal_of(headers, target) or self._welcome(headers, target)
 
     # Authentication
@@ -418,6 +424,14 @@ class Accepted:
             self._key.session(transcript) if self._key is not None else None,
             tls,
         )
+
+    def _welcome_newcomer(self) -> Welcome | Refused:
+        """Its token is checked inside TLS."""
+        if self._for_newcomers is None:
+            return self._refuse(403, "This node takes no join tokens.", "join")
+        headers = [("Connection", "Upgrade"), ("Upgrade", PROTOCOL)]
+        reply = self._http.send(h11.InformationalResponse(status_code=101, headers=headers))
+        return Welcome(0, reply or b"", b"", JOIN, tls=self._for_newcomers())
 
     def _other_cluster(self, theirs: str, is_new: bool) -> tuple[int, str, str]:
         """Status, text and kind of the refusal for another cluster id. A new node finds its cluster by itself."""

@@ -20,6 +20,8 @@ RAFT, SNAPSHOT, CLUSTER = "/raft", "/raft/snapshot", "/raft/cluster"
 """Request targets: frames (`codec.py`), a snapshot (`snapshot_protocol.py`), the members (`cluster_info.py`)."""
 FILES = "/raft/files"
 """From feature level 2 on, the request target for uploaded files (`file_transfer.py`)."""
+JOIN = "/raft/join"
+"""The request target of a server that has a join token, and no key yet (`join_port.py`)."""
 LOOKS_FOR_ITS_CLUSTER = "looks for its cluster"
 """A harmless `Refused.kind`: one of the two nodes is new and has not found its cluster yet."""
 REFUSAL_TEXT_MAX_BYTES = 1000

@@ -15,12 +15,12 @@ from functools import cached_property
 from hashlib import sha256
 
 from raftchat.certificates import load_pem
+from raftchat.join_token import FINGERPRINT_SIZE_BYTES
 
 SERVER_NAME = "raft-chat"
 """`ssl` wants a name from the side that dials. Nobody checks it."""
 ENCRYPTED_LEVEL = 4
 """At this feature level, all members can encrypt."""
-FINGERPRINT_SIZE_BYTES = 16
 
 
 class KeyTls:

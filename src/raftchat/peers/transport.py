@@ -27,6 +27,7 @@ from raftchat.peers.connection import BAD_FRAME, Incoming, Outgoing, connect, tu
 from raftchat.peers.dialler import Dialler
 from raftchat.peers.file_transfer import FileServer
 from raftchat.peers.handshake_messages import LOOKS_FOR_ITS_CLUSTER
+from raftchat.peers.join_port import JoinPort
 from raftchat.peers.key_tls import ENCRYPTED_LEVEL
 from raftchat.peers.peer_port import LoopbackWarning
 from raftchat.peers.security import PeerSecurity
@@ -114,7 +115,8 @@ class Peers:
         self._levels: dict[int, int] = {}
         """Highest feature level that each peer understands, by its last handshake."""
         self.file_server: FileServer | None = None
-        """Set once, before `start`."""
+        self.join_port: JoinPort | None = None
+        """Both are set once, before `start`."""
         self.dropped_frames = 0
         self.sent_bytes = 0
 
@@ -252,6 +254,7 @@ class Peers:
             self._security.nonce(),
             self._process,
             self._process_at,
+            None if self.join_port is None else self.join_port.context,
         )
         connection = Incoming(
             self._config,
@@ -316,6 +319,10 @@ class Peers:
     def _take_over(self, welcome: handshake.Welcome, transport: asyncio.Transport, tls: Tls | None) -> None:
         if welcome.target == handshake.SNAPSHOT:
             self._send_snapshot(welcome, transport, tls)
+        elif welcome.target == handshake.JOIN:
+            assert self.join_port is not None
+            assert tls is not None
+            self.join_port.take(transport, tls)
         else:
             assert self.file_server is not None
             self.file_server.take(welcome, transport, tls)

@@ -42,28 +42,45 @@ class HttpServer(uvicorn.Server):
         self._on_started = on_started
         self._tls = tls
         self._stop_requested = asyncio.Event()
-        self._handshake_timeout_s = services.config.tls_handshake_timeout_ms / 1000 if tls is not None else None
+        self._handshake_timeout_s = services.config.tls_handshake_timeout_ms / 1000
+        self._closable: list[asyncio.Server] = []
 
     async def startup(self, sockets: list[socket.socket] | None = None) -> None:
         """Like uvicorn's startup on existing sockets, but with our TLS handshake timeout instead of one minute."""
         assert sockets is not None
+        self.servers = await self._listen(sockets, self._tls)
+        self.started = True
+        self._on_started()
+
+    async def open_port(self, sockets: list[socket.socket], tls: ssl.SSLContext) -> None:
+        """Also serve these sockets of one port, until `close_port`."""
+        self._closable = await self._listen([] if self.should_exit else sockets, tls)
+
+    def close_port(self, port: int) -> None:
+        """Refuse new connections there, and end the open ones as a shutdown does."""
+        for server in self._closable:
+            server.close()
+        self._closable = []
+        for connection in list(self.server_state.connections):
+            if isinstance(connection, HttpProtocol | SocketProtocol) and (connection.server or ("", 0))[1] == port:
+                connection.shutdown()
+
+    async def _listen(self, sockets: list[socket.socket], tls: ssl.SSLContext | None) -> list[asyncio.Server]:
         loop, config = asyncio.get_running_loop(), self.config
         assert isinstance(config.http, type)
         assert issubclass(config.http, HttpProtocol)
         protocol = partial(config.http, config=config, server_state=self.server_state, app_state={}, _loop=loop)
-        self.servers = [
+        return [
             await loop.create_server(
                 protocol,
                 sock=sock.dup() if number else sock,
-                ssl=self._tls,
+                ssl=tls,
                 backlog=config.backlog,
-                ssl_handshake_timeout=self._handshake_timeout_s,
+                ssl_handshake_timeout=None if tls is None else self._handshake_timeout_s,
             )
             for sock in sockets
             for number in range(_ACCEPTS_PER_TURN)
         ]
-        self.started = True
-        self._on_started()
 
     async def main_loop(self) -> None:
         """Ends as soon as `stop` is called. uvicorn looks only ten times a second."""
@@ -78,7 +95,7 @@ class HttpServer(uvicorn.Server):
 
     async def shutdown(self, sockets: list[socket.socket] | None = None) -> None:
         """uvicorn's gives the clients a tenth of a second, even if there are none."""
-        for server in self.servers:
+        for server in (*self.servers, *self._closable):
             server.close()
         for sock in sockets or ():
             sock.close()

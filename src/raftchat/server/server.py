@@ -25,7 +25,11 @@ from raftchat.datadir.ownership import snapshots_directory
 from raftchat.datadir.snapshot import newest_tables
 from raftchat.ipc.event_loop import serve_socket
 from raftchat.ipc.frames import Hello
+from raftchat.server.admission import Admissions
 from raftchat.server.app import App
+from raftchat.server.domain.http_port import HttpPort
+from raftchat.server.domain.https_port import HttpsPort
+from raftchat.server.domain.ordering import Ordering
 from raftchat.server.fast_path.http_protocol import HttpProtocol
 from raftchat.server.files.worker_files import WorkerFiles
 from raftchat.server.health.watch import HealthWatch
@@ -58,6 +62,7 @@ from raftchat.server.websocket.frames import HeartbeatFrame
 log = logging.getLogger(__name__)
 
 _SWEEP_INTERVAL_S = 1.0
+_OF_ONE_WORKER = (Purging, Refreshing, HealthWatch, TrashExpiry, Ordering, HttpPort)
 
 
 class WorkerServer:
@@ -103,6 +108,7 @@ class WorkerServer:
             signal=lambda payload: self._signals.received(payload),
             turn=replica.advance,
             lost=self._on_lost,
+            join=lambda context, request: Admissions.of(self._services).answer(context, request),
         )
         self._link = RaftLink(config, self._loop, pending, listener)
         self._signals: Signals = Signals(self._link, replica)
@@ -146,9 +152,10 @@ class WorkerServer:
         `url`: the node's address, given to the one worker that logs the setup link.
         """
         await serve_socket(lambda: self._link, ipc)
-        tasks = [self._loop.create_task(each) for each in (self._sweep(), self._send_heartbeats())]
+        https = HttpsPort(self._services, self._server)
+        tasks = [self._loop.create_task(each) for each in (self._sweep(), self._send_heartbeats(), https.run())]
         if self._is_primary:
-            jobs = (self._sender, *(job(self._services) for job in (Purging, Refreshing, HealthWatch, TrashExpiry)))
+            jobs = (self._sender, *(job(self._services) for job in _OF_ONE_WORKER))
             tasks += [self._loop.create_task(job.run()) for job in jobs]
         if url:
             tasks.append(self._loop.create_task(announce_setup(self._services, url)))

@@ -68,6 +68,8 @@ class NodeSettings:
     cluster: Sequence[str] = ()
     """The peer URLs of --cluster in id order; "" for a removed node. Empty: not compared."""
     peer_files: PeerFiles = field(default_factory=PeerFiles)
+    shared: Mapping[str, Mapping[str, Any]] = field(default_factory=dict)
+    """What a server gets that joins by a token (`node/newcomers.py`), without the cluster key."""
     tls: tuple[str, str] | None = None
     """Paths of the HTTPS certificate and its key; None: plain HTTP."""
     on_progress: OnProgress | None = None
@@ -209,8 +211,10 @@ class Supervisor:
     def _raft_settings(self) -> dict[str, Any]:
         files = dataclasses.asdict(self._settings.peer_files)
         peers = {name: self._copies.path_of(path) for name, path in files.items()}
+        shared, key = self._settings.shared, {"cluster-key-file": peers["cluster_key"]} if peers["cluster_key"] else {}
         return {
             "peers": peers,
+            "shared": {**shared, "files": {**shared.get("files", {}), **key}},
             "progress_bar": self._settings.on_progress is not None,
             "cluster": self._settings.cluster,
             "damage": self._repair and {"path": self._repair.damage.path, "is_fatal": self._repair.damage.is_fatal},

@@ -77,11 +77,16 @@ def _require_runnable(uid: int, gid: int) -> None:
         ) from None
 
 
+def make_directory(path: Path) -> None:
+    """For all to read, whatever the umask."""
+    if not path.exists():
+        path.mkdir(parents=True)
+        path.chmod(0o755)
+
+
 def write(path: Path, data: bytes, only_for: pwd.struct_passwd | None = None) -> None:
     """Replace the file in one step."""
-    if not path.parent.exists():
-        path.parent.mkdir(parents=True)
-        path.parent.chmod(0o755)
+    make_directory(path.parent)
     with tempfile.NamedTemporaryFile(dir=path.parent, prefix=f".{path.name}.", delete=False) as file:
         file.write(data)
         file.flush()

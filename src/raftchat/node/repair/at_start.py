@@ -100,7 +100,7 @@ def _try_until(deadline_s: float, repair: _Repair) -> RepairOutcome:
         pause_s = min(2 * pause_s, RETRY_MAX_S)
 
 
-def _newest_membership(data_dir: str, own: Identity) -> Membership:
+def newest_membership(data_dir: str, own: Identity) -> Membership:
     """Of those that can be read. A later one may lie behind the damage."""
     membership, index = Membership(own.members), 0
     for path in snapshot.paths(snapshots_directory(data_dir)):
@@ -125,7 +125,7 @@ class _Repair:
         self._own = own
         self._security = security
         self._suspect = suspect
-        membership = _newest_membership(data_dir, own)
+        membership = newest_membership(data_dir, own)
         self._voters = len(membership.voters)
         self._urls = {node: url for node, url in enumerate(cluster, 1) if url} | dict(membership.members)
         self._urls.pop(own.member_id, None)

@@ -18,7 +18,17 @@ from raftchat.server.http.query import Query
 from raftchat.server.services.services import Services
 
 _ACCOUNTS = b"/users/"
-_ADMINISTRATIVE = frozenset((b"/audit", b"/raft", b"/retention", b"/team/health", b"/team/trash"))
+_ADMINISTRATIVE = frozenset(
+    (
+        b"/audit",
+        b"/raft",
+        b"/retention",
+        b"/team/health",
+        b"/team/trash",
+        b"/team/certificates",
+        b"/team/certificates/order",
+    )
+)
 """Paths whose handlers call `administrator` themselves. So do all under `_ACCOUNTS` and /raft/."""
 
 

@@ -1,8 +1,8 @@
 """CORS and CSRF rules: which web origins may read answers, make changes, or open a WebSocket.
 
 While nobody can log in, a foreign page can do no more than its user could, so any origin may make simple requests.
-Login is on once a token is required or an account exists. Then only the node's own pages and those of `--public-urls`
-and `--allow-origins` are allowed. Knows request headers. Does not know what a session may do.
+Login is on once a token is required or an account exists. Then only the node's own pages and those of `--domain`,
+`--public-urls` and `--allow-origins` are allowed. Knows request headers. Does not know what a session may do.
 
 Browsers send cookies automatically, unlike a token in a header. So a change with a cookie must come from an allowed
 page, and as JSON, which no form can send (OWASP, Cross-Site Request Forgery Prevention).
@@ -55,8 +55,18 @@ def is_own_page(scope: Scope) -> bool:
 
 
 def is_allowed(services: Services, scope: Scope, origin: bytes) -> bool:
-    config = services.config
-    return is_own(scope, origin) or origin.decode("latin-1") in (*config.public_urls, *config.allow_origins)
+    return is_own(scope, origin) or _is_listed(services, origin)
+
+
+def _is_listed(services: Services, origin: bytes) -> bool:
+    config, url = services.config, origin.decode("latin-1")
+    return url in (*config.public_urls, *config.allow_origins) or url in services.node_urls
+
+
+def is_of_domain(services: Services, origin: bytes) -> bool:
+    """Whether it is the shared name of `--domain`, or a node's own. These pages count as this node's."""
+    domain = services.config.domain
+    return bool(domain) and origin.decode("latin-1") in (f"https://{domain}", *services.node_urls)
 
 
 def require_origin(services: Services, scope: Scope, is_upload: Callable[[bytes, bytes], bool] | None = None) -> None:
@@ -113,8 +123,7 @@ def preflight_headers(services: Services, scope: Scope) -> Headers:
     because the preflight does not allow credentials.
     """
     origin = header_of(scope, b"origin") or b""
-    config = services.config
-    if origin.decode("latin-1") in (*config.public_urls, *config.allow_origins):
+    if _is_listed(services, origin):
         methods, headers = b"GET, POST, PUT, PATCH, DELETE", b"Authorization, Content-Type, Idempotency-Key"
         if scope["raw_path"] == b"/mcp":
             headers += b", MCP-Protocol-Version, Mcp-Method, Mcp-Name"
@@ -142,12 +151,15 @@ def cors_of(services: Services, scope: Scope) -> Cors | None:
     if origin is None:
         return None
     shared = is_allowed(services, scope, origin) and not is_own(scope, origin)
+    # Only here does a page use its cookie at another node. For all else, it sends the token that it gets here.
+    takes_cookie = scope.get("raw_path") == b"/me/page-token" and is_of_domain(services, origin)
+    added = [(b"vary", b"Origin"), *[(b"access-control-allow-credentials", b"true")] * takes_cookie]
 
     def adjusted(given: Headers) -> Headers:
         headers = [header for header in given if header[0] not in _CROSS_ORIGIN or shared]
         if shared:
             headers = [(_ALLOW, origin) if header[0] == _ALLOW else header for header in headers]
-        return [*headers, (b"vary", b"Origin")]
+        return [*headers, *added]
 
     return adjusted
 

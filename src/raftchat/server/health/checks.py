@@ -15,10 +15,13 @@ from typing import NamedTuple
 
 from raftchat.chat.addresses import target_of
 from raftchat.chat.attention.push import Device
+from raftchat.chat.domain import Name, node_name
 from raftchat.chat.health import GoodBackup, ProblemID
 from raftchat.chat.hooks.registry import Hook
 from raftchat.chat.state import ChatState
 from raftchat.config import AUTH_MODES, FEATURE_LEVEL, Config
+from raftchat.server.domain.schedule import is_valid, renewal_ms
+from raftchat.server.domain.survey import DnsFault
 from raftchat.server.health.members import ClusterStatus, Member
 from raftchat.units import format_size
 
@@ -33,6 +36,9 @@ CODES = {
     "disk_low": "A disk is nearly full, or will be full soon.",
     "disk_full": "A member has no space for posts.",
     "certificate_ending": "A certificate or the peers' authority expires soon, or has expired.",
+    "certificate_failing": "A name of `--domain` gets no certificate.",
+    "certificates_paused": "No certificates are ordered since a restore.",
+    "dns_wrong": "A DNS record of `--domain` is missing, or leads elsewhere.",
     "backup_failed": "A member's last backup failed.",
     "backup_stale": "A member's last backup may lack messages.",
     "backup_overdue": "The cluster's newest backup is older than `--backup-overdue`.",
@@ -42,6 +48,7 @@ CODES = {
     "versions_differ": "The members run different versions.",
     "auth_differs": "A member's `--auth` is weaker than another's.",
     "sign_on_differs": "The members' options for single sign-on differ.",
+    "domain_differs": "The members' `--domain` or `--acme-directory` differ.",
 }
 """With their meanings, for the reference."""
 
@@ -83,6 +90,7 @@ class Facts:
     """By member: the age of the oldest committed entry that it lacks."""
     hooks: Sequence[Hook]
     """The outgoing hooks that nobody has turned off."""
+    dns: Sequence[DnsFault]
 
     def is_down(self, member: Member) -> bool:
         silent_ms = member.last_contact_ms
@@ -258,6 +266,36 @@ def _files(facts: Facts) -> Iterator[Finding]:
         )
 
 
+def _domain(facts: Facts) -> Iterator[Finding]:
+    name, domain = facts.config.domain, facts.state.domain
+    if not name:
+        return
+    is_served = is_valid(domain.certificate(name), facts.now_ms)
+    if domain.is_paused:
+        detail = "The cluster renews no certificates, because it was restored from a backup."
+        remedy = "If this is the real chat and no drill, run `raft-chat certificate order`."
+        yield Finding("certificates_paused", 0, detail, remedy, not is_served)
+        return
+    for node, detail in facts.dns:
+        yield Finding("dns_wrong", node, detail, "Correct that at your DNS provider: see “DNS” in docs/deploy.md.")
+    up = [member.id for member in facts.status.members if not facts.is_down(member)]
+    for node, each in [(0, name), *((node, node_name(name, node)) for node in up)]:
+        row = domain.names.get(each, Name())
+        old = row.certificate
+        # While a node is down, single renewals fail. There is time for many more.
+        if row.error and (old is None or facts.now_ms > renewal_ms(old) + old.lifetime_ms // 30):
+            ends = old and f"{'expires' if is_valid(old, facts.now_ms) else 'expired'} on {format_time(old.ends_ms)}"
+            yield Finding(
+                "certificate_failing",
+                node,
+                f"{f'The certificate of {each} {ends}, and is not renewed' if old else f'{each} has no certificate'}. "
+                f"{row.error}",
+                "The nodes must reach the authority, and it must reach port 80 at each address of that name. Remove "
+                "the cause, then run `raft-chat certificate order`.",
+                not node and not is_served,
+            )
+
+
 def _backup_age(facts: Facts) -> Iterator[Finding]:
     newest_ms = max((backup.time_ms for backup in facts.backups.values()), default=0)
     if newest_ms and 0 < facts.config.backup_overdue_ms < facts.now_ms - newest_ms:
@@ -347,16 +385,25 @@ def _options(facts: Facts) -> Iterator[Finding]:
         if mode != strictest and not facts.state.team.closed:  # A closed team overrides the option.
             detail = f"Node {node} has --auth {mode}, and another has {strictest}, so strangers can do more there."
             yield Finding("auth_differs", node, detail, f"Restart node {node} with `--auth {strictest}`.")
-    counts = Counter(each.sign_on for each in options.values())
-    usual = max(counts, key=lambda digest: (counts[digest], digest), default="")
-    for node, each in options.items():
-        if each.sign_on != usual:
-            other = next(other for other in options if options[other].sign_on == usual)
-            detail = (
-                f"Nodes {node} and {other} have different options for single sign-on, so logins depend on the node."
-            )
-            yield Finding("sign_on_differs", node, detail, "Give all nodes the same `--oidc-…` options, and restart.")
+    for node, other in _dissenters({node: each.sign_on for node, each in options.items()}):
+        detail = f"Nodes {node} and {other} have different options for single sign-on, so logins depend on the node."
+        yield Finding("sign_on_differs", node, detail, "Give all nodes the same `--oidc-…` options, and restart.")
+
+
+def _domains(facts: Facts) -> Iterator[Finding]:
+    domains = {member.id: member.options.domain for member in facts.status.reporting if member.options is not None}
+    for node, other in _dissenters(domains):
+        detail = f"Nodes {node} and {other} differ in --domain or --acme-directory, so HTTPS depends on the leader."
+        yield Finding("domain_differs", node, detail, "Give all nodes the same values, and restart.")
+
+
+def _dissenters(values: Mapping[int, str]) -> Iterator[tuple[int, int]]:
+    """Each member whose value is not the usual one, with a member that has that."""
+    counts = Counter(values.values())
+    usual = max(counts, key=lambda value: (counts[value], value), default="")
+    for node in (node for node, value in values.items() if value != usual):
+        yield node, next(other for other in values if values[other] == usual)
 
 
 _OF_MEMBER = (_availability, _damage, _disk, _certificates, _last_backup)
-_OF_CLUSTER = (_quorum, _files, _backup_age, _pushes, _hooks, _clocks, _versions, _options)
+_OF_CLUSTER = (_quorum, _files, _domain, _backup_age, _pushes, _hooks, _clocks, _versions, _options, _domains)

@@ -32,6 +32,7 @@ class MemberBackup(Shape):
 class Options(Shape):
     auth: str
     sign_on: str = ""
+    domain: str = ""
 
 
 class Files(Shape):

@@ -8,6 +8,7 @@ import msgspec
 
 from raftchat._log import LogError
 from raftchat.chat.health import ProblemID
+from raftchat.server.domain.ordering import DnsFaults
 from raftchat.server.health.checks import CODES, Facts, Finding, findings
 from raftchat.server.health.members import ClusterStatus, Member
 from raftchat.server.health.onsets import Onsets
@@ -66,7 +67,7 @@ def assess(services: Services, report: dict[str, Any]) -> Assessment:
     status, state = msgspec.convert(report, ClusterStatus), services.replica.state
     hooks = [hook for hook in state.hooks.outgoing.values() if hook_status(services, hook) in ("active", "stopped")]
     lag_ms = {each.id: _lag_ms(services, each) for each in status.members}
-    facts = Facts(services.config, status, state, services.time_ms(), lag_ms, hooks)
+    facts = Facts(services.config, status, state, services.time_ms(), lag_ms, hooks, DnsFaults.of(services).found)
     found = findings(facts)
     return Assessment(facts, found, Onsets.of(services).note(finding.id for finding in found))
 

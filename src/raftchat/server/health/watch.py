@@ -23,7 +23,7 @@ log = logging.getLogger(__name__)
 
 _PLANNED_WORK = ("two_voters", "versions_differ")
 _PLANNED_WORK_FACTOR = 6
-_COMPARISONS = ("clocks_apart", "versions_differ", "auth_differs", "sign_on_differs")
+_COMPARISONS = ("clocks_apart", "versions_differ", "auth_differs", "sign_on_differs", "domain_differs")
 """These depend on the reports of all members."""
 
 

@@ -120,6 +120,15 @@ KINDS = {
         408, True, f"Head and body did not arrive within {_LIMITS.request_header_timeout_ms // 1000} s."
     ),
     "member_exists": Kind(409, False, "The node is a member already."),
+    "join_by_certificate": Kind(
+        409, False, "These members use `--peer-cert`, which a token cannot provide. Use `raft-chat member add`."
+    ),
+    "join_token_unknown": Kind(
+        403, False, "It does not know this join token, which is too old or from before a restore. Make a new one."
+    ),
+    "join_token_used": Kind(403, False, "Another server has used this join token. Make a new one for each server."),
+    "join_token_expired": Kind(403, False, "This join token is older than an hour. Make a new one."),
+    "join_token_revoked": Kind(403, False, "The maker of this join token is no longer an administrator."),
     "url_in_use": Kind(409, False, "Another member is at this URL."),
     "key_reused": Kind(
         409, False, "This idempotency key was used for another message, or in another room. Nothing was posted."

@@ -33,11 +33,14 @@ _DIRECTIVES = [
 ]
 
 
-def content_security_policy(public_urls: Sequence[str]) -> str:
-    """The web client's policy. It may also connect to the nodes at `public_urls`."""
+def content_security_policy(public_urls: Sequence[str], domain: str = "") -> str:
+    """The web client's policy. It may also connect to the nodes at `public_urls`, and use those below `domain`."""
+    # A wildcard, because an open page must also reach the nodes that join later.
+    below = [f"https://*.{domain}"] if domain else []
+    directives = [" ".join([each, *below]) if each.startswith(("img-", "media-")) else each for each in _DIRECTIVES]
     # A source of http does not stand for ws (CSP level 3, 6.7.2.8).
-    others = [source for url in public_urls for source in (url, f"ws{url.removeprefix('http')}")]
-    return "; ".join([*_DIRECTIVES, " ".join(["connect-src 'self'", *others])])
+    others = [source for url in (*public_urls, *below) for source in (url, f"ws{url.removeprefix('http')}")]
+    return "; ".join([*directives, " ".join(["connect-src 'self'", *others])])
 
 
 PAGE_HEADERS: Headers = [

@@ -242,6 +242,12 @@ async def _change(services: Services, request: Request, change: Change) -> Respo
     of = f"{change.node} {change.url}".strip() if change.node else ""
     what = f"{change.action} member" if change.node else str(change.action)
     await cluster_manager(services, caller_of(request.scope)).audit(services, what, of)
+    await change_members(services, change)
+    return no_content(services)
+
+
+async def change_members(services: Services, change: Change) -> None:
+    """Raises Problem."""
     config = services.config
     # A little longer than the Raft process waits for a leader and a decision, because its answer is more precise.
     timeout_ms = config.request_timeout_ms + config.leader_wait_max_ms + 3 * config.election_timeout_ms
@@ -255,7 +261,6 @@ async def _change(services: Services, request: Request, change: Change) -> Respo
         raise Problem(result.code, result.detail)
     if result.code:
         raise Problem("change_refused", result.detail)  # An unknown code, from a leader of a newer version.
-    return no_content(services)
 
 
 def _node(request: Request) -> int:
@@ -288,6 +293,8 @@ def _schemas(config: Config) -> Json:
 def _member_shape() -> Json:
     number, yes_no = {"type": "integer"}, {"type": "boolean"}
     digest = {"type": "string", "description": "A hash of its options for single sign-on; empty: it has none."}
+    text = {"type": "string"}
+    domain = text | {"description": "Its `--domain` and `--acme-directory`; empty: it has no domain."}
     sent = {"SentBytes": number, "TotalBytes": number}
     return {
         "type": "object",
@@ -312,7 +319,7 @@ def _member_shape() -> Json:
             "Options": {
                 "type": "object",
                 "description": "Its `--auth` and `--cluster`. Missing: it did not answer, or is older than 0.4.",
-                "properties": {"Auth": {"type": "string"}, "Cluster": {"type": "string"}, "SignOn": digest},
+                "properties": {"Auth": text, "Cluster": text, "SignOn": digest, "Domain": domain},
             },
             "Version": {"type": "string", "description": "This and the next five are missing if `Options` is."},
             "TimeMs": number | {"description": "Its clock, in milliseconds since 1970."},

@@ -12,6 +12,7 @@ from starlette.requests import Request
 from starlette.responses import JSONResponse, Response
 
 from raftchat.config import Config
+from raftchat.public_ports import HTTPS_PORT
 from raftchat.server.health.checks import CODES
 from raftchat.server.health.report import assess
 from raftchat.server.http import api
@@ -100,13 +101,15 @@ class Probes:
             "All workers' counters together. `process_cpu_seconds_total` and `process_start_time_seconds`"
             " are those of the node, other `process_…` those of the worker that answers. `raftchat_raft_up`"
             " is 0 if the Raft process does not answer within an election timeout; then its numbers are"
-            " missing. No label has the name of a room or user."
+            " missing. No label has the name of a room or user. Port 443 of `--domain` answers 404."
         ),
         access=api.Access.STATELESS,
     )
     async def metrics(self, request: Request) -> Response:
         """Answers even if the Raft process hangs: then without its counters, and with `raftchat_raft_up 0`."""
         services = self._services
+        if services.config.domain and request.scope["server"][1] == HTTPS_PORT:
+            raise Problem("not_found", "Metrics are not public. Ask the node's --port.")
         status: dict[str, Any] | None
         try:
             status = await raft_status(services, services.config.election_timeout_ms, "not_ready")

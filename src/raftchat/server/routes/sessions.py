@@ -31,7 +31,7 @@ from raftchat.server.access.identity import (
     session_of,
     token_invalid,
 )
-from raftchat.server.access.origins import is_own_page
+from raftchat.server.access.origins import header_of, is_of_domain, is_own_page
 from raftchat.server.access.respond import json_response, no_content
 from raftchat.server.access.rights import require_all_rooms
 from raftchat.server.actions.login import may_use_password
@@ -262,11 +262,12 @@ async def _make_token(services: Services, request: Request) -> Response:
     return json_response(services, NewToken.of(session, token=token), 201)
 
 
-def _page_login(services: Services, request: Request) -> tuple[Session, bytes]:
+def page_login(services: Services, request: Request) -> tuple[Session, bytes]:
     """The login of this node's web client, and the token in its cookie. Raises Problem."""
     login = own_session(request, login=True)
     token = next((token for token in cookies_in(services, request.scope) if digest_of(token) == login.digest), None)
-    if token is None or not is_own_page(request.scope):
+    origin = header_of(request.scope, b"origin") or b""
+    if token is None or not (is_own_page(request.scope) or is_of_domain(services, origin)):
         raise Problem("origin_forbidden", "Only this node's web client may do this, with its cookie.")
     return login, token
 
@@ -283,7 +284,7 @@ def _page_login(services: Services, request: Request) -> tuple[Session, bytes]:
     ),
 )
 async def _renew(services: Services, request: Request) -> Response:
-    login, token = _page_login(services, request)
+    login, token = page_login(services, request)
     await services.require_level(renewals.LEVEL)
     state, idle_ms = services.replica.state, services.config.session_age_ms
     if state.sign_on.has_login(login):
@@ -305,7 +306,7 @@ async def _renew(services: Services, request: Request) -> Response:
     errors=(400, 401, 403, 409, 503, 507),
     description=lambda config: (
         "A browser does not send the cookie to other nodes, so the web client gets this token for them. Only a page of"
-        " this node, with the cookie, may ask; others get 403 `origin_forbidden`. It is valid for"
+        " this node or of `--domain`, with the cookie, may ask; others get 403 `origin_forbidden`. It is valid for"
         f" {config.page_token_age_ms // 3_600_000} hours at most, and ends with the login. Like an API token, it"
         " neither creates nor ends tokens nor sets passwords. Lists of logins do not show it."
     ),
@@ -313,7 +314,7 @@ async def _renew(services: Services, request: Request) -> Response:
 async def _make_page_token(services: Services, request: Request) -> Response:
     """The token with which this node's web client fails over to other nodes. All tabs get the same one, and a new
     one after half its lifetime. So a login has only a few, however often its pages are loaded."""
-    login, secret = _page_login(services, request)
+    login, secret = page_login(services, request)
     account, accounts = login.account, services.replica.state.accounts
     now_ms, half_ms = int(services.replica.log_time_ms), services.config.page_token_age_ms // 2
     turn = now_ms // half_ms

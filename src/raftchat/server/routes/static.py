@@ -101,7 +101,7 @@ class WebClient:
         self._bundling: asyncio.Future[dict[str, _File]] | None = None
         self._emoji_names: asyncio.Future[_File] | None = None
         self._headers = text_headers(PAGE_HEADERS)
-        self._headers["Content-Security-Policy"] = content_security_policy(config.public_urls)
+        self._headers["Content-Security-Policy"] = content_security_policy(config.public_urls, config.domain)
 
     @api.Route(
         "GET /",

@@ -59,6 +59,11 @@ class Services:
         return auth_mode(self.replica, self.config.auth)
 
     @property
+    def node_urls(self) -> list[str]:
+        """`https://n1.…` and so on, for the nodes that have a certificate under `--domain`."""
+        return self.replica.state.domain.node_urls(self.config.domain) if self.config.domain else []
+
+    @property
     def watches_guests(self) -> bool:
         """Whether an administrator could close the team at any moment, through any node.
 

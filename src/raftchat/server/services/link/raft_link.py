@@ -67,6 +67,8 @@ class Listener(NamedTuple):
     """Called once after all frames that arrived together."""
     lost: Callable[[Exception | None], None]
     """The connection has ended."""
+    join: Callable[[int, bytes], None] = lambda context, request: None
+    """A newcomer asks. Answer with `answer_join`."""
 
 
 class RaftLink(asyncio.Protocol):
@@ -76,7 +78,7 @@ class RaftLink(asyncio.Protocol):
         self.leader = Leader(0, 0, False)
         self.pending = pending
         self._listener = listener
-        self._node_id: int | None = None
+        self.node_id: int | None = None
         self.connected = False
         self._config = config
         self._loop = loop
@@ -114,6 +116,7 @@ class RaftLink(asyncio.Protocol):
             FrameType.DROPPED: lambda body: listener.dropped(frames.decode_u64(body)),
             FrameType.COMMIT: lambda body: listener.commit(frames.decode_u64(body)),
             FrameType.SIGNAL: lambda body: listener.signal(frames.decode_signal(body)[1]),
+            FrameType.JOIN: self._on_join,
             FrameType.LEADER: self._on_leader,
             FrameType.ACCEPTED: self._on_accepted,
             FrameType.REFUSED: self._on_refused,
@@ -132,7 +135,7 @@ class RaftLink(asyncio.Protocol):
     @property
     def leads(self) -> bool:
         """Whether this node is the leader, as far as it knows."""
-        return self.leader.node_id == self._node_id
+        return self.leader.node_id == self.node_id
 
     # What the routes ask for
 
@@ -206,6 +209,14 @@ class RaftLink(asyncio.Protocol):
         answer = await self._ask(lambda context: frames.encode_status(context, view=view), timeout_ms)
         status: dict[str, Any] = orjson.loads(answer)
         return status
+
+    async def join_port(self, timeout_ms: int) -> dict[str, Any]:
+        """What a join token needs (`node/newcomers.py`). Raises as `status`."""
+        answer = await self._ask(partial(frames.encode_numbered, FrameType.JOIN_PORT), timeout_ms)
+        return dict(orjson.loads(answer))
+
+    def answer_join(self, context: int, answer: bytes) -> None:
+        self._send(frames.encode_numbered(FrameType.JOIN, context, answer))
 
     async def change(self, change: Change, timeout_ms: int) -> ChangeResult:
         """Request a membership change and return its outcome.
@@ -340,7 +351,7 @@ class RaftLink(asyncio.Protocol):
 
     def _on_hello(self, body: memoryview) -> None:
         hello = frames.decode_hello(body)
-        self._node_id = hello.node_id
+        self.node_id = hello.node_id
         self._listener.hello(hello)
 
     def _on_accepted(self, body: memoryview) -> None:
@@ -371,6 +382,10 @@ class RaftLink(asyncio.Protocol):
     def _on_leader(self, body: memoryview) -> None:
         self.leader = frames.decode_leader(body)
         self._listener.leader(self.leader)
+
+    def _on_join(self, body: memoryview) -> None:
+        context, request = frames.decode_numbered(body)
+        self._listener.join(context, bytes(request))
 
     def _on_status(self, body: memoryview) -> None:
         context, status = frames.decode_numbered(body)

@@ -1,0 +1,38 @@
+"""What a server that joins by a token asks, and what it is told. Each is one line of JSON inside TLS.
+
+    newcomer ──▶ peer port (`peers/join_port.py`) ──▶ a worker (`server/admission.py`)
+
+The worker decides. The Raft process adds the cluster key and the shared options to an admission.
+"""
+
+from __future__ import annotations
+
+from typing import Annotated
+
+from msgspec import Meta, Struct
+
+REQUEST_SIZE_MAX_BYTES = 2048
+OptionValue = str | int | float | bool | list[str | int | float]
+
+
+class JoinRequest(Struct, rename="pascal"):
+    secret: bytes
+    """The token's."""
+    claim: Annotated[bytes, Meta(min_length=16)]
+    """The newcomer's own secret, the same in each attempt."""
+    url: str
+    """Its peer URL."""
+    address: str = ""
+    """From which it has connected. The peer port sets it."""
+
+
+class JoinAnswer(Struct, rename="pascal", omit_defaults=True):
+    refusal: str = ""
+    """For the user. Empty: the newcomer is a member."""
+    is_temporary: bool = False
+    node: int = 0
+    members: dict[int, str] = {}
+    options: dict[str, OptionValue] = {}
+    """By their names in a configuration file, as they were typed."""
+    files: dict[str, bytes] = {}
+    """The content for each option that names a file."""

@@ -1,0 +1,89 @@
+"""Port 80 of a node with `--domain`: answers ACME challenges and probes, and redirects all else to HTTPS.
+
+It is a server of its own, so that no route of the API can ever be reached without TLS.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+from http import HTTPStatus
+
+import h11
+
+from raftchat.public_ports import HTTP_PORT, listening
+from raftchat.server.services.services import Services
+
+PROBE_PATH = "/.well-known/raft-chat"
+_CHALLENGES = "/.well-known/acme-challenge/"
+_TIMEOUT_S = 10.0
+_CATCH_UP_S = 2.0
+_HEAD_MAX_BYTES = 8192
+_CONNECTIONS_MAX = 256
+"""A further one displaces the oldest."""
+_NO_CERTIFICATE = "This chat has no certificate yet. On its server, `raft-chat status` tells why.\n"
+
+
+class HttpPort:
+    def __init__(self, services: Services) -> None:
+        self._services = services
+        self._open: dict[asyncio.StreamWriter, None] = {}
+
+    async def run(self) -> None:
+        """For one worker of each node. Raises OSError."""
+        if not self._services.config.domain:
+            return
+        with contextlib.ExitStack() as stack:
+            for sock in listening(HTTP_PORT):
+                stack.callback((await asyncio.start_server(self._serve, sock=sock, limit=_HEAD_MAX_BYTES)).close)
+            await asyncio.Event().wait()
+
+    async def _serve(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        if len(self._open) >= _CONNECTIONS_MAX:
+            next(each for each in self._open if not each.is_closing()).close()
+        self._open[writer] = None
+        try:
+            async with asyncio.timeout(_TIMEOUT_S):
+                http = h11.Connection(h11.SERVER)
+                http.receive_data(await reader.readuntil(b"\r\n\r\n"))
+                if isinstance(request := http.next_event(), h11.Request):
+                    writer.write(_response(request, *await self._answer(request)))
+        except (OSError, EOFError, asyncio.LimitOverrunError, h11.ProtocolError):
+            pass
+        finally:
+            del self._open[writer]
+            writer.close()
+
+    async def _answer(self, request: h11.Request) -> tuple[HTTPStatus, str]:
+        """With the body, or the target of a redirect."""
+        services, path = self._services, request.target.decode("latin-1")
+        domain = services.config.domain
+        if path == PROBE_PATH:
+            return HTTPStatus.OK, f"raft-chat {services.replica.cluster_id} {services.link.node_id or 0}\n"
+        if path.startswith(_CHALLENGES):
+            token = path.removeprefix(_CHALLENGES)
+            if not self._challenge(token):
+                # The leader has only just committed it.
+                with contextlib.suppress(TimeoutError):
+                    await asyncio.wait_for(services.keeps_up(), _CATCH_UP_S)
+            return (HTTPStatus.OK, answer) if (answer := self._challenge(token)) else (HTTPStatus.NOT_FOUND, "")
+        if services.replica.replayed and services.replica.state.domain.certificate(domain) is None:
+            return HTTPStatus.SERVICE_UNAVAILABLE, _NO_CERTIFICATE
+        return HTTPStatus.PERMANENT_REDIRECT, f"https://{domain}{path if path.startswith('/') else '/'}"
+
+    def _challenge(self, token: str) -> str:
+        """Only for our own orders: whoever has an old copy of the account's key must get no certificate."""
+        orders = (row.order for row in self._services.replica.state.domain.names.values())
+        return next((each.challenge for each in orders if each and each.challenge.startswith(f"{token}.")), "")
+
+
+def _response(request: h11.Request, status: HTTPStatus, text: str) -> bytes:
+    is_redirect = status is HTTPStatus.PERMANENT_REDIRECT
+    body = "" if is_redirect else text
+    head = [
+        f"HTTP/1.1 {status.value} {status.phrase}",
+        f"Location: {text}" if is_redirect else "Content-Type: text/plain",
+        f"Content-Length: {len(body)}",
+        "Connection: close",
+    ]
+    return "\r\n".join([*head, "", "" if request.method == b"HEAD" else body]).encode("latin-1")
