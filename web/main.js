@@ -3,6 +3,7 @@
 import { mountDialogs } from "./dialogs/index.js";
 import { mountFiles } from "./files/index.js";
 import { mountFrame } from "./frame/index.js";
+import { keepPageFiles } from "./offline/index.js";
 import { mountPages } from "./pages/index.js";
 import { mountRoom } from "./room/index.js";
 import { followAddress } from "./route.js";
@@ -36,5 +37,6 @@ mountFiles(app);
 mountPages(app);
 mountRoom(app);
 mountFrame(app);
+keepPageFiles(app);
 followAddress(app);
 engine.start(settings);

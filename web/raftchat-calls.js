@@ -480,6 +480,21 @@ export class Calls {
     return this.#call("POST", `raft/${part(id)}`, url, { role: learner ? "learner" : "voter" });
   }
 
+  /** Its `Token` lets one server join, within an hour. */
+  createJoinToken() {
+    return this.#call("POST", "raft/join-tokens");
+  }
+
+  /** Those of --domain, with their expiry and the last error. */
+  certificates() {
+    return this.#call("GET", "team/certificates");
+  }
+
+  /** Ends the pause after a restore, and those after failed attempts. */
+  orderCertificates() {
+    return this.#call("POST", "team/certificates/order");
+  }
+
   /** @param {number} id @param {{ force?: boolean }} [options] */
   removeNode(id, { force } = {}) {
     return this.#call("DELETE", `raft/${part(id)}`, undefined, { force });

@@ -23,11 +23,13 @@ export class WayHome {
 
   // Asks until any answer comes. Backs off if requests work but no stream opens (a proxy without WebSockets), or the
   // page would switch nodes all the time.
-  seek() {
+  // delay: how long not to ask.
+  seek(delay = 0) {
     if (this.#seeking) return;
     this.#seeking = true;
     this.#failures = 0;
-    if (this.#failedReturns) this.#wait(this.#failedReturns, RETURN_MAX_MS);
+    if (delay > 0) this.#timer = this.#io.setTimeout(() => this.wake(), delay);
+    else if (this.#failedReturns) this.#wait(this.#failedReturns, RETURN_MAX_MS);
     else this.wake();
   }
 

@@ -30,6 +30,13 @@ export class PageToken {
     this.#timer = this.#io.setTimeout(() => this.want(), problem?.passing ? RETRY_MS : AGAIN_MS);
   }
 
+  // A token that was fetched otherwise.
+  adopt(value) {
+    this.drop();
+    this.value = value;
+    this.#timer = this.#io.setTimeout(() => this.want(), AGAIN_MS);
+  }
+
   drop() {
     this.#wanted += 1;
     this.#io.clearTimeout(this.#timer);

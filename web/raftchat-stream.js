@@ -1,11 +1,15 @@
 // The stream of raftchat.js: one socket at a time, resumed at the next node after the last ID. Of accounts it knows
 // only the token.
 
+import { DOUBT_MS } from "./raftchat-failover.js";
 import { SocketMarks } from "./raftchat-marks.js";
 import { backoffMs, nodeURL } from "./raftchat-request.js";
 
 const SILENCE_MAX_MS = 60_000; // a node sends a heartbeat every 25 s
 const BEATS_MISSED = 2.4; // two heartbeats, and time for the second to arrive
+const SILENCE_MIN_MS = 12_000; // with a heartbeat each second, only a node that answers is a reason to leave sooner
+const HEARTBEAT_MS = 25_000;
+const LATE_MS = 1_000;
 const SLEPT_MS = 30_000;
 const OPEN_TIMEOUT_MS = 8_000;
 const TYPING_MS = 3_300; // nodes ignore a second frame within 3 s
@@ -55,6 +59,17 @@ export class Nodes {
     }
   }
 
+  // The current node stays until it is left.
+  remove(isGone) {
+    const { current } = this;
+    this.#urls = this.#urls.filter((url) => url === current || this.isHome(url) || !isGone(url));
+    this.goTo(current);
+  }
+
+  goTo(node) {
+    this.#current = Math.max(0, this.#urls.indexOf(node));
+  }
+
   next() {
     this.#current = (this.#current + 1) % this.#urls.length;
   }
@@ -83,10 +98,15 @@ export class Stream {
   #lostAt = null; // when the first of these failures was
   #timer = 0;
   #watchdog = 0;
+  #doubt;
+  #expected = null; // { timer, isLate } of the frame that should come next, on this connection or a later one
+  #heardFrom = null; // the latest socket that has delivered a frame
 
   // query: more parameters for /ws. token(): for the current node, or null. tell(event, ...details): emits.
   // closed(code, opened): the node closed the socket. stays(ms): whether to retry a node that is down for so long.
-  constructor(io, nodes, { rooms, query = {}, since, epoch, token, tell, closed, stays }) {
+  // doubt(isSilent): a frame is late.
+  constructor(io, nodes, { rooms, query = {}, since, epoch, token, tell, closed, stays, doubt }) {
+    this.#doubt = doubt;
     this.#io = io;
     this.#nodes = nodes;
     this.#filter = rooms;
@@ -112,6 +132,11 @@ export class Stream {
     return this.#started;
   }
 
+  // Whether frames come as they should.
+  get isHeard() {
+    return this.#socket !== null && this.#socket === this.#heardFrom && !this.#expected?.isLate;
+  }
+
   start(since = null) {
     this.#position ??= since;
     this.#started = true;
@@ -128,6 +153,7 @@ export class Stream {
   hangUp() {
     this.#io.clearTimeout(this.#timer);
     this.#io.clearTimeout(this.#watchdog);
+    this.#expect(null);
     const socket = this.#socket;
     this.#socket = null;
     this.#marks.abandon();
@@ -157,9 +183,9 @@ export class Stream {
   }
 
   // Adds a flag of /ws. An open socket is replaced.
-  request(flag) {
-    if (this.#query[flag]) return;
-    this.#query[flag] = true;
+  request(flag, value = true) {
+    if (this.#query[flag] === value) return;
+    this.#query[flag] = value;
     if (this.#socket) this.wake(true);
   }
 
@@ -184,6 +210,24 @@ export class Stream {
     socket.close();
   }
 
+  moveTo(node) {
+    this.hangUp();
+    this.#nodes.goTo(node);
+    if (!this.#started) return;
+    if (!this.#barred) this.#state("waiting", this.#io.now());
+    this.#connect();
+  }
+
+  #expect(ms) {
+    if (this.#expected) this.#io.clearTimeout(this.#expected.timer);
+    const expected = (this.#expected = ms === null || !this.#query.heartbeat || this.#nodes.all.length < 2 ? null : { isLate: false });
+    if (!expected) return;
+    expected.timer = this.#io.setTimeout(() => {
+      expected.isLate = true;
+      this.#doubt(() => expected === this.#expected);
+    }, ms);
+  }
+
   #state(name, retryAt = null) {
     this.#tell("state", { name, node: this.#nodes.current, retryAt });
   }
@@ -206,7 +250,9 @@ export class Stream {
     const socket = (this.#socket = new this.#io.WebSocket(url.href));
     let opened = false;
     let patience = SILENCE_MAX_MS;
+    let beat = HEARTBEAT_MS;
     this.#listen(socket, OPEN_TIMEOUT_MS);
+    if (!this.#expected) this.#expect(DOUBT_MS);
     socket.onopen = () => {
       if (socket !== this.#socket) return;
       opened = true;
@@ -221,8 +267,13 @@ export class Stream {
       this.#lostAt = null;
       const frame = JSON.parse(event.data);
       // Older nodes ignore the request for frequent heartbeats.
-      if (frame.Hello?.Heartbeat) patience = frame.Hello.Heartbeat * 1000 * BEATS_MISSED;
+      if (frame.Hello?.Heartbeat) {
+        beat = frame.Hello.Heartbeat * 1000;
+        patience = Math.max(beat * BEATS_MISSED, this.#nodes.all.length > 1 && beat === 1000 ? SILENCE_MIN_MS : 0);
+      }
       this.#listen(socket, patience);
+      this.#heardFrom = socket;
+      this.#expect(beat + LATE_MS);
       this.#take(frame);
       this.#tell("frame", frame);
     };
@@ -248,6 +299,7 @@ export class Stream {
     this.#socket = null;
     this.#io.clearTimeout(this.#watchdog);
     this.#marks.abandon();
+    if (socket === this.#heardFrom && !this.#expected?.isLate) this.#expect(DOUBT_MS);
     this.#lostAt ??= this.#io.now();
     if (!this.#stays(this.#io.now() - this.#lostAt)) this.#nodes.next();
     const delay = backoffMs(this.#failures++, this.#io.random);

@@ -11,9 +11,11 @@
 
 import { BusyRetries } from "./raftchat-busy.js";
 import { Calls } from "./raftchat-calls.js";
+import { Failover } from "./raftchat-failover.js";
 import { FileCalls } from "./raftchat-files.js";
 import { WayHome } from "./raftchat-home.js";
 import { Hooks } from "./raftchat-hooks.js";
+import { NodeNames } from "./raftchat-names.js";
 import { PageToken } from "./raftchat-page-token.js";
 import { MemoryOutbox, Posts } from "./raftchat-posts.js";
 import { ask, backoffMs, Problem, requestURL } from "./raftchat-request.js";
@@ -26,6 +28,7 @@ export { backoffMs, markedParts, MemoryOutbox, Problem };
 const TIMEOUT_MS = 15_000; // a node decides within 10 s
 const HOME_PATIENCE_MS = 20_000; // a node that starts again is back by then
 const HOME_ANSWER_MS = 3_000; // a user is waiting to log in
+const SHUNNED_MS = 60_000; // browsers keep dead connections to the shared name for about so long
 const POLICY_VIOLATION = 1008; // the token is missing or invalid
 
 const randomKey = () =>
@@ -53,6 +56,10 @@ export class RaftChat extends Calls {
   #pageToken; // of the cookie's login, for other nodes
   #cookieLogin = 0; // that login's ID
   #wayHome;
+  #failover;
+  #names;
+  #escapedAt = -Infinity; // when a silent node was last left
+  #isIdentified = false; // a node has told who the user is
   #logins = 0; // rises with each login, logout and `identify`, which make answers under way stale
   #isForeign = false; // logged in at another node, so the home node has no cookie
   #account = null;
@@ -123,7 +130,21 @@ export class RaftChat extends Calls {
       // A refused handshake looks like a dead node, so ask whether the login has ended.
       closed: (code, opened) => (code === POLICY_VIOLATION || (!opened && this.#account)) && this.#doubtLogin(),
       stays: (lostMs) => this.#isKnownHereAlone && lostMs < HOME_PATIENCE_MS,
+      doubt: (isSilent) => this.#failover.escape(isSilent),
     });
+    this.#names = new NodeNames(this.#io);
+    this.#failover = new Failover(this.#io, {
+      current: () => this.node,
+      others: (own) => this.nodes.filter((node) => node !== own && this.#mayUse(node)),
+      // Under the shared name, the stream and a request may be at different nodes.
+      isAlive: (node) => node === this.node && this.#stream.isHeard && (this.#names.has(node) || !this.#names.urls.length),
+      probe: (node) => ask(this.#io.fetch, new URL("readyz", node), null, TIMEOUT_MS),
+      moveTo: (node) => {
+        this.#escapedAt = this.#io.now();
+        this.#stream.moveTo(node);
+      },
+    });
+    if (this.node.protocol === "https:") this.onFrame("nodes", "Nodes", ({ Nodes }) => this.setNodeNames(Nodes));
     this.#files = new FileCalls(this, this.#io, (url) => this.#tokenAt(url));
     this.#busy = new BusyRetries(this.#io);
     this.#wayHome = new WayHome(this.#io, () => this.#goHome());
@@ -168,7 +189,9 @@ export class RaftChat extends Calls {
     this.#tell(event, ...details);
     if (event !== "state" || details[0].name !== "open") return;
     if (this.#nodes.isHome(this.node)) this.#wayHome.arrived();
-    else if (this.#pageToken.value) this.#wayHome.seek();
+    else if (this.#pageToken.value) this.#wayHome.seek(this.#names.urls.length && this.#escapedAt + SHUNNED_MS - this.#io.now());
+    this.#failover.arrived(this.node);
+    this.#shareLogin();
     this.#posts.wake();
   }
 
@@ -200,6 +223,24 @@ export class RaftChat extends Calls {
   addNodes(urls) {
     this.#nodes.add(urls);
     this.#wantPageToken();
+  }
+
+  // The nodes' own URLs under --domain. The stream tells them; a page also gives those that it has stored.
+  setNodeNames(urls) {
+    const before = this.#names.urls;
+    this.#names.set(urls);
+    this.#nodes.remove((node) => !this.#names.has(node) && before.some(({ origin }) => origin === node.origin));
+    if (!urls.length) return;
+    const count = this.nodes.length;
+    this.#nodes.add(urls);
+    if (this.nodes.length > count) this.#wantPageToken();
+    this.#shareLogin();
+    this.#stream.request("heartbeat", 1);
+  }
+
+  // What goes in front of the path of a file that an element loads: nothing, or the URL of a node that gets the cookie.
+  get pictureBase() {
+    return this.#hasCookieCopy(this.node) ? this.node.href : "";
   }
 
   // since: where a stream without a position starts, such as the `index` of a page that was just read.
@@ -360,13 +401,24 @@ export class RaftChat extends Calls {
   }
 
   // The response of the current node, if it is 2xx. A read that a busy node refuses is repeated. Throws Problem.
-  async request(path, query = {}, options = {}, timeout = TIMEOUT_MS, node = this.node) {
-    const url = requestURL(path, node);
-    for (const [name, value] of Object.entries(query)) url.searchParams.set(name, value);
+  async request(path, query = {}, options = {}, timeout = TIMEOUT_MS, node = /** @type {URL | null} */ (null)) {
+    const urlAt = (base) => {
+      const url = requestURL(path, base);
+      for (const [name, value] of Object.entries(query)) url.searchParams.set(name, value);
+      return url;
+    };
+    const first = node ?? this.node;
+    const url = urlAt(first);
     const logins = this.#logins;
+    const isRead = (options.method ?? "GET") === "GET";
+    const askAt = (base) => this.#ask(urlAt(base), base, timeout, options);
+    const attempt = () => {
+      if (node) return askAt(node);
+      if (isRead || options.headers?.["Idempotency-Key"]) return this.#failover.hedged(first, askAt);
+      return this.#failover.watched(first, askAt(first), () => this.request("readyz").catch(() => {}));
+    };
     try {
-      const attempt = () => ask(this.#io.fetch, url, this.#tokenAt(url), timeout, options);
-      return await ((options.method ?? "GET") === "GET" ? this.#busy.run(`${logins} ${url}`, attempt) : attempt());
+      return await (isRead ? this.#busy.run(`${logins} ${url}`, attempt) : attempt());
     } catch (problem) {
       if (problem.code === "token_invalid" && logins === this.#logins) this.#become(null, { problem });
       // Only the home node gets the cookie.
@@ -374,6 +426,34 @@ export class RaftChat extends Calls {
       if (problem.code === "login_required" && elsewhere && this.#stream.started) this.#wayHome.seek();
       throw problem;
     }
+  }
+
+  // Where the browser has a copy of the cookie, a missing or expired page token is replaced first.
+  async #ask(url, node, timeout, options) {
+    const send = () => ask(this.#io.fetch, url, this.#tokenAt(url), timeout, options);
+    if (this.#token || !this.#hasCookieCopy(node) || (this.#isIdentified && !this.#account)) return send();
+    const renew = async () => {
+      const token = await this.#names.pageToken(node);
+      if (token) this.#pageToken.adopt(token);
+      return send();
+    };
+    if (!this.#pageToken.value) return renew();
+    return send().catch((problem) => (problem.code === "token_invalid" ? renew() : Promise.reject(problem)));
+  }
+
+  #hasCookieCopy(node) {
+    return Boolean(this.#nodes.home) && !this.#nodes.isHome(node) && this.#names.has(node);
+  }
+
+  // Whether the user would be the same there.
+  #mayUse(node) {
+    if (!this.#nodes.home || this.#nodes.isHome(node) || this.#tokenAt(node) || this.#hasCookieCopy(node)) return true;
+    return this.#isIdentified && !this.#account;
+  }
+
+  #shareLogin() {
+    if (!this.#account || this.#isForeign || !this.#nodes.isHome(this.node)) return;
+    this.#names.share(this.#nodes.home, `${this.#account.ID} ${this.#account.Session?.ID ?? this.#logins}`);
   }
 
   #tokenAt(url) {
@@ -507,12 +587,15 @@ export class RaftChat extends Calls {
 
   // After a reload there is only the cookie. Other nodes, if there are any, need a token.
   #wantPageToken() {
-    if (!this.#account || this.#token || !this.#nodes.isHome(this.node) || this.#nodes.all.length < 2) return;
+    const hasCookie = this.#nodes.isHome(this.node) || this.#hasCookieCopy(this.node);
+    if (!this.#account || this.#token || !hasCookie || this.#nodes.all.length < 2) return;
     this.#cookieLogin = this.#account.Session?.ID ?? 0;
     this.#pageToken.want();
   }
 
   async #askPageToken() {
+    if (this.#hasCookieCopy(this.node)) return this.#names.pageToken(this.node);
+    this.#shareLogin();
     const response = await this.request("me/page-token", {}, { method: "POST" }, TIMEOUT_MS, this.#nodes.home);
     return (await response.json()).Token;
   }
@@ -596,7 +679,9 @@ export class RaftChat extends Calls {
   // problem: why the login ended, unless the user logged out here.
   #become(account, { problem = null } = {}) {
     const changed = account?.ID !== this.#account?.ID || account?.Role !== this.#account?.Role;
-    if (account?.ID !== this.#account?.ID) this.#pageToken.drop();
+    // A page that was loaded without its host has got its token before it knew the account.
+    if (account?.ID !== this.#account?.ID && this.#isIdentified) this.#pageToken.drop();
+    this.#isIdentified = true;
     this.#account = account;
     if (account === null) this.#token = null;
     else if (changed) this.#wantPageToken();

@@ -1,9 +1,15 @@
-// Shows pushes while no page is open, and opens their messages. It has no "fetch" listener and caches nothing, so it
-// can never serve an old page. Browsers keep its address, which therefore must not change.
+// Shows pushes while no page is open, and opens their messages. If a page asks, it also keeps that page's own files,
+// for a reload while their host does not answer. It stores nothing else, and always asks the network for the page
+// first. Browsers keep its address, which therefore must not change.
 
 // tsc knows this file's globals as those of a window.
 const worker = /** @type {any} */ (globalThis);
 const HOME = worker.registration.scope;
+const ASSETS = `${HOME}web/assets/`;
+const CACHE = `page ${HOME}`;
+const PATIENCE_MS = 2000;
+const ASSET_NAME = /[\w-]+\.[0-9a-f]{16}\.\w+/g;
+const ANY_ENCODING = { cacheName: CACHE, ignoreVary: true };
 
 /** A push can name any address. @param {unknown} link @returns {string} The fragment, if it is our page's. */
 const fragmentOf = (link) => (typeof link === "string" && link.startsWith(`${HOME}#`) ? link.slice(HOME.length) : "");
@@ -48,6 +54,47 @@ async function subscribeAgain() {
   await fetch(`${HOME}me/devices`, { method: "POST", headers: { "Content-Type": "application/json" }, body });
 }
 
+/** Stores the page last, so that the kept one always has all its files. @param {Response} page */
+async function keep(page) {
+  const cache = await caches.open(CACHE);
+  const text = await page.clone().text();
+  if (page.status !== 200 || page.redirected || !text.includes('<meta name="settings"')) return;
+  const names = new Set(text.match(ASSET_NAME));
+  for (const name of names) {
+    if (!(await cache.match(ASSETS + name, ANY_ENCODING))) await cache.add(ASSETS + name);
+    const asset = /\.(js|css)$/.test(name) ? await cache.match(ASSETS + name, ANY_ENCODING) : null;
+    for (const named of (await asset?.text())?.match(ASSET_NAME) ?? []) names.add(named);
+  }
+  await cache.put(HOME, page);
+  const isOld = (/** @type {Request} */ { url }) => url !== HOME && !names.has(url.slice(ASSETS.length));
+  await Promise.all((await cache.keys()).filter(isOld).map((request) => cache.delete(request)));
+}
+
+/** @param {{ request: Request, waitUntil(work: Promise<unknown>): void }} event */
+async function pageFor(event) {
+  const fetched = fetch(event.request);
+  const kept = await caches.match(HOME, ANY_ENCODING).catch(() => null);
+  if (!kept) return fetched;
+  // An answer that comes too late is still kept, for the next load.
+  event.waitUntil(fetched.then((page) => keep(page.clone())).catch(() => {}));
+  const answered = fetched.then((page) => (page.status >= 500 ? kept : page), () => kept);
+  return Promise.race([answered, new Promise((resolve) => setTimeout(resolve, PATIENCE_MS, kept))]);
+}
+
+/** Its name has a hash of its content, so a kept one is never old. @param {Request} request */
+async function assetFor(request) {
+  return (await caches.match(request, ANY_ENCODING).catch(() => null)) ?? fetch(request);
+}
+
+worker.addEventListener("fetch", (/** @type {any} */ event) => {
+  const { method, mode, url } = event.request;
+  if (method !== "GET") return;
+  if (mode === "navigate" && url.split(/[?#]/)[0] === HOME) event.respondWith(pageFor(event));
+  else if (url.startsWith(ASSETS)) event.respondWith(assetFor(event.request));
+});
+worker.addEventListener("message", (/** @type {any} */ event) => {
+  if (event.data === "keep") event.waitUntil(fetch(HOME).then(keep).catch(() => {}));
+});
 worker.addEventListener("install", () => worker.skipWaiting());
 worker.addEventListener("push", (/** @type {any} */ event) => event.waitUntil(show(parse(event.data))));
 worker.addEventListener("pushsubscriptionchange", (/** @type {any} */ event) => event.waitUntil(subscribeAgain()));

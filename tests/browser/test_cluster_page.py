@@ -8,6 +8,7 @@ import httpx2
 import pytest
 from playwright.sync_api import Page, expect
 
+from raftchat.join_token import JoinToken
 from tests.browser.dialogs import act, add_learner, answer
 from tests.support.browser.fixtures import NewContext
 from tests.support.browser.page import open_page, visit
@@ -103,8 +104,9 @@ def test_the_page_opens_with_the_verdict_and_shows_disks_and_backups(new_context
     expect(cards.nth(1)).to_contain_text(re.compile(r"iB free\s*No backup"))
     command("backup", tmp_path / "backup", "--data-dir", cluster[2].data_dir)
     expect(cards.nth(1)).to_contain_text("Last backup", timeout=15_000)
-    page.get_by_text("Add a server from the command line").click()
-    expect(page.locator("#adding")).to_contain_text(f"--cluster {','.join(cluster.peers)},http://NEW-SERVER:12379")
+    page.click("#invite-server")
+    assert JoinToken.parse(page.inner_text("#adding pre").split()[-1]).urls == tuple(cluster.peers)
+    expect(page.locator("#adding")).to_contain_text("listens only on its own machine")
     cluster[3].kill()
     expect(health).to_contain_text("Needs attention: no server may fail", timeout=15_000)
     expect(health.locator("code").first).to_have_text("systemctl restart raft-chat")

@@ -13,7 +13,7 @@ import shutil
 import socket
 import subprocess
 from abc import ABC, abstractmethod
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import Any
@@ -160,18 +160,21 @@ def _connect(port: int) -> socket.socket:
 
 
 @contextmanager
-def firefox(home: Path) -> Iterator[Browser]:
-    """`RAFTCHAT_TEST_FIREFOX` names another one than Debian's, such as the oldest that should work."""
+def firefox(home: Path, inside: Sequence[str] = ()) -> Iterator[Browser]:
+    """`RAFTCHAT_TEST_FIREFOX` names another one than Debian's, such as the oldest that should work.
+
+    `inside`: the prefix for a network namespace with a DNS of its own, which the calling thread has entered.
+    """
     program, port = _program(os.environ.get("RAFTCHAT_TEST_FIREFOX", "firefox-esr")), free_port()
     preferences = {
         "marionette.port": port,
-        "network.dns.disabled": True,  # It reaches the node, and none of Mozilla's services.
+        "network.dns.disabled": not inside,  # It reaches the node, and none of Mozilla's services.
         "ui.primaryPointerCapabilities": 6,  # a mouse: fine, and able to hover
         "ui.allPointerCapabilities": 6,
     }
     lines = [f'user_pref("{name}", {json.dumps(value)});\n' for name, value in preferences.items()]
     (home / "user.js").write_text("".join(lines))
-    command = [program, "--headless", "--marionette", "--no-remote", "--profile", str(home)]
+    command = [*inside, program, "--headless", "--marionette", "--no-remote", "--profile", str(home)]
     with _running(command, home), _connect(port) as connection:
         browser = _Firefox(connection)
         browser.send("NewSession")

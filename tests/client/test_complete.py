@@ -32,6 +32,8 @@ WITHOUT_A_CALL = {
     **dict.fromkeys(("GET /{room}", "GET /mcp"), "a redirect for people who type a URL"),
     "POST /me/renew": "only a browser's cookie is renewed",
     "POST /me/page-token": "only a browser's cookie gets one",
+    **dict.fromkeys(("POST /login/share", "POST /login/shared"), "only a browser's cookie is copied"),
+    "GET /team/nodes": "the client asks by itself",
     "POST /hooks/{id}/{secret}": "for programs that speak Slack's format; a client posts",
     **dict.fromkeys(
         ("GET /login/oidc", "POST /login/oidc", "GET /login/oidc/callback", "GET /me/sign-on"), "only browsers sign on"

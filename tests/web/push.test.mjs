@@ -30,11 +30,10 @@ function serviceWorker(windows = []) {
 const declared = (navigate, more) =>
   JSON.stringify({ web_push: 8030, notification: { title: "Ada", body: "hi", tag: "message-7", navigate }, ...more });
 
-test("the worker shows a push with its tag and number, and answers no request", async () => {
-  const { listeners, done, shown, push } = serviceWorker();
+test("the worker shows a push with its tag and number", async () => {
+  const { done, shown, push } = serviceWorker();
   await push(declared(`${HOME}#/ops/7`, { app_badge: 3 }));
   assert.deepEqual([shown[0].title, shown[0].body, shown[0].tag, done], ["Ada", "hi", "message-7", ["badge 3"]]);
-  assert.equal(listeners.fetch, undefined);
 });
 
 test("a push that cannot be read is shown too", async () => {

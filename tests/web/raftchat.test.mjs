@@ -290,13 +290,14 @@ test("a node that answers but cannot have anything committed is left for another
   world.socket.opens();
   chat.send({ room: "r", user: "u", text: "t" });
   await world.settle();
+  const post = () => world.requests.findLast(({ method }) => method === "POST");
   for (let n = 0; n < 4; n++) {
-    assert.equal(world.request.url.host, "a:1");
-    world.request.answer(503, { code: "no_leader", detail: "x", retryable: true });
+    assert.equal(post().url.host, "a:1");
+    post().answer(503, { code: "no_leader", detail: "x", retryable: true });
     await world.settle();
     await world.pass(5_000);
   }
-  assert.equal(world.request.url.host, "b:2");
+  assert.equal(post().url.host, "b:2");
 });
 
 test("pages and lists are read with their links", async () => {

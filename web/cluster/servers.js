@@ -1,4 +1,4 @@
-// The cluster's servers as cards with their disks and backups, and the commands that add another.
+// The cluster's servers as cards with their disks and backups.
 
 import { sizeText } from "../text/units.js";
 import { momentText } from "../ui/element.js";
@@ -7,8 +7,6 @@ import { html } from "../ui/render.js";
 
 /** @typedef {import("./health.js").Health} Health */
 /** @typedef {{ ID: number, URL: string, Disk?: { FreeBytes: number, SizeBytes: number } }} Member */
-
-const NEW_HOST = "NEW-SERVER";
 
 /** @param {Member} member */
 function diskView({ ID, Disk }) {
@@ -35,23 +33,4 @@ export function serverCard(member, health, { role, state, menu }) {
     ${diskView(member)}
     ${health && html`<small>${backup ? `Last backup: ${momentText(new Date(backup.Time))}` : "No backup"}</small>`}
   </li>`;
-}
-
-/** @param {Member[]} members By ascending ID. */
-export function addingView(members) {
-  const last = members[members.length - 1];
-  const id = last.ID + 1;
-  const url = [last.URL.split(":")[0], "://", NEW_HOST, ":12379"].join("");
-  const urls = Array.from({ length: last.ID }, (_, at) => members.find(({ ID }) => ID === at + 1)?.URL ?? "");
-  const cluster = [...urls, url].join(",");
-  const isLocal = /^(127\.|localhost$|\[::1\])/.test(new URL(last.URL).hostname);
-  return html`<details id="adding">
-    <summary>Add a server from the command line</summary>
-    ${isLocal && html`<p class="help">Other machines cannot reach this node yet. First follow
-      “From one node to three” in docs/cluster.md.</p>`}
-    <p class="help">Copy <code>cluster.key</code> and <code>/etc/raft-chat</code> from a node to the new server. Put its
-      address in place of ${NEW_HOST}, and run the first command on a node, the second on the new server.</p>
-    <pre>raft-chat member add ${id} ${url}</pre>
-    <pre>raft-chat service install --id ${id} --join --cluster-key-file cluster.key --cluster ${cluster}</pre>
-  </details>`;
 }

@@ -9,8 +9,8 @@ import { DRAFT_FILES, UnsentFiles } from "./unsent.js";
 import { Viewer } from "./viewer.js";
 
 // One rule for each person reaches every avatar without a redraw. The browser loads only the pictures that it shows.
-const avatarRule = ([name, hash]) => `.avatar[data-user="${CSS.escape(name)}"] {
-  background: url("files/${hash}/avatar") center / cover var(--code);
+const avatarRule = (base) => ([name, hash]) => `.avatar[data-user="${CSS.escape(name)}"] {
+  background: url("${base}files/${hash}/avatar") center / cover var(--code);
   color: transparent;
 }`;
 
@@ -24,8 +24,16 @@ export function mountFiles(app) {
 
   chat.on("pictures", ({ Logo, Avatars, MaxUpload }) => {
     Object.assign(app.files, { maxUpload: MaxUpload, avatars: new Map(Object.entries(Avatars)) });
-    avatarStyles.replaceSync([...app.files.avatars].map(avatarRule).join("\n"));
+    store.pictureBase = chat.pictureBase;
+    avatarStyles.replaceSync([...app.files.avatars].map(avatarRule(store.pictureBase)).join("\n"));
     store.setTeam({ Logo });
+  });
+  let base = "";
+  chat.on("hello", () => {
+    if (base === chat.pictureBase) return;
+    base = chat.pictureBase;
+    // Pictures that wait for the former node may never fail by themselves.
+    for (const image of document.images) if (!image.complete) image.dispatchEvent(new Event("error"));
   });
   addEventListener("storage", ({ key }) => key?.startsWith(storedAs(DRAFT_FILES)) && store.changed("uploads"));
   addEventListener("beforeunload", (event) => unsent.atRisk && event.preventDefault());

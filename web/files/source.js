@@ -1,5 +1,5 @@
-// Where the page gets a posted file. Elements load it from the page's own node, as only that node gets the cookie. If
-// that fails, the client fetches it from the node that it is connected to.
+// Where the page gets a posted file. Elements load it from a node that gets the cookie. If that fails, the client
+// fetches it from the node that it is connected to.
 
 import { errorText } from "../text/words.js";
 import { element } from "../ui/element.js";
@@ -20,7 +20,11 @@ export class Source {
   constructor(chat, file, { preview = false, changed }) {
     [this.#chat, this.#file, this.#changed] = [chat, file, changed];
     this.#preview = preview && Boolean(file.Preview);
-    this.url = this.#preview ? `files/${file.Preview}/preview` : filePath(file);
+    this.url = this.#address;
+  }
+
+  get #address() {
+    return this.#chat.pictureBase + (this.#preview ? `files/${this.#file.Preview}/preview` : filePath(this.#file));
   }
 
   get #isFetched() {
@@ -29,6 +33,10 @@ export class Source {
 
   // An element does not tell why it failed. Call this to find out, and to try the other way.
   async recover() {
+    if (!this.#isFetched && this.url !== this.#address) {
+      this.url = this.#address;
+      return this.#changed();
+    }
     const status = await this.#status();
     if (status in ABSENT) this.#fail(errorText({ code: ABSENT[status] }));
     // A picture is small enough for a second try.

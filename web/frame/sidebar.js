@@ -149,6 +149,7 @@ export function mountSidebar(app) {
   store.on("presence", drawSoon);
   store.on("push", drawSoon);
   store.on("page", drawSoon);
+  store.on("identified", drawSoon);
   store.on("account", draw);
   store.on("room", () => {
     visited = "";
@@ -232,12 +233,13 @@ const LOCK = html`<span class="lock" role="img" aria-label="private">${icon("loc
 function foot(app) {
   const { account, shown } = app.store;
   const run = (event) => showMainMenu(app, event.currentTarget);
+  const nobody = app.store.isUnidentified && !app.store.barred ? "Connecting…" : "Log in";
   const { quiet } = app.push;
   const quietTimes = quiet.summary && html`<small class="quiet">${quiet.summary}</small>`;
   return html`<div class="foot">
     <a class="me" id="to-account" href="#//account" aria-current=${shown === "account" ? "page" : null}>
       ${account ? avatar(account.User) : icon("user")}
-      <span dir="auto">${account ? nameView(account.User) : "Log in"}${quietTimes}</span>
+      <span dir="auto">${account ? nameView(account.User) : nobody}${quietTimes}</span>
     </a>
     ${account && quiet.button(app.notice)}
     ${iconButton({ id: "main-menu", sign: "gear", label: "Main menu", opens: "menu", run })}

@@ -1,7 +1,8 @@
 // The cluster, for administrators: its health, its nodes, and the retention limits for all rooms.
 
+import { AddingSection } from "../cluster/adding.js";
 import { healthView } from "../cluster/health.js";
-import { addingView, serverCard } from "../cluster/servers.js";
+import { serverCard } from "../cluster/servers.js";
 import { TrashSection } from "../cluster/trash.js";
 import { FormDialog } from "../dialogs/form-dialog.js";
 import { retentionCalls } from "../state/lookups.js";
@@ -107,12 +108,14 @@ export class ClusterPage {
   #adding;
   #policy;
   #trash;
+  #joining;
 
   constructor(app, draw) {
     this.#app = app;
     this.#draw = draw;
     this.#form = new Form("cluster", draw);
     this.#trash = new TrashSection(app, draw);
+    this.#joining = new AddingSection(app, draw);
     this.#policy = new PolicyForm({
       id: "retention",
       limits: CLUSTER_LIMITS,
@@ -150,6 +153,7 @@ export class ClusterPage {
     this.#adding.discard();
     this.#policy.show(null);
     this.#trash.reset();
+    this.#joining.reset();
     this.#form.reset();
   }
 
@@ -225,8 +229,8 @@ export class ClusterPage {
         <ul class="servers" id="members" aria-label="Nodes">
           ${keyed(status.Members, ({ ID }) => ID, (node) => this.#row(node, status))}
         </ul>
-        ${addingView(status.Members)}
       </section>
+      ${this.#found.health && this.#joining.view()}
       <section>
         <h2>Message history</h2>
         <p class="help">The limits count all rooms together. Beyond them, the oldest messages or rooms are deleted.</p>

@@ -1,27 +1,8 @@
 // This browser's subscription at its push service, and the notifications that the service worker shows.
 
-const WORKER = "web/service-worker.js";
+import { activeRegistration, home, ownRegistration } from "../offline/registration.js";
+
 const PATIENCE_MS = 30_000; // a browser that cannot reach its push service may never answer
-
-// The page's CSP lets only a policy name a script. This one is private, and names one file.
-const policy = /** @type {any} */ (globalThis).trustedTypes?.createPolicy("push", { createScriptURL: () => WORKER });
-const home = () => new URL("./", document.baseURI).href;
-
-/** Not the one of another cluster at a shorter path of this origin. */
-async function ownRegistration() {
-  const registration = await navigator.serviceWorker.getRegistration(home());
-  return registration?.scope === home() ? registration : null;
-}
-
-async function activeRegistration() {
-  const registration = await navigator.serviceWorker.register(policy?.createScriptURL("") ?? WORKER, { scope: home() });
-  // `navigator.serviceWorker.ready` could be that other cluster's.
-  const coming = registration.installing ?? registration.waiting;
-  while (!registration.active && coming && coming.state !== "redundant") {
-    await new Promise((resolve) => coming.addEventListener("statechange", resolve, { once: true }));
-  }
-  return registration;
-}
 
 /** @param {string} key In Base64 for URLs. */
 async function subscriptionFor(key) {

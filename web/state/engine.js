@@ -22,6 +22,7 @@ import { Threads } from "./threads.js";
 
 const HEARTBEAT_S = 5;
 const READY_TIMEOUT_MS = 5000;
+const IDENTIFY_AGAIN_MS = 2000;
 const LOOK_MS = 60_000;
 const START_MS = 5000; // the stream waits no longer for the first answers
 
@@ -40,6 +41,8 @@ export class Engine {
     const outbox = new StoredOutbox(tab, storedOwner());
     const streamed = { me: true, team: true, pictures: true, presence: true, conversation: true };
     this.chat = new RaftChat({ nodes: [base], outbox, home: base, heartbeat: HEARTBEAT_S, compact: true, ...streamed });
+    // Before any request, which may have to be repeated at one of them.
+    this.chat.setNodeNames(read("nodes", []));
     this.store = new Store({ user: read("user", ""), owner: storedOwner() });
     this.session = new Session(this.store, this.chat, new ReadMarks(), () => this.#readiness.checkReady());
     this.saved = new Saved(this.store, this.chat, this.session.conversation);
@@ -68,8 +71,9 @@ export class Engine {
     const { chat, session, store } = this;
     const wasAccount = read("login", 0) !== 0;
     const timeout = new Promise((resolve) => setTimeout(resolve, START_MS));
-    const identified = Promise.race([this.#identify(), timeout]);
     chat.addNodes(Nodes);
+    const identified = Promise.race([this.#identify(), timeout]);
+    store.setUnidentified(wasAccount);
     store.setAuth(Auth);
     this.#takeOver();
     identified.then((account) => {
@@ -91,6 +95,7 @@ export class Engine {
     chat.on("role", (room, role) => session.roleChanged(room, role));
     chat.on("public", (room) => session.roomOpened(room));
     chat.on("myroom", (record, index) => session.recordChanged(record, index));
+    chat.on("frame", ({ Nodes }) => Nodes && write("nodes", Nodes));
     chat.on("reset", (reset) => session.reset(reset));
     chat.on("hello", (hello) => {
       if (!hello.Ready) this.#readiness.checkReady();
@@ -160,7 +165,11 @@ export class Engine {
 
   #identify() {
     this.#isIdentified = true;
-    return this.chat.identify().catch(() => (this.#isIdentified = false));
+    const identified = this.chat.identify();
+    // A closed stream asks again when it opens.
+    const again = () => this.store.isUnidentified && this.store.connection.name === "open" && this.#identify();
+    identified.then(() => this.store.setUnidentified(false), () => setTimeout(again, IDENTIFY_AGAIN_MS));
+    return identified.catch(() => (this.#isIdentified = false));
   }
 
   // Guests can administer only on a node's own machine. Elsewhere that matters only to those who cannot get in.

@@ -51,6 +51,8 @@ export class Store {
     this.user = user; // a guest's name
     this.owner = owner; // the ID of the account whose drafts and unsent messages are shown; 0: a guest's
     this.account = null; // { User, Role, … }; null: a guest
+    this.isUnidentified = false; // the user was logged in last time, and no node has answered since
+    this.pictureBase = ""; // as of the client
     this.ended = null; // the Problem by which a login ended, until the next one
     this.barred = false; // nothing can be read without a login
     this.team = { Name: "", Logo: null, Closed: false };
@@ -156,6 +158,12 @@ export class Store {
     if (account) this.barred = false;
     this.changed("account");
     this.changed("page");
+  }
+
+  setUnidentified(isUnidentified) {
+    if (isUnidentified === this.isUnidentified) return;
+    this.isUnidentified = isUnidentified;
+    this.changed("identified");
   }
 
   setTeam(change) {

@@ -5,8 +5,8 @@ import { html, render } from "../ui/render.js";
 
 export const teamName = (store) => store.team.Name || "raft-chat";
 
-export const logo = ({ team }) =>
-  html`<img class="logo" src=${team.Logo ? `team/logo?v=${team.Logo}` : "web/icon.svg"} alt="" />`;
+export const logo = ({ team, pictureBase }) =>
+  html`<img class="logo" src=${team.Logo ? `${pictureBase}team/logo?v=${team.Logo}` : "web/icon.svg"} alt="" />`;
 
 export function mountBrand({ store, chat, find }) {
   const brand = find("side").querySelector(".brand");

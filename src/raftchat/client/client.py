@@ -43,6 +43,9 @@ class Client(
     leaves a node that is silent for `timeout_s`. Once the answer to a read has begun, only a pause of `timeout_s` ends
     it. Every call may raise Refused or Unreachable: then it had no effect. A change may also raise Unknown.
 
+    A node is left after about two seconds if it is silent while another is ready. Under `--domain`, the client learns
+    the other nodes' names by itself.
+
     `token` is a login or API token, with outer white space ignored; None for a guest. `ssl` verifies `https://` nodes,
     for requests and streams; None trusts the system's authorities, or SSL_CERT_FILE. `clock`, `random` and `transport`
     (httpx2's) are for tests. Raises ValueError for invalid URLs, limits or token.
@@ -84,6 +87,8 @@ class Client(
             clock=self._clock,
             backoff=backoff,
             ssl=self._ssl,
+            probe=self._is_ready,
+            on_silent=self._nodes.leave,
             headers=self._headers,
             me=me,
             conversation=conversation,

@@ -32,6 +32,18 @@ class ClusterCalls(Connection):
         role = {"role": "learner" if learner else "voter"}
         await self._change_nodes("POST", f"/raft/{int(node_id)}", content=peer_url, params=role)
 
+    async def create_join_token(self) -> Mapping[str, Any]:
+        """`Token` lets one server join, within an hour."""
+        return dict((await self._request("POST", "/raft/join-tokens")).json())
+
+    async def certificates(self) -> Mapping[str, Any]:
+        """Those of `--domain`, with their expiry and the last error."""
+        return dict(await self._get("/team/certificates"))
+
+    async def order_certificates(self) -> None:
+        """End the pause after a restore, and those after failed attempts."""
+        await self._request("POST", "/team/certificates/order")
+
     async def remove_node(self, node_id: int, *, force: bool = False) -> None:
         """Remove a node for ever. `force`: even if files may be lost with it."""
         await self._change_nodes("DELETE", f"/raft/{int(node_id)}", params={"force": force})

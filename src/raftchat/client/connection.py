@@ -6,6 +6,8 @@ import asyncio
 import os
 import uuid
 from collections.abc import AsyncIterator, Callable, Mapping, Sequence
+from contextlib import AsyncExitStack, nullcontext, suppress
+from math import inf
 from random import Random
 from ssl import PROTOCOL_TLS_CLIENT, SSLContext
 from typing import IO, Any, Self
@@ -13,6 +15,7 @@ from typing import IO, Any, Self
 import httpx2
 
 from raftchat.client.errors import Problem, Refused, Unknown, Unreachable
+from raftchat.client.failover import watching
 from raftchat.client.nodes import Nodes
 from raftchat.client.timing import Backoff, Clock, LoopClock, retry_after_s
 from raftchat.dialling import client_context
@@ -23,6 +26,7 @@ OnProgress = Callable[[int, int], None]
 _STEP_BYTES = 256 * 1024
 _CONNECT_TIMEOUT_S = 3.0
 _KEY_MAX_CHARS = 255
+_LEARN_INTERVAL_S = 600.0
 
 # 429 and 503 ask for a retry, and 507 ends once there is space. The others come from a proxy or from one node's fault.
 _RETRYABLE = frozenset((408, 429, 500, 502, 503, 504, 507))
@@ -93,6 +97,8 @@ class Connection:
             verify=ssl,
             transport=transport,
         )
+        self._learning: asyncio.Task[None] | None = None
+        self._learn_s = -inf
 
     async def __aenter__(self) -> Self:
         return self
@@ -102,7 +108,27 @@ class Connection:
 
     async def close(self) -> None:
         """Close the connections. Streams close by themselves."""
+        if self._learning is not None:
+            self._learning.cancel()
+            await asyncio.wait([self._learning])
         await self._http.aclose()
+
+    async def _is_ready(self, url: str) -> bool:
+        try:
+            return (await self._http.get(f"{url}/readyz")).is_success
+        except httpx2.RequestError:
+            return False
+
+    def _learn_nodes(self, url: str) -> None:
+        """In the background, from a node that has just answered. Only HTTPS can have `--domain`."""
+
+        async def learn() -> None:
+            with suppress(httpx2.RequestError, ValueError):
+                self._nodes.learn((await self._http.get(f"{url}/team/nodes")).json())
+
+        if url.startswith("https:") and self._clock.now_s() >= self._learn_s:
+            self._learn_s = self._clock.now_s() + _LEARN_INTERVAL_S
+            self._learning = asyncio.create_task(learn())
 
     def _key(self, given: str | None) -> str:
         """The caller's idempotency key, or a new one. Raises ValueError."""
@@ -149,18 +175,19 @@ class Connection:
             )
         end_s = self._clock.now_s() + self._patience_s
         backoff = Backoff(self._random)
-        may_be_done = False
+        may_be_done, may_leave = False, idempotent and not extra_s
         while True:
             url = self._nodes.current
             least_s = 0.0
             try:
-                response = await self._attempt(end_s + extra_s, method, url, path, **arguments)
+                response = await self._attempt(end_s + extra_s, method, url, path, may_leave, **arguments)
             except _NoAnswer as error:
                 why = f"{url}: {error}"
                 is_cut_short = isinstance(body := arguments.get("content"), Body) and not body.was_read
                 may_be_done |= error.was_sent and method != "GET" and not is_cut_short
             else:
                 if response.is_success:
+                    self._learn_nodes(url)
                     return response
                 problem = _problem(response)
                 why = f"{url}: {problem}"
@@ -181,9 +208,15 @@ class Connection:
                 raise Unknown(key, why) if may_be_done else Unreachable(why)
             await self._clock.sleep_s(delay_s)
 
-    async def _attempt(self, end_s: float, method: str, url: str, path: str, **arguments: Any) -> httpx2.Response:
-        """Send the request once to the node at `url`, and record whether the node failed. Raises _NoAnswer."""
-        limit_s = end_s - self._clock.now_s()
+    async def _attempt(
+        self, end_s: float, method: str, url: str, path: str, may_leave: bool, **arguments: Any
+    ) -> httpx2.Response:
+        """Send the request once to the node at `url`, and record whether the node failed. Raises _NoAnswer.
+
+        `may_leave`: give up early if that node is silent while another is ready.
+        """
+        began_s = self._clock.now_s()
+        limit_s = end_s - began_s
         kind = _kind(method, path, arguments.get("params", {}))
         asked_s: float | None = None
         was_sent = is_answering = False
@@ -195,10 +228,12 @@ class Connection:
             was_sent |= event.startswith(("http11.", "http2."))
 
         try:
-            async with (
-                asyncio.timeout(limit_s) as limit,
-                self._http.stream(method, url + path, extensions={"trace": trace}, **arguments) as response,
-            ):
+            async with asyncio.timeout(limit_s) as limit, AsyncExitStack() as stack:
+                with (
+                    watching(self._nodes, url, self._is_ready, limit, may_be_slow=True) if may_leave else nullcontext()
+                ):
+                    answer = self._http.stream(method, url + path, extensions={"trace": trace}, **arguments)
+                    response = await stack.enter_async_context(answer)
                 is_answering = True
                 self._nodes.answered(url, kind, self._clock.now_s())
                 if method == "GET":
@@ -212,7 +247,9 @@ class Connection:
                 self._nodes.gave_up(url, kind, asked_s, self._clock.now_s())
             if isinstance(error, asyncio.CancelledError):
                 raise
-            raise _NoAnswer(f"no answer within {limit_s:.3g} s", was_sent=was_sent) from None
+            raise _NoAnswer(
+                f"no answer within {min(limit_s, self._clock.now_s() - began_s):.3g} s", was_sent=was_sent
+            ) from None
         except httpx2.RequestError as error:
             # An exhausted pool is not the node's fault.
             if not isinstance(error, httpx2.PoolTimeout):

@@ -32,7 +32,9 @@ class Nodes:
 
     def __init__(self, urls: Sequence[str]) -> None:
         # Lower-case the scheme, and drop the line end of a URL that was read from a file.
-        self.urls = tuple(urlsplit(url).geturl().rstrip("/") for url in urls)
+        self._given = tuple(urlsplit(url).geturl().rstrip("/") for url in urls)
+        self.learned: list[str] = []
+        """The nodes' own names under `--domain`. All copies share this list."""
         if not self.urls:
             raise ValueError("a client needs the URL of at least one node")
         for url in self.urls:
@@ -43,8 +45,28 @@ class Nodes:
         self._silences: dict[str, _Silence] = {}
 
     @property
+    def urls(self) -> tuple[str, ...]:
+        return (*self._given, *self.learned) if self.learned else self._given
+
+    @property
     def current(self) -> str:
-        return self.urls[self._current]
+        return self.urls[self._current % len(self.urls)]
+
+    def learn(self, urls: object) -> None:
+        """`urls`: as a node has told them. They replace the earlier ones."""
+        if isinstance(urls, list) and all(isinstance(url, str) and url.startswith("https://") for url in urls):
+            current, self.learned[:] = self.current, [url for url in urls if url not in self._given]
+            self._current = self.urls.index(current) if current in self.urls else 0
+
+    def is_shared(self, url: str) -> bool:
+        """Whether two connections to that URL may reach different nodes."""
+        return any(each.partition(".")[2] == url.removeprefix("https://") for each in self.learned)
+
+    def leave(self, url: str, to: str) -> None:
+        """Like `failed`, if it is known where to go."""
+        if url == self.current and to in self.urls:
+            self._current = self.urls.index(to)
+            self._silences.clear()
 
     def failed(self, url: str) -> None:
         """Move to the next node, unless another task has already left `url`."""
@@ -71,8 +93,8 @@ class Nodes:
 
     def copy(self) -> Nodes:
         """An independent copy that starts at the same node."""
-        nodes = Nodes(self.urls)
-        nodes._current = self._current
+        nodes = Nodes(self._given)
+        nodes._current, nodes.learned = self._current, self.learned
         return nodes
 
     @staticmethod

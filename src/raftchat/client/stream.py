@@ -7,7 +7,8 @@ from __future__ import annotations
 
 import asyncio
 import json
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
+from contextlib import AbstractContextManager, AsyncExitStack, nullcontext
 from ssl import SSLCertVerificationError, SSLContext
 from typing import Any
 from urllib.parse import urlencode, urlsplit
@@ -17,6 +18,7 @@ from websockets.exceptions import ConnectionClosed, InvalidStatus, WebSocketExce
 
 from raftchat import dialling
 from raftchat.client.errors import Problem, Refused, Unreachable
+from raftchat.client.failover import Probe, watching
 from raftchat.client.nodes import Nodes
 from raftchat.client.timing import Backoff, Clock
 from raftchat.client.types import (
@@ -82,6 +84,8 @@ class Stream:
         clock: Clock,
         backoff: Backoff,
         ssl: SSLContext,
+        probe: Probe | None = None,
+        on_silent: Callable[[str, str], None] = lambda left, ready: None,
         headers: Mapping[str, str] | None = None,
         me: bool = False,
         heartbeat_s: int | None = None,
@@ -95,7 +99,8 @@ class Stream:
         inbox: bool = False,
         ephemeral: bool = False,
     ) -> None:
-        """`nodes` gives the first node to try; each stream then fails over by itself. `ssl` is for `https://`."""
+        """`nodes` gives the first node to try; each stream then fails over by itself. `ssl` is for `https://`.
+        `on_silent(left, ready)`: the stream has left a silent node for another that `probe` found ready."""
         self.position = since
         """All of this stream's events up to and including this ID were delivered. None: it was never entered."""
         self.epoch = epoch
@@ -109,6 +114,10 @@ class Stream:
         self._backoff = backoff
         self._headers = headers
         self._ssl = ssl
+        self._probe = probe
+        self._on_silent = on_silent
+        self._is_heard = False
+        """The present connection has delivered a frame."""
         self._flags = {
             "me": me,
             "conversation": conversation,
@@ -211,40 +220,12 @@ class Stream:
             # The position to resume from is known only once all queued frames are consumed.
             await frames.join()
             url = nodes.current
-            is_heard = False
-            began_s = self._clock.now_s()
+            began_s, self._is_heard = self._clock.now_s(), False
             try:
-                async with connect(
-                    self._address(url),
-                    additional_headers=self._headers,
-                    open_timeout=_OPEN_TIMEOUT_S,
-                    close_timeout=_CLOSE_TIMEOUT_S,
-                    max_size=_FRAME_MAX_BYTES,
-                    compression=None,
-                    proxy=None,
-                    ssl=self._ssl if url.startswith("https:") else None,
-                    **await _happy_eyeballs(url),
-                ) as socket:
-                    self.node = url
-                    untrusted.discard(url)
-                    silence_max_s = SILENCE_MAX_S
-                    while True:
-                        async with asyncio.timeout(silence_max_s):
-                            frame = json.loads(await socket.recv())
-                        if not is_heard:
-                            is_heard = True
-                            self._backoff.succeeded()
-                            self._nodes.answered(url, "stream", self._clock.now_s())
-                            if "Hello" in frame:
-                                self._begin(frame["Hello"])
-                                self._compact_socket = socket if frame["Hello"].get("Compact") else None
-                                # Older nodes ignore the request for more heartbeats, and do not confirm it.
-                                silence_max_s = 3 * frame["Hello"].get("Heartbeat", 0) or SILENCE_MAX_S
-                            await frames.put({})
-                        for each in _singly(frame):
-                            await frames.put(each)
+                await self._use(nodes, url, frames)
+                continue
             except asyncio.CancelledError:
-                if not is_heard:
+                if not self._is_heard:
                     self._nodes.gave_up(url, "stream", began_s, self._clock.now_s())
                 raise
             except InvalidStatus as error:
@@ -261,11 +242,66 @@ class Stream:
             except (OSError, TimeoutError, WebSocketException):
                 pass
             finally:
+                if self.node is not None:
+                    untrusted.discard(url)
                 self.node = self._compact_socket = None
+            if nodes.current != url:
+                self._on_silent(url, nodes.current)
             nodes.failed(url)
-            if not is_heard:
+            if not self._is_heard:
                 self._nodes.failed(url)
             await self._clock.sleep_s(self._backoff.failed())
+
+    async def _use(self, nodes: Nodes, url: str, frames: _Frames) -> None:
+        """Pass on the frames of one connection. Returns only if the next one should ask for other heartbeats."""
+        is_watched = self._is_watched
+
+        def watched() -> AbstractContextManager[None]:
+            if not is_watched or self._probe is None:
+                return nullcontext()
+            return watching(nodes, url, self._probe, limit, may_be_slow=False)
+
+        async with asyncio.timeout(None) as limit, AsyncExitStack() as stack:
+            with watched():
+                socket = await stack.enter_async_context(await self._connect(url))
+            self.node, silence_max_s = url, SILENCE_MAX_S
+            while self._is_watched <= is_watched:
+                async with asyncio.timeout(silence_max_s):
+                    with watched():
+                        frame = json.loads(await socket.recv())
+                if not self._is_heard:
+                    self._is_heard = True
+                    self._backoff.succeeded()
+                    self._nodes.answered(url, "stream", self._clock.now_s())
+                    if "Hello" in frame:
+                        self._begin(frame["Hello"])
+                        self._compact_socket = socket if frame["Hello"].get("Compact") else None
+                    # Older nodes ignore the request for more heartbeats, and do not confirm it.
+                    if "Hello" in frame and not is_watched:
+                        silence_max_s = 3 * frame["Hello"].get("Heartbeat", 0) or SILENCE_MAX_S
+                    await frames.put({})
+                if "Nodes" in frame:
+                    nodes.learn(frame["Nodes"])
+                for each in _singly(frame):
+                    await frames.put(each)
+
+    @property
+    def _is_watched(self) -> bool:
+        """Whether it asks for a heartbeat each second, and compares a silent node with the others."""
+        return self._heartbeat_s is None and bool(self._nodes.learned)
+
+    async def _connect(self, url: str) -> connect:
+        return connect(
+            self._address(url),
+            additional_headers=self._headers,
+            open_timeout=_OPEN_TIMEOUT_S,
+            close_timeout=_CLOSE_TIMEOUT_S,
+            max_size=_FRAME_MAX_BYTES,
+            compression=None,
+            proxy=None,
+            ssl=self._ssl if url.startswith("https:") else None,
+            **await _happy_eyeballs(url),
+        )
 
     def _address(self, url: str) -> str:
         query = [("room", room) for room in self._rooms]
@@ -276,8 +312,10 @@ class Stream:
         else:
             query.append(("epoch", "0"))
         query += [(name, "true") for name, wanted in self._flags.items() if wanted]
-        if self._heartbeat_s is not None:
-            query.append(("heartbeat", str(self._heartbeat_s)))
+        if self._heartbeat_s is not None or self._is_watched:
+            query.append(("heartbeat", "1" if self._is_watched else str(self._heartbeat_s)))
+        if url.startswith("https:"):
+            query.append(("nodes", "true"))
         return f"{Nodes.socket_url(url)}?{urlencode(query)}"
 
     def _take(self, frame: dict[str, Any]) -> Event | None:
