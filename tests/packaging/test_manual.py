@@ -103,7 +103,7 @@ def operator(tmp_path: Path) -> Iterator[Operator]:
 def test_the_manual_word_for_word(operator: Operator, figure: Callable[[str], None]) -> None:
     servers, visitor = operator.servers, operator.visitor
     began_s = time.monotonic()
-    *steps, login = blocks("Three servers from nothing")
+    *steps, login = blocks("Install the program") + blocks("Three servers behind a proxy")
     url, code = operator.follow(*steps).strip().split("/#//setup/")
     assert url == URL
     wait_for("nginx has reloaded", lambda: visitor.ask(f"{URL}/readyz"), 30, 0.2)
@@ -134,9 +134,9 @@ def test_the_manual_word_for_word(operator: Operator, figure: Callable[[str], No
 
 def test_an_imported_server_grows_to_three_closed_and_under_posts(operator: Operator) -> None:
     first, visitor = operator.servers[1], operator.visitor
-    install, firewall, key, _, proxy, *_ = blocks("Three servers from nothing")
+    install, firewall, key, _, proxy, *_ = blocks("Install the program") + blocks("Three servers behind a proxy")
     operator.follow(install)
-    first.type(blocks("One server")[0])
+    first.type(blocks("One server behind a proxy")[0])
     with zipfile.ZipFile(first.home / "export.zip", "w") as export:
         export.writestr("users.json", json.dumps([{"id": "U1", "name": "alice", "is_admin": True}]))
         export.writestr("channels.json", json.dumps([{"id": "C1", "name": "ops", "members": ["U1"]}]))
