@@ -5,6 +5,7 @@ import { backoffMs } from "./raftchat-request.js";
 
 export const DOUBT_MS = 2000;
 const GRACE_MIN_MS = 500;
+const GUEST_GRACE_MS = 8000;
 const PROBE_PAUSE_MIN_MS = 300;
 const PROBE_PAUSE_MAX_MS = 5000;
 
@@ -32,13 +33,16 @@ export class Failover {
     this.#client = client;
   }
 
-  /** The stream is silent. @param {() => boolean} isSilent Whether it still is. */
-  async escape(isSilent) {
+  /**
+   * The stream is silent.
+   * @param {() => boolean} isSilent Whether it still is. @param {number} roundTrips Until its next frame.
+   */
+  async escape(isSilent, roundTrips) {
     while (isSilent()) {
       const found = await this.#find(this.#client.current(), isSilent);
       if (!found) return;
       // Whatever delayed the probe delays the stream too.
-      await this.#pause(Math.max(GRACE_MIN_MS, found.tookMs));
+      await this.#pause(Math.max(GRACE_MIN_MS, roundTrips * found.tookMs));
       if (isSilent() && found.node !== this.#client.current()) return this.#client.moveTo(found.node);
     }
   }
@@ -67,8 +71,10 @@ export class Failover {
       const repeat = async (/** @type {URL} */ other) => {
         if (other === node || !this.#waiting.delete(repeat)) return;
         const copy = attempt(other);
-        const isAnswer = await copy.then(() => true, (problem) => !problem.passing);
-        if (!isOpen || !isAnswer) return;
+        const problem = await copy.then(() => null, (thrown) => thrown);
+        // That node may only lack the cookie, and the first may be slow.
+        if (problem?.status === 401) await this.#pause(GUEST_GRACE_MS);
+        if (!isOpen || problem?.passing) return;
         if (this.#client.current() === node) this.#client.moveTo(other);
         settle(copy);
       };

@@ -9,6 +9,8 @@ const SILENCE_MAX_MS = 60_000; // a node sends a heartbeat every 25 s
 const BEATS_MISSED = 2.4; // two heartbeats, and time for the second to arrive
 const SILENCE_MIN_MS = 12_000; // with a heartbeat each second, only a node that answers is a reason to leave sooner
 const HEARTBEAT_MS = 25_000;
+const OPEN_ROUND_TRIPS = 4;
+const DOUBT_MAX_MS = 32_000;
 const LATE_MS = 1_000;
 const SLEPT_MS = 30_000;
 const OPEN_TIMEOUT_MS = 8_000;
@@ -100,11 +102,12 @@ export class Stream {
   #watchdog = 0;
   #doubt;
   #expected = null; // { timer, isLate } of the frame that should come next, on this connection or a later one
+  #doubtMs = DOUBT_MS; // for a new socket
   #heardFrom = null; // the latest socket that has delivered a frame
 
   // query: more parameters for /ws. token(): for the current node, or null. tell(event, ...details): emits.
   // closed(code, opened): the node closed the socket. stays(ms): whether to retry a node that is down for so long.
-  // doubt(isSilent): a frame is late.
+  // doubt(isSilent, round trips): a frame is late.
   constructor(io, nodes, { rooms, query = {}, since, epoch, token, tell, closed, stays, doubt }) {
     this.#doubt = doubt;
     this.#io = io;
@@ -211,6 +214,8 @@ export class Stream {
   }
 
   moveTo(node) {
+    // Perhaps all nodes are slow to greet.
+    if (this.#socket && this.#socket !== this.#heardFrom) this.#doubtMs = Math.min(2 * this.#doubtMs, DOUBT_MAX_MS);
     this.hangUp();
     this.#nodes.goTo(node);
     if (!this.#started) return;
@@ -224,7 +229,7 @@ export class Stream {
     if (!expected) return;
     expected.timer = this.#io.setTimeout(() => {
       expected.isLate = true;
-      this.#doubt(() => expected === this.#expected);
+      this.#doubt(() => expected === this.#expected, this.#socket && this.#socket === this.#heardFrom ? 1 : OPEN_ROUND_TRIPS);
     }, ms);
   }
 
@@ -252,11 +257,12 @@ export class Stream {
     let patience = SILENCE_MAX_MS;
     let beat = HEARTBEAT_MS;
     this.#listen(socket, OPEN_TIMEOUT_MS);
-    if (!this.#expected) this.#expect(DOUBT_MS);
+    if (!this.#expected) this.#expect(this.#doubtMs);
     socket.onopen = () => {
       if (socket !== this.#socket) return;
       opened = true;
       this.#listen(socket, SILENCE_MAX_MS);
+      this.#expect(this.#doubtMs);
       const token = this.#token();
       if (token) socket.send(JSON.stringify({ Token: token }));
       this.#state("open");
@@ -273,6 +279,7 @@ export class Stream {
       }
       this.#listen(socket, patience);
       this.#heardFrom = socket;
+      this.#doubtMs = DOUBT_MS;
       this.#expect(beat + LATE_MS);
       this.#take(frame);
       this.#tell("frame", frame);

@@ -130,7 +130,7 @@ export class RaftChat extends Calls {
       // A refused handshake looks like a dead node, so ask whether the login has ended.
       closed: (code, opened) => (code === POLICY_VIOLATION || (!opened && this.#account)) && this.#doubtLogin(),
       stays: (lostMs) => this.#isKnownHereAlone && lostMs < HOME_PATIENCE_MS,
-      doubt: (isSilent) => this.#failover.escape(isSilent),
+      doubt: (isSilent, roundTrips) => this.#failover.escape(isSilent, roundTrips),
     });
     this.#names = new NodeNames(this.#io);
     this.#failover = new Failover(this.#io, {
@@ -453,7 +453,8 @@ export class RaftChat extends Calls {
 
   #shareLogin() {
     if (!this.#account || this.#isForeign || !this.#nodes.isHome(this.node)) return;
-    this.#names.share(this.#nodes.home, `${this.#account.ID} ${this.#account.Session?.ID ?? this.#logins}`);
+    const login = `${this.#account.ID} ${this.#account.Session?.ID ?? this.#logins}`;
+    this.#names.share(this.#nodes.home, login, () => this.#stream.started && this.#shareLogin());
   }
 
   #tokenAt(url) {

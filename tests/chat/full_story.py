@@ -313,7 +313,7 @@ class FullStory(Story):
             domain.SetAccount(TEXT).command(),
             domain.OrderNow().command(),
             domain.Attempt(name, after_ms, now_ms, now_ms + 1000, pick((True, False))).command(),
-            domain.Ordered(name, domain.Order(URL, TEXT, pick(("", "a.b")))).command(),
+            domain.Ordered(name, domain.Order(URL, TEXT, pick(("", "a.b")), URL)).command(),
             domain.Issued(name, domain.Certificate(TEXT, TEXT, now_ms, pick((0, now_ms + DAY_MS)), URL)).command(),
             domain.Failed(name, TEXT, pick((True, False))).command(),
             domain.Forget(name).command(),

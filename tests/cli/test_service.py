@@ -124,4 +124,14 @@ def test_a_token_installs_an_ordinary_member_and_the_command_can_be_repeated(
     node.kill()
     before = systemd.CONFIG.read_text()
     invoke(line)
+    assert "which --peer-url cannot change" in invoke(f"{line} --peer-url http://127.0.0.1:1", 1).output
     assert systemd.CONFIG.read_text() == before
+
+
+def test_a_first_node_s_key_is_made_once_and_outside_its_data() -> None:
+    invoke("service install --cluster http://127.0.0.1:1")
+    assert not systemd.KEY.exists()
+    invoke("service install --cluster http://10.0.0.1:1")
+    made = systemd.KEY.read_text()
+    invoke("service install --cluster http://10.0.0.1:1,http://10.0.0.2:1")
+    assert (options_of_the_node()["cluster_key_file"], systemd.KEY.read_text()) == (str(systemd.KEY), made)

@@ -43,7 +43,7 @@ def refusal(cluster, token, *flags, code=3):
     arguments = [*raft_chat(), "--join-token", token, "--port", "0", *flags]
     done = subprocess.run(arguments, cwd=cluster.directory, capture_output=True, text=True, timeout=60)
     assert done.returncode == code, done.stderr
-    assert token[20:40] not in done.stderr
+    assert not token or token[20:40] not in done.stderr
     return done.stderr
 
 
@@ -74,12 +74,14 @@ def test_a_newcomer_gets_id_key_and_options_and_keeps_them(new_cluster, tmp_path
         second.command = arguments
         assert joined(second).texts("general") == ["before"]
     assert not [node for node in cluster if token[20:40] in node.output.read_text()]
+    assert "--cluster does not name" not in second.output.read_text()
 
 
 def test_a_token_that_is_used_mistyped_or_foreign_joins_nobody_and_says_why(new_cluster):
     cluster, other = new_cluster(1).start(), new_cluster(1).start()
     joined(newcomer(cluster, used := invite(cluster[1])))
-    assert "Another server has used this join token" in refusal(cluster, used)
+    assert "This join token is used" in refusal(cluster, used)
+    assert "the join token is empty" in refusal(cluster, "", code=2)
     fresh = invite(cluster[1])
     for mistyped in (fresh[:-3], fresh[:30] + ("a" if fresh[30] != "a" else "b") + fresh[31:]):
         assert "mistyped or cut off" in refusal(cluster, mistyped, code=2)
@@ -87,6 +89,7 @@ def test_a_token_that_is_used_mistyped_or_foreign_joins_nobody_and_says_why(new_
     assert "is not of the cluster at" in refusal(cluster, parsed._replace(urls=tuple(other.peers)).text())
     assert "does not know this join token" in refusal(cluster, parsed._replace(secret=bytes(16)).text())
     assert "is in use by another program" in refusal(cluster, fresh, "--peer-url", other.peers[0])
+    assert "HTTP port" in refusal(cluster, fresh, "--port", cluster[1].url.rpartition(":")[2])
     assert other[1].stop() == 0
     assert "already belongs to node 1" in refusal(cluster, fresh, "--data-dir", str(other[1].data_dir))
     assert list(members(cluster[1])) == [1, 2]

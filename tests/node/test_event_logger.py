@@ -95,6 +95,13 @@ def test_times_are_told_without_units_of_which_there_are_none(ms: int, text: str
     assert format_duration(ms) == text
 
 
+def test_a_new_member_is_not_silent_for_the_time_before_it_was_added(caplog: pytest.LogCaptureFixture) -> None:
+    w = watch(caplog)
+    for beat in range(120):
+        w.check(beat * 100.0, Role.LEADER, 1, 1, dict if beat < 100 else lambda: {2: follower(float("-inf"))})
+    assert [text for level, text in lines(caplog) if level == "WARNING"] == []
+
+
 def test_a_silent_member_is_told_once_by_the_leader_and_when_it_is_back(caplog: pytest.LogCaptureFixture) -> None:
     w = watch(caplog)
     heard = {2: float("-inf"), 3: 0.0}

@@ -8,6 +8,7 @@ from raftchat.chat.domain import Attempt, Certificate, Domain, Failed, Issued, N
 from raftchat.chat.journal import Journal
 from raftchat.server.domain import schedule
 from raftchat.server.domain.survey import SILENT, STRANGER, Survey, dns_faults
+from raftchat.server.health.checks import _certificate_fault
 
 MINUTE_MS, HOUR_MS, DAY_MS = 60_000, 3_600_000, 86_400_000
 AUTHORITY, SHARED = "https://ca.example", "chat.example"
@@ -49,6 +50,16 @@ def test_a_renewal_begins_with_the_last_third_and_gets_many_attempts():
     assert (times[0], len(times) > 100) == (30 * DAY_MS, True)
 
 
+def test_a_new_leader_continues_an_attempt_that_has_no_outcome():
+    row = _after(Name(), Attempt("a", 0, 1, HOUR_MS, True))
+    assert schedule.is_due(row, AUTHORITY, HOUR_MS, 2, is_reachable=True)
+
+
+def test_health_names_a_missing_or_old_certificate_even_without_an_error():
+    rows = [Name(), Name(certificate(-32 * DAY_MS)), Name(certificate(-31 * DAY_MS), error="once")]
+    assert [bool(_certificate_fault("a", row, 0)) for row in rows] == [True, True, False]
+
+
 def test_a_mended_name_does_not_wait_for_its_pause():
     times = attempts(Name(), 3, lambda number, now_ms: now_ms >= 2 * DAY_MS)
     assert (2 * DAY_MS in times, 2 * DAY_MS + MINUTE_MS in times) == (True, False)
@@ -77,6 +88,7 @@ RIGHT = {SHARED: "abc", **{f"n{node}.{SHARED}": address for node, address in zip
         ({f"n2.{SHARED}": ""}, {}, [(2, "n2.chat.example has no DNS record")]),
         ({f"n2.{SHARED}": "bc"}, {}, [(2, "leads to c, where node 3 answers")]),
         ({SHARED: "a"}, {}, [(0, "lacks the address of node 2, b")]),
+        ({SHARED: "a", f"n2.{SHARED}": "c"}, {}, [(2, "where node 3 answers"), (0, "address of node 3, c")]),
         ({SHARED: "abcd"}, {"d": SILENT}, [(0, "leads to d, which is no node's address")]),
         ({SHARED: "d"}, {"d": STRANGER}, [(0, "where another program answers")]),
     ],

@@ -75,6 +75,34 @@ test("on a slow link the stream gets as much time as the probe took", async () =
   assert.equal(world.sockets.length, 1);
 });
 
+test("nodes that are all slow to greet are given more time", async () => {
+  const world = new World();
+  const chat = new RaftChat({ nodes: [HOME], token: "t", io: world.io });
+  chat.setNodeNames(NAMES);
+  chat.start();
+  for (let [socket, age] = [null, 0]; age < 30; age = socket === world.socket ? age + 1 : 0) {
+    assert.ok(world.sockets.length <= 2);
+    socket = world.socket;
+    for (const probe of asked(world, "readyz")) probe.answer(200, {});
+    await world.pass(100);
+  }
+});
+
+test("a slow host's answer beats a refusal by a node that lacks the cookie", async () => {
+  const world = new World();
+  const chat = new RaftChat({ nodes: [HOME], home: HOME, io: world.io });
+  chat.setNodeNames(NAMES);
+  const account = chat.identify();
+  await world.pass(2000);
+  await answer(world, "n1.chat.example.org/readyz");
+  for (const part of ["n1.chat.example.org/me/page", "n2.chat.example.org/me/page", "n1.chat.example.org/me"]) {
+    await answer(world, part, 401, { code: "login_required" });
+  }
+  await world.pass(3000);
+  await answer(world, "//chat.example.org/me", 200, ADA);
+  assert.deepEqual([(await account).User, chat.node.href], ["ada", HOME]);
+});
+
 test("while no node has a leader, the client stays", async () => {
   const { world } = streaming();
   for (let second = 0; second < 8; second++) {

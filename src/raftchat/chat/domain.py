@@ -52,6 +52,7 @@ class Order(NamedTuple):
     """For the new certificate."""
     challenge: str
     """The key authorization that nodes answer with (RFC 8555, section 8.1). Empty: none is needed."""
+    directory: str
 
 
 class Name(NamedTuple):
@@ -66,7 +67,7 @@ class Name(NamedTuple):
     order: Order | None = None
     """It may still yield a certificate."""
     is_under_way: bool = False
-    """Another leader continues the order at once."""
+    """The attempt has no outcome yet, so another leader continues it at once."""
     error: str = ""
     """Of the last attempt that failed."""
 
@@ -151,7 +152,10 @@ class Domain(Part):
                 self.account_key = given.key
             case OrderNow():
                 self.is_paused = False
-                self.names = {name: row._replace(next_ms=0) for name, row in self.names.items()}
+                self.names = {
+                    name: row if row.is_under_way else row._replace(next_ms=0, order=None)
+                    for name, row in self.names.items()
+                }
             case Forget():
                 self.names.pop(given.name, None)
             case Attempt() if given.after_ms != self.names.get(given.name, Name()).attempt_ms:
@@ -178,7 +182,7 @@ def _after(row: Name, given: OfName) -> Name:
     match given:
         case Attempt():
             times = row._replace(attempts=row.attempts + 1, attempt_ms=given.time_ms, next_ms=given.next_ms)
-            return times._replace(was_reachable=given.is_reachable, is_under_way=row.order is not None)
+            return times._replace(was_reachable=given.is_reachable, is_under_way=True)
         case Ordered():
             return row._replace(order=given.order, is_under_way=True)
         case Issued():

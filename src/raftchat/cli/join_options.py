@@ -23,7 +23,7 @@ from raftchat.datadir.files import write_durably
 from raftchat.datadir.joined import COPIES, KEY_NAME
 from raftchat.join_token import JoinToken
 from raftchat.peers.key_proof import KEY_SIZE_BYTES
-from raftchat.peers.listen import addresses_of, is_loopback
+from raftchat.peers.peer_port import is_local
 from raftchat.units import parse_peer_url
 
 log = logging.getLogger(__name__)
@@ -68,6 +68,9 @@ def token_of(text: str | None, path: str | None, peer_url: str | None) -> tuple[
     if text and path:
         raise click.UsageError("give --join-token or --join-token-file, not both")
     if not (text or path):
+        # An unset shell variable must not begin a separate chat.
+        if "" in (text, os.environ.get("RAFTCHAT_JOIN_TOKEN")):
+            raise click.UsageError("the join token is empty; `raft-chat member invite` makes one")
         if peer_url:
             raise click.UsageError("--peer-url needs --join-token; without one, put this node's URL into --cluster")
         return None, None
@@ -98,6 +101,17 @@ def require_empty(data_dir: str) -> None:
         )
 
 
+def require_same_url(options: Mapping[str, Any], peer_url: str | None) -> None:
+    """`options`: those of a completed join. Raises NodeFailed."""
+    node = options["id"]
+    if peer_url not in (None, url := options["cluster"].split(",")[node - 1]):
+        raise NodeFailed(
+            CANNOT_START,
+            f"this server has joined as node {node} at {url}, which --peer-url cannot change. Stop it, run `raft-chat "
+            f"member remove {node}` at another node, empty its data directory, and join with a new token",
+        )
+
+
 def options_of_newcomer(
     ctx: click.Context, data_dir: Path, token: JoinToken | None, peer_url: str | None
 ) -> dict[str, Any]:
@@ -108,6 +122,7 @@ def options_of_newcomer(
     state = joined.load(data_dir)
     if state is not None and state.options and (token is None or token.digest == state.token):
         options = state.options_in(data_dir)
+        require_same_url(options, peer_url)
     elif token is None:
         raise NodeFailed(CANNOT_START, f"the join of {data_dir} was interrupted: repeat it with --join-token")
     else:
@@ -115,6 +130,7 @@ def options_of_newcomer(
 
         require_empty(str(data_dir))
         join = Join(data_dir, token, peer_url)
+        log.info("Asking the cluster at %s", token.urls[0])
         options = join.run()
         for path, content in join.files.items():
             write_durably(str(path), content)
@@ -144,23 +160,23 @@ def shared_options(ctx: click.Context) -> dict[str, dict[str, Any]]:
 
 
 def own_key(data_dir: str, cluster: Sequence[str]) -> str:
-    """The path of the key in the data directory, or "". A single node that other machines can reach gets one.
-
-    Raises NodeFailed, OSError.
-    """
+    """The path of the key in the data directory, or "". It is made if `needs_new_key`. Raises NodeFailed, OSError."""
     path = os.path.join(data_dir, KEY_NAME)
-    if os.path.exists(path):
-        return path
-    if len(cluster) > 1 or _is_local(cluster[0]) or not _is_alone(data_dir):
-        return ""
-    write_durably(path, f"{secrets.token_hex(KEY_SIZE_BYTES)}\n".encode())
-    log.info("Made the cluster key, which further nodes get with `raft-chat member invite`", extra={"path": path})
+    if not os.path.exists(path):
+        if not needs_new_key(data_dir, cluster):
+            return ""
+        write_durably(path, new_key())
+        log.info("Made the cluster key, which further nodes get with `raft-chat member invite`", extra={"path": path})
     return path
 
 
-def _is_local(url: str) -> bool:
-    addresses = addresses_of(str(urlsplit(url).hostname), 0, what="peer port")
-    return all(is_loopback(str(address[0])) for _, address in addresses)
+def new_key() -> bytes:
+    return f"{secrets.token_hex(KEY_SIZE_BYTES)}\n".encode()
+
+
+def needs_new_key(data_dir: str, cluster: Sequence[str]) -> bool:
+    """Whether this is a single node that other machines can reach. Raises NodeFailed."""
+    return len(cluster) == 1 and not is_local(str(urlsplit(cluster[0]).hostname)) and _is_alone(data_dir)
 
 
 def _is_alone(data_dir: str) -> bool:

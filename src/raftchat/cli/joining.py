@@ -51,8 +51,11 @@ class Join:
         names = {option: COPIES[option] for option in answer.files if option in COPIES}
         self.files = {self._directory / name: answer.files[option] for option, name in names.items()}
         own: dict[str, OptionValue] = {"id": answer.node, "cluster": format_cluster(answer.members), "join": True}
+        if self._peer_url not in (None, url := answer.members[answer.node]):
+            remedy = f"leave out --peer-url, or run `raft-chat member remove {answer.node}`; then {_NEW_TOKEN}"
+            raise NodeFailed(CANNOT_START, f"an earlier attempt has made this server a member at {url}: {remedy}")
         self._state = JoinState(self._token.digest, options={**answer.options, **names, **own})
-        log.info("This server is node %d of the cluster, at %s", answer.node, answer.members[answer.node])
+        log.info("This server is node %d of the cluster, at %s", answer.node, url)
         return self._state.options_in(self._directory)
 
     def finish(self) -> None:
@@ -89,7 +92,7 @@ class Join:
         first = urlsplit(self._token.urls[0])
         if is_loopback(str(first.hostname)):
             return "Only a node on the same machine reaches that address: see what `raft-chat member invite` says"
-        return f"Check that the members run and that port {first.port} is open to this server, then repeat the command"
+        return f"Check `raft-chat status` there, and that port {first.port} is open to this server. Then repeat this"
 
     def _ask(self, url: str) -> JoinAnswer:
         member = urlsplit(url)

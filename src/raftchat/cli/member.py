@@ -31,7 +31,8 @@ Exit codes: 0 done, 1 refused, or no node answered, 2 wrong usage.
 """
 INVITED = """
 Run this on the new server, within an hour. Without systemd, write `serve` for
-`service install`. Keep it secret: whoever uses it first gets all messages."""
+`service install`. Keep it secret: whoever uses it first gets all messages.
+Do not stay at two servers: the chat stops if either fails."""
 LOCAL_ONLY = """
 This cluster listens only on loopback, so the token works only on this machine:
   raft-chat serve --join-token TOKEN --port 22380

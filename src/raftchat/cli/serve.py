@@ -229,6 +229,9 @@ def serve(
     if token is not None or os.path.exists(os.path.join(data_dir, joined.FILE_NAME)):
         logs.setup("node", log_format=options["log_format"], level=options["log_level"])
         with _failures_logged(0), _lock_directory(data_dir), ownership.as_node_failure(data_dir):
+            # Before the token is used: a member that cannot start would have to be removed again.
+            for sock in _bind_http(options["hosts"], options["port"]):
+                sock.close()
             options |= options_of_newcomer(ctx, Path(data_dir), token, peer_url)
     _run(shared_options(ctx), **with_domain(options, typed_values(ctx)))
 

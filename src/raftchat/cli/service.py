@@ -17,7 +17,15 @@ import click
 
 from raftchat import text_files
 from raftchat.cli import output, systemd
-from raftchat.cli.join_options import JOIN_OPTIONS, refuse_with_token, require_empty, token_of
+from raftchat.cli.join_options import (
+    JOIN_OPTIONS,
+    needs_new_key,
+    new_key,
+    refuse_with_token,
+    require_empty,
+    require_same_url,
+    token_of,
+)
 from raftchat.cli.joining import Join
 from raftchat.cli.param_types import GivenPath
 from raftchat.cli.serve import check_id, serve
@@ -47,7 +55,7 @@ Examples:
 \b
 Files:
   {systemd.CONFIG!s:32}the node's options
-  {systemd.KEY!s:32}the cluster key, if it was given or received
+  {systemd.KEY!s:32}the cluster key
   {systemd.DATA!s:32}the default of --data-dir
   {systemd.BACKUPS!s:32}the backups of the last seven nights
 """
@@ -70,7 +78,7 @@ def service() -> None:
     short_help="Install and start a node, with nightly backups.",
     params=[_as_typed(option) for option in NODE_OPTIONS.values()],
 )
-@click.option("--dry-run", is_flag=True, help="Print the files instead of installing them.")
+@click.option("--dry-run", is_flag=True, help="Print the files instead of installing them. Not with a join token.")
 def install(dry_run: bool, **given: str | bool | None) -> None:
     """Create the account raft-chat, the configuration and the units, and start the node. Needs root.
 
@@ -86,11 +94,14 @@ def install(dry_run: bool, **given: str | bool | None) -> None:
         if token is not None:
             refuse_with_token(list(named))
             if (join := _join(token, peer_url, options["data-dir"], dry_run=dry_run)) is not None:
+                output.echo(f"Asking the cluster at {token.urls[0]}.")
                 options, secrets = options | join.run() | named, join.files
                 _check(options)
                 output.echo(f"This server is node {options['id']} of the cluster.")
         elif "cluster-key-file" in named:
             secrets[systemd.KEY], options["cluster-key-file"] = _key(named["cluster-key-file"]), str(systemd.KEY)
+        elif key := _first_key(options):
+            secrets[systemd.KEY], options["cluster-key-file"] = key, str(systemd.KEY)
         texts = systemd.units(options["data-dir"])
         if options != stored:
             lines = [f"{name} = {json.dumps(value, ensure_ascii=False)}\n" for name, value in options.items()]
@@ -172,6 +183,7 @@ def _join(token: JoinToken, peer_url: str | None, data_dir: str, *, dry_run: boo
     _require_installable()
     state = joined.load(systemd.CONFIG.parent)
     if state is not None and state.options and state.token == token.digest:
+        require_same_url(state.options, peer_url)
         return None
     with as_node_failure(data_dir):
         require_empty(data_dir)
@@ -179,6 +191,16 @@ def _join(token: JoinToken, peer_url: str | None, data_dir: str, *, dry_run: boo
     systemd.create_owned_directory(Path(data_dir), systemd.account())
     systemd.make_directory(systemd.CONFIG.parent)
     return Join(systemd.CONFIG.parent, token, peer_url)
+
+
+def _first_key(options: dict[str, Any]) -> bytes:
+    """The key of a node that names none, or nothing. It goes to /etc, so that it outlasts a restore of the data."""
+    if options.keys() & {"cluster-key-file", "peer-cert"} or "cluster" not in options:
+        return b""
+    if os.path.exists(own := os.path.join(options["data-dir"], joined.KEY_NAME)):
+        return _key(own)
+    cluster = NODE_OPTIONS["cluster"].type_cast_value(click.get_current_context(), options["cluster"])
+    return new_key() if needs_new_key(options["data-dir"], cluster) else b""
 
 
 def _key(path: str) -> bytes:

@@ -12,6 +12,7 @@ from contextlib import contextmanager
 from raftchat.client.nodes import Nodes
 
 DOUBT_S = 2.0
+_DOUBLINGS_MAX = 4
 _GRACE_MIN_S = 0.5
 _PAUSE_MIN_S, _PAUSE_MAX_S = 0.3, 5.0
 
@@ -20,10 +21,13 @@ Probe = Callable[[str], Awaitable[bool]]
 
 
 @contextmanager
-def watching(nodes: Nodes, url: str, probe: Probe, limit: asyncio.Timeout, *, may_be_slow: bool) -> Iterator[None]:
+def watching(
+    nodes: Nodes, url: str, probe: Probe, limit: asyncio.Timeout, *, may_be_slow: bool, failures: int = 0
+) -> Iterator[None]:
     """If this block takes long and another node is ready, `nodes` moves there and `limit` expires.
 
     `may_be_slow`: the block is a request that can take its time, so a node that is ready itself is not left.
+    `failures`: of earlier attempts in a row. Each doubles the patience, because all nodes may be slow.
     """
     loop, tasks = asyncio.get_running_loop(), list[asyncio.Task[None]]()
 
@@ -46,7 +50,9 @@ def watching(nodes: Nodes, url: str, probe: Probe, limit: asyncio.Timeout, *, ma
     if len(set(nodes.urls)) < 2:
         yield
         return
-    timer = loop.call_later(DOUBT_S, lambda: tasks.append(loop.create_task(escape())))
+    timer = loop.call_later(
+        DOUBT_S * 2 ** min(failures, _DOUBLINGS_MAX), lambda: tasks.append(loop.create_task(escape()))
+    )
     try:
         yield
     finally:

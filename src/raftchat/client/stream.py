@@ -116,6 +116,8 @@ class Stream:
         self._ssl = ssl
         self._probe = probe
         self._on_silent = on_silent
+        self._escapes = 0
+        """Connections in a row that were left for another node before their first frame."""
         self._is_heard = False
         """The present connection has delivered a frame."""
         self._flags = {
@@ -246,6 +248,7 @@ class Stream:
                     untrusted.discard(url)
                 self.node = self._compact_socket = None
             if nodes.current != url:
+                self._escapes += not self._is_heard
                 self._on_silent(url, nodes.current)
             nodes.failed(url)
             if not self._is_heard:
@@ -259,7 +262,7 @@ class Stream:
         def watched() -> AbstractContextManager[None]:
             if not is_watched or self._probe is None:
                 return nullcontext()
-            return watching(nodes, url, self._probe, limit, may_be_slow=False)
+            return watching(nodes, url, self._probe, limit, may_be_slow=False, failures=self._escapes)
 
         async with asyncio.timeout(None) as limit, AsyncExitStack() as stack:
             with watched():
@@ -270,7 +273,7 @@ class Stream:
                     with watched():
                         frame = json.loads(await socket.recv())
                 if not self._is_heard:
-                    self._is_heard = True
+                    self._is_heard, self._escapes = True, 0
                     self._backoff.succeeded()
                     self._nodes.answered(url, "stream", self._clock.now_s())
                     if "Hello" in frame:

@@ -121,7 +121,7 @@ def _refuse_removed(data_dir: str, node_id: int, urls: Sequence[str]) -> None:
             f"node {node_id} was removed from its cluster (as of entry {index}) and {data_dir} is that member's. To "
             f"bring it back, add it at any node that serves (raft-chat member add {node_id} {urls[node_id - 1]} --url "
             "http://HOST:PORT), then start it with --join and an empty --data-dir; what is in this directory is not "
-            "needed for it",
+            "needed for it. `raft-chat member invite` is the shorter way",
         )
 
 

@@ -44,6 +44,8 @@ class EventLogger:
         """Silence counts only from this time. Before it, this node did not lead or was stalled itself."""
         self._checked_ms = now_ms
         self._members_due_ms = now_ms
+        self._known: dict[int, float] = {}
+        """Member → when this node first checked it. A newcomer's silence counts only from then."""
         self._silent: dict[int, float] = {}
         """Silent member → when to log it again."""
         self._forgot: dict[int, int] = {}
@@ -119,6 +121,7 @@ class EventLogger:
 
     def _check_members(self, now_ms: float, followers: Mapping[int, FollowerStatus]) -> None:
         self._silent = {member: due_ms for member, due_ms in self._silent.items() if member in followers}
+        self._known = {member: self._known.get(member, now_ms) for member in followers}
         for member, follower in followers.items():
             if follower.lost_index > self._forgot.get(member, 0):
                 self._forgot[member] = follower.lost_index
@@ -127,7 +130,7 @@ class EventLogger:
                     "earlier state, or loses what was flushed",
                     extra={"member": member, "acknowledged_index": follower.lost_index},
                 )
-            heard_ms = max(follower.last_contact_ms, self._listens_since_ms)
+            heard_ms = max(follower.last_contact_ms, self._listens_since_ms, self._known[member])
             if now_ms - heard_ms < SILENT_TIMEOUTS * self._election_timeout_ms:
                 if member in self._silent and follower.last_contact_ms >= heard_ms:
                     del self._silent[member]

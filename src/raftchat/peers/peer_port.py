@@ -47,7 +47,8 @@ def listen(url: str, others: Iterable[str], *, authenticates: bool, shares_port:
             CANNOT_START,
             f"{_WHAT}: other machines can reach {url}, and anyone who can connect could change everything. Let the "
             "nodes prove that they belong together: `raft-chat key new cluster.key`, copy that file to every node, and "
-            "start each with --cluster-key-file cluster.key; or keep to loopback addresses",
+            "start each with --cluster-key-file cluster.key; or keep to loopback addresses. If the others run "
+            "already, copy their cluster.key instead, or join with a token from `raft-chat member invite`",
         )
     return sockets
 
@@ -67,10 +68,10 @@ def _listen_everywhere(host: str, port: int, own: str) -> list[socket.socket]:
 def _some_elsewhere(urls: Iterable[str]) -> bool:
     """Whether a member may be on another machine. True without any URLs, since members may join later."""
     hosts = {_host_and_port(url)[0] for url in urls}
-    return not hosts or not all(map(_is_local, hosts))
+    return not hosts or not all(map(is_local, hosts))
 
 
-def _is_local(host: str) -> bool:
+def is_local(host: str) -> bool:
     try:
         found = socket.getaddrinfo(host, None, type=socket.SOCK_STREAM)
     except socket.gaierror:

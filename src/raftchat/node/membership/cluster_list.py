@@ -8,9 +8,11 @@ members do not know.
 from __future__ import annotations
 
 import logging
+import os
 from collections.abc import Mapping, Sequence
 
 from raftchat.console.exits import CANNOT_START, NodeFailed
+from raftchat.datadir import joined
 from raftchat.datadir.identity import Identity, moved, store
 from raftchat.datadir.ownership import as_node_failure
 from raftchat.raft import Membership
@@ -50,6 +52,8 @@ class ClusterList:
 
     def compare(self, membership: Membership) -> None:
         """To be called once the members are known."""
+        if os.path.exists(os.path.join(self._data_dir, joined.FILE_NAME)):
+            return  # Its list came with the token, and an empty directory would need a new token.
         if self._given and self._given != membership.members:
             log.warning(
                 "--cluster does not name the members, so the stored ones apply. Start this node with --cluster %s "

@@ -73,7 +73,8 @@ class Authority:
             made = self._client.new_order(crypto_util.make_csr(key.encode(), [name]))
             (authorization,) = made.authorizations
             is_proved = authorization.body.status == messages.STATUS_VALID
-            return Order(made.uri, key, "" if is_proved else _http_01(authorization.body).key_authorization(self._key))
+            challenge = "" if is_proved else _http_01(authorization.body).key_authorization(self._key)
+            return Order(made.uri, key, challenge, self._directory)
 
     def advance(self, name: str, order: Order) -> Certificate | None:
         """Take the order's next step, whoever took the last. None: it needs time."""

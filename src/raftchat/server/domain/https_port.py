@@ -78,8 +78,7 @@ class HttpsPort:
         replica, name = self._services.replica, self._services.config.domain
         if not replica.replayed or replica.state.domain.certificate(name) is None:
             return False
-        is_alone = not replica.state.domain.node_urls(name)
-        return is_alone or self._missed < _CHECKS_PER_ELECTION * _PATIENCE_ELECTIONS
+        return self._missed < _CHECKS_PER_ELECTION * _PATIENCE_ELECTIONS
 
     def _choose(self, connection: ssl.SSLObject | ssl.SSLSocket, name: str | None, _: object) -> int | None:
         """Any other name gets the shared name's certificate, even an expired one: the browser then tells why."""

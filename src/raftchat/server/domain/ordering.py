@@ -66,7 +66,7 @@ class Ordering:
         self._connected: list[int] = []
         self._attempts: dict[str, asyncio.Task[None]] = {}
         self._login_s, self._login_pause_s = 0.0, _TICK_S
-        """When to try again, after the authority could not be reached. That uses up no limit, so it is not logged."""
+        """When to try again after a failure that uses up none of the authority's limits."""
         self._logging_in = asyncio.Lock()
 
     async def run(self) -> None:
@@ -158,13 +158,18 @@ class Ordering:
             try:
                 await self._attempt(name)
             except AuthorityFailed as failure:
-                error = f"{failure}. {self._survey.diagnosis(name) if failure.is_final else ''}".strip()
+                error = f"{failure}."
+                if failure.is_final:
+                    # The last survey may be older than the record that the authority has seen.
+                    found = await survey([name], self._services.replica.cluster_id)
+                    error = f"{error} {found.diagnosis(name)}".strip()
                 if error != (row := self._row(name)).error:
                     log.warning("Cannot get a certificate for %s: %s", name, error)
                 if failure.is_final or row.is_under_way or error != row.error:
                     await commit_change(self._services, Failed(name, error, not failure.is_final).command())
         except Problem as problem:
             log.info("The order of a certificate waits: %s", problem.code, extra={"for": name})
+            self._login_s = self._services.clock_s() + min(_SURVEY_MAX_S, self._first_pause_ms() / 1000)
 
     async def _attempt(self, name: str) -> None:
         """Raises AuthorityFailed, Problem."""
@@ -175,7 +180,7 @@ class Ordering:
             next_ms = now_ms + schedule.pause_ms(row, self._first_pause_ms(), now_ms)
             attempt = Attempt(name, row.attempt_ms, now_ms, next_ms, self._survey.is_reachable(name))
             await commit_account_change(services, None, attempt.command())
-        if row.order is None:
+        if row.order is None or row.order.directory != self._directory:
             order = await asyncio.to_thread(authority.order, name)
             await commit_change(services, Ordered(name, order).command())
         certificate = await self._complete(authority, name)

@@ -91,8 +91,10 @@ def _shared_fault(found: Survey, domain: str, own: Mapping[int, Mapping[str, int
             return f"{domain} leads to {address}, which is no node's address."
     if shared.keys() & known:
         for node in voters:
-            if (lacking := own.get(node)) and not lacking.keys() & shared.keys() and node not in shared.values():
-                return f"{domain} lacks the address of node {node}, {next(iter(lacking))}."
+            # The node's own record may be wrong too.
+            lacking = [address for address, who in own.get(node, {}).items() if who in (node, SILENT)]
+            if lacking and shared.keys().isdisjoint(lacking) and node not in shared.values():
+                return f"{domain} lacks the address of node {node}, {lacking[0]}."
     return ""
 
 

@@ -9,7 +9,7 @@ from raftchat.server.services.services import Services
 
 
 class NodesFrame(Frame):
-    meaning = "the nodes' own URLs at the start and after each change. Only with `--domain`."
+    meaning = "the nodes' own URLs under `--domain`, at the start and after each change."
     nodes: list[str]
 
 
@@ -23,8 +23,7 @@ class NodesFeed(Feed):
     def opened(self, subscription: Subscription) -> None:
         self._tell_changes()
         super().opened(subscription)
-        if self._services.config.domain:
-            subscription.send(NodesFrame(self._told))
+        subscription.send(NodesFrame(self._told))
 
     def applied(self, applied: Slice) -> None:
         self._tell_changes()

@@ -278,22 +278,26 @@ def _domain(facts: Facts) -> Iterator[Finding]:
         return
     for node, detail in facts.dns:
         yield Finding("dns_wrong", node, detail, "Correct that at your DNS provider: see “DNS” in docs/deploy.md.")
-    up = [member.id for member in facts.status.members if not facts.is_down(member)]
-    for node, each in [(0, name), *((node, node_name(name, node)) for node in up)]:
-        row = domain.names.get(each, Name())
-        old = row.certificate
-        # While a node is down, single renewals fail. There is time for many more.
-        if row.error and (old is None or facts.now_ms > renewal_ms(old) + old.lifetime_ms // 30):
-            ends = old and f"{'expires' if is_valid(old, facts.now_ms) else 'expired'} on {format_time(old.ends_ms)}"
-            yield Finding(
-                "certificate_failing",
-                node,
-                f"{f'The certificate of {each} {ends}, and is not renewed' if old else f'{each} has no certificate'}. "
-                f"{row.error}",
+    members = facts.status.members if len(facts.status.members) > 1 else []
+    for node in (0, *(member.id for member in members if not facts.is_down(member))):
+        each = node_name(name, node) if node else name
+        if detail := _certificate_fault(each, domain.names.get(each, Name()), facts.now_ms):
+            remedy = (
                 "The nodes must reach the authority, and it must reach port 80 at each address of that name. Remove "
-                "the cause, then run `raft-chat certificate order`.",
-                not node and not is_served,
+                "the cause, then run `raft-chat certificate order`."
             )
+            yield Finding("certificate_failing", node, detail, remedy, not node and not is_served)
+
+
+def _certificate_fault(name: str, row: Name, now_ms: int) -> str:
+    why = row.error or "No attempt has ended yet."
+    if (old := row.certificate) is None:
+        return f"{name} has no certificate. {why}"
+    # While a node is down, single renewals fail. There is time for many more.
+    if now_ms <= renewal_ms(old) + old.lifetime_ms // 30:
+        return ""
+    ends = f"{'expires' if is_valid(old, now_ms) else 'expired'} on {format_time(old.ends_ms)}"
+    return f"The certificate of {name} {ends}, and is not renewed. {why}"
 
 
 def _backup_age(facts: Facts) -> Iterator[Finding]:

@@ -126,7 +126,9 @@ KINDS = {
     "join_token_unknown": Kind(
         403, False, "It does not know this join token, which is too old or from before a restore. Make a new one."
     ),
-    "join_token_used": Kind(403, False, "Another server has used this join token. Make a new one for each server."),
+    "join_token_used": Kind(
+        403, False, "This join token is used. Make one for each server. The node that used it needs its own --data-dir."
+    ),
     "join_token_expired": Kind(403, False, "This join token is older than an hour. Make a new one."),
     "join_token_revoked": Kind(403, False, "The maker of this join token is no longer an administrator."),
     "url_in_use": Kind(409, False, "Another member is at this URL."),
