@@ -15,6 +15,7 @@ import subprocess
 import sys
 import time
 from functools import partial
+from pathlib import Path
 from typing import Any
 
 import pytest
@@ -24,7 +25,7 @@ from bench import wrk
 from bench.alternating import Load, compare_loads
 from bench.bench_rest import POST, cpu_s
 from tests import released
-from tests.support.nodes.cluster import Cluster
+from tests.support.nodes.cluster import Cluster, new_key
 from tests.support.waiting import wait_for
 
 pytestmark = pytest.mark.timeout(3600)
@@ -71,7 +72,9 @@ def deliver(cluster: Cluster) -> wrk.Rate:
     return wrk.Rate(SOCKETS * MESSAGES / seconds, 0, {"50": 0.0, "99": 0.0, "max": 0.0}, seconds)
 
 
+WITH_KEY = "posts to the leader of 3 nodes with a cluster key"
 LOADS = {
+    WITH_KEY: (3, post),
     "posts to the leader of 3 nodes": (3, post),
     "posts to all 3 nodes": (3, partial(post, spread=True)),
     "posts, 1 node": (1, post),
@@ -82,9 +85,13 @@ LOADS = {
 
 
 @pytest.mark.parametrize("name", LOADS)
-def test_beside_the_released_program(benchmark: Any, name: str) -> None:
+def test_beside_the_released_program(benchmark: Any, name: str, tmp_path: Path) -> None:
     size, load = LOADS[name]
-    with Cluster(size) as ours, Cluster(size, command=released.LATEST.command(optimized=True)) as theirs:
+    flags = ["--cluster-key-file", new_key(tmp_path)] if name == WITH_KEY else []
+    with (
+        Cluster(size, *flags) as ours,
+        Cluster(size, *flags, command=released.LATEST.command(optimized=True)) as theirs,
+    ):
         for cluster in (ours, theirs):
             cluster.start()
             for n in range(50):
