@@ -19,6 +19,7 @@ from tests.packaging.installing import released_wheel, run
 from tests.packaging.roots import Visitor, debian, inside, network
 from tests.packaging.servers import Server
 from tests.support.certificates import Authority
+from tests.support.nodes.internet import HUB, Internet
 from tests.support.nodes.third_party import DEPLOY, require
 from tests.support.repository import ROOT
 from tests.support.waiting import wait_for
@@ -76,12 +77,18 @@ class Operator:
 
 
 @pytest.fixture
-def operator(tmp_path: Path) -> Iterator[Operator]:
+def rented(tmp_path: Path) -> Path:
+    """A new server's root directory, to which the operator has copied `dist` and `deploy`."""
     require("systemd-nspawn")
     dist = released_wheel("cp311", platform.machine()).parent
     rented = debian("bookworm", tmp_path / "rented")
     run(*inside(rented), "sh", "-ec", AS_RENTED)
     run("cp", "-r", dist, DEPLOY, rented / "root")
+    return rented
+
+
+@pytest.fixture
+def operator(tmp_path: Path, rented: Path) -> Iterator[Operator]:
     authority = Authority(tmp_path)
     with network() as hosts, contextlib.ExitStack() as running:
         visitor = Visitor(hosts, "--cacert", str(authority.path), "--resolve", f"{NAME}:443:10.0.0.{PROXY}")
@@ -98,6 +105,46 @@ def operator(tmp_path: Path) -> Iterator[Operator]:
         shutil.copy(certificate.cert, place / "fullchain.pem")
         shutil.copy(certificate.key, place / "privkey.pem")
         yield Operator(servers, visitor)
+
+
+def test_three_servers_with_a_domain_and_tokens(tmp_path: Path, rented: Path) -> None:
+    require("pebble")
+    with Internet() as net, contextlib.ExitStack() as running:
+        servers = []
+        for machine in net.machines:
+            servers.append(server := Server(tmp_path / machine.name, ["nsenter", f"--net=/run/netns/{machine.space}"]))
+            run("cp", "-a", rented, server.root)
+            running.callback(server.shut_down)
+            server.boot()
+            running.callback(lambda server=server: print(server.type("journalctl -n 25 -u 'raft-chat*' || true")))
+            server.type(blocks("Install the program")[0].partition("\n")[2])
+            (server.root / "etc/resolv.conf").write_text(f"nameserver {HUB}\n")
+        first = servers[0]
+        shutil.copy(net.directory / "acme-ca.pem", first.root / "etc")
+        authority = "--acme-directory https://acme.test:14000/dir --ca-file /etc/acme-ca.pem"
+        net.dns.records[NAME] = [net.machines[0].address]
+        said = first.type(blocks("One server")[0].partition("\n")[2].replace("--domain", f"{authority} --domain"))
+        url, code = said.split()[-1].split("/#//setup/")
+        assert url == URL
+        wait_for("HTTPS", lambda: net.is_served(net.machines[0]), 60)
+        assert net.request(net.machines[0], "POST", "/users", json={**Visitor.ACCOUNT, "Setup": code}).is_success
+        net.token = net.request(net.machines[0], "POST", "/login", json=Visitor.ACCOUNT).json()["Token"]
+        assert net.request(net.machines[0], "POST", "/rooms/ops", json={"Message": "on one"}).is_success
+
+        net.put_first(net.machines[0])
+        login = f"export RAFTCHAT_TOKEN={net.token}\n"
+        invite, whole_list = (block.partition("\n")[2] for block in blocks("Three servers"))
+        for server in servers[1:]:
+            server.type(re.findall("^raft-chat .*", first.type(login + invite), re.M)[0])
+        first.type(f"{login}raft-chat status --wait\n{whole_list}")
+        for server, machine in zip(servers, net.machines, strict=True):
+            server.shut_down()
+            server.boot()
+            wait_for("HTTPS after a reboot", lambda machine=machine: net.is_served(machine, machine.name), 90)
+            assert "on one" in net.request(machine, "GET", "/rooms/ops").text
+            assert net.request(machine, "GET", "/rooms/ops", headers={"Authorization": ""}).status_code == 401
+        assert first.type(f"{login}raft-chat status --wait").count("voter") == 2
+        servers[2].type("systemctl start raft-chat-backup\nls /var/backups/raft-chat/latest")
 
 
 def test_the_manual_word_for_word(operator: Operator, figure: Callable[[str], None]) -> None:

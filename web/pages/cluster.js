@@ -223,7 +223,7 @@ export class ClusterPage {
             <p class="help">Each node is a server with a full copy. More than half of those that vote must be up.</p>
           </div>
           <button id="to-add-member" type="button" aria-haspopup="dialog"
-            @click=${() => this.#adding.show()}>${icon("plus")}Add node</button>
+            @click=${() => this.#adding.show()}>${icon("plus")}Add by hand</button>
         </div>
         ${this.#form.status()}
         <ul class="servers" id="members" aria-label="Nodes">
