@@ -163,7 +163,7 @@ def test_the_manual_word_for_word(operator: Operator, figure: Callable[[str], No
     check_service(operator)
     check_backups(operator)
     check_copies_off_the_machine(operator)
-    for heading in ("Monitoring", "Upgrades", "A lost or damaged directory"):
+    for heading in ("Prometheus", "Upgrades", "A lost or damaged directory"):
         operator.follow(*blocks(heading))
         operator.check_chat(heading.split()[-1])
     watched = f"http://10.0.0.{PROXY}:9090/api/v1/query?query=sum(raftchat_raft_up)==3"
@@ -213,7 +213,8 @@ def test_an_imported_server_grows_to_three_closed_and_under_posts(operator: Oper
             strangers_got.update(map(status, NODES))
             time.sleep(0.2)
     assert growing.result().count(" voter ") == 2
-    assert "--" not in growing.result().rpartition("LAST CONTACT")[2], "no option is criticised"
+    remarks = growing.result().rpartition("LAST CONTACT")[2]
+    assert re.findall("--[a-z-]+", remarks) == ["--backup-dir"], "a hint at backups, and no option is criticised"
     assert strangers_got - {"000", "503"} == set(map(status, NODES)) == {"401"}
     operator.follow(proxy)
     first.shut_down()
