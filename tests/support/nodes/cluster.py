@@ -214,7 +214,9 @@ class Node:
     def _kill_known(self) -> None:
         for process in self.known.values():
             with contextlib.suppress(psutil.NoSuchProcess):
-                process.kill()  # psutil compares start times: never a stranger with a recycled pid
+                # Once psutil has found a process gone, `kill` no longer notices that a stranger has its pid.
+                if process.is_running():
+                    process.kill()
         if self.process is not None:
             if self.process.poll() is None:
                 self.process.kill()
