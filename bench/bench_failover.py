@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 
-from tests.browser.failing_hosts import BROWSERS, survive
+from tests.browser.failing_hosts import BROWSERS, first_visit, survive
 from tests.faults import outside_programs as programs
 from tests.support.browser.fixtures import playwright
 from tests.support.nodes.internet import FAULTS, Internet, needs_internet
@@ -47,6 +47,16 @@ def test_a_page(benchmark: Any, net: Internet, playwright: Any, browser: str) ->
     )
 
 
+@pytest.mark.parametrize("browser", BROWSERS)
+def test_a_first_visit(benchmark: Any, net: Internet, playwright: Any, browser: str) -> None:
+    def measure() -> dict[str, float]:
+        return {fault: round(first_visit(net, browser, playwright, fault, net.machines[0]), 1) for fault in FAULTS}
+
+    found = benchmark.pedantic(measure, rounds=1, iterations=1)
+    print(browser, "first visit, in seconds:", found)
+    benchmark.extra_info.update(name=f"{browser}: first visit after a kill", figure=found["killed"], unit="s")
+
+
 def test_programs(benchmark: Any, net: Internet) -> None:
     first, second, _ = net.machines
     found = {}
@@ -54,14 +64,18 @@ def test_programs(benchmark: Any, net: Internet) -> None:
     def measure() -> None:
         for fault in FAULTS:
             with programs.answering(net, "client"), net.fault(fault, first):
-                found[fault] = {"client": programs.seconds_to_answer(net, second, "client")}
+                found["client", fault] = {"answer": programs.seconds_to_answer(net, second, "client")}
+        hook = programs.new_hook(net)
+        for fault in FAULTS:
+            # A new program each time, so that it is connected to the first address.
+            with programs.answering(net, "bolt"):
+                found["shared name", fault] = programs.get_through(net, fault, first, hook)
         with programs.floating_address(net), programs.answering(net, "bolt"):
-            hook = programs.new_hook(net)
             for fault in FAULTS:
-                found[fault] |= programs.through_a_floating_address(net, fault, hook)
+                found["floating", fault] = programs.get_through(net, fault, programs.holder(net), hook)
 
     benchmark.pedantic(measure, rounds=1, iterations=1)
-    for fault, times in found.items():
-        print(fault, {name: round(seconds, 1) for name, seconds in times.items()})
-    longest_s = round(max(times["hook"] for times in found.values()), 1)
+    for case, times in found.items():
+        print(*case, {name: round(seconds, 1) for name, seconds in times.items()})
+    longest_s = round(max(found["floating", fault]["hook"] for fault in FAULTS), 1)
     benchmark.extra_info.update(name="longest pause of a hook at a floating address", figure=longest_s, unit="s")

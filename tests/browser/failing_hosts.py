@@ -7,13 +7,15 @@ import shutil
 import subprocess
 import tempfile
 import time
+from math import inf
 from pathlib import Path
 
 import pytest
 from cryptography import x509
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
+from playwright.sync_api import TimeoutError as PageTimeout
 
-from tests.browser.webdriver import firefox
+from tests.browser.webdriver import DriverError, firefox
 from tests.support.browser.fixtures import ARGUMENTS
 from tests.support.nodes.internet import DOMAIN
 from tests.support.nodes.people import PASSWORD
@@ -53,6 +55,7 @@ def _firefox(net, home, playwright):
     subprocess.run([certutil, "-N", "--empty-password", "-d", home], check=True)
     subprocess.run([certutil, "-A", "-n", "pebble", "-t", "C,,", "-i", net.roots, "-d", home], check=True)
     with net.hub.entered(), firefox(home, net.hub.inside) as browser:
+        browser.send("SetTimeouts", pageLoad=30_000)  # as Playwright's
         yield browser.run, lambda url: browser.send("Navigate", url=url)
 
 
@@ -101,12 +104,30 @@ class Visitor:
 
 
 @contextlib.contextmanager
-def visitor(net, name, playwright):
+def _browser(net, name, playwright):
     with (
         tempfile.TemporaryDirectory(dir=net.directory, ignore_cleanup_errors=True) as home,
-        {"chromium": _chromium, "firefox": _firefox}[name](net, Path(home), playwright) as (run, open_url),
+        {"chromium": _chromium, "firefox": _firefox}[name](net, Path(home), playwright) as driver,
     ):
+        yield driver
+
+
+@contextlib.contextmanager
+def visitor(net, name, playwright):
+    with _browser(net, name, playwright) as (run, open_url):
         yield Visitor(net, run, open_url)
+
+
+def first_visit(net, name, playwright, fault, victim):
+    """The seconds until a new browser shows the login. inf: the page does not load within 30 s."""
+    net.put_first(victim)
+    with _browser(net, name, playwright) as (run, open_url), net.fault(fault, victim):
+        began_s = time.monotonic()
+        with contextlib.suppress(PageTimeout, DriverError):
+            open_url(f"https://{DOMAIN}/")
+            wait_for("the login", lambda: run(_FILL, "#login-user", "ada", False), 40, interval_s=0.05)
+            return time.monotonic() - began_s
+        return inf
 
 
 def post_picture(net, machine, text):

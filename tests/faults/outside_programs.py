@@ -5,16 +5,17 @@ import os
 import shutil
 import subprocess
 import sys
-import threading
 import time
+from math import inf
 
 import pytest
 
 from tests.support.nodes.internet import DOMAIN, FLOATING
 from tests.support.repository import ROOT
-from tests.support.waiting import wait_for
+from tests.support.waiting import later, wait_for
 
 URL = f"https://{DOMAIN}"
+PATIENCE_S = 90
 _CLIENT = """
 import asyncio, os
 from raftchat.client import Arrival, Client
@@ -60,7 +61,7 @@ def answering(net, name, ping_s=2):
     for room in ("general", "answers"):
         net.request(first, "POST", f"/rooms/{room}", json={"Message": "hello"})
     if name == "bolt":
-        bot = net.request(first, "POST", "/team/bots", json={"Name": "robot"}).json()
+        bot = net.request(first, "POST", "/team/bots", json={"Name": f"robot{time.time_ns()}"}).json()
         tokens = {"TOKEN": bot["Token"], "APP_TOKEN": bot["AppToken"]}
     command = [*net.hub.inside, sys.executable, "-c", {"client": _CLIENT, "bolt": _BOLT}[name]]
     with _running(command, URL=URL, PING_S=str(ping_s), SSL_CERT_FILE=str(net.roots), **tokens):
@@ -76,7 +77,7 @@ def seconds_to_answer(net, machine, name):
         net.request(machine, "POST", "/rooms/general", json={"Message": f"ping {began_s}"})
         return f"{name} ping {began_s}" in net.request(machine, "GET", "/rooms/answers").text
 
-    wait_for(f"an answer of {name}", is_answered, 100, interval_s=0.5)
+    wait_for(f"an answer of {name}", is_answered, PATIENCE_S, interval_s=0.5)
     return time.monotonic() - began_s
 
 
@@ -84,7 +85,7 @@ def seconds_to_fetch(net, *arguments):
     """Until a new `curl` succeeds. One that has waited for a second gives up."""
     command = [*net.hub.inside, "curl", "-fs", "--noproxy", "*", "-m1", "--cacert", net.roots, *arguments]
     began_s = time.monotonic()
-    wait_for("curl", lambda: not subprocess.run(command, capture_output=True).returncode, 60, interval_s=0.1)
+    wait_for("curl", lambda: not subprocess.run(command, capture_output=True).returncode, PATIENCE_S, interval_s=0.1)
     return time.monotonic() - began_s
 
 
@@ -113,23 +114,16 @@ def floating_address(net):
         yield
 
 
-def through_a_floating_address(net, fault, hook):
-    """The seconds until a first visit, a hook and the Bolt program get through again, after its holder's fault."""
-    victim, times = holder(net), {}
+def get_through(net, fault, victim, hook):
+    """The seconds until a first visit, a hook and the Bolt program get through. inf: not within `PATIENCE_S`."""
     other = next(each for each in net.machines if each is not victim)
-    steps = {
-        "first visit": lambda: seconds_to_fetch(net, "--fail-early", URL, f"{URL}/team/profile"),
-        "hook": lambda: seconds_to_fetch(net, hook, "-d", '{"text": "alert"}'),
-        "Bolt": lambda: seconds_to_answer(net, other, "bolt"),
-    }
-    threads = [threading.Thread(target=lambda name=name: times.update({name: steps[name]()})) for name in steps]
     with net.fault(fault, victim):
-        for thread in threads:
-            thread.start()
-        for thread in threads:
-            thread.join()
-    assert times.keys() == steps.keys()
-    return times
+        waits = {
+            "first visit": later(lambda: seconds_to_fetch(net, "--fail-early", URL, f"{URL}/team/profile")),
+            "hook": later(lambda: seconds_to_fetch(net, hook, "-d", '{"text": "alert"}')),
+            "Bolt": later(lambda: seconds_to_answer(net, other, "bolt")),
+        }
+        return {name: inf if type(each.exception()) is TimeoutError else each.result() for name, each in waits.items()}
 
 
 def new_hook(net):

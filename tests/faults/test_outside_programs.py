@@ -1,5 +1,7 @@
 """Programs get through each fault of the node that they use. `bench/bench_failover.py` has the times."""
 
+from math import inf
+
 import pytest
 
 from tests.faults import outside_programs as programs
@@ -28,5 +30,5 @@ def test_a_floating_address_gets_everybody_through():
     with Internet() as net, programs.floating_address(net.three()), programs.answering(net, "bolt"):
         hook = programs.new_hook(net)
         for fault in FAULTS:
-            print(fault, programs.through_a_floating_address(net, fault, hook))
+            assert inf not in programs.get_through(net, fault, programs.holder(net), hook).values(), fault
         assert "dns_wrong" not in [code for code, _ in net.machines[0].problems()]
