@@ -98,19 +98,7 @@ class WorkerServer:
         self._replica = replica = Replica(
             config, self._loop, clock_s, open_reader, load_state, pending, self._hub, self._fail, self._announce
         )
-        listener = Listener(
-            hello=self._on_hello,
-            segment=replica.add_segment,
-            indexed=replica.use_index,
-            dropped=replica.drop_prefix,
-            commit=replica.commit,
-            leader=replica.leader_is,
-            signal=lambda payload: self._signals.received(payload),
-            turn=replica.advance,
-            lost=self._on_lost,
-            join=lambda context, request: Admissions.of(self._services).answer(context, request),
-        )
-        self._link = RaftLink(config, self._loop, pending, listener)
+        self._link = RaftLink(config, self._loop, pending, self._listener())
         self._signals: Signals = Signals(self._link, replica)
         self._sent: dict[str, int | float] = {}
         self._reported_indexes: set[int] = set()
@@ -145,6 +133,22 @@ class WorkerServer:
         self._stopping = False
         self._snapshots = ""
         self._adopted_index = 0
+
+    def _listener(self) -> Listener:
+        """The signals and the services need the link, so they are looked up late."""
+        replica = self._replica
+        return Listener(
+            hello=self._on_hello,
+            segment=replica.add_segment,
+            indexed=replica.use_index,
+            dropped=replica.drop_prefix,
+            commit=replica.commit,
+            leader=replica.leader_is,
+            signal=lambda payload: self._signals.received(payload),
+            turn=replica.advance,
+            lost=self._on_lost,
+            join=lambda context, request: Admissions.of(self._services).answer(context, request),
+        )
 
     async def serve(self, http: list[socket.socket], ipc: socket.socket, url: str = "") -> None:
         """Serve until SIGTERM, or until the Raft process ends or the log is unreadable. The last two set `error`.
