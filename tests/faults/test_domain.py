@@ -92,6 +92,7 @@ def test_each_obstacle_is_a_problem_in_health_and_ends_with_its_cause():
         problem(third, "dns_wrong", 2, "where node 1 answers, not node 2")
         problem(third, "dns_wrong", None, "lacks the address of node 3, 10.0.0.3")
         problem(second, "certificate_failing", 3, "Port 80 of 10.0.0.3 does not answer")
+        assert ("certificate_failing", 2) not in second.problems(), "its cause is told"
         net.dns.records[second.name] = [second.address]
         net.put_first(first)
         third.ip("rule", "del", "ipproto", "tcp", "sport", "80", "blackhole")

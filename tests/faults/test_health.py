@@ -116,6 +116,7 @@ def test_a_member_that_is_down_reaches_inbox_and_phone_and_a_new_leader_repeats_
         node.kill()
     admin.problem("no_leader")
     assert (admin.health()["Verdict"], admin.health()["Survives"]) == ("critical", 0)
+    assert "`raft-chat status` shows" in admin.run("member", "invite").stderr
 
 
 def test_daily_backups_are_rotated_and_a_failure_is_told(new_cluster, tmp_path):
@@ -130,6 +131,8 @@ def test_daily_backups_are_rotated_and_a_failure_is_told(new_cluster, tmp_path):
     wait_for("three backups", lambda: len(dated()) == 2 < len(seen), 60)
     assert [backup["Node"] for backup in admin.health()["Backups"]] == [1]
     assert not admin.health()["Hints"]
+    assert "healthy, on a single server" in admin.run("status").stdout
+    assert "has no --domain" in admin.run("certificate", "order").stderr
     assert admin.node.stop() == 0
     command("verify", folder / rotation.LATEST)
     shutil.rmtree(folder / rotation.LATEST)

@@ -135,7 +135,7 @@ def test_three_servers_with_a_domain_and_tokens(tmp_path: Path, rented: Path) ->
         login = f"export RAFTCHAT_TOKEN={net.token}\n"
         invite, whole_list = (block.partition("\n")[2] for block in blocks("Three servers"))
         for server in servers[1:]:
-            server.type(re.findall("^raft-chat .*", first.type(login + invite), re.M)[0])
+            assert "setup link" not in server.type(re.findall("^raft-chat .*", first.type(login + invite), re.M)[0])
         first.type(f"{login}raft-chat status --wait\n{whole_list}")
         for server, machine in zip(servers, net.machines, strict=True):
             server.shut_down()

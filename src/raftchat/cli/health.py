@@ -22,7 +22,8 @@ def summary(health: dict[str, Any]) -> str:
     health = terminal.all_as_text(health)
     survives = health["Survives"]
     margin = f"{survives or 'no'} node{'s' * (survives > 1)} may fail"
-    lines = [f"healthy: {margin}" if health["Verdict"] == "ok" else output.red(f"{health['Verdict']}: {margin}")]
+    healthy = f"healthy: {margin}" if survives else "healthy, on a single server"
+    lines = [healthy if health["Verdict"] == "ok" else output.red(f"{health['Verdict']}: {margin}")]
     for problem in health["Problems"]:
         lines += _wrapped(problem["Detail"], "- ") + _wrapped(problem["Remedy"], "  ")
     for hint in health.get("Hints", ()):

@@ -250,12 +250,12 @@ def _install(texts: dict[Path, str], secrets: dict[Path, bytes], data_dir: Path,
     if new:
         systemd.run("systemctl", "enable", *new)
     if systemd.is_running():
-        _start(new)
+        _start(new, has_joined=join is not None)
     else:
         output.echo("systemd does not run here. The node starts at the next boot.")
 
 
-def _start(new: list[str]) -> None:
+def _start(new: list[str], *, has_joined: bool) -> None:
     systemd.run("systemctl", "daemon-reload")
     if systemd.TIMER in new:
         systemd.run("systemctl", "start", "--no-block", systemd.TIMER)
@@ -272,4 +272,7 @@ def _start(new: list[str]) -> None:
                 output.echo(line, err=True)
             raise click.ClickException("The node could not start. Correct what its log names, and install again.")
     output.echo("The node is ready." if state == "running" else "The node starts. It is ready once there is a leader.")
-    output.echo("Its log has the setup link of a new cluster: journalctl -u raft-chat")
+    if has_joined:
+        output.echo("`raft-chat status --wait` returns when it has all messages and files.")
+    else:
+        output.echo("Its log has the setup link of a new cluster: journalctl -u raft-chat")

@@ -252,7 +252,7 @@ def _quorum(facts: Facts) -> Iterator[Finding]:
             "two_voters",
             0,
             "The cluster has two voters, so the chat stops if either of them fails.",
-            "Add a third node: see “Add or remove a node” in docs/cluster.md.",
+            "Add a third server. `raft-chat member invite` prints the command for it.",
         )
 
 
@@ -279,7 +279,9 @@ def _domain(facts: Facts) -> Iterator[Finding]:
     for node, detail in facts.dns:
         yield Finding("dns_wrong", node, detail, "Correct that at your DNS provider: see “DNS” in docs/deploy.md.")
     members = facts.status.members if len(facts.status.members) > 1 else []
-    for node in (0, *(member.id for member in members if not facts.is_down(member))):
+    # A wrong record or a dead node is the cause, and is told already.
+    explained = {fault.node for fault in facts.dns} | {member.id for member in members if facts.is_down(member)}
+    for node in (0, *(member.id for member in members if member.id not in explained)):
         each = node_name(name, node) if node else name
         if detail := _certificate_fault(each, domain.names.get(each, Name()), facts.now_ms):
             remedy = (
@@ -323,7 +325,7 @@ def _pushes(facts: Facts) -> Iterator[Finding]:
     for origin, devices in sorted(by_origin.items()):
         recent = nlargest(_RECENT_DEVICES, devices, key=lambda device: device.tried_ms)
         if recent[0].error and 2 * sum(bool(device.error) for device in recent) > len(recent):
-            failing.append(f"{origin}: “{recent[0].error}”")
+            failing.append(f"{origin}: “{recent[0].error.rstrip('.')}”")
     if failing:
         yield Finding(
             "pushes_failing",
@@ -367,7 +369,8 @@ def _clocks(facts: Facts) -> Iterator[Finding]:
                 member.id,
                 f"The clock of node {member.id} is {round(abs(skew_ms) / 1000)} s "
                 f"{'ahead of' if skew_ms > 0 else 'behind'} that of node {other}.",
-                "Run `timedatectl set-ntp true` on both servers.",
+                "Run `timedatectl set-ntp true` on both servers. If that is not supported, first install the package "
+                "`systemd-timesyncd`.",
             )
 
 

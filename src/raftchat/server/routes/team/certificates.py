@@ -15,6 +15,7 @@ from raftchat.server.access.identity import caller_of
 from raftchat.server.access.respond import json_response, no_content
 from raftchat.server.domain.schedule import renewal_ms
 from raftchat.server.http import api
+from raftchat.server.http.problems import Problem
 from raftchat.server.http.shape import Rule, Shape
 from raftchat.server.services.services import Services
 from raftchat.units import rfc3339
@@ -72,7 +73,10 @@ async def _get_certificates(services: Services, request: Request) -> Response:
     ),
 )
 async def _order_certificates(services: Services, request: Request) -> Response:
-    await cluster_manager(services, caller_of(request.scope)).audit(services, "order certificates", "")
+    manager = cluster_manager(services, caller_of(request.scope))
+    if not services.config.domain:
+        raise Problem("change_refused", "This node has no --domain, so it orders no certificates.")
+    await manager.audit(services, "order certificates", "")
     await commit_change(services, OrderNow().command())
     return no_content(services)
 
