@@ -309,8 +309,9 @@ def _backup_age(facts: Facts) -> Iterator[Finding]:
             "backup_overdue",
             0,
             f"A backup is overdue: the newest is from {format_time(newest_ms)}.",
-            "Run `systemctl enable --now raft-chat-backup.timer`, or start a node with `--backup-dir`. If you make "
-            "backups less often or by other means, set `--backup-overdue` on all nodes.",
+            "Run `systemctl start raft-chat-backup` for one now, and `systemctl enable --now raft-chat-backup.timer` "
+            "for one each night. Without systemd, start a node with `--backup-dir`. If you make backups less often or "
+            "by other means, set `--backup-overdue` on all nodes.",
         )
 
 
