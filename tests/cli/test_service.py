@@ -57,6 +57,7 @@ def test_the_node_gets_the_options_and_its_own_copy_of_the_key(tmp_path: Path) -
 
 def test_installing_again_keeps_what_the_operator_changed(commands: list[tuple[str, ...]]) -> None:
     invoke("service install --port 1")
+    (systemd.DATA / "identity").touch()
     edited = systemd.CONFIG.read_text() + 'Log_Level = "debug" # for now\nhost = ["::1", "127.0.0.1"]\n'
     systemd.CONFIG.write_text(edited)
     invoke("service install")
@@ -64,6 +65,13 @@ def test_installing_again_keeps_what_the_operator_changed(commands: list[tuple[s
     invoke("service install --log-level error")
     assert options_of_the_node().items() >= {"port": 1, "log_level": "error", "hosts": ["::1", "127.0.0.1"]}.items()
     assert Path(f"{systemd.CONFIG}.old").read_text() == edited
+    assert commands == [("systemctl", "enable", systemd.NODE, systemd.TIMER)]
+
+
+def test_an_install_that_was_killed_before_it_enabled_the_units_is_completed(commands: list[tuple[str, ...]]) -> None:
+    invoke("service install")
+    commands.clear()
+    invoke("service install")
     assert commands == [("systemctl", "enable", systemd.NODE, systemd.TIMER)]
 
 

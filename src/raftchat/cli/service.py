@@ -31,7 +31,7 @@ from raftchat.cli.param_types import GivenPath
 from raftchat.cli.serve import check_id, serve
 from raftchat.cli.settings import normalized_name
 from raftchat.console.exits import NodeFailed
-from raftchat.datadir import joined
+from raftchat.datadir import identity, joined
 from raftchat.datadir.ownership import as_node_failure
 from raftchat.join_token import JoinToken
 from raftchat.peers import key_file
@@ -110,7 +110,8 @@ def install(dry_run: bool, **given: str | bool | None) -> None:
             for path, text in texts.items():
                 click.echo(f"==> {path}\n{text}")
         else:
-            _install(texts, secrets, Path(options["data-dir"]), join)
+            new = _install(texts, secrets, Path(options["data-dir"]), join)
+            _start(new, has_joined=token is not None)
 
 
 @service.command(epilog="\b\nExamples:\n  raft-chat service uninstall", short_help="Remove the service; keep the data.")
@@ -230,10 +231,12 @@ def _require_installable() -> None:
         )
 
 
-def _install(texts: dict[Path, str], secrets: dict[Path, bytes], data_dir: Path, join: Join | None) -> None:
+def _install(texts: dict[Path, str], secrets: dict[Path, bytes], data_dir: Path, join: Join | None) -> list[str]:
+    """Returns the units that it has enabled."""
     _require_installable()
-    # An operator may have disabled one of those that are there.
-    new = [name for name in (systemd.NODE, systemd.TIMER) if not (systemd.UNIT_DIRECTORY / name).exists()]
+    # An operator may have disabled one of those that are there. Unless the node has run, an install was interrupted.
+    has_run = (data_dir / identity.FILE_NAME).exists()
+    new = [name for name in (systemd.NODE, systemd.TIMER) if not (has_run and (systemd.UNIT_DIRECTORY / name).exists())]
     user = systemd.account()
     for directory in (data_dir, systemd.BACKUPS):
         systemd.create_owned_directory(directory, user)
@@ -249,13 +252,13 @@ def _install(texts: dict[Path, str], secrets: dict[Path, bytes], data_dir: Path,
         join.finish()
     if new:
         systemd.run("systemctl", "enable", *new)
-    if systemd.is_running():
-        _start(new, has_joined=join is not None)
-    else:
-        output.echo("systemd does not run here. The node starts at the next boot.")
+    return new
 
 
 def _start(new: list[str], *, has_joined: bool) -> None:
+    if not systemd.is_running():
+        output.echo("systemd does not run here. The node starts at the next boot.")
+        return
     systemd.run("systemctl", "daemon-reload")
     if systemd.TIMER in new:
         systemd.run("systemctl", "start", "--no-block", systemd.TIMER)
