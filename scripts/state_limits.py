@@ -38,6 +38,7 @@ REFUSING = {
 NEWEST = {
     "accounts.accounts.AUDIT_MAX": "operations of administrators in the audit log",
     "rooms.access.ACTS_MAX": "operations of owners of private rooms in the audit log",
+    "attention.read_before.THREADS_BACK_MAX": "threads that one account marked as unread after marking all as read",
     "attention.push.OWN_DEVICES_MAX": "devices of one account that get pushes",
     "hooks.registry.DELIVERIES_MAX": "deliveries in the log of one outgoing hook",
     "bots.bot_places.UNACKNOWLEDGED_MAX": "events that one bot has not acknowledged",

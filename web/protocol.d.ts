@@ -382,6 +382,7 @@ export type ThreadCursor = {
   ID: number;
   Following: boolean;
   ReadID: number;
+  Back?: boolean;
 };
 
 export type TopicFrame = {

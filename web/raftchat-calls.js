@@ -113,12 +113,12 @@ export class Calls {
 
   /**
    * Follows or leaves the thread of a message, or marks its replies as read.
-   * @param {MessageKey & { following?: boolean, readId?: number }} change
+   * @param {MessageKey & { following?: boolean, readId?: number, back?: boolean }} change `back`: a lower mark.
    * @returns {Promise<{ thread: MyThread, index: number }>}
    */
-  async setThread({ room, id, following, readId }) {
+  async setThread({ room, id, following, readId, back }) {
     const body = { Following: following, ReadID: readId };
-    const response = await this.#response("PUT", `me/threads/${part(room)}/${part(id)}`, body);
+    const response = await this.#response("PUT", `me/threads/${part(room)}/${part(id)}`, body, { back });
     return { thread: await response.json(), index: indexOf(response) };
   }
 

@@ -26,6 +26,11 @@ export class TeamCalls {
     return this.#call("POST", "team/check", { Setup: setup, Invite: invite });
   }
 
+  // Makes the account that is logged in the first administrator. setup: the code at the end of the setup link.
+  async setUp(setup) {
+    await this.#chat.request("team/setup", {}, { method: "POST", body: JSON.stringify({ Setup: setup }) });
+  }
+
   // { ID, URL, ExpiresAt, Uses, … }. address: where people reach the chat. qr: also `QR`, rows of 0 and 1.
   invite({ expiresIn, uses, rooms, address, qr = false } = {}) {
     return this.#call("POST", "invites", { ExpiresIn: expiresIn, Uses: uses, Rooms: rooms, Address: address }, { qr });

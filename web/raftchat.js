@@ -518,6 +518,10 @@ export class RaftChat extends Calls {
     return this.team.check(link);
   }
 
+  setUpTeam(setup) {
+    return this.team.setUp(setup);
+  }
+
   createInvite(options) {
     return this.team.invite(options);
   }

@@ -179,6 +179,8 @@ class FullStory(Story):
             pin(key, pick(self.state.conversation.pins(key) or [message]), self.account, on=False),
             threads.BeginThread(message, sorted(people)).command(key),
             threads.mark_thread(key, message, self.account, pick(MAYBE), self._message()),
+            *[threads.MarkThreadUnread(message, self.account, pick((0, message))).command(key)]
+            * (self.state.level > 3),
         ]
 
     def _private_rooms(self):

@@ -59,6 +59,7 @@ BODIES: dict[tuple[str, str], Any] = {
     ("post", "/login/reset"): {"Code": "code", "Password": PASSWORD},
     ("post", "/login/reset/check"): {"Code": "code"},
     ("post", "/login/oidc"): {"Return": "#/a"},
+    ("post", "/team/setup"): {"Setup": "code"},
     ("post", "/team/check"): {"Invite": "code"},
     ("put", "/team/profile"): {"Name": "grün"},
     ("put", "/me/password"): {"Password": PASSWORD, "NewPassword": PASSWORD},
@@ -69,6 +70,7 @@ BODIES: dict[tuple[str, str], Any] = {
 }
 """One that is right for each route that takes JSON."""
 REFUSED_LATER = {
+    "/team/setup": "setup_done",
     "/login/reset": "reset_link_invalid",
     "/login/reset/check": "reset_link_invalid",
     "/login/oidc": "sign_on_off",

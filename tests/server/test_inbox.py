@@ -20,7 +20,7 @@ from raftchat.maintenance.sweep import may_erase
 from raftchat.server.views import inbox
 from tests.support.rest import problem
 from tests.support.server.people import FAST, member
-from tests.support.server.plain_inbox import Person, Said, act_at_random, require_plain_scan
+from tests.support.server.plain_inbox import Person, Said, act_at_random, go_back_at_random, require_plain_scan
 from tests.support.server.team import NAME, Office
 from tests.support.server.worker import running
 
@@ -92,9 +92,48 @@ def test_a_room_that_was_joined_by_a_mention_stays_when_everything_is_marked_as_
         office.write(office.zoe, text, room)
     office.set("left", Joined=False)
     joined = office.mine("Joined")
-    assert joined.items() >= {"invited": True, "left": False, "called": True, "other": False}.items()
+    assert joined.items() >= {"invited": True, "left": False, "called": False, "other": False}.items()
     assert office.ask("POST", "/me/read", office.yan).status_code == 204
-    assert office.mine("Joined") == joined | {"called": False}
+    assert office.mine("Joined") == joined
+
+
+def test_groups_reach_only_who_has_joined_and_bring_nobody_back(office: Office) -> None:
+    office.write(office.zoe, "hello")
+    office.set("a", Joined=False)
+    called = [office.write(office.zoe, text, room) for text, room in (("@here", "a"), ("@all", "new"))]
+    assert (office.inbox(office.yan), office.count(office.yan)) == ([], 0)
+    assert [[office.mine(field)[room] for room in ("a", "new")] for field in ("Joined", "Mentions")] == [[0, 0]] * 2
+    office.set("new", Joined=True)
+    assert office.inbox(office.yan, "unread=true") == [(called[1], "mention", False)]
+
+
+def test_who_leaves_a_room_leaves_its_threads_until_called_by_name(office: Office) -> None:
+    office.commit(raise_level(4))
+    answered, open_question = (office.write(office.yan, "who knows?") for _ in range(2))
+    office.reply(office.zoe, answered)
+    office.set("a", Joined=False)
+    for root in (answered, open_question):
+        office.reply(office.zoe, root)
+    assert office.inbox(office.yan) == []
+    called, later = office.reply(office.zoe, answered, "@yan?"), office.reply(office.zoe, answered)
+    assert office.inbox(office.yan) == [(later, "reply", False), (called, "mention", False)]
+
+
+def test_a_reply_is_marked_as_unread_also_after_everything_was_read(office: Office) -> None:
+    root = office.write(office.zoe, "who knows?")
+    first, second = office.reply(office.zoe, root), office.reply(office.zoe, root)
+    assert office.ask("POST", "/me/read", office.yan).status_code == 204
+
+    def go_back(body):
+        return office.ask("PUT", f"/me/threads/a/{root}?back=true", office.yan, body).json()
+
+    assert go_back({"ReadID": first})["code"] == "upgrade_pending"
+    office.commit(raise_level(4))
+    assert go_back({})["code"] == "read_id_invalid"
+    assert go_back({"ReadID": first}).items() >= {"Following": True, "ReadID": first, "Unread": 1}.items()
+    assert office.inbox(office.yan, "unread=true") == [(second, "reply", False)]
+    assert ChatState.decode(office.state.encode()).read_before.in_all_threads(office.account("yan")) == 0
+    assert office.thread(office.yan, root, ReadID=second)["Unread"] == office.count(office.yan) == 0
 
 
 def test_a_thread_of_a_hidden_room_cannot_be_asked_about(office: Office) -> None:
@@ -168,8 +207,11 @@ def test_inbox_and_badges_equal_a_plain_scan(office: Office, seed: int) -> None:
     people = zoe, yan, bob = [Person(name, getattr(office, name)) for name in ("zoe", "yan", "bob")]
     direct = office.ask("POST", "/direct", zoe.token, {"Users": ["yan"]}).json()["Name"]
     talk, bob.lost = [Said(office.message, NAME, "zoe", set())], {NAME, direct}
+    office.commit(raise_level(3 + seed % 2))
     for step in range(1, 181):
         act_at_random(office, choose, people, talk, ("a", "b", NAME, direct))
+        if seed % 2 and step % 6 == 0:
+            go_back_at_random(office, choose, people, talk)
         if step == 150:
             office.take_out("yan")
             yan.lost.add(NAME)

@@ -72,7 +72,7 @@ def test_joining(team: Team) -> None:
     assert team.mine("Joined", team.bob) == {"empty": True, "new": True, "old": True}
     for text, stays in (("@all", False), ("@yan", True)):
         last = team.post(team.zoe, text, "new").json()["ID"]
-        assert team.mine("Joined")["new"]
+        assert team.mine("Joined")["new"] is stays
         assert team.set("new", ReadID=last).json()["Joined"] is stays
     last = team.post(team.zoe, "@yan", "new").json()["ID"]
     assert not team.set("new", Joined=False).json()["Joined"]

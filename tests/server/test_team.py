@@ -10,12 +10,13 @@ from pathlib import Path
 
 import pytest
 
+from raftchat.chat.feature_level import raise_level
 from raftchat.chat.state import ChatState
 from raftchat.chat.team import commands
 from raftchat.chat.team import team as team_part
 from raftchat.client import Client
 from tests.support.server.people import FAST, PASSWORD
-from tests.support.server.team import Door
+from tests.support.server.team import Door, Team
 from tests.support.server.worker import running
 
 
@@ -73,6 +74,18 @@ def test_an_invite_to_a_private_room_is_audited_and_ends_with_the_room(door: Doo
     assert door.ask("DELETE", "/rooms/board", bob).is_success
     assert door.ask("PUT", "/rooms/board/members/ada", door.ada, {"Role": "owner"}).is_success
     assert door.ask("GET", "/rooms", door.join("zoe", code)).json() == []
+
+
+def test_the_setup_code_makes_one_existing_account_the_administrator(tmp_path: Path) -> None:
+    with running(tmp_path, config=FAST) as worker:
+        team = Team(worker)
+        team.commit(raise_level(3, "code"))
+        code, api = team.state.team.setup_code, team.ask("POST", "/me/tokens", team.zoe, {}).json()["Token"]
+        tries = [("", code), (api, code), (team.bob, "guess"), (team.bob, ""), (team.zoe, code), (team.bob, code)]
+        answers = [team.ask("POST", "/team/setup", token, {"Setup": given}) for token, given in tries]
+        expected = ["login_required", "api_token", "setup_invalid", "setup_invalid", b"", "setup_done"]
+        assert [each.content and each.json()["code"] for each in answers] == expected
+        assert [team.ask("GET", "/me", token).json()["Role"] for token in (team.zoe, team.bob)] == ["admin", "member"]
 
 
 def test_refusals_and_rooms_named_like_the_routes(door: Door) -> None:

@@ -75,7 +75,7 @@ class Story:
             by_name = account.name in names and number > account.id
             personal += [number] * by_name
             mentions += [number] * (by_name or "all" in names or "here" in names)
-        return Unread(len(others), len(mentions), max(mentions, default=0), max(personal, default=0))
+        return Unread(len(others), len(mentions), max(personal, default=0))
 
     def members(self) -> dict[str, object]:
         names = self.random.sample([*NAMES, "all", "here"], self.random.choice((0, 0, 0, 1, 1, 3)))

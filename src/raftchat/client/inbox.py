@@ -72,11 +72,21 @@ class InboxCalls(Connection):
         return tuple(map(MyThread.from_json, threads))
 
     async def set_thread(
-        self, room: str, message_id: int, *, following: bool | None = None, read_id: int | None = None
+        self,
+        room: str,
+        message_id: int,
+        *,
+        following: bool | None = None,
+        read_id: int | None = None,
+        back: bool = False,
     ) -> MyThread:
-        """Follow or leave the thread of this message, or mark its replies as read. `read_id` only moves forward."""
+        """Follow or leave the thread of this message, or mark its replies as read.
+
+        `read_id` only moves forward, unless `back` marks the replies above it as unread.
+        """
         body = only_given({"Following": following, "ReadID": read_id})
-        response = await self._request("PUT", f"/me/threads/{segment(room)}/{int(message_id)}", json=body)
+        path = f"/me/threads/{segment(room)}/{int(message_id)}"
+        response = await self._request("PUT", path, json=body, params={"back": True} if back else {})
         return MyThread.from_json(response.json())
 
     async def settings(self) -> Settings:

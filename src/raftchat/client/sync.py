@@ -304,6 +304,7 @@ class SyncClient:
     set_closed = _call(Client.set_closed)
     register = _call(Client.register)
     check_link = _call(Client.check_link)
+    set_up_team = _call(Client.set_up_team)
     create_invite = _call(Client.create_invite)
     invites = _call(Client.invites)
     revoke_invite = _call(Client.revoke_invite)

@@ -77,6 +77,10 @@ class TeamCalls(Connection):
         """Who invites and to which rooms, as JSON has it. Raises Refused if `register` would not take the link."""
         return dict((await self._request("POST", "/team/check", json=_codes(invite, setup))).json())
 
+    async def set_up_team(self, setup: str) -> None:
+        """Make the account that is logged in the first administrator. `setup`: the setup link, or its code."""
+        await self._request("POST", "/team/setup", json=_codes(None, setup))
+
     async def create_invite(
         self, *, expires_in: str | int | None = None, uses: int | None = None, rooms: Sequence[str] = ()
     ) -> Invite:

@@ -33,6 +33,10 @@ class Person:
     read: dict[str | int, int] = field(default_factory=dict)
     """By room or thread."""
     all_read: int = 0
+    marked_unread: set[int] = field(default_factory=set)
+    """Threads, since everything was marked as read."""
+    left: dict[str, int] = field(default_factory=dict)
+    """By room: its last ID at that time."""
 
     def reason(self, said: Said) -> str | None:
         if said.by == self.name or said.room in self.muted | self.lost:
@@ -42,11 +46,13 @@ class Person:
             return None
         if said.room.startswith("dm-"):
             return "direct"
-        return "mention" if said.mentions & {self.name, "all"} else "reply" if follows else None
+        names = {self.name} if said.room in self.left else {self.name, "all"}
+        return "mention" if said.mentions & names else "reply" if follows else None
 
     def has_read(self, said: Said) -> bool:
         in_room = 0 if said.is_quiet else self.read.get(said.room, 0)
-        return said.id <= max(self.all_read, in_room, self.read.get(said.root, 0))
+        all_read = 0 if said.is_quiet and said.root in self.marked_unread else self.all_read
+        return said.id <= max(all_read, in_room, self.read.get(said.root, 0))
 
 
 def _talk(
@@ -62,7 +68,8 @@ def _talk(
     number = office.write(one.token, text, room, ReplyTo=parent.id, ThreadOnly=is_quiet)
     first = next((said for said in in_room if said.id == root), None)
     for each in (each for each in people if room not in each.lost):
-        if first is not None and each.name in {first.by, *first.mentions}:
+        is_begun = any(said.root == root for said in in_room)
+        if first and each.name in {first.by, *first.mentions} and not is_begun and root > each.left.get(room, 0):
             each.follows_after.setdefault(root, root)
         if (each is one or each.name in mentions or room.startswith("dm-")) and not each.follows_after.get(root):
             each.follows_after[root] = number - 1
@@ -101,6 +108,26 @@ def act_at_random(
     else:
         assert office.ask("POST", "/me/read", one.token).status_code == 204
         one.all_read = max(said.id for said in talk)
+        one.marked_unread.clear()
+
+
+def go_back_at_random(office: Office, choose: random.Random, people: list[Person], talk: list[Said]) -> None:
+    """Somebody marks a reply as unread, or leaves or joins the public room `a`. This needs feature level 4."""
+    one = choose.choice(people)
+    replies = [said for said in talk if said.is_quiet and said.room not in one.lost]
+    if replies and choose.random() < 0.7:
+        said = choose.choice(replies)
+        path = f"/me/threads/{said.room}/{said.id}?back=true"
+        assert office.ask("PUT", path, one.token, {"ReadID": said.id - 1}).status_code == 200
+        one.read[said.root] = said.id - 1
+        one.follows_after[said.root] = min(one.follows_after.get(said.root) or said.id, said.id - 1)
+        one.marked_unread.add(said.root)
+    elif one.left.pop("a", None) is not None:
+        office.ask("PUT", "/me/rooms/a", one.token, {"Joined": True})
+    elif ids := [said.id for said in talk if said.room == "a"]:
+        office.ask("PUT", "/me/rooms/a", one.token, {"Joined": False})
+        one.left["a"] = ids[-1]
+        one.follows_after.update((said.root, None) for said in talk if said.room == "a" and said.root)
 
 
 def require_plain_scan(office: Office, one: Person, talk: list[Said]) -> None:

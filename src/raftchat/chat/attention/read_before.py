@@ -6,11 +6,12 @@ read" move it. One number does that, however many rooms there are.
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Container, Iterable
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 import msgspec
 
+from raftchat.chat.attention.threads import ThreadMarked
 from raftchat.chat.entries import Entry
 from raftchat.chat.events import (
     AccountDeleted,
@@ -32,6 +33,8 @@ if TYPE_CHECKING:
 
 KIND_READ_ALL = 46
 LEVEL = 3
+THREADS_BACK_MAX = 1_000
+"""Of one account. With a further one, the first counts as read again."""
 
 
 class ReadAll(Requested):
@@ -61,9 +64,11 @@ class ReadBefore(Part):
         self._of: dict[int, int] = {}
         self._marked_back: dict[bytes, set[int]] = {}
         """By room key: the accounts that have since marked older messages of it as unread."""
+        self._threads_back: dict[int, list[tuple[bytes, int]]] = {}
+        """By account: the threads in which it has done the same, by room key and root."""
 
     def __bool__(self) -> bool:
-        return bool(self._of or self._marked_back)
+        return bool(self._of or self._marked_back or self._threads_back)
 
     def of(self, account: int) -> int:
         return self._of.get(account, account)
@@ -72,6 +77,15 @@ class ReadBefore(Part):
         """Up to which ID the account has read a room, whose record has this `read_id`."""
         floor = self._of.get(account, account)
         return read_id if read_id >= floor or account in self._marked_back.get(key, ()) else floor
+
+    def in_thread(self, account: int, key: bytes, root: int, read_id: int) -> int:
+        """Like `in_room`."""
+        floor = self.of(account)
+        return read_id if read_id >= floor or (key, root) in self._threads_back.get(account, ()) else floor
+
+    def in_all_threads(self, account: int) -> int:
+        """No thread's `in_thread` is lower."""
+        return 0 if account in self._threads_back else self.of(account)
 
     @command(
         KIND_READ_ALL, since_level=LEVEL, may_change_rights=False, needs_space=True, dispensable_if=_looks_like_read_all
@@ -91,12 +105,29 @@ class ReadBefore(Part):
             self._marked_back.setdefault(marked.key, set()).add(marked.account)
             self._journal.note(RecordChanged(marked.key, marked.account))  # The record itself may be as it was.
 
+    @on(ThreadMarked)
+    def _note_thread_mark(self, state: ChatState, marked: ThreadMarked) -> None:
+        is_below, thread = marked.read_id < self.of(marked.account), (marked.key, marked.id)
+        if marked.is_back or not is_below:
+            others = [each for each in self._threads_back.get(marked.account, ()) if each != thread]
+            self._keep_threads(marked.account, [*others, *[thread] * is_below][-THREADS_BACK_MAX:])
+
+    def _keep_threads(self, account: int, threads: list[tuple[bytes, int]]) -> None:
+        self._threads_back[account] = threads
+        if not threads:
+            del self._threads_back[account]
+
+    def _forget_threads(self, key: bytes, members: Container[int] = ()) -> None:
+        for account in [each for each in self._threads_back if each not in members]:
+            self._keep_threads(account, [each for each in self._threads_back[account] if each[0] != key])
+
     @on(Restored)
     def _read_imported(self, state: ChatState, restored: Restored) -> None:
         if restored.is_import and state.rooms:
             self._of = dict.fromkeys(state.accounts.by_id, state.applied_index)
 
     def _forget_marks_of(self, account: int) -> None:
+        self._threads_back.pop(account, None)
         for key in [key for key, accounts in self._marked_back.items() if account in accounts]:
             self._keep(key, self._marked_back[key] - {account})
 
@@ -113,6 +144,7 @@ class ReadBefore(Part):
     @on(ReadersChanged)
     def _follow_readers(self, state: ChatState, changed: ReadersChanged) -> None:
         if changed.members is not None:
+            self._forget_threads(changed.key, changed.members)
             self._keep(
                 changed.key, {each for each in self._marked_back.get(changed.key, ()) if each in changed.members}
             )
@@ -120,14 +152,22 @@ class ReadBefore(Part):
     @on(RoomRemoved)
     def _forget_room(self, state: ChatState, removed: RoomRemoved) -> None:
         self._marked_back.pop(removed.key, None)
+        self._forget_threads(removed.key)
 
     def to_json(self) -> dict[str, Iterable[Any]]:
+        threads = [
+            (account, [(key.decode(), root) for key, root in own])
+            for account, own in sorted(self._threads_back.items())
+        ]
         return {
             "Accounts": ((account, self._of[account]) for account in in_order(self._of)),
             "MarkedBack": ((key.decode(), sorted(self._marked_back[key])) for key in in_order(self._marked_back)),
+            **({"ThreadsBack": threads} if threads else {}),
         }
 
     def load(self, value: Any, state: ChatState) -> None:
         self._of = dict(msgspec.convert(value["Accounts"], list[tuple[int, int]]))
         marked = msgspec.convert(value["MarkedBack"], list[tuple[str, set[int]]])
         self._marked_back = {name.encode(): accounts for name, accounts in marked}
+        threads = msgspec.convert(value.get("ThreadsBack", []), list[tuple[int, list[tuple[str, int]]]])
+        self._threads_back = {account: [(name.encode(), root) for name, root in own] for account, own in threads}

@@ -37,16 +37,21 @@ def reason_for(state: ChatState, account: Account, key: bytes, message_id: int, 
     if not _may_hear(state, account, key, record):
         return None
     place = state.threads.place(account.id, key, fields["Thread"]) if "Thread" in fields else NO_PLACE
+    is_joined = record.joined or key in state.access.rooms
     # A reply that stays in its thread reaches those who follow that. Whoever it mentions by name does.
     if "ThreadOnly" not in fields or place.follows(message_id):
         if key in state.directs.people:
             return Reason.DIRECT
-        if any(name == account.name or name in EVERYBODY for name in fields.get("Mentions", ())):
+        if any(name == account.name or (is_joined and name in EVERYBODY) for name in fields.get("Mentions", ())):
             return Reason.MENTION
         if place.follows(message_id):
             return Reason.REPLY
-    is_joined = record.joined or key in state.access.rooms
     return Reason.ROOM if record.notify == "all" and is_joined else None
+
+
+def has_joined(state: ChatState, account: int, key: bytes) -> bool:
+    """Whether `@here` and `@all` reach the account in a room that it may read."""
+    return key in state.access.rooms or state.my_rooms.record(account, key).joined
 
 
 def may_hear(state: ChatState, account: Account, key: bytes) -> bool:
@@ -65,7 +70,7 @@ def room_read_id(state: ChatState, account: int, key: bytes) -> int:
 
 def thread_read_id(state: ChatState, account: int, key: bytes, root: int) -> int:
     """The ID up to which the account has read the replies of a thread, also those that its room does not show."""
-    return max(state.read_before.of(account), state.threads.place(account, key, root).read_id)
+    return state.read_before.in_thread(account, key, root, state.threads.place(account, key, root).read_id)
 
 
 def is_read(state: ChatState, account: int, key: bytes, message_id: int, fields: Fields) -> bool:

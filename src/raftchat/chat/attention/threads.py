@@ -30,7 +30,7 @@ from raftchat.chat.keyspaces import Space
 from raftchat.chat.long_json import in_order
 from raftchat.chat.part import TablePart, command, on
 from raftchat.chat.remains import Remains
-from raftchat.chat.rooms.my_rooms import RecordChanged
+from raftchat.chat.rooms.my_rooms import Left, RecordChanged
 from raftchat.chat.rooms.rooms import RichPost
 from raftchat.chat.values import Natural, Omittable, Positive, Requested
 from raftchat.table.table import Table
@@ -40,6 +40,8 @@ if TYPE_CHECKING:
 
 KIND_THREAD = 44
 LEVEL = 3
+UNREAD_LEVEL = 4
+"""From here on, a read mark can move back, and whoever leaves a room leaves its threads."""
 
 
 class ThreadAct(Requested, tag_field="Act"):
@@ -59,8 +61,15 @@ class MarkThread(ThreadAct, tag="mark"):
     read_id: Omittable[Natural] = None
 
 
+class MarkThreadUnread(ThreadAct, tag="unread"):
+    """The account follows the replies above `read_id`, and has not read them."""
+
+    by: Positive
+    read_id: Natural
+
+
 def _looks_like_thread_act(key_size: int, body: bytes) -> bool:
-    return b'{"Act":"begin"' in body or b'{"Act":"mark"' in body
+    return any(b'{"Act":"%b"' % tag in body for tag in (b"begin", b"mark", b"unread"))
 
 
 class PlacesChanged(NamedTuple):
@@ -70,6 +79,18 @@ class PlacesChanged(NamedTuple):
     id: int
     account: int | None
     """None for a reply, which concerns everybody with a place."""
+    is_back: bool = False
+    """The account marked replies as unread."""
+
+
+class ThreadMarked(NamedTuple):
+    """An event: an account's read mark in a thread was set."""
+
+    key: bytes
+    id: int
+    account: int
+    read_id: int
+    is_back: bool
 
 
 def accounts_in(state: ChatState, message_id: int, fields: Mapping[str, Any]) -> tuple[int | None, list[int]]:
@@ -135,6 +156,8 @@ class Threads(TablePart, ThreadRows):
             self._begin(state, entry, given)
         elif isinstance(given, MarkThread) and _may_follow(state, given.by, key):
             self._mark(state, entry, given)
+        elif isinstance(given, MarkThreadUnread) and _may_follow(state, given.by, key):
+            self._mark_unread(state, key, given)
         else:
             return "message_not_found"
         return None
@@ -146,7 +169,9 @@ class Threads(TablePart, ThreadRows):
             places = {
                 account: Place(True, root, place.read_id)
                 for account in given.accounts
-                if _may_follow(state, account, key) and not (place := self.place(account, key, root)).since
+                if _may_follow(state, account, key)
+                and not _has_left_since(state, account, key, root)
+                and not (place := self.place(account, key, root)).since
             }
             self._store(key, root, _with_earlier_replies(state, key, root, thread)._replace(is_begun=True), places)
 
@@ -160,10 +185,34 @@ class Threads(TablePart, ThreadRows):
         following = old.following if given.following is None else given.following
         since = old.since if given.following is None or (following and old.following) else state.rooms[key].last_id
         place = Place(following, since, max(old.read_id, min(given.read_id or 0, thread.last_reply)))
-        self._store(key, root, thread, {given.by: place})
-        self._journal.note(PlacesChanged(key, root, given.by))
-        if old.read_id < min(thread.last_shared, place.read_id):
-            self._journal.note(RecordChanged(key, given.by))  # The room has fewer unread messages.
+        self._move(state, key, root, thread, given.by, place, is_back=False)
+
+    def _mark_unread(self, state: ChatState, key: bytes, given: MarkThreadUnread) -> None:
+        root, thread = given.id, self.get(key, given.id)
+        if thread is not None and (read_id := max(root, given.read_id)) < thread.last_reply:
+            old = self.place(given.by, key, root)
+            since = min(old.since, read_id) if old.following else read_id
+            self._move(state, key, root, thread, given.by, Place(True, since, read_id), is_back=True)
+
+    def _move(
+        self, state: ChatState, key: bytes, root: int, thread: Thread, account: int, place: Place, *, is_back: bool
+    ) -> None:
+        old = self.place(account, key, root)
+        self._store(key, root, thread, {account: place})
+        state.tell(ThreadMarked(key, root, account, place.read_id, is_back))
+        self._journal.note(PlacesChanged(key, root, account, is_back))
+        if min(old.read_id, thread.last_shared) != min(place.read_id, thread.last_shared):
+            self._journal.note(RecordChanged(key, account))  # The room has another number of unread messages.
+
+    @on(Left)
+    def _leave_threads(self, state: ChatState, left: Left) -> None:
+        key, account = left
+        for root, thread in list(self.replied_after(account, key, -1)) if state.level >= UNREAD_LEVEL else ():
+            if (place := self.place(account, key, root)).following:
+                self._store_place(account, key, root, thread, Place(False, state.rooms[key].last_id, place.read_id))
+                # Of the others, clients hear with the next reply.
+                if place.read_id < thread.last_reply:
+                    self._journal.note(PlacesChanged(key, root, account))
 
     @on(AccountDeleted)
     def _forget_account(self, state: ChatState, deleted: AccountDeleted) -> None:
@@ -220,6 +269,12 @@ def _with_earlier_replies(state: ChatState, key: bytes, root: int, thread: Threa
     if not thread.last_reply and (replies := state.conversation.replies(key, root)):
         return thread._replace(last_reply=replies[-1], last_shared=replies[-1])
     return thread
+
+
+def _has_left_since(state: ChatState, account: int, key: bytes, message_id: int) -> bool:
+    record = state.my_rooms.record(account, key)
+    is_out = not record.joined and key not in state.access.rooms
+    return state.level >= UNREAD_LEVEL and is_out and record.left_at > message_id
 
 
 def _may_follow(state: ChatState, account: int, key: bytes) -> bool:

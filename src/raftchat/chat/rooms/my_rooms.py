@@ -126,6 +126,13 @@ class MarkedBack(NamedTuple):
     read_id: int
 
 
+class Left(NamedTuple):
+    """An event: an account left a public room."""
+
+    key: bytes
+    account: int
+
+
 class MyRooms(TablePart, RecordRows):
     """An account has joined every room that is older than its first record, until it leaves it.
 
@@ -190,6 +197,8 @@ class MyRooms(TablePart, RecordRows):
                     self.first_record[mark.account] = _AFTER_ALL_ROOMS
                 if has_joined and key not in state.access.rooms:
                     state.tell(Joined(key, mark.account, entry))
+                if mark.joined is False and key not in state.access.rooms:
+                    state.tell(Left(key, mark.account))
                 if mark.back and mark.read_id is not None and room is not None:
                     state.tell(MarkedBack(key, mark.account, mark.read_id))
 

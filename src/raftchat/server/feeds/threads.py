@@ -2,10 +2,14 @@
 
 from __future__ import annotations
 
+from typing import Annotated
+
+from msgspec import UNSET, UnsetType
+
 from raftchat.chat.attention.threads import PlacesChanged
 from raftchat.server.feeds.feed import AccountFeed
 from raftchat.server.feeds.frame import Frame
-from raftchat.server.http.shape import Shape
+from raftchat.server.http.shape import Rule, Shape
 from raftchat.server.services.applying.applied import Slice
 
 
@@ -14,6 +18,7 @@ class ThreadCursor(Shape):
     id: int
     following: bool
     read_id: int
+    back: Annotated[bool | UnsetType, Rule("true: the account marked replies as unread.")] = UNSET
 
 
 class MyThreadFrame(Frame):
@@ -29,10 +34,10 @@ class ThreadFeed(AccountFeed):
 
     def applied(self, applied: Slice) -> None:
         state = self._services.replica.state
-        for key, root, by in dict.fromkeys(applied.events(PlacesChanged)) if self._by_account else ():
+        for key, root, by, is_back in dict.fromkeys(applied.events(PlacesChanged)) if self._by_account else ():
             places = state.threads.places(key, root) if by is None else {by: state.threads.place(by, key, root)}
             for account, place in places.items():
                 if account in self._by_account:
-                    read_id = max(state.read_before.of(account), place.read_id)
-                    cursor = ThreadCursor(key.decode(), root, place.following, read_id)
+                    read_id = state.read_before.in_thread(account, key, root, place.read_id)
+                    cursor = ThreadCursor(key.decode(), root, place.following, read_id, is_back or UNSET)
                     self.send(account, MyThreadFrame(cursor), room=key)

@@ -66,7 +66,8 @@ class MyRoomChange(Shape):
         "The answer has one *record* for each room, which also has the unread counts.\n\n"
         "Until the account first changes a record, it counts as having joined all rooms. From then on, it has joined"
         " the rooms that existed at that moment, and joins a newer room by choice, by writing in it, or by being"
-        " mentioned there. A mention by `@here` or `@all` joins the room only while that message is unread.\n\n"
+        " mentioned there by name. `@here` and `@all` reach only those who have joined. Leaving a room also leaves its"
+        " threads.\n\n"
         f"The counts cover a room's newest {EXAMINED_MAX:,} messages. Each record is at least as new as"
         " `X-Raft-Index`. A token that is limited to rooms gets only those."
     ),
@@ -139,7 +140,8 @@ def _schemas(config: Config) -> Json:
     count = {"type": "integer", "minimum": 0, "maximum": UNREAD_MAX}
     derived = {
         "Unread": count | {"description": f"Messages of others above `ReadID`, up to `LastID`. At most {UNREAD_MAX}."},
-        "Mentions": count | {"description": "Those of them whose `Mentions` have the account, `here` or `all`."},
+        "Mentions": count
+        | {"description": "Those of them whose `Mentions` have the account or, if it has joined, a group."},
         "Direct": {"type": ["array", "null"], "items": {"type": "string"}},
     }
     return {"MyRoom": details_shape(config, chosen | derived)}

@@ -13,7 +13,7 @@ from starlette.responses import Response
 
 from raftchat.chat.accounts.accounts import Account
 from raftchat.chat.attention import rule
-from raftchat.chat.attention.threads import LEVEL, mark_thread
+from raftchat.chat.attention.threads import LEVEL, UNREAD_LEVEL, MarkThreadUnread, mark_thread
 from raftchat.server.access.commits import commit_account_change
 from raftchat.server.access.identity import caller_of, require_current
 from raftchat.server.access.respond import json_response
@@ -40,7 +40,7 @@ class ThreadChange(Shape):
     following: Annotated[bool | UnsetType, Rule("Following begins with the next reply.")] = UNSET
     read_id: Annotated[
         Annotated[int, Meta(ge=0, le=INDEX_MAX)] | UnsetType,
-        Rule("Replies up to this ID are read. It only moves forward.", code="read_id_invalid", digits_only=True),
+        Rule("Replies up to this ID are read. A lower one needs `back`.", code="read_id_invalid", digits_only=True),
     ] = UNSET
 
 
@@ -108,15 +108,15 @@ async def _get_my_threads(services: Services, request: Request) -> Response:
 @api.Route(
     "PUT /me/threads/{room}/{id}",
     "putMyThread",
-    "Follow a thread, leave it, or mark its replies as read",
+    "Follow a thread, leave it, or mark its replies as read or unread",
     answers=api.answer(MyThread, "Committed"),
     errors=(400, 401, 403, 404, 408, 409, 413, 415, 422, 429, 503, 507),
     description=(
         "`id` is any message of the thread. Fields that are left out keep their values. An account follows a thread"
-        " by itself when it has written or is mentioned in the first message or in a reply. `Following` counts for"
-        " `--post-rate`."
+        " by itself when it has written or is mentioned in the first message or in a reply. `Following` and `back`"
+        " count for `--post-rate`."
     ),
-    parameters=[MESSAGE_ID],
+    parameters=[MESSAGE_ID, api.flag("back", "`true`: follow the replies above `ReadID`, and mark them as unread.")],
     body=api.json_body(ThreadChange),
 )
 async def _put_my_thread(services: Services, request: Request) -> Response:
@@ -124,9 +124,12 @@ async def _put_my_thread(services: Services, request: Request) -> Response:
     key, message_id = message_in_path(services, request)
     change = await read_shape(request, services.config, ThreadChange)
     following, read_id = given(change.following), given(change.read_id)
-    if following is not None:
+    back = query_of(services, request).flag("back", strict=True)
+    if back and (read_id is None or following is False):
+        raise Problem("read_id_invalid", "back=true needs ReadID, and follows the thread.", kind="invalid_body")
+    if following is not None or back:
         admit(services, caller)
-    await reach_room(services, caller, key, level=LEVEL)
+    await reach_room(services, caller, key, level=UNREAD_LEVEL if back else LEVEL)
     found, state = stored_message(services, key, message_id), services.replica.state
     # A thread outlives its first message.
     replies = services.replica.replies(
@@ -136,7 +139,9 @@ async def _put_my_thread(services: Services, request: Request) -> Response:
         raise message_not_found(key, message_id)
     # Replies that arrive while this waits are not read.
     read_id = min(read_id or 0, replies[-1] if replies else 0)
-    if following is not None or read_id > state.threads.place(session.account.id, key, root).read_id:
+    if back:
+        await commit_account_change(services, session, MarkThreadUnread(root, session.account.id, read_id).command(key))
+    elif following is not None or read_id > state.threads.place(session.account.id, key, root).read_id:
         await commit_account_change(services, session, mark_thread(key, root, session.account.id, following, read_id))
     require_current(services, session)
     if not services.visibility.sees(session, key):

@@ -15,9 +15,16 @@ class _Columns(Protocol):
     mentioned: array[int]
 
 def tally(
-    tail: _Columns, read_id: int, last_id: int, name: int, account: int, unread_max: int, examined_max: int
-) -> tuple[int, int, int, int, bool]:
+    tail: _Columns,
+    read_id: int,
+    last_id: int,
+    name: int,
+    account: int,
+    has_joined: bool,
+    unread_max: int,
+    examined_max: int,
+) -> tuple[int, int, int, bool]:
     """Count from `last_id` back to `read_id`, for the account with this hash of its name and this ID.
 
-    Returns the members of `Unread`, and whether one of the two limits ended the count.
+    `has_joined`: `EVERYONE` means it too. Returns the members of `Unread`, and whether a limit ended the count.
     """

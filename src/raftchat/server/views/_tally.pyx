@@ -30,8 +30,8 @@ cdef inline Py_ssize_t up_to(const unsigned long long *ids, Py_ssize_t count, ui
 
 
 def tally(
-    tail, uint64_t read_id, uint64_t last_id, uint64_t name, uint64_t account, Py_ssize_t unread_max,
-    Py_ssize_t examined_max
+    tail, uint64_t read_id, uint64_t last_id, uint64_t name, uint64_t account, bint has_joined,
+    Py_ssize_t unread_max, Py_ssize_t examined_max
 ):
     cdef array.array id_column = tail.ids, author_column = tail.authors
     cdef array.array mention_column = tail.mention_ids, mentioned_column = tail.mentioned
@@ -44,7 +44,7 @@ def tally(
     cdef const unsigned long long *mentioned = numbers(mentioned_column, mention_rows)
     cdef Py_ssize_t end = up_to(ids, rows, last_id), at = end, unread = 0, mentions = 0
     cdef Py_ssize_t start = max(up_to(ids, end, read_id), end - examined_max), row
-    cdef uint64_t last_mention = 0, last_personal = 0, counted = 0, number, author
+    cdef uint64_t last_personal = 0, counted = 0, number, author
     cdef bint by_name
 
     while at > start and unread < unread_max:
@@ -56,20 +56,19 @@ def tally(
         else:
             unread += author != SKIPPED_
     if at == end:
-        return 0, 0, 0, 0, False
+        return 0, 0, 0, False
 
     row = up_to(mention_ids, mention_rows, last_id)
     while row > 0 and mention_ids[row - 1] >= ids[at]:
         row -= 1
         number = mention_ids[row]
         by_name = mentioned[row] == name and number > account
-        if not by_name and mentioned[row] != EVERYONE_:
+        if not (by_name or (has_joined and mentioned[row] == EVERYONE_)):
             continue
         if number > account and authors[at + up_to(ids + at + 1, end - at - 1, number)] == name:
             continue
         mentions += number != counted
         counted = number
-        last_mention = max(last_mention, number)
         if by_name:
             last_personal = max(last_personal, number)
-    return unread, mentions, last_mention, last_personal, unread == unread_max or end - at == examined_max
+    return unread, mentions, last_personal, unread == unread_max or end - at == examined_max

@@ -142,7 +142,7 @@ class Inbox:
 
     def _offer_replies(self, candidates: Candidates) -> None:
         state, account = self._state, self._account.id
-        threads, all_read = state.threads, state.read_before.of(account)
+        threads, all_read = state.threads, state.read_before.in_all_threads(account)
         keys = threads.rooms_of(account)
         if self._only_unread:
             shared = {key for key in keys if (last := threads.last_shared.get(key)) and last > self._read_id(key)}

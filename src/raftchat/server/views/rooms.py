@@ -103,7 +103,7 @@ async def my_room_json(
         return None
     if not record.changed_at and not record.joined and is_recent(services, key):
         shown["New"] = True
-    invited = max(unread.last_mention, unread.last_personal) > record.left_at
+    invited = unread.last_personal > record.left_at
     return shown | {
         "Joined": record.joined or invited or key in state.access.rooms,
         "Starred": record.starred,

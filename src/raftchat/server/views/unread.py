@@ -10,6 +10,7 @@ from bisect import bisect_right
 from typing import NamedTuple
 
 from raftchat.chat.accounts.accounts import Account
+from raftchat.chat.attention.rule import has_joined
 from raftchat.chat.rooms.room import Room
 from raftchat.server.services.feature import Feature
 from raftchat.server.services.services import Services
@@ -27,8 +28,6 @@ EXAMINED_MAX = 20_000
 class Unread(NamedTuple):
     messages: int = 0
     mentions: int = 0
-    last_mention: int = 0
-    """ID of the newest one. 0: none."""
     last_personal: int = 0
     """ID of the newest message that the account wrote, or that mentions it by name. 0: none."""
 
@@ -52,6 +51,7 @@ class UnreadCounts(Feature):
         if room is None or room.last_id <= read_id or not room.count:
             return _ALL_READ
         last_id, name, unread, tail = room.last_id, name_hash(account.name), _ALL_READ, None
+        joined = has_joined(state, account.id, key)
         while state.rooms.get(key) is room:
             floor = max(room.floor, read_id + 1)
             try:
@@ -59,10 +59,10 @@ class UnreadCounts(Feature):
                 if tail.changed:
                     tails.revise(key, tail)
                 if not tail.changed:
-                    counted = tally(tail, floor - 1, last_id, name, account.id, UNREAD_MAX, EXAMINED_MAX)
-                    unread = Unread._make(counted[:4])
-                    if tail.floor <= floor or counted[4]:
-                        if state.threads.last_shared.get(key, 0) >= floor and not counted[4]:
+                    counted = tally(tail, floor - 1, last_id, name, account.id, joined, UNREAD_MAX, EXAMINED_MAX)
+                    unread = Unread._make(counted[:3])
+                    if tail.floor <= floor or counted[3]:
+                        if state.threads.last_shared.get(key, 0) >= floor and not counted[3]:
                             unread = self._less_seen_in_threads(unread, account, key, tail, floor - 1)
                         break
                     tails.deepen(key, tail, floor, UNREAD_MAX - unread.messages)
@@ -75,6 +75,7 @@ class UnreadCounts(Feature):
     def _less_seen_in_threads(self, unread: Unread, account: Account, key: bytes, tail: Tail, read_id: int) -> Unread:
         """Without the replies that the room shows too, and that the account has read in their threads."""
         threads, messages, mentions = self._replica.state.threads, unread.messages, unread.mentions
+        joined = has_joined(self._replica.state, account.id, key)
         for root, thread in threads.replied_after(account.id, key, read_id):
             if thread.last_shared <= read_id:
                 continue
@@ -82,16 +83,17 @@ class UnreadCounts(Feature):
             if seen_id > read_id:
                 ids, name = self._replica.replies(key, root), name_hash(account.name)
                 for reply in ids[bisect_right(ids, read_id) : bisect_right(ids, seen_id)]:
-                    counted = tally(tail, reply - 1, reply, name, account.id, 1, 1)
+                    counted = tally(tail, reply - 1, reply, name, account.id, joined, 1, 1)
                     messages, mentions = messages - counted[0], mentions - counted[1]
-        return Unread(max(0, messages), max(0, mentions), unread.last_mention, unread.last_personal)
+        return Unread(max(0, messages), max(0, mentions), unread.last_personal)
 
     def may_mention(self, account: Account, key: bytes, room: Room, read_id: int) -> bool:
         """False only if `mentions` has none. Most rooms have none, and this tells it at a fraction of the cost."""
         if (tail := self.tails.current(key, room)) is None:
             return True
-        counted = tally(tail, read_id, room.last_id, name_hash(account.name), account.id, UNREAD_MAX, EXAMINED_MAX)
-        return bool(counted[1]) or not (counted[4] or tail.floor <= read_id + 1 or tail.floor <= room.floor)
+        name = name_hash(account.name)
+        counted = tally(tail, read_id, room.last_id, name, account.id, True, UNREAD_MAX, EXAMINED_MAX)
+        return bool(counted[1]) or not (counted[3] or tail.floor <= read_id + 1 or tail.floor <= room.floor)
 
     async def mentions(self, account: Account, key: bytes, read_id: int, slices: TimeSlices) -> list[int]:
         """The IDs above `read_id` that may mention the account: at least those that `count` counts."""

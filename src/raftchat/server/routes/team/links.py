@@ -75,7 +75,7 @@ def inviter(services: Services, invite: Invite) -> str:
     return "" if account is None else account.name
 
 
-async def _require_valid(services: Services, body: dict[str, Any]) -> Invite | None:
+async def require_valid(services: Services, body: dict[str, Any]) -> Invite | None:
     """The invite that the body names; None for the setup code. Raises Problem `setup_…`, `invite_…`."""
     link = parse(LinkCode, body, services.config)
     code = link.invite if link.setup is None else link.setup
@@ -109,7 +109,7 @@ async def _require_valid(services: Services, body: dict[str, Any]) -> Invite | N
     access=api.Access.GUESTS,
 )
 async def _check_link(services: Services, request: Request) -> Response:
-    invite = await _require_valid(services, await read_object(request, services.config))
+    invite = await require_valid(services, await read_object(request, services.config))
     if invite is None:
         may_close = services.replica.state.level >= CLOSED_LEVEL
         return json_response(services, LinkFacts("", [], may_close))
@@ -121,7 +121,7 @@ async def register_by_link(services: Services, scope: Scope, body: dict[str, Any
 
     `--registrations` does not apply: a whole office may come from one address, and an invite has its own limit.
     """
-    invite = await _require_valid(services, body)
+    invite = await require_valid(services, body)
     if invite is not None and body.get("Role") == Role.ADMIN:
         raise Problem("admin_only", "An invite creates a member. An administrator can change the role afterwards.")
     if services.replica.state.accounts.guards(name) is not None:
